@@ -48,9 +48,11 @@ function aheadOf({ wallMs, monoMs }: Instant): number {
   return wallMs - monoMs;
 }
 
-/** What the wall would show if it had never been set back by more than that. */
+/** What the wall would show if it had not been set back by more than that since now. */
 export function wallNotSetBack(clock: Pick<Clock, "now">, toleranceMs: number): () => number {
   const watch = new WallWatch(clock, toleranceMs);
+  // The first call may come after a step.
+  watch.step(clock.now());
   let backMs = 0;
   return () => {
     const now = clock.now();

@@ -70,6 +70,15 @@ describe.each([
     expect(await get(cache, "loaded")).toBe(2);
   });
 
+  test("a step back keeps no node from writing, also if its owners have not looked at their clocks yet", async () => {
+    const cache = start({ replication: 1 });
+    const keys = ["a", "b", "c", "d", "e", "f"];
+    await cluster.await(cache.set("first", 1, MINUTE_MS));
+    setWall(-HOUR_MS);
+    for (const key of keys) await cluster.await(cache.set(key, key, MINUTE_MS));
+    expect(await Promise.all(keys.map((key) => get(cache, key)))).toEqual(keys);
+  });
+
   test("one that was wrong for a while does no harm when it is put right", async () => {
     const cache = start();
     for (const byMs of [HOUR_MS, -HOUR_MS, -2 * HOUR_MS, 2 * HOUR_MS, 300, -300]) {
