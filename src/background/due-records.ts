@@ -14,6 +14,8 @@ export interface DueRecords {
   begin(): void;
   /** Goes on with the round. True while it is not over, and waits for nobody. */
   goOn(): boolean;
+  /** Whether the round has records left to look at. */
+  isUnderWay(): boolean;
   giveUp(): void;
 }
 
@@ -54,6 +56,7 @@ export function createDueRecords(
       steps.rest();
       return false;
     },
+    isUnderWay: () => unseen !== null,
     giveUp() {
       due.found = [];
       unseen = null;

@@ -96,6 +96,8 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
       const next = new SettleBatch(kit, records, othersOf, () => {
         conclude(next);
         steps.begin();
+        // The round has waited for this answer, and should not wait for the next step as well.
+        while (due.found.length === 0 && !steps.isLong() && due.goOn());
         askNext();
         steps.end();
       });
@@ -202,7 +204,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     return {
       dropped,
       isMore: isMore || isLooking || (batch === null && due.found.length > 0),
-      isWaiting: early.isWaiting(),
+      isWaiting: early.isWaiting() || due.isUnderWay(),
     };
   };
 }
