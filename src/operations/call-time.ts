@@ -11,33 +11,40 @@ export interface CallTimeParts {
   readonly ownersOf: (key: string) => readonly string[];
 }
 
-export class CallTime {
+export class CallTime<Deadline extends number | undefined> {
   private readonly parts: CallTimeParts;
-  private readonly deadlineMs: number | undefined;
+  private readonly deadlineMs: Deadline;
   private readonly startMs: number;
   private readonly silent = new Set<string>();
   /** How many of a key's owners have to answer, as the last error said. */
   private needed = 0;
 
-  constructor(parts: CallTimeParts, deadlineMs: number | undefined) {
+  constructor(parts: CallTimeParts, deadlineMs: Deadline) {
     this.parts = parts;
     this.deadlineMs = deadlineMs;
     this.startMs = parts.clock.now().monoMs;
   }
 
-  /** What the next key has of the deadline, in whole milliseconds; undefined for the usual time. */
-  get leftMs(): number | undefined {
+  /**
+   * What the next key has of the deadline, in whole milliseconds; undefined for the usual time. It is at least 1, because 0 would
+   * be refused as a wrong argument.
+   */
+  get leftMs(): number | Deadline {
     const { deadlineMs } = this;
     // What is no deadline is refused with each key, as it is for a single one.
     if (deadlineMs === undefined || !(deadlineMs > 0)) return deadlineMs;
-    const passedMs = this.parts.clock.now().monoMs - this.startMs;
-    return passedMs === 0 ? deadlineMs : Math.max(0, Math.ceil(deadlineMs - passedMs));
+    const passedMs = this.passedMs();
+    return passedMs === 0 ? deadlineMs : Math.max(1, Math.ceil(deadlineMs - passedMs));
+  }
+
+  private passedMs(): number {
+    return this.parts.clock.now().monoMs - this.startMs;
   }
 
   /** Why the key need not be asked for any more; null if it may be answered. */
   refusalOf(key: string): UnavailableError | null {
     const { deadlineMs, silent, needed } = this;
-    if (deadlineMs !== undefined && deadlineMs > 0 && this.leftMs === 0) {
+    if (deadlineMs !== undefined && deadlineMs > 0 && this.passedMs() >= deadlineMs) {
       return new UnavailableError(
         `"${key}" was not asked for: the call was over after ${deadlineMs} ms; ask for fewer keys, or give it longer`,
       );

@@ -207,8 +207,7 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
     const time = new CallTime(parts, options?.deadlineMs);
     const left = (): Options | undefined => {
       if (options?.deadlineMs === undefined) return options;
-      // Nobody has a deadline of 0: the caller hears at once that the time is over.
-      return { ...options, deadlineMs: deadlineMs > 0 ? time.leftMs || 1 : deadlineMs };
+      return { ...options, deadlineMs: time.leftMs };
     };
     const { signal } = options ?? {};
     try {

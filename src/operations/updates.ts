@@ -102,7 +102,7 @@ export function createUpdates(
     }
 
     for (;;) {
-      const operation = client.begin("update", full, time.leftMs || 1);
+      const operation = client.begin("update", full, time.leftMs);
       const trail = { operation: operation.id, key: full };
       const events: WriteEvents<End> = {
         started: { type: "cache.update.started", ...trail },
@@ -121,7 +121,7 @@ export function createUpdates(
       const end = await counted(full, work);
       if (end.kind === "threw") throw end.error;
       if (end.kind !== "asks") return end.result;
-      asked = { text: end.text, isOver: await isDeleted(generations.now, end.tags, time.leftMs || 1) };
+      asked = { text: end.text, isOver: await isDeleted(generations.now, end.tags, time.leftMs) };
     }
   }
 

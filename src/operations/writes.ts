@@ -84,7 +84,7 @@ export function createWrites(
   ): Promise<void> {
     const time = new CallTime(parts, deadlineMs);
     const text = await tagged(generations.now, json, tags, deadlineMs);
-    await store(full, text, lifeMs, time.leftMs || 1);
+    await store(full, text, lifeMs, time.leftMs);
   }
 
   return {
@@ -127,11 +127,11 @@ export function createWrites(
       const time = new CallTime(parts, deadlineMs);
       let there = expected;
       for (;;) {
-        const { isSet, version, value } = await swap(full, there, encoded, lifeMs, time.leftMs || 1);
+        const { isSet, version, value } = await swap(full, there, encoded, lifeMs, time.leftMs);
         if (isSet) return { isSet, version };
         const { json, tags } = value === null ? { json: null } : decodeStored(value);
         if (json === null) return { isSet, version, value: undefined };
-        const isOver = tags !== undefined && (await isDeleted(generations.now, tags, time.leftMs || 1));
+        const isOver = tags !== undefined && (await isDeleted(generations.now, tags, time.leftMs));
         if (!isOver) return { isSet, version, value: values.decode<T>(json) };
         if (expected !== null) return { isSet, version, value: undefined };
         // Its tag was deleted, so there is no value, as was expected.
