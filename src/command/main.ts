@@ -17,6 +17,8 @@ export async function main(process: NodeJS.Process, start?: typeof startNode): P
     if (!isIncomplete) process.stderr.write(`cannot write the output: ${error.message}\n`);
     isIncomplete = true;
   });
+  // It may be on the same disk, and there is no other place to say so.
+  process.stderr.on("error", () => {});
   const [, program = "", ...args] = process.argv;
   await run(createApp(program, start), args, { process: process as ServerContext["process"] });
   const code = Number(process.exitCode ?? EXIT.ok);

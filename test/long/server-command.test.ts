@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { fileURLToPath } from "node:url";
 import { Redis } from "ioredis";
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, test, vi } from "vitest";
 import { TEST_IDENTITY } from "../support/certificates.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { connectRaw } from "../support/raw-client.ts";
@@ -115,6 +115,25 @@ describe("phyxius-cache", () => {
     const client = await connectRaw(Number(port));
     expect(await client.ask("GET", "k")).toMatch(/^-NOAUTH /);
     expect(await client.ask("AUTH", "of the file")).toBe("+OK\r\n");
+  });
+
+  test.runIf(process.platform === "linux")("goes on when its errors go to a full disk as well", async () => {
+    const [port = 0] = await freePorts(1);
+    const command = [
+      'exec "$0" "$@" > /dev/full 2>&1',
+      process.execPath,
+      program,
+      `--port=${port}`,
+      "--http-port=0",
+    ];
+    const child = spawn("sh", ["-c", ...command], { stdio: "ignore" });
+    started.push(child);
+    const client = await vi.waitFor(() => connectRaw(port), { timeout: 60_000, interval: 200 });
+    await vi.waitFor(async () => expect(await client.ask("SET", "k", "v")).toBe("+OK\r\n"), {
+      timeout: 60_000,
+    });
+    child.kill("SIGTERM");
+    expect((await once(child, "exit"))[0]).toBe(0);
   });
 
   test.runIf(process.platform === "linux")("goes on when the disk with its log is full", async () => {
