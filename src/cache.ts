@@ -283,12 +283,11 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
 
     background: node.background,
 
-    getStats: () => ({
-      ...reportStatistics(state.deref(), node.near?.report().hits ?? 0),
-      latencies: latencies.report(),
-      near: node.near?.report(),
-      unanswered: node.unanswered(),
-    }),
+    getStats() {
+      const near = node.near?.report();
+      const counts = reportStatistics(state.deref(), near?.hits ?? 0);
+      return Object.assign(counts, { latencies: latencies.report(), near, unanswered: node.unanswered() });
+    },
 
     getUsage: () => usageOf(node, resolved),
 

@@ -151,20 +151,29 @@ export function createInitialState(
   };
 }
 
-/** O(peers). Hits of near copies are counted elsewhere. */
+/** O(peers). Hits of near copies are counted elsewhere. Written out, for the same reason as {@link copyOf}. */
 export function reportStatistics(state: CacheState, nearHits: number): StatisticsReport {
-  const { failures, disk, failover, conflicts, policyErrors, stampsAhead, loading, ...counts } = state.stats;
+  const { stats } = state;
+  const { loading, stampsAhead, disk, failover, conflicts, policyErrors } = stats;
   return {
-    ...counts,
+    hits: stats.hits,
+    misses: stats.misses,
+    getErrors: stats.getErrors,
+    writes: stats.writes,
+    writeErrors: stats.writeErrors,
+    evictions: stats.evictions,
+    expirations: stats.expirations,
+    rejectedFrames: stats.rejectedFrames,
+    journalErrors: stats.journalErrors,
     ...(loading !== undefined && { loading }),
     ...(stampsAhead !== undefined && { stampsAhead }),
     ...(disk !== undefined && { disk }),
     ...(failover !== undefined && { failover }),
     ...(conflicts !== undefined && { conflicts }),
     ...(policyErrors !== undefined && { policyErrors }),
-    failures: counts.getErrors + counts.writeErrors,
-    failuresByKind: failures,
-    hitRate: hitRateOf(state.stats, nearHits),
+    failures: stats.getErrors + stats.writeErrors,
+    failuresByKind: stats.failures,
+    hitRate: hitRateOf(stats, nearHits),
     cacheSize: state.records.size,
     nodeCount: state.nodes.size,
     healthyNodes: state.nodes.count((node) => node.status === "healthy"),

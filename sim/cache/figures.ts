@@ -46,6 +46,7 @@ export function createFigures(
 ): Figures {
   const begunMs = nowMs();
   const health = { ...DEFAULT_HEALTH, ...settingsOf(plan).health };
+  const maxima = maximaOf(plan);
   const isOdd = (node: NodeInfo): boolean => hasFixedOwners && !isConsistent(node, health);
   const started = new Map<string, number>();
   const longestMs = new Map<string, number>();
@@ -95,15 +96,15 @@ export function createFigures(
         ["failures", stats.failures, stats.getErrors + stats.writeErrors],
         ["hits in a hundred reads", 100 * stats.hitRate, (100 * hits) / Math.max(1, hits + stats.misses)],
       ];
-      const maxima = maximaOf(plan);
       for (const { what, level, max } of cache.getUsage()) {
         if (what === "records") pairs.push(["records in use", level, records.size]);
         if (what === "values")
           pairs.push(["values in use", level, records.count(({ value }) => value !== null)]);
-        pairs.push([`the limit of "${what}"`, max, maxima[what] ?? max]);
+        const planned = maxima[what] ?? max;
+        if (planned !== max) pairs.push([`the limit of "${what}"`, max, planned]);
       }
       for (const kind of KIND_NAMES) {
-        pairs.push([`durations of "${kind}" that cannot be`, isPossible(stats, kind) ? 0 : 1, 0]);
+        if (!isPossible(stats, kind)) pairs.push([`durations of "${kind}" that cannot be`, 1, 0]);
       }
       return pairs.flatMap(([name, told, real]) => {
         const level = Math.abs(told - real);
