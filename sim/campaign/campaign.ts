@@ -5,6 +5,8 @@ import type { Executor } from "./executor.ts";
 import { countSeeds, type Job, type SeedRange, SEEDS_MAX } from "../registry/job.ts";
 import { type CampaignRow, createLedger, type Ledger, type SeedResults, type RowTiming } from "./ledger.ts";
 import { createLocalExecutor } from "./local-executor.ts";
+import type { Schedule } from "./schedule.ts";
+import { shareBudget } from "./share-budget.ts";
 import { tallyError } from "./tally.ts";
 import { createQueue, type Queue } from "./queue.ts";
 import { createWatchdog, type SlowRun, type Watchdog } from "./watchdog.ts";
@@ -15,13 +17,16 @@ export interface CampaignOptions {
   readonly seeds: SeedRange;
   /** The seeds to run here, if several machines share the campaign. Default: all. */
   readonly slice?: SeedRange | undefined;
-  /** Chooses the batches, in any order. By default they are all seeds of one job after the other. */
-  readonly batches?: Iterator<Batch, undefined> | undefined;
+  /** Chooses the batches. By default the jobs run one after the other, or share the time if there is a budget. */
+  readonly schedule?: Schedule | undefined;
   /** Any violation is a failure, whatever the policy promises. */
   readonly isStrict?: boolean | undefined;
-  /** Ends the campaign with this many failed seeds, counted job by job and seed by seed. */
+  /**
+   * Ends the campaign with this many failed seeds, counted job by job and seed by seed. If the jobs share the time, they
+   * count as they come.
+   */
   readonly failuresMax?: number | undefined;
-  /** Ends the campaign after this much real time. */
+  /** Ends the campaign after this much real time, which the jobs share. */
   readonly timeBudgetMs?: number | undefined;
   /** Ends a run after this much real time, and counts it as an error. Default: 60 s. */
   readonly runLimitMs?: number | undefined;
@@ -101,6 +106,7 @@ const STOP_PATIENCE_MS = 3000;
 /** Runs every job with every seed. */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignReport> {
   const { jobs, seeds, slice = seeds, isStrict = false, failuresMax = null } = options;
+  const { signal, timeBudgetMs } = options;
   const seedCount = countSeeds(slice);
   if (!(seedCount >= 1 && countSeeds(seeds) <= SEEDS_MAX)) {
     throw new RangeError(`a campaign has 1 to ${SEEDS_MAX} seeds, not ${countSeeds(seeds)}`);
@@ -108,20 +114,24 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
   const startedMs = performance.now();
   const executor = options.executor ?? (await createExecutor(options));
   const { control, slotCount } = executor;
+  const schedule =
+    options.schedule ??
+    (timeBudgetMs === undefined
+      ? null
+      : shareBudget(jobs, slice, () => slotCount * (timeBudgetMs - performance.now() + startedMs)));
   const ledger = createLedger({
     jobs,
     seeds: slice,
-    failuresMax,
+    failuresMax: schedule === null ? failuresMax : null,
     onRow: (row, timing) => options.onRow?.(row, timing),
   });
-  const batches = options.batches ?? batchesOf(jobs, slice, slotCount);
+  const batches = schedule ?? batchesOf(jobs, slice, slotCount);
   const queue = createQueue({ batches, jobs, seeds: slice, ledger });
   const watchdog = createWatchdog(control, slotCount, options.runLimitMs ?? RUN_LIMIT_MS);
   const stopper = createStopper(() => {
     queue.close();
     control.requestStop();
   });
-  const { signal, timeBudgetMs } = options;
   const onAbort = (): void => stopper.stop("signal");
   if (signal?.aborted === true) onAbort();
   else signal?.addEventListener("abort", onAbort, { once: true });
@@ -165,9 +175,13 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
 
   try {
     const batchMs = options.batchMs ?? BATCH_MS;
+    let failures = 0;
     const add = (jobIndex: number, results: SeedResults): void => {
       ledger.add(jobIndex, results);
+      schedule?.add(jobIndex, results);
       options.onResults?.(jobIndex, results);
+      failures += results.failedSeeds.length;
+      if (schedule !== null && failures >= (failuresMax ?? Infinity)) stopper.stop("failures");
     };
     const workshop = { jobs, seeds, queue, executor, ledger, add, watchdog, stopper, isStrict, batchMs };
     const slots = Array.from({ length: slotCount }, (_, slot) => runSlot(slot, workshop));

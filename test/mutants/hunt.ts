@@ -4,7 +4,10 @@ import { basename } from "node:path";
 import { loadRegressions } from "../../sim/cli/commands/run-regressions.ts";
 import { registry } from "../../sim/cli/known.ts";
 import { expectedViolations, rowFindings } from "../../sim/campaign/findings.ts";
-import { emptyTally, tallyError, tallyOutcome } from "../../sim/campaign/tally.ts";
+import { type JobTally, tallyError, tallyOutcome } from "../../sim/campaign/tally.ts";
+import { createSchedule, sameSeeds } from "../../sim/campaign/schedule.ts";
+import { compileLess } from "../../sim/cli/compile-less.ts";
+import type { Job } from "../../sim/registry/job.ts";
 import { expectationsFor } from "../../sim/check/measures/expectations.ts";
 import type { Violation } from "../../sim/contract/invariant.ts";
 import { holdGuards } from "../../sim/kernel/guards.ts";
@@ -12,10 +15,12 @@ import { optionsFor, planOf } from "../../sim/registry/registry.ts";
 import { replayRegression } from "../../sim/regressions/regressions.ts";
 import { runToItsEnd } from "../../sim/trace/determinism.ts";
 import { jobs } from "./rows.ts";
-import type { HuntRow, HuntRun, HuntStep, HuntTask } from "./steps.ts";
+import type { HuntRun, HuntStep, HuntTask } from "./steps.ts";
 import { asked } from "./switch.ts";
 
 // A process that hunts the mutant that is switched on in it.
+
+compileLess();
 
 const isExpected = expectedViolations(registry, false);
 
@@ -24,10 +29,19 @@ const processorMs = (): number => {
   return (user + system) / 1000;
 };
 
+const jobOf = (row: number): Job => jobs[row] as Job;
+
+/** A run, with what occurred in it. */
+type Done = HuntStep & { readonly tally: JobTally };
+
+function tell(step: HuntStep & Partial<Done>): void {
+  process.send?.({ ...step, tally: undefined });
+}
+
 /** Runs one seed of a row, and judges it as a campaign does. */
-async function step(row: number, seed: number): Promise<HuntStep> {
+async function step(row: number, seed: number): Promise<Done> {
   beginRun();
-  const job = jobs[row] as (typeof jobs)[number];
+  const job = jobOf(row);
   const { scenario, policy } = job;
   const { replication } = scenario.cluster;
   const startedMs = processorMs();
@@ -50,7 +64,7 @@ async function step(row: number, seed: number): Promise<HuntStep> {
     seed,
     foundBy: finding?.name ?? null,
     fingerprint: JSON.stringify(ending.fingerprint ?? `${ending.error.name} ${ending.error.message}`),
-    tally: { ...tally, behaviour: { ...tally.behaviour, transitions: [] } },
+    tally,
     ms: totalMs - startedMs,
     totalMs,
     asked: [...asked],
@@ -58,7 +72,7 @@ async function step(row: number, seed: number): Promise<HuntStep> {
 }
 
 async function repeat(runs: readonly HuntRun[]): Promise<void> {
-  for (const { row, seed } of runs) process.send?.(await step(row, seed));
+  for (const { row, seed } of runs) tell(await step(row, seed));
 }
 
 /** How often each row runs in a survey. */
@@ -76,7 +90,7 @@ async function survey({ scenarios, seeds }: Extract<HuntTask, { type: "survey" }
     for (let seed = 1; seed <= last; seed++) {
       asked.clear();
       for (const mutant of atStart) asked.add(mutant);
-      process.send?.(await step(row, seed));
+      tell(await step(row, seed));
     }
   }
 }
@@ -101,36 +115,30 @@ async function replayKept(): Promise<boolean> {
       ms: totalMs - startedMs,
       totalMs,
     };
-    process.send?.({ ...run, tally: emptyTally, asked: [...asked] } satisfies HuntStep);
+    tell({ ...run, asked: [...asked] });
     return true;
   }
   return false;
 }
 
-/**
- * The rows share the time by the weights of their scenarios, and short ones begin. If a patch is hunted, a row gets more
- * the more of its runs get to the changed lines.
- */
-async function hunt(rows: readonly HuntRow[], limitMs: number): Promise<void> {
-  const shares = rows.map(({ row, ms }) => {
-    const { weight } = (jobs[row] as (typeof jobs)[number]).scenario;
-    return { row, weight, ms, runs: 0, reaching: 0 };
-  });
+/** Rows have seeds of their own, as in `cache-sim hunt`. These are the same each time, so that runs can be compared. */
+const SEEDS_PER_ROW = 10_000;
+
+/** The rows share the time as in `cache-sim hunt`, which does not know where the defect is. */
+async function hunt(rows: readonly number[], limitMs: number): Promise<void> {
   if (await replayKept()) return;
-  let isReached = false;
-  const useOf = ({ runs, reaching }: (typeof shares)[number]): number =>
-    isReached ? (reaching + 1) / (runs + 1) : 1;
-  for (;;) {
-    const clocks = shares.map((share) => share.ms / share.weight / useOf(share));
-    const next = shares[clocks.indexOf(Math.min(...clocks))] as (typeof shares)[number];
+  const take = sameSeeds({ first: 1, last: SEEDS_PER_ROW });
+  const schedule = createSchedule(
+    rows.map((row) => ({ weight: jobOf(row).scenario.weight })),
+    (_count, index) => take(1, index),
+  );
+  for (let batch = schedule.next().value; batch !== undefined; batch = schedule.next().value) {
+    const { jobIndex, seeds } = batch;
+    const row = rows[jobIndex] as number;
     asked.clear();
-    const done = await step(next.row, ++next.runs);
-    next.ms += done.ms;
-    if (done.asked.length > 0) {
-      next.reaching++;
-      isReached = true;
-    }
-    process.send?.(done);
+    const done = await step(row, row * SEEDS_PER_ROW + seeds.first);
+    schedule.add(jobIndex, { seeds, tally: done.tally, busyMs: done.ms, failedSeeds: [] });
+    tell(done);
     if (done.foundBy !== null || done.totalMs >= limitMs) return;
   }
 }
@@ -143,6 +151,5 @@ async function workOf(task: HuntTask): Promise<void> {
   holdGuards();
   if (task.type === "repeat") return repeat(task.runs);
   if (task.type === "survey") return survey(task);
-  const rows = task.rows === "all" ? jobs.map((_, row) => ({ row, ms: 0 })) : task.rows;
-  return hunt(rows, task.limitMs);
+  return hunt(task.rows === "all" ? [...jobs.keys()] : task.rows, task.limitMs);
 }

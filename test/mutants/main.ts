@@ -60,7 +60,7 @@ const print = (text: string): void => void process.stdout.write(`${text}\n`);
 async function survey(): Promise<readonly HuntStep[]> {
   if (existsSync(SURVEY)) return JSON.parse(readFileSync(SURVEY, "utf8")) as HuntStep[];
   const steps: HuntStep[] = [];
-  print("looking which scenarios reach which code: about two minutes");
+  print("looking which scenarios reach which code: ten minutes of processor time, or more");
   const broken = await runMutant(null, { type: "survey" }, (step) => steps.push(step));
   const wrong = steps.find(({ foundBy }) => foundBy !== null);
   if (broken !== null) throw new Error(`the cache without a mutant ${broken}`);
@@ -81,7 +81,7 @@ const compare = createComparison((task, onStep) => runMutant(null, task, onStep)
 
 async function hunt(mutant: Mutant, steps: readonly HuntStep[], seconds: number): Promise<MutantResult> {
   const { number, ...place } = mutant;
-  const rows = [...new Map(steps.map(({ row, ms }) => [row, { row, ms }])).values()];
+  const rows = [...new Set(steps.map(({ row }) => row))];
   const done: HuntStep[] = [];
   const broken =
     rows.length === 0

@@ -10,9 +10,9 @@ const HELP = `npm run patches -- FILE... [FLAGS]
 Says how long the scenarios of cache-sim take to notice the changes of each patch, such as a defect that
 you have made on purpose. A patch is the output of "git diff". The sources stay as they are.
 
-All scenarios run under the policies that keep their promises, and share the time by their weights.
-Those that get to the changed lines more often have more of it. If no promise is broken, the runs are
-compared with those of the cache as it is, as "cache-sim compare" does, for up to the same time.
+It replays the regressions, and then searches as "cache-sim hunt" does, which does not know what has
+changed. If no promise is broken, the runs are compared with those of the cache as it is, as
+"cache-sim compare" does, for up to the same time.
 
   --compare    compares runs as they end, and spends half of the time on that
   --seconds N  processor time for each patch (300)

@@ -1,8 +1,5 @@
-import { campaignJobs } from "../../sim/cli/commands/campaign-jobs.ts";
+import { campaignJobs, POLICIES_SOUND } from "../../sim/cli/commands/campaign-jobs.ts";
 import { scenarioFiles } from "../../sim/cli/scenario-files.ts";
 
-/** Those that keep what they promise, so that whatever breaks was broken by a mutant. */
-export const POLICIES = ["abd", "quorum", "async-primary", "paxos"];
-
-/** All scenarios under these policies. */
-export const jobs = campaignJobs(scenarioFiles([], process.cwd()), POLICIES, process.cwd());
+/** All scenarios under the policies that keep their promises, so that whatever breaks was broken by a mutant. */
+export const jobs = campaignJobs(scenarioFiles([], process.cwd()), POLICIES_SOUND, process.cwd());

@@ -1,28 +1,21 @@
 import { fork } from "node:child_process";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { JobTally } from "../../sim/campaign/tally.ts";
 import { MUTANT } from "./switch.ts";
 
 /** What a process is to do. */
 export type HuntTask =
   /** Look for the defect in these rows, for so much processor time. */
-  | { readonly type: "hunt"; readonly rows: readonly HuntRow[] | "all"; readonly limitMs: number }
+  | { readonly type: "hunt"; readonly rows: readonly number[] | "all"; readonly limitMs: number }
   /** Run all rows, or those of some scenarios, with a few seeds each, whatever they find. */
   | { readonly type: "survey"; readonly scenarios?: readonly string[]; readonly seeds?: number }
   /** Make these runs, whatever they find. */
   | { readonly type: "repeat"; readonly runs: readonly HuntRun[] };
 
-/** A seed of a row. */
+/** A seed of a row, which is a scenario under a policy. */
 export interface HuntRun {
   readonly row: number;
   readonly seed: number;
-}
-
-/** A scenario under a policy, and how long a run of it takes. */
-export interface HuntRow {
-  readonly row: number;
-  readonly ms: number;
 }
 
 /** What the process tells after each run. */
@@ -39,8 +32,6 @@ export interface HuntStep {
   readonly ms: number;
   /** Processor time of the process so far. */
   readonly totalMs: number;
-  /** What occurred in it, without the transitions. */
-  readonly tally: JobTally;
   /** The mutants that the code has asked for, if none is on. */
   readonly asked: readonly number[];
 }

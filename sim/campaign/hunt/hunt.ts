@@ -4,10 +4,9 @@ import type { Finding, IsExpected } from "../findings.ts";
 import { rowFindings } from "../findings.ts";
 import { rowOf, type SeedResults } from "../ledger.ts";
 import { type Job, SEEDS_MAX, type Shard } from "../../registry/job.ts";
-import { noBehaviour } from "../behaviour-tally.ts";
+import { createSchedule } from "../schedule.ts";
 import { createHuntLedger, type EarlierHunt } from "./hunt-ledger.ts";
 import { createHuntSeeds } from "./hunt-seeds.ts";
-import { createSchedule } from "./schedule.ts";
 
 export interface HuntOptions {
   readonly jobs: readonly Job[];
@@ -46,10 +45,8 @@ export function createHunt({ jobs, isStrict, isExpected, shard, earlier }: HuntO
   const ledger = createHuntLedger(jobs, earlier);
   const seeds = createHuntSeeds(shard, earlier?.lastSeed ?? 0);
   const behaviours = ledger.behaviours();
-  const claims = jobs.map(({ scenario: { weight } }, index) => {
-    return { weight, behaviour: behaviours[index] ?? noBehaviour };
-  });
-  const schedule = createSchedule(claims, seeds);
+  const claims = jobs.map(({ scenario: { weight } }, index) => ({ weight, behaviour: behaviours[index] }));
+  const schedule = createSchedule(claims, (count) => seeds.take(count));
   const failures = new Set(earlier?.findings.flatMap(failureName));
   let workerCount = 0;
 
@@ -68,16 +65,16 @@ export function createHunt({ jobs, isStrict, isExpected, shard, earlier }: HuntO
         jobs,
         isStrict,
         seeds: { first: seeds.last + 1, last: seeds.last + SEEDS_MAX },
-        batches: schedule,
+        schedule,
         signal: AbortSignal.any(signals),
         onResults(jobIndex, results) {
-          schedule.add(jobIndex, results);
           ledger.add(jobIndex, results);
           const known = failures.size;
           for (const name of failuresIn(jobs[jobIndex] as Job, results)) failures.add(name);
           if (failures.size > known) failed.abort();
         },
       });
+      schedule.abandonOpen();
     },
     report: () => ledger.report(seeds.last, workerCount, performance.now() - startedMs),
     get seedCount() {

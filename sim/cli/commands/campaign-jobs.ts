@@ -13,7 +13,10 @@ export interface FileJob extends Job {
 }
 
 /** A baseline that breaks, and a sound policy that must not. */
-const POLICIES_USUAL = ["naive", "abd"];
+export const POLICIES_USUAL = ["naive", "abd"];
+
+/** Those that keep what they promise. Whoever looks for defects of the cache needs all of them. */
+export const POLICIES_SOUND = ["abd", "quorum", "async-primary", "paxos"];
 
 /**
  * Every scenario under every policy, in the order given. Throws a UsageError with everything that is wrong with
@@ -21,12 +24,14 @@ const POLICIES_USUAL = ["naive", "abd"];
  *
  * @param policies those of the command line; when there are none, each scenario's own
  * @param tags of which a scenario needs one; none asks for none
+ * @param usual the policies of a scenario that has none of its own
  */
 export function campaignJobs(
   files: readonly string[],
   policies: readonly string[],
   cwd: string,
   tags: readonly string[] = [],
+  usual: readonly string[] = POLICIES_USUAL,
 ): FileJob[] {
   const problems = policies.flatMap((policy) => policyProblems("--policy", policy));
   const fileByName = new Map<string, string>();
@@ -42,7 +47,7 @@ export function campaignJobs(
       );
     }
     fileByName.set(scenario.name, file);
-    const own = scenario.policies ?? POLICIES_USUAL;
+    const own = scenario.policies ?? usual;
     if (policies.length === 0)
       problems.push(...own.flatMap((policy) => policyProblems(`${file} policies`, policy)));
     const wanted = (policies.length > 0 ? policies : own).map((policy) => policyPath(policy, cwd));

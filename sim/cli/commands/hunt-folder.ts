@@ -8,6 +8,7 @@ import type { Job, Shard } from "../../registry/job.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";
+import { POLICIES_SOUND, POLICIES_USUAL } from "./campaign-jobs.ts";
 import { documentIn } from "./document-file.ts";
 import { type HuntLock, lockHunt } from "./hunt-lock.ts";
 import { requireFolder } from "./prepare-campaign.ts";
@@ -27,20 +28,46 @@ interface HuntFolderOptions {
   readonly shard: Shard | null;
   readonly jobs: readonly Job[];
   readonly isStrict: boolean;
+  readonly earlier: CampaignDocument | null;
+}
+
+function reportFile(folder: string, shard: Shard | null): string {
+  return join(folder, `${nameOf(shard)}.json`);
+}
+
+function nameOf(shard: Shard | null): string {
+  return shard === null ? "campaign" : `shard-${shard.index}`;
+}
+
+/** The report of the hunt in a folder. Null if there is none. */
+export function earlierHunt(folder: string, shard: Shard | null): CampaignDocument | null {
+  requireFolder("--folder", folder);
+  const file = reportFile(folder, shard);
+  return existsSync(file) ? documentIn(file) : null;
+}
+
+/** The policies of a hunt that names none. Earlier releases took those of `run`, and such a hunt goes on with them. */
+export function usualPolicies(earlier: CampaignDocument | null): readonly string[] {
+  const jobs = earlier?.campaign.jobs ?? [];
+  const policiesOf = (name: string): string[] =>
+    jobs.flatMap(({ scenario, policy }) => (scenario === name ? [policy] : []));
+  const lists = new Set(jobs.map(({ scenario }) => policiesOf(scenario).join()));
+  return lists.has(POLICIES_USUAL.join()) && !lists.has(POLICIES_SOUND.join())
+    ? POLICIES_USUAL
+    : POLICIES_SOUND;
 }
 
 /** Throws a UsageError if the folder has another hunt, or if one is running there. */
-export async function openHunt({ folder, shard, jobs, isStrict }: HuntFolderOptions): Promise<HuntFolder> {
-  requireFolder("--folder", folder);
+export async function openHunt(options: HuntFolderOptions): Promise<HuntFolder> {
+  const { folder, shard, jobs, isStrict, earlier } = options;
   try {
     await makeFolder(folder);
   } catch (error) {
     throw new UsageError([writeProblem(folder, error)]);
   }
-  const name = shard === null ? "campaign" : `shard-${shard.index}`;
-  const file = join(folder, `${name}.json`);
+  const name = nameOf(shard);
+  const file = reportFile(folder, shard);
   const page = join(folder, shard === null ? "index.html" : `${name}.html`);
-  const earlier = existsSync(file) ? documentIn(file) : null;
   if (earlier !== null) {
     const { campaign } = earlier;
     const now = { ...campaign, ...identify(jobs, null, isStrict), isStrict, shard };

@@ -32,11 +32,16 @@ export interface PreparedCampaign {
   readonly invariantFiles: readonly string[];
 }
 
-/** Loads everything that the command line names. Throws a UsageError with all that is wrong. */
+/**
+ * Loads everything that the command line names. Throws a UsageError with all that is wrong.
+ *
+ * @param usual the policies to run if neither the command line nor a scenario names any
+ */
 export async function prepareCampaign(
   { process }: CliContext,
   flags: JobFlags,
   words: readonly string[],
+  usual?: readonly string[],
 ): Promise<PreparedCampaign> {
   const { stderr } = process;
   const cwd = process.cwd();
@@ -47,7 +52,7 @@ export async function prepareCampaign(
   const recordings = createRecordings();
   const drawn: FileJob[] = [];
   const { strategy, release } = flags;
-  const found = campaignJobs(scenarioFiles(words, cwd), policies, cwd, flags.tag);
+  const found = campaignJobs(scenarioFiles(words, cwd), policies, cwd, flags.tag, usual);
   const scenarios = withGivenReleases(
     found.map((job) => job.scenario),
     release,

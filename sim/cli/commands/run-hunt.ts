@@ -17,7 +17,7 @@ import { catchInterrupt } from "../interrupt.ts";
 import { slowRunText } from "../progress.ts";
 import { UsageError } from "../usage-error.ts";
 import type { HuntFlags } from "./hunt-command.ts";
-import { type HuntFolder, openHunt } from "./hunt-folder.ts";
+import { earlierHunt, type HuntFolder, openHunt, usualPolicies } from "./hunt-folder.ts";
 import { createHuntStatus } from "./hunt-status.ts";
 import { keepCauses } from "./keep-causes.ts";
 import { prepareCampaign, type PreparedCampaign } from "./prepare-campaign.ts";
@@ -45,7 +45,8 @@ export async function runHunt(
 ): Promise<ExitCode> {
   const { stdout } = context.process;
   const { folder, strict: isStrict, shard = null } = flags;
-  const prepared = await prepareCampaign(context, flags, words);
+  const earlier = earlierHunt(folder, shard);
+  const prepared = await prepareCampaign(context, flags, words, usualPolicies(earlier));
   const { jobs, registry } = prepared;
   if (jobs.some(({ scenario }) => scenario.strategy === GUIDED)) {
     const advice = "use random, pct or portfolio here, and guided with `cache-sim run`";
@@ -53,8 +54,7 @@ export async function runHunt(
       `a hunt cannot have the strategy guided, which needs seeds in their order: ${advice}`,
     ]);
   }
-  const files = await openHunt({ folder, shard, jobs, isStrict });
-  const { earlier } = files;
+  const files = await openHunt({ folder, shard, jobs, isStrict, earlier });
   const hunt = createHunt({
     jobs,
     isStrict,

@@ -9,7 +9,8 @@ import { tag, workers, runLimit } from "./campaign-parameters.ts";
 
 export const huntHelp: HelpText = {
   intro: `Runs new seeds for hours, until you stop it or its time is up. Scenarios and
-policies that still show new behaviour get most of the time.
+policies that still show new behaviour get most of the time. If you name no
+policy, it runs all that promise something: abd, quorum, async-primary, paxos.
 
 The folder has what was found:
   index.html          the report so far, written anew at least every minute

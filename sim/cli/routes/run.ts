@@ -24,7 +24,7 @@ export const runHelp: HelpText = {
   intro: `Runs each scenario under each policy with each seed.
 
   cache-sim run          runs your folder scenarios/, or if there is none all
-                         scenarios of cache-sim, which takes about a minute on
+                         scenarios of cache-sim, which takes several minutes on
                          two idle cores; prints a short summary
   cache-sim run '*'      runs both
   cache-sim run NAME...  prints a row for each policy, and its violations
@@ -44,9 +44,12 @@ SEEDS
 
 The report depends on the scenarios, policies and seeds only, not on the number
 of workers; timings have a section of their own. --max-failures counts scenario
-by scenario, seed by seed. If --time-budget ends the campaign, the report is
-marked partial. With --baseline, an earlier JSON report, only new problems fail,
-and the output names what happens no longer, or clearly more or less often.
+by scenario, seed by seed. With --baseline, an earlier JSON report, only new
+problems fail, and the output names what happens no longer, or clearly more or
+less often.
+
+With --time-budget, all scenarios and policies share the time, and failures
+count as they come. If the time ends the campaign, the report is marked partial.
 
 SEVERAL MACHINES
   --shard 3/8     the third of eight parts of the seeds; merge joins the reports

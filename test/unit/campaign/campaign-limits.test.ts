@@ -108,6 +108,35 @@ test("a time budget ends a campaign with what it has", async () => {
   expect(report.rows[0]?.tally.seedCount).toBeLessThan(1_000_000);
 });
 
+describe("a campaign with a time budget", () => {
+  const endless = { seeds: { first: 1, last: 1_000_000 }, timeBudgetMs: 600_000 };
+
+  test("gets to its last job before the first has had all seeds", async () => {
+    const stop = new AbortController();
+    const onResults = (jobIndex: number): void => void (jobIndex === 1 && stop.abort());
+    const { rows } = await campaign("central", { ...endless, onResults, signal: stop.signal });
+    expect(rows.map(({ isComplete }) => isComplete)).toEqual([false, false]);
+  });
+
+  test("ends with a failure of its last job", async () => {
+    const jobs = ["central", "throwing"].map((policy) => ({ scenario: toyScenario("one"), policy }));
+    const { rows, stoppedBy } = await campaign("central", { ...endless, jobs, failuresMax: 1 });
+    expect(stoppedBy).toBe("failures");
+    expect(rows[1]?.tally.errors[0]).toMatchObject({ seed: 3 });
+  });
+
+  test.each(["random", "guided"])(
+    "has the rows of one without it, if the time is enough: %s",
+    async (strategy) => {
+      const jobs = scenarios.map((scenario) => ({ scenario: { ...scenario, strategy }, policy: "central" }));
+      const options = { jobs, seeds: { first: 1, last: 40 } };
+      const shared = await campaign("central", { ...options, timeBudgetMs: 600_000 });
+      expect(shared.rows).toEqual((await campaign("central", options)).rows);
+      expect(shared.isComplete).toBe(true);
+    },
+  );
+});
+
 test("a time budget that is longer than any timer does not end a campaign at once", async () => {
   const report = await campaign("central", { timeBudgetMs: 2_592_000_000 });
   expect(report).toMatchObject({ isComplete: true, stoppedBy: null });

@@ -1,11 +1,10 @@
 import { expect, test } from "vitest";
-import { emptyTally } from "../../../sim/campaign/tally.ts";
 import { createComparison } from "../../mutants/differing.ts";
 import type { HuntRun, HuntStep } from "../../mutants/steps.ts";
 
 function stepOf({ row, seed }: HuntRun, fingerprint: string, asked: readonly number[] = []): HuntStep {
   const run = { row, seed, scenario: `s${row}`, policy: "abd", foundBy: null, ms: 100, totalMs: 100 };
-  return { ...run, fingerprint, asked, tally: emptyTally };
+  return { ...run, fingerprint, asked };
 }
 
 test("runs that got to the changed code are compared, one of each scenario first", async () => {

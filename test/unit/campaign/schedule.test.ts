@@ -1,10 +1,8 @@
 import { expect, test } from "vitest";
-import { noBehaviour } from "../../../../sim/campaign/behaviour-tally.ts";
-import type { Batch } from "../../../../sim/campaign/batches.ts";
-import { createHuntSeeds } from "../../../../sim/campaign/hunt/hunt-seeds.ts";
-import { createSchedule } from "../../../../sim/campaign/hunt/schedule.ts";
-import { emptyTally } from "../../../../sim/campaign/tally.ts";
-import { countSeeds } from "../../../../sim/registry/job.ts";
+import type { Batch } from "../../../sim/campaign/batches.ts";
+import { createSchedule, sameSeeds } from "../../../sim/campaign/schedule.ts";
+import { emptyTally } from "../../../sim/campaign/tally.ts";
+import { countSeeds } from "../../../sim/registry/job.ts";
 
 interface Toy {
   readonly weight?: number;
@@ -16,8 +14,8 @@ interface Toy {
 /** Runs batches one after the other for so long. @returns the time that each job got */
 function shareOut(toys: readonly Toy[], forMs: number): number[] {
   const schedule = createSchedule(
-    toys.map(({ weight = 1 }) => ({ weight, behaviour: noBehaviour })),
-    createHuntSeeds({ index: 1, count: 1 }, 0),
+    toys.map(({ weight = 1 }) => ({ weight })),
+    sameSeeds({ first: 1, last: 1_000_000 }),
   );
   const seedsDone = toys.map(() => 0);
   const times = toys.map(() => 0);
@@ -72,4 +70,33 @@ test("a job whose runs show new behaviour again gets time again", () => {
   const late: Toy = { msPerSeed: 20, shown: (seeds) => 50 + Math.max(0, seeds - 1000) / 50 };
   const [wasted = 0, used = 0] = shareOut([finished, late], 1_200_000);
   expect(used).toBeGreaterThan(4 * wasted);
+});
+
+test("a job with long runs gets no more than its share in the first minute either", () => {
+  const slow: Toy = { ...finished, msPerSeed: 5000 };
+  const [first = 0, ...others] = shareOut([slow, ...Array.from({ length: 11 }, () => finished)], 60_000);
+  expect(first).toBe(5000);
+  expect(Math.min(...others)).toBeGreaterThan(4000);
+});
+
+test("jobs of greater weight begin", () => {
+  expect(shareOut([finished, { ...finished, weight: 2 }], 1)).toEqual([0, 20]);
+});
+
+test("each job gets each of its seeds once, in their order, and then the schedule ends", () => {
+  const schedule = createSchedule([{ weight: 1 }, { weight: 7 }], sameSeeds({ first: 11, last: 310 }));
+  const taken: number[][] = [[], []];
+  for (let { value } = schedule.next(); value !== undefined; { value } = schedule.next()) {
+    const { jobIndex, seeds } = value;
+    const seedCount = countSeeds(seeds);
+    for (let seed = seeds.first; seed <= seeds.last; seed++) taken[jobIndex]?.push(seed);
+    schedule.add(jobIndex, {
+      seeds,
+      tally: { ...emptyTally, seedCount },
+      busyMs: seedCount,
+      failedSeeds: [],
+    });
+  }
+  const all = Array.from({ length: 300 }, (_, index) => 11 + index);
+  expect(taken).toEqual([all, all]);
 });
