@@ -26,6 +26,23 @@ describe("cache-sim bugs", () => {
     });
   });
 
+  test("compares strategies, with a row for each, and counts a defect once", async () => {
+    const { code, stdout } = await cli([
+      ...quick,
+      "--bug",
+      "18",
+      "--strategy",
+      "random",
+      "--strategy",
+      "pct",
+    ]);
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/^ 18 {2}mean-of-nothing, pct +2 of 2 /m);
+    expect(stdout).toMatch(/^random +2 of 2 +2 .* 1\.00 +-$/m);
+    expect(stdout).toMatch(/^pct +2 of 2 +2 /m);
+    expect(stdout).toMatch(/^1 of 1 defect found in every range/m);
+  });
+
   test("hunts all of them in one scenario", async () => {
     const { code, stdout } = await cli([
       ...quick,

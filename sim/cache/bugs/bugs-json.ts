@@ -1,11 +1,14 @@
 import type { BugReport } from "./hunt-all.ts";
+import { scoreStrategies } from "./strategy-scores.ts";
 import { isFound, type Spread, tallyHunts } from "./tally-hunts.ts";
 
 /** The results of a hunt as data, with every range. Infinite numbers become null. */
 export function bugsDocument(reports: readonly BugReport[], isComplete: boolean): object {
+  const strategies = scoreStrategies(reports);
   return {
     version: 1,
     isComplete,
+    ...(strategies.length > 1 && { strategies }),
     bugs: reports.map((report) => {
       const { id, name, defect, schedule, base, scenario, expected } = report.bug;
       const { brokenBy, seeds, ms, operations, faults, ...tally } = tallyHunts(report);
@@ -16,6 +19,7 @@ export function bugsDocument(reports: readonly BugReport[], isComplete: boolean)
         schedule,
         base,
         scenario,
+        strategy: report.strategy,
         expected,
         isFound: isFound(tallyHunts(report)),
         ...tally,

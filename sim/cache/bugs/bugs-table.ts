@@ -1,7 +1,8 @@
 import type { Bug } from "./bug.ts";
 import type { BugReport } from "./hunt-all.ts";
+import { scoreStrategies } from "./strategy-scores.ts";
 import { type BugTally, isFound, type Spread, tallyHunts } from "./tally-hunts.ts";
-import { type Column, tableLine } from "../../report/text/columns.ts";
+import { alignedLines, type Column, tableLine } from "../../report/text/columns.ts";
 import type { Page } from "../../report/text/page.ts";
 import { count, counted, span } from "../../report/text/units.ts";
 import { visible } from "../../report/text/visible.ts";
@@ -15,8 +16,16 @@ export interface BugsTable {
 
 const TITLES = ["id", "defect", "found", "seeds", "p90", "time", "p90", "operations", "faults", "broken by"];
 
-export function createBugsTable(bugs: readonly Bug[], { style }: Page): BugsTable {
-  const nameWidth = Math.max(...bugs.map(({ name }) => name.length), "defect".length);
+/** @param strategies if there are several, each defect has a row for each */
+export function createBugsTable(
+  bugs: readonly Bug[],
+  strategies: readonly string[],
+  { style }: Page,
+): BugsTable {
+  const nameOf = ({ name }: Bug, strategy = ""): string =>
+    strategies.length > 1 ? `${name}, ${strategy}` : name;
+  const names = bugs.flatMap((bug) => ["", ...strategies].map((strategy) => nameOf(bug, strategy)));
+  const nameWidth = Math.max(...names.map(({ length }) => length), "defect".length);
   const columns: readonly Column[] = [
     { width: 3, align: "right" },
     { width: nameWidth, align: "left" },
@@ -45,7 +54,7 @@ export function createBugsTable(bugs: readonly Bug[], { style }: Page): BugsTabl
       const isGood = isFound(tally);
       const cells = [
         { text: String(bug.id) },
-        { text: visible(bug.name) },
+        { text: visible(nameOf(bug, report.strategy)) },
         { text: `${found} of ${ranges}`, set: isGood ? style.good : style.bad },
         ...[seeds.median, seeds.p90].map((value) => ({ text: numberText(value, count) })),
         ...[ms.median, ms.p90].map((value) => ({ text: numberText(value, span) })),
@@ -94,16 +103,46 @@ const LEGEND =
 export function renderBugsSummary(reports: readonly BugReport[], isComplete: boolean, page: Page): string[] {
   const { style, width } = page;
   const tallies = reports.filter(({ hunts }) => hunts.length > 0).map(tallyHunts);
-  const found = tallies.filter(isFound).length;
-  const quick = tallies.filter(({ seeds }) => seeds.median <= QUICK_SEEDS).length;
+  const bugs = [...new Set(reports.map(({ bug }) => bug))];
+  /** For how many defects it holds under every strategy. */
+  const countBugs = (holds: (tally: BugTally) => boolean): number =>
+    bugs.filter((bug) => reports.every((report) => report.bug !== bug || holds(tallyHunts(report)))).length;
+  const found = countBugs(isFound);
+  const quick = countBugs(({ seeds }) => seeds.median <= QUICK_SEEDS);
   const soundRuns = tallies.reduce((sum, tally) => sum + tally.soundRuns, 0);
   const alarms = tallies.reduce((sum, { falseAlarms }) => sum + falseAlarms.length, 0);
   const text =
-    `${found} of ${counted(reports.length, "defect")} found in every range, ${quick} of them within ${QUICK_SEEDS} ` +
+    `${found} of ${counted(bugs.length, "defect")} found in every range, ${quick} of them within ${QUICK_SEEDS} ` +
     `seeds in the middle; ${counted(alarms, "false alarm")} in ${counted(soundRuns, "run")} without them` +
     (isComplete ? "" : "; INTERRUPTED: this is what was complete by then");
-  const set = isComplete && found === reports.length ? style.good : style.bad;
-  return [...indented(wrap(LEGEND, width).map(style.faint), ""), "", ...wrap(text, width).map(set)];
+  const set = isComplete && found === bugs.length ? style.good : style.bad;
+  const legend = indented(wrap(LEGEND, width).map(style.faint), "");
+  return [...legend, "", ...strategyLines(reports, page), ...wrap(text, width).map(set)];
+}
+
+const STRATEGY_LEGEND =
+  "seeds, time: of all hunts together. ratio: the time of a hunt divided by that of the first strategy, as a geometric " +
+  "mean. A strategy is faster only if its whole interval is below 1.";
+
+/** Nothing unless there are several strategies. */
+function strategyLines(reports: readonly BugReport[], { style, width }: Page): string[] {
+  const scores = scoreStrategies(reports);
+  if (scores.length < 2) return [];
+  const rows = scores.map(({ strategy, hunts, found, seeds, ms, ratio }, index) => [
+    strategy,
+    `${found} of ${hunts}`,
+    count(seeds),
+    span(ms),
+    ratio?.mean.toFixed(2) ?? "-",
+    (index === 0 ? null : ratio?.interval)?.map((end) => end.toFixed(2)).join(" to ") ?? "-",
+  ]);
+  const [titles = "", ...lines] = alignedLines(
+    [["strategy", "found", "seeds", "time", "ratio", "95 % interval"], ...rows].map((row) =>
+      row.map((text) => ({ text })),
+    ),
+    ["left", "left", "right", "right", "right", "left"],
+  );
+  return [style.faint(titles), ...lines, "", ...wrap(STRATEGY_LEGEND, width).map(style.faint), ""];
 }
 
 /** Three quarters of the defects should be found within this many seeds. */

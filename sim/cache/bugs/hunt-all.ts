@@ -13,9 +13,11 @@ export function rangeOf(index: number, seedsMax: number): SeedRange {
   return { first, last: first + seedsMax - 1 };
 }
 
-/** The results of all hunts for one defect. */
+/** The results of all hunts for one defect with one strategy. */
 export interface BugReport {
   readonly bug: Bug;
+  /** Undefined for that of the scenario. */
+  readonly strategy?: string | undefined;
   /** In the order of the ranges. There are fewer if the hunt was stopped. */
   readonly hunts: readonly Hunt[];
 }
@@ -23,12 +25,14 @@ export interface BugReport {
 export interface HuntAllOptions {
   readonly bugs: readonly Bug[];
   readonly scenarioOf: (bug: Bug) => Scenario;
+  /** Each of them hunts in every range. Default: that of the scenario. */
+  readonly strategies?: readonly string[] | undefined;
   readonly ranges: number;
   /** The most seeds to run in each range. */
   readonly seedsMax: number;
   readonly hunters: Hunters;
   readonly signal?: AbortSignal | undefined;
-  /** Called with each defect once it and all before it are complete. */
+  /** Called with each report once it and all before it are complete. */
   readonly onBug?: ((report: BugReport) => void) | undefined;
   readonly onHunt?: ((done: number, total: number) => void) | undefined;
 }
@@ -36,29 +40,30 @@ export interface HuntAllOptions {
 /** Hunts every defect in every range. If it is stopped, it returns the complete results. */
 export async function huntAll(options: HuntAllOptions): Promise<readonly BugReport[]> {
   const { bugs, scenarioOf, ranges, seedsMax, hunters, signal } = options;
+  const strategies: readonly (string | undefined)[] = options.strategies ?? [undefined];
+  const rows = bugs.flatMap((bug) => strategies.map((strategy): Row => ({ bug, strategy, hunts: [] })));
+  // Strategies take turns, each first in another range, so that a busy machine or cold code slows all of them alike.
   const tasks = bugs.flatMap((bug) => {
-    const scenario = scenarioOf(bug);
-    return Array.from({ length: ranges }, (_, index) => ({ bug, scenario, seeds: rangeOf(index, seedsMax) }));
+    const own = rows.filter((row) => row.bug === bug);
+    return Array.from({ length: ranges }, (_, range) =>
+      own.map((_row, place) => ({ row: own[(place + range) % own.length] as Row, range })),
+    ).flat();
   });
-  const hunts: (Hunt | undefined)[] = tasks.map(() => undefined);
-  let next = 0;
+  const left = tasks.values();
   let done = 0;
   let told = 0;
 
-  const reportOf = (index: number): BugReport => ({
-    bug: bugs[index] as Bug,
-    hunts: hunts
-      .slice(index * ranges, (index + 1) * ranges)
-      .flatMap((hunt) => (hunt?.isComplete === true ? [hunt] : [])),
-  });
+  const isComplete = (row: Row | undefined): row is Row =>
+    row !== undefined && reportOf(row).hunts.length === ranges;
 
   async function work(): Promise<void> {
-    for (let place = next++; place < tasks.length; place = next++) {
+    for (const { row, range } of left) {
       if (signal?.aborted === true) return;
-      const { bug, scenario, seeds } = tasks[place] as (typeof tasks)[number];
-      hunts[place] = await hunters.hunt({ bug: bug.name, scenario, seeds });
+      const { bug, strategy } = row;
+      const scenario = { ...scenarioOf(bug), ...(strategy !== undefined && { strategy }) };
+      row.hunts[range] = await hunters.hunt({ bug: bug.name, scenario, seeds: rangeOf(range, seedsMax) });
       options.onHunt?.(++done, tasks.length);
-      while (told < bugs.length && reportOf(told).hunts.length === ranges) options.onBug?.(reportOf(told++));
+      for (let next = rows[told]; isComplete(next); next = rows[++told]) options.onBug?.(reportOf(next));
     }
   }
 
@@ -69,5 +74,14 @@ export async function huntAll(options: HuntAllOptions): Promise<readonly BugRepo
   } finally {
     signal?.removeEventListener("abort", stop);
   }
-  return bugs.map((_, index) => reportOf(index));
+  return rows.map(reportOf);
+}
+
+/** A report while its hunts run: those that have ended are at the places of their ranges. */
+interface Row extends Omit<BugReport, "hunts"> {
+  readonly hunts: Hunt[];
+}
+
+function reportOf({ hunts, ...row }: Row): BugReport {
+  return { ...row, hunts: hunts.filter(({ isComplete }) => isComplete) };
 }

@@ -24,7 +24,7 @@ export interface BugsFlags {
   readonly ranges: number;
   readonly maxSeeds: number;
   readonly scenario?: string;
-  readonly strategy?: string;
+  readonly strategy?: readonly string[];
   readonly workers?: number;
   readonly json: boolean;
 }
@@ -36,11 +36,10 @@ async function huntBugs(context: CliContext, flags: BugsFlags): Promise<ExitCode
   const bank = await loadBank(builtModule("bugs"));
   const bugs = chosen(bank.bugs, flags.bug ?? []);
   const fileOf = scenarioFinder(flags.scenario, process.cwd());
-  const scenarios = new Map(
-    bugs.map((bug) => [bug, withStrategy(readFor(bug, bank, fileOf(bug)), flags.strategy)]),
-  );
+  const scenarios = new Map(bugs.map((bug) => [bug, readFor(bug, bank, fileOf(bug))]));
+  const strategies = [...new Set(flags.strategy)];
   const page = pageFor(stdout, process.env);
-  const table = createBugsTable(bugs, page);
+  const table = createBugsTable(bugs, strategies, page);
   const hunters = startHunters(builtModule("bugs"), flags.workers ?? availableParallelism());
   const interrupt = catchInterrupt(process, takeOver);
   const clear = (): void => void (stderr.isTTY && stderr.write("\r\u001b[K"));
@@ -54,6 +53,7 @@ async function huntBugs(context: CliContext, flags: BugsFlags): Promise<ExitCode
     const reports = await huntAll({
       bugs,
       scenarioOf: (bug) => scenarios.get(bug) as Scenario,
+      strategies: strategies.length === 0 ? undefined : strategies,
       ranges: flags.ranges,
       seedsMax: flags.maxSeeds,
       hunters,
@@ -105,10 +105,6 @@ function isMeant({ id, name }: Bug, word: string): boolean {
     from = at + part.length;
   }
   return from === name.length;
-}
-
-function withStrategy(scenario: Scenario, strategy: string | undefined): Scenario {
-  return strategy === undefined ? scenario : { ...scenario, strategy };
 }
 
 /** @param word one scenario for all defects, instead of each one's own */

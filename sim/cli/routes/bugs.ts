@@ -12,11 +12,15 @@ one at a time, and runs seeds until a check finds each one. It also runs every
 seed without the defect, where no check may fail.
 
 The command succeeds when it finds each defect in every range of seeds and
-raises no false alarm. This takes many minutes; --ranges 1 takes a few.`,
+raises no false alarm. This takes many minutes; --ranges 1 takes a few.
+
+With --strategy more than once, each strategy hunts in the same ranges, and a
+table compares how much time they took to find the defects.`,
   outro: `EXAMPLES
   cache-sim bugs --ranges 5
   cache-sim bugs --bug votes-at-once --bug 'near-*'
   cache-sim bugs --bug 35 --json
+  cache-sim bugs --ranges 5 --strategy random --strategy guided
   cache-sim bugs --scenario small-worlds --ranges 1 --max-seeds 300
 
 ${EXIT_CODES}`,
@@ -55,7 +59,7 @@ export const bugs = buildCommand<BugsFlags, [], CliContext>({
         placeholder: "NAME|FILE",
         optional: true,
       },
-      strategy,
+      strategy: { ...strategy, variadic: true },
       workers,
       json: { kind: "boolean", brief: "Print data", default: false, withNegated: false },
     },

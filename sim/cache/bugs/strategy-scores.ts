@@ -1,0 +1,67 @@
+/** Compares strategies by the time that they take to find the same defects in the same ranges of seeds. */
+import type { BugReport } from "./hunt-all.ts";
+import type { Hunt } from "./hunt.ts";
+
+export interface StrategyScore {
+  readonly strategy: string;
+  /** The hunts that all strategies have completed: one for each defect and range. */
+  readonly hunts: number;
+  readonly found: number;
+  readonly seeds: number;
+  /** Milliseconds of running and checking, in all of these hunts. */
+  readonly ms: number;
+  /** Its time divided by that of the first strategy: the geometric mean over the hunts. Null if there are none. */
+  readonly ratio: Ratio | null;
+}
+
+export interface Ratio {
+  readonly mean: number;
+  /** The mean plus and minus two standard errors, which is an interval of about 95 %. Null for fewer than 10 hunts. */
+  readonly interval: readonly [low: number, high: number] | null;
+}
+
+/** With fewer, two standard errors would claim too much. */
+const INTERVAL_HUNTS_MIN = 10;
+
+/** A hunt that finds nothing counts with the time that it took, so a strategy that misses defects looks better than it is. */
+export function scoreStrategies(reports: readonly BugReport[]): StrategyScore[] {
+  const strategies = [...new Set(reports.flatMap(({ strategy }) => strategy ?? []))];
+  const byStrategy = strategies.map((strategy) =>
+    huntsByName(reports.filter((report) => report.strategy === strategy)),
+  );
+  const [first = new Map<string, Hunt>()] = byStrategy;
+  const shared = [...first].filter(([name]) => byStrategy.every((hunts) => hunts.has(name)));
+  return strategies.map((strategy, index) => {
+    const pairs = shared.map(([name, base]) => ({ base, hunt: byStrategy[index]?.get(name) as Hunt }));
+    return {
+      strategy,
+      hunts: pairs.length,
+      found: pairs.filter(({ hunt }) => hunt.detection !== null).length,
+      seeds: sum(pairs.map(({ hunt }) => hunt.seedsRun)),
+      ms: sum(pairs.map(({ hunt }) => hunt.elapsedMs)),
+      ratio: ratioOf(pairs.map(({ base, hunt }) => Math.log(hunt.elapsedMs / base.elapsedMs))),
+    };
+  });
+}
+
+function huntsByName(reports: readonly BugReport[]): Map<string, Hunt> {
+  return new Map(
+    reports.flatMap(({ bug, hunts }) =>
+      hunts.map((hunt) => [`${bug.name} ${hunt.seeds.first}`, hunt] as const),
+    ),
+  );
+}
+
+function ratioOf(logarithms: readonly number[]): Ratio | null {
+  const count = logarithms.length;
+  if (count === 0) return null;
+  const mean = sum(logarithms) / count;
+  if (count < INTERVAL_HUNTS_MIN) return { mean: Math.exp(mean), interval: null };
+  const variance = sum(logarithms.map((each) => (each - mean) * (each - mean))) / (count - 1);
+  const margin = 2 * Math.sqrt(variance / count);
+  return { mean: Math.exp(mean), interval: [Math.exp(mean - margin), Math.exp(mean + margin)] };
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, each) => total + each, 0);
+}
