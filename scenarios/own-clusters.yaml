@@ -14,6 +14,8 @@ story: >
   Programs have small clusters of their own. They cut, delay and end nodes there at the worst moment, and know exactly what must
   come of it.
 
+weight: 3
+
 cluster: { machines: 3, replication: 3 }
 
 network: { latency: { kind: lognormal, median: 1ms, p99: 4ms } }

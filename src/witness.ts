@@ -58,6 +58,8 @@ export interface Insight {
   readonly members?: () => Pick<Membership, "configuration" | "ownersOf">;
   /** By what it is bound as a voter on the next members. */
   readonly memberVotes?: () => Votes;
+  /** Whose votes it has heard of, if it would vote on the next members before it has caught up. Otherwise null. */
+  readonly earlyVoteAfter?: () => readonly string[] | null;
   /** How many of the lives that it knows it does not tell others, or does not go by. */
   readonly untoldLives?: () => number;
   /** What it knows of another node. */

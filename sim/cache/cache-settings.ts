@@ -157,7 +157,20 @@ const NAMES = {
   ],
 };
 
-/** Pages of one to three records, rings of two, short periods. */
+/** Pages of one to three records, and rings of two. */
+export const SMALL_SIZES: SmallWorld["thresholds"] = {
+  ...Object.fromEntries(Object.keys(DRAWN_SIZES).map((name) => [name, { min: 1, max: 3 }])),
+  charactersPerPage: { min: 1, max: 225 },
+  journalBytesPerRead: { min: 20, max: 500 },
+  journalBytesPerPart: { min: 20, max: 500 },
+  snapshotBytesPerPart: { min: 500, max: 5000 },
+  ownCharacters: { min: 1, max: 12 },
+  shortPercent: { min: 50, max: 400 },
+  watcherSilenceMs: { min: 300, max: 3000 },
+  strangerMs: { min: 300, max: 3000 },
+};
+
+/** Small sizes and short periods. */
 export const SMALL_WORLD: SmallWorld = {
   timing: {
     retryMs: { min: 20, max: 200 },
@@ -169,15 +182,7 @@ export const SMALL_WORLD: SmallWorld = {
   thresholds: {
     suspectedAfter: { min: 1, max: 3 },
     healthyAfter: { min: 1, max: 3 },
-    ...Object.fromEntries(Object.keys(DRAWN_SIZES).map((name) => [name, { min: 1, max: 3 }])),
-    charactersPerPage: { min: 1, max: 225 },
-    journalBytesPerRead: { min: 20, max: 500 },
-    journalBytesPerPart: { min: 20, max: 500 },
-    snapshotBytesPerPart: { min: 500, max: 5000 },
-    ownCharacters: { min: 1, max: 12 },
-    shortPercent: { min: 50, max: 400 },
-    watcherSilenceMs: { min: 300, max: 3000 },
-    strangerMs: { min: 300, max: 3000 },
+    ...SMALL_SIZES,
     // There is always room, and a node counts only what is limited.
     bytesMax: { min: BYTES_OF_NO_RUN, max: 2 * BYTES_OF_NO_RUN },
     hintsMax: { min: 1, max: 3 },

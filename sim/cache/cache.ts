@@ -187,6 +187,7 @@ function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts): Syst
   const witness = isRegular(plan, policy)
     ? createWitness(machine, plan, {
         readers: parameters["read"] ?? majorityOf(plan.cluster.replication),
+        writesBack: policy.name === "abd",
         writers: parameters["write"] ?? majorityOf(plan.cluster.replication),
         removeAfterMs: isJoining(plan, policy) && plan.changes !== undefined ? REMOVE_AFTER_MS : null,
         isKept,
@@ -237,6 +238,7 @@ function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts): Syst
       sometimes(probe) {
         machine.hooks.sometimes(probe);
         failovers.reached(probe);
+        witness?.reached(probe);
       },
       witness: evictions?.besides(witness?.hooks) ?? witness?.hooks,
       sizes,

@@ -105,6 +105,7 @@ async function answerTo(
         isRegular: refusesErrands === false,
         isCalm: false,
         isUndisturbed: false,
+        policy: null,
         files: null,
       };
       return await runErrand(cache, clock, request, surroundings);

@@ -61,6 +61,7 @@ export function createPerformers(
         isRegular: asked.f === "near" ? isNearSure : isSure,
         isCalm: isCalmAt(plan, machine.trueUs() / 1000),
         isUndisturbed,
+        policy: policy.name,
         files,
       });
     };

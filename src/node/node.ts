@@ -300,6 +300,8 @@ export function createNode(
       life === rpc.incarnation && rpc.unansweredUpTo(request) > rpc.unansweredUpTo(request - 1),
     members: () => membership,
     memberVotes: () => state.deref().membership.votes,
+    earlyVoteAfter: () =>
+      catchUp.isDone() || !catchUp.mayVoteOnMembers() ? null : [...state.deref().catchUp.pulledFrom.keys()],
     untoldLives: () => countUntold(state.deref(), incarnations),
     peerOf: (node) => state.deref().nodes.get(node),
     nearCopyOf: (key) => near?.peek(key),

@@ -10,6 +10,10 @@ function lockOf(key: string, token: number): Lock {
   return { key, token, signal, isHeld: () => !signal.aborted, release: async () => controller.abort() };
 }
 
+function stored(options: LoadOptions | undefined): LoadOptions | undefined {
+  return options?.ttlMs === 0 ? { ...options, ttlMs: 1000 } : options;
+}
+
 describe("a wrong answer is noticed:", () => {
   test.each<[string, RegExp, (cache: Cache) => Partial<Cache>]>([
     ["clear does nothing", /found after its namespace/, inNamespaces(() => ({ clear: async () => {} }))],
@@ -129,8 +133,13 @@ describe("a wrong answer is noticed:", () => {
       "what should not be stored is",
       /was to live 0 ms, and was found/,
       inNamespaces((part) => ({
-        lookupOrLoad: (key: string, loader: () => unknown, options: LoadOptions) =>
-          part.lookupOrLoad(key, loader, { ...options, ttlMs: options.ttlMs || 1000 }),
+        // Which of them a client calls depends on its number.
+        getOrLoad: (key: string, loader: () => unknown, options?: LoadOptions) =>
+          part.getOrLoad(key, loader, stored(options)),
+        lookupOrLoad: (key: string, loader: () => unknown, options?: LoadOptions) =>
+          part.lookupOrLoad(key, loader, stored(options)),
+        getOrLoadMany: (...[keys, loader, options]: Parameters<typeof part.getOrLoadMany>) =>
+          part.getOrLoadMany(keys, loader, stored(options)),
       })),
     ],
     [

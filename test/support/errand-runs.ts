@@ -20,6 +20,9 @@ export async function outcomeOf(plan: Plan, change: (cache: Cache) => Partial<Ca
   return run(plan, { system, invariants });
 }
 
+/** A comparison with a model needs a minute, and has tests of its own. */
+export const SHORT_ERRANDS = ERRAND_NAMES.filter((name) => name !== "model");
+
 /** One after the other, they change lives and load in every way. */
 const IN_EVERY_WAY = [
   ...Array.from({ length: 15 }, () => "load"),
@@ -29,7 +32,7 @@ const IN_EVERY_WAY = [
 /** Each client asks for each thing once, and all write and read a key. */
 export function everyErrand(policy: string): Plan {
   const operations = ["c1", "c2", "c3"].flatMap((client, place) =>
-    ["set", ...ERRAND_NAMES, "near", ...IN_EVERY_WAY].map((f, index) => {
+    ["set", ...SHORT_ERRANDS, "near", ...IN_EVERY_WAY].map((f, index) => {
       const id = `${client}#${index + 1}`;
       // A node saves and reads all of its values, so this comes while there are few.
       const turn = f === "backup" ? 0 : index + 1;

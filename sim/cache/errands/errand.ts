@@ -23,9 +23,11 @@ export interface Errand {
   readonly cache: Cache;
   /** To which all nodes export their values; null where there are only those of the computer. */
   readonly files: SnapshotFiles | null;
+  /** The name of the policy that the cache has. Null on real processes, where no model knows how long things take. */
+  readonly policy: string | null;
   readonly clock: Clock;
   readonly key: string;
-  /** Unique in the run. */
+  /** Unique in the run. The seed draws its numbers, from which all choices of the errand follow. */
   readonly id: string;
   /** The number at the end of `id`, which varies what is done. */
   readonly number: number;
@@ -43,17 +45,23 @@ export function must(isRight: boolean, problem: string): void {
   if (!isRight) throw new Error(`wrong answer: ${problem}`);
 }
 
+/** More tries than fit into a millisecond of any network. */
+const AT_ONCE_MAX = 1000;
+
 /** Asks again while there is no answer and some time is left. */
 export async function repeated<Result>(
   left: Errand["left"],
   ask: (limit: { readonly deadlineMs: number }) => Promise<Result>,
 ): Promise<Result> {
+  let atOnce = 0;
   for (;;) {
+    const { deadlineMs } = left();
     try {
-      return await ask({ deadlineMs: Math.min(ANSWER_MS, left().deadlineMs) });
+      return await ask({ deadlineMs: Math.min(ANSWER_MS, deadlineMs) });
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
-      left();
+      atOnce = left().deadlineMs === deadlineMs ? atOnce + 1 : 0;
+      must(atOnce < AT_ONCE_MAX, `a question failed again and again, and no time passed: ${error.message}`);
     }
   }
 }
@@ -99,7 +107,7 @@ export async function inTime<Result>(
   return call;
 }
 
-/** One of these, which depends on the client and on how much it has done before. */
+/** One of these, by the sum of the numbers in the id. */
 export function choiceOf<Choice>(choices: readonly Choice[], { id }: Pick<Errand, "id">): Choice {
   const sum = (id.match(/\d+/g) ?? []).reduce((all, number) => all + Number(number), 0);
   return choices[sum % choices.length] as Choice;

@@ -23,7 +23,7 @@ const ERRANDS_THERE = [
   loseHolder,
 ] as const;
 
-/** Clients come here with every third or fourth number, and each time with another of these. */
+/** Whoever sends clients here may have chosen by the remainder of the number, so that says nothing. */
 export async function inOwnCluster(errand: Errand): Promise<void> {
   const place = Math.floor(errand.number / 3) % ERRANDS_THERE.length;
   await (ERRANDS_THERE[place] as (typeof ERRANDS_THERE)[number])(errand);

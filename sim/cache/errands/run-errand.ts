@@ -25,6 +25,7 @@ import { manyKeys } from "./loads-of-many.ts";
 import { LOADS_TOGETHER } from "./loads-together.ts";
 import { lock } from "./locked-work.ts";
 import { misuse } from "./misuse.ts";
+import { compareWithModel, suitsModel } from "./model/compare.ts";
 import { checkOptions } from "./options.ts";
 import { checkParts } from "./parts.ts";
 import { ask } from "./peer-programs.ts";
@@ -70,6 +71,7 @@ const ERRAND: Readonly<Record<ErrandName, (errand: Errand) => Promise<Data | voi
   backup,
   crowd,
   own,
+  model: ({ policy, clock, id }) => compareWithModel({ policy: policy as string, clock, id }),
 };
 
 /** Who has time loads in several ways, one after the other. */
@@ -86,7 +88,7 @@ async function load(errand: Errand): Promise<void> {
 const WITHOUT_PROMISES: ReadonlySet<string> = new Set<ErrandName>(["ask", "load", "crowd"]);
 
 /** What errands know of the run. */
-export type ErrandSurroundings = Pick<Errand, "files" | "isCalm" | "isRegular" | "isUndisturbed">;
+export type ErrandSurroundings = Pick<Errand, "files" | "policy" | "isCalm" | "isRegular" | "isUndisturbed">;
 
 /** @throws Error if an answer was wrong */
 export async function runErrand(
@@ -96,6 +98,7 @@ export async function runErrand(
   surroundings: ErrandSurroundings,
 ): Promise<OperationAnswer> {
   if (!surroundings.isRegular && !WITHOUT_PROMISES.has(f)) return { result: "fail", error: REFUSED };
+  if (f === "model" && !suitsModel(surroundings, deadlineMs)) return { result: "fail", error: REFUSED };
   const untilMs = clock.now().monoMs + deadlineMs;
   const { value: id = "" } = (input ?? {}) as { readonly value?: string };
   const left = () => {

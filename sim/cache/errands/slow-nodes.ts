@@ -23,21 +23,32 @@ export function saysLate(transport: Transport, clock: Clock, byMs: number): Tran
   };
 }
 
-/** The same time on another wall clock, which is that much ahead. */
-export function aheadOf(clock: Clock, byMs: number): Clock {
+/** By how much a clock is ahead of another one. Whoever has this may change it, as if the clock were set. */
+export interface Shift {
+  wallMs: number;
+  monoMs: number;
+}
+
+/** The same time on another clock. Its timers are those of the first. */
+export function shifted(clock: Clock, shift: Readonly<Shift>): Clock {
   const { background } = clock;
   return {
     now() {
       const { wallMs, monoMs } = clock.now();
-      return { wallMs: ms(wallMs + byMs), monoMs };
+      return { wallMs: ms(wallMs + shift.wallMs), monoMs: ms(monoMs + shift.monoMs) };
     },
     sleep: (duration) => clock.sleep(duration),
     timeout: (duration) => clock.timeout(duration),
-    deadline: ({ wallMs }) => clock.deadline({ wallMs: wallMs - byMs }),
+    deadline: ({ wallMs }) => clock.deadline({ wallMs: wallMs - shift.wallMs }),
     interval: (period, callback) => clock.interval(period, callback),
     ...(background !== undefined && {
-      background: background === clock ? undefined : aheadOf(background, byMs),
+      background: background === clock ? undefined : shifted(background, shift),
     }),
     ...(clock.giveWay !== undefined && { giveWay: () => clock.giveWay?.() ?? null }),
   };
+}
+
+/** The same time on another wall clock, which is that much ahead. */
+export function aheadOf(clock: Clock, byMs: number): Clock {
+  return shifted(clock, { wallMs: byMs, monoMs: 0 });
 }

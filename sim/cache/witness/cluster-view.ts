@@ -37,6 +37,11 @@ export interface ClusterView {
   readonly revised: Map<string, string>;
   /** By version and key: how many other records had been held by any node before it was. */
   readonly firstHeld: Map<string, number>;
+  /** By sender and receiver: the latest request of a barrier that has arrived, in any life of the receiver. */
+  readonly barriers: Map<
+    string,
+    { readonly incarnation: number; readonly request: number; readonly isTold: boolean }
+  >;
   /** By key: a lock as its owners keep it, and when the first of them did. */
   readonly locks: Map<string, { readonly text: string; readonly atUs: number }>;
 }
@@ -51,6 +56,7 @@ export const createView = (): ClusterView => ({
   values: new Map(),
   revised: new Map(),
   firstHeld: new Map(),
+  barriers: new Map(),
   locks: new Map(),
 });
 

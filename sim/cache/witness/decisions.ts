@@ -5,6 +5,7 @@
 import { compareMaybeVersions, formatVersion } from "../../../src/local/version.ts";
 import type { Votes } from "../../../src/membership/agreement.ts";
 import { type Configuration, haveSameMembers, type Member } from "../../../src/membership/configuration.ts";
+import { majorityOf } from "../../../src/membership/placement.ts";
 import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
 
 /** The members of an epoch are decided once. Before the first change, nodes may have yet to find each other. */
@@ -42,6 +43,19 @@ export function createVoteWatch(self: SeenNode): () => string | null {
     if (compareMaybeVersions(accepted, acceptedNow) <= 0) return null;
     return `${self.id} forgot that it had voted for the members of ${textOf(accepted)}`;
   };
+}
+
+/**
+ * A node that has lost its memory may have voted for the next members, together with a majority of the present ones. It votes again only
+ * when it has heard from so many others that one of them is in every such majority.
+ */
+export function votesUninformed(self: SeenNode): string | null {
+  const heard = ask(self, ({ earlyVoteAfter }) => earlyVoteAfter?.());
+  const members = heard === null ? [] : (configurationOf(self)?.members.map(({ id }) => id) ?? []);
+  if (heard === null || !members.includes(self.id)) return null;
+  const unheard = members.filter((id) => id !== self.id && !heard.includes(id));
+  if (unheard.length === 0 || unheard.length + 1 < majorityOf(members.length)) return null;
+  return `${self.id} had lost its memory, and would vote on the next members without a word from ${unheard.join(", ")}`;
 }
 
 type Ballot = Votes["promised"];

@@ -18,6 +18,26 @@ export function missedWrite({ nodes, confirmed }: ClusterView, key: string, read
 }
 
 /**
+ * Where reads write back, what one read has returned is as safe as a confirmed write. Otherwise the next read may find something older,
+ * which a client sees only if it asks the right owners before the write has ended.
+ *
+ * @param version as the read has named it
+ */
+export function missedRead(
+  { nodes }: ClusterView,
+  key: string,
+  version: string,
+  readers: number,
+): string | null {
+  const held = [...nodes.values()].flatMap((node) => ask(node, ({ heldOf }) => heldOf?.(key)) ?? []);
+  const record = held.find((each) => formatVersion(each.version) === version);
+  const owners = record && enoughOf(nodes, key, readers, (vote) => isOutdated(vote, record));
+  if (!owners) return null;
+  const said = [...owners].map(([owner, vote]) => sayVote(owner, vote));
+  return `a read has returned ${version} of "${key}", and the next one can miss it: ${said.join(", ")}`;
+}
+
+/**
  * A load that has found nothing comes after all that the owners have forgotten. It must not come after more than that: a write at
  * the same time hears of no higher version, and is lost.
  *

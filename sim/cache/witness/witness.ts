@@ -17,9 +17,10 @@ import { createAnswerWatch } from "./answered-requests.ts";
 import { namesAnother, notingAuthors } from "./authors.ts";
 import { createBacking } from "./backing.ts";
 import { createBallotWatch } from "./ballot-watch.ts";
+import { noteBarrier, passedTooEarly } from "./barrier-watch.ts";
 import { buriedTooEarly } from "./burials.ts";
 import { ask, type SeenNode, viewOf } from "./cluster-view.ts";
-import { createVoteWatch, decidedTwice } from "./decisions.ts";
+import { createVoteWatch, decidedTwice, votesUninformed } from "./decisions.ts";
 import { createForgettingWatch, forgottenTooEarly, watchForgottenCounter } from "./forgetting.ts";
 import { ignoredTooEarly } from "./ignored-requests.ts";
 import { revisedTwice } from "./versions.ts";
@@ -28,7 +29,7 @@ import { endsTooSoon } from "./lasting-records.ts";
 import { createComparisonWatch, createTurnWatch } from "./comparisons.ts";
 import { keepingPromises } from "./kept-promises.ts";
 import { lastLivesOf, votesTooEarly } from "./lost-memory.ts";
-import { missedWrite, tooFarAhead } from "./missed-write.ts";
+import { missedRead, missedWrite, tooFarAhead } from "./missed-write.ts";
 import { sparedTheNearest } from "./nearest-owners.ts";
 import { placementOf } from "./placement-watch.ts";
 import { readyTooEarly } from "./readiness.ts";
@@ -50,6 +51,8 @@ const CHANGES: { readonly [Type in CacheEvent["type"]]?: Change } = {
 export interface WitnessOptions extends Times {
   /** How many owners answer a read. */
   readonly readers: number;
+  /** Whether a read makes sure that a majority holds what it returns. */
+  readonly writesBack: boolean;
   /** How many owners confirm a write. */
   readonly writers: number;
   /** After which time nodes remove a member that is away. Null if only operators do. */
@@ -73,6 +76,8 @@ export interface NodeWitness {
   readonly tell: (contradiction: string | null) => void;
   /** Told of each event of the node. */
   readonly note: (event: CacheEvent) => void;
+  /** Told of each probe that the node reaches. */
+  readonly reached: (probe: string) => void;
   /** Told when the node says that it is ready for requests, and who its members are. */
   readonly ready: (members: readonly string[]) => void;
   /** Where the node stands now. Null if it does not tell. */
@@ -181,7 +186,13 @@ export function createWitness(machine: MachineEnv, plan: Plan, options: WitnessO
         tell(order.ended(operation, CHANGES[type] ?? null));
         tell(refusals?.ended(operation, event.key, "code" in event && event.code === "store-full") ?? null);
       }
+      if (event.type === "cache.get.hit" && event.version !== null && options.writesBack) {
+        tell(missedRead(view, event.key, event.version, readers));
+      }
       look(event.key);
+    },
+    reached(probe) {
+      if (probe === "forgotten-early") tell(passedTooEarly(view, self));
     },
     ready: (members) => tell(readyTooEarly(view, id, members, begunUs)),
     end() {
@@ -224,7 +235,8 @@ export function createWitness(machine: MachineEnv, plan: Plan, options: WitnessO
       },
       heard(peer, request) {
         answered.heard(peer, request);
-        tell(lookAtBallot(peer, request));
+        noteBarrier(view, self, peer, request);
+        tell(lookAtBallot(peer, request) ?? votesUninformed(self));
       },
       answers: (peer, reply) => tell(answered.answers(peer, reply)),
       ignored: (peer, request) => tell(ignoredTooEarly(view, self, peer, request)),

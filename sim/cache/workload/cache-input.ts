@@ -31,7 +31,7 @@ export const INPUTS = {
   }),
 } as const;
 
-/** The input of all other operations (`errand-names.ts`): a text that only this one has. */
+/** The input of all other operations (`errand-names.ts`): a text that only this one has, and that decides what it does. */
 export const ERRAND_INPUT = z.strictObject({ value: written.value });
 
 export type CacheOperation = keyof typeof INPUTS;

@@ -18,10 +18,7 @@ export function drawOperation(turn: Turn): Asked {
   // The scenario's schema has checked these fields.
   const { mix, ttl, valueLength, loads, waitForOthersMs } = turn.words as Words;
   const f = turn.recorded ?? drawKind(mix, draw);
-  if (isName(f)) {
-    const errand = drawErrand(f, draw);
-    return { f: errand, input: { value: `${client}:${number}` } };
-  }
+  if (isName(f)) return { f: drawErrand(f, draw), input: { value: drawErrandId(turn) } };
   if (f === "get" || f === "delete") return { f };
   const isTouch = f === "touch";
   const isMortal = ttl !== undefined && (isTouch || draw.uniform("ttl") < ttl.share);
@@ -45,7 +42,8 @@ const CHANGE = "change";
 const FOLLOW = "follow";
 const CROWD = "crowd";
 const OWN = "own";
-const NAMES = [OTHERS, OUTSIDE, NEAR, SEVERAL, LOCK, CHANGE, FOLLOW, CROWD, OWN] as const;
+const MODEL = "model";
+const NAMES = [OTHERS, OUTSIDE, NEAR, SEVERAL, LOCK, CHANGE, FOLLOW, CROWD, OWN, MODEL] as const;
 
 type Drawn = WorkloadKind | (typeof NAMES)[number];
 
@@ -59,12 +57,24 @@ function drawErrand(f: (typeof NAMES)[number], draw: Turn["draw"]): ErrandName {
   return f === OTHERS ? (ERRAND_NAMES[draw.weighted("errand", ERRAND_WEIGHTS)] as ErrandName) : f;
 }
 
+/** Many numbers divide it, so each remainder is as likely as the others. */
+const VARIANTS = 5040;
+
+/**
+ * An errand takes all its choices from this text: see `Errand`. Without the drawn numbers, each seed would make the same choices.
+ * There are two, so that what the last one decides does not depend on what their sum decides.
+ */
+function drawErrandId({ draw, client, number }: Turn): string {
+  const [one, other] = ["choice", "variant"].map((name) => draw.int(name, 0, VARIANTS - 1));
+  return `${client}:${number}:${one}:${other}`;
+}
+
 function drawKind(mix: Words["mix"], draw: Turn["draw"]): Drawn {
   const kinds = [...WORKLOAD_KINDS, ...NAMES] as const;
   return kinds[
     draw.weighted(
       "kind",
-      kinds.map((kind) => mix[kind]),
+      kinds.map((kind) => mix[kind] ?? 0),
     )
   ] as Drawn;
 }

@@ -23,6 +23,7 @@ export const ERRAND_NAMES = [
   "backup",
   "crowd",
   "own",
+  "model",
 ] as const;
 
 export type ErrandName = (typeof ERRAND_NAMES)[number];
@@ -31,7 +32,9 @@ export type ErrandName = (typeof ERRAND_NAMES)[number];
  * How often each is chosen among `others`. A near copy is only used when it is read again. Copies outside of the cache
  * have a weight of their own in a scenario, because they need long runs. So have those of `SEVERAL_ERRANDS`, which take longer, and crowds of keys.
  */
-export const ERRAND_WEIGHTS = [6, 3, 2, 2, 1, 1, 1, 1, 1, 3, 0, 2, 0, 0, 0, 2, 6, 2, 2, 1, 1, 0, 0] as const;
+export const ERRAND_WEIGHTS = [
+  6, 3, 2, 2, 1, 1, 1, 1, 1, 3, 0, 2, 0, 0, 0, 2, 6, 2, 2, 1, 1, 0, 0, 0,
+] as const;
 
 /** Those that concern several keys or nodes at once. */
 export const SEVERAL_ERRANDS = ["overtake", "count", "batch", "ask", "deleteTag"] as const;

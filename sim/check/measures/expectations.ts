@@ -105,6 +105,6 @@ const NEEDS: Readonly<Record<Need, { why: string; isMet: (scenario: Measured) =>
     why: "the workload has no writes",
     isMet: ({ workload: { mix, trace } }) =>
       trace?.columns.operation !== undefined ||
-      Object.entries(mix).some(([kind, weight]) => kind !== "get" && weight > 0),
+      Object.entries(mix).some(([kind, weight = 0]) => kind !== "get" && weight > 0),
   },
 };

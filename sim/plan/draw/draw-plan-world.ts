@@ -159,7 +159,7 @@ function drawWorkload(workload: Workload, draw: Draw): Workload {
 /** Some worlds do without some kinds of operations, as without some kinds of faults: see `draw-plan-swarm.ts`. */
 function drawMix(mix: Workload["mix"], draw: Draw): Workload["mix"] {
   const { get, set, ...others } = mix;
-  const kept = Object.entries(others).map(([kind, weight]) => [
+  const kept = Object.entries(others).map(([kind, weight = 0]) => [
     kind,
     draw.uniform(kind) < OPERATION_SHARE ? weight * draw.int(`${kind} factor`, 1, WEIGHT_FACTOR_MAX) : 0,
   ]);

@@ -26,7 +26,7 @@ import { roomProblem } from "./scenario-check-room.ts";
 import type { ScenarioTrace } from "./scenario-trace.ts";
 import { MACHINES_MAX } from "./scenario-cluster.ts";
 import type { FaultSpec } from "./scenario-faults.ts";
-import { OPERATIONS_MAX } from "./scenario-workload.ts";
+import { MIX_NAMES, OPERATIONS_MAX } from "./scenario-workload.ts";
 import { minorityOf, promisedDriftPpm, type Scenario } from "./scenario.ts";
 import { isPolicyFile } from "../../contract/policy-file.ts";
 import { policyName } from "../../contract/policy-text.ts";
@@ -104,10 +104,7 @@ function checkWorkload({ workload, phases }: Scenario): ContentProblem[] {
   }
   if (Object.values(mix).every((weight) => weight === 0)) {
     found.push(
-      problem(
-        ["workload", "mix"],
-        `expected a weight above 0 for at least one of ${Object.keys(mix).join(", ")}`,
-      ),
+      problem(["workload", "mix"], `expected a weight above 0 for at least one of ${MIX_NAMES.join(", ")}`),
     );
   }
   if (mix.touch > 0 && ttl === undefined) {

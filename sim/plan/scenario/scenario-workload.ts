@@ -49,10 +49,18 @@ const mix = z.strictObject({
   change: weight.default(0).describe("Changes numbers and lists that others change as well."),
   follow: weight.default(0).describe("Follows changes, and compares what it hears with what has changed."),
   crowd: weight.default(0).describe("Writes many keys at once that end at the same time."),
+  // A default would change the digest of every scenario, and hunts of earlier releases could not go on.
   own: weight
-    .default(0)
+    .optional()
     .describe("Has a small cluster for itself, of which it cuts off, slows down or ends a part."),
+  model: weight
+    .optional()
+    .describe(
+      "Draws a cluster for itself, and compares every answer with a model. Needs a deadline of a minute, and no faults.",
+    ),
 });
+
+export const MIX_NAMES: readonly string[] = Object.keys(mix.shape);
 
 const ttl = z.strictObject({
   lasts: durationRange.describe("How long a value may be served."),

@@ -122,7 +122,9 @@ export const scenarioSchema = z
       .min(0.01)
       .max(1000)
       .default(1)
-      .describe("How much of a hunt's time the scenario gets: 10 is ten times as much as 1."),
+      .describe(
+        "How much of a hunt's time, or of a time budget, the scenario gets: 10 is ten times as much as 1.",
+      ),
     worlds: z
       .enum(["usual", "small"])
       .default("usual")

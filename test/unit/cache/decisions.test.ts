@@ -1,7 +1,7 @@
 import { createSystemClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import type { SeenNode } from "../../../sim/cache/witness/cluster-view.ts";
-import { createVoteWatch, decidedTwice } from "../../../sim/cache/witness/decisions.ts";
+import { createVoteWatch, decidedTwice, votesUninformed } from "../../../sim/cache/witness/decisions.ts";
 import { NO_VOTES, type Votes } from "../../../src/membership/agreement.ts";
 import type { Configuration } from "../../../src/membership/configuration.ts";
 import type { Insight } from "../../../src/witness.ts";
@@ -25,6 +25,23 @@ test("the members of an epoch are the same for all nodes that are up", () => {
   expect(judge(node("b", configuration(3, "b", "c")))).toBe(
     "in epoch 3, the members are a, b for a, and b, c for b",
   );
+});
+
+test("a voter without its memory has heard from somebody in every majority that it may have been in", () => {
+  const judge = (members: string, heard: string) =>
+    votesUninformed(
+      node("a", configuration(1, ...members.split(" ")), { earlyVoteAfter: () => heard.split(" ") }),
+    );
+  expect([
+    judge("a b c d e", "b c d"),
+    judge("a b c d", "b c"),
+    judge("a b", "b"),
+    judge("b c d", ""),
+  ]).toEqual([null, null, null, null]);
+  expect(judge("a b c d e", "b c")).toBe(
+    "a had lost its memory, and would vote on the next members without a word from d, e",
+  );
+  expect(judge("a b c", "b")).toMatch(/without a word from c$/);
 });
 
 test("a voter on members keeps what it has promised and voted for, until they are decided", () => {

@@ -1,27 +1,33 @@
 import { describe, expect, test } from "vitest";
 import { type Cache, UnavailableError } from "../../../src/index.ts";
 import { nearCopies } from "../../../sim/cache/invariants/bounded-copies.ts";
-import { ERRAND_NAMES } from "../../../sim/cache/workload/errand-names.ts";
 import type { Operation } from "../../../sim/contract/history.ts";
 import type { Plan } from "../../../sim/contract/plan.ts";
 import { cachePlan, replayCache } from "../../support/cache-plan.ts";
-import { everyErrand, outcomeOf, repeatedly } from "../../support/errand-runs.ts";
+import { everyErrand, outcomeOf, repeatedly, SHORT_ERRANDS } from "../../support/errand-runs.ts";
 import { history, record } from "../check/history-builder.ts";
 
 const RIGHT = (): Partial<Cache> => ({});
 
-test("paxos does all of it, everybody's answers are right, and the states of the machines can be shown", async () => {
-  const { outcome, states } = await replayCache(everyErrand("paxos"));
-  const { record: run, violations } = outcome;
+test("paxos does all of it, and everybody's answers are right", async () => {
+  const { record: run, violations } = await outcomeOf(everyErrand("paxos"), RIGHT);
   expect(violations).toEqual([]);
   const done = run.history.filter(({ result }) => result === "ok").map(({ f }) => f);
-  expect(new Set(done)).toEqual(new Set(["set", ...ERRAND_NAMES]));
+  expect(new Set(done)).toEqual(new Set(["set", ...SHORT_ERRANDS]));
+});
+
+test("the states of the machines can be shown, with what each kind of errand writes", async () => {
+  const plan = everyErrand("paxos");
+  const operations = plan.operations.filter(
+    ({ f }, place, all) => all.findIndex((other) => other.f === f) === place,
+  );
+  const { states } = await replayCache({ ...plan, operations });
   const last = states.changes("n1").at(-1)?.snapshot?.describe();
   expect(JSON.stringify(last)).toContain("tagged k");
 });
 
 /** What the others find does not depend on other writes. */
-const NEEDS_PROMISES = ERRAND_NAMES.filter((name) => !["ask", "load", "crowd"].includes(name));
+const NEEDS_PROMISES = SHORT_ERRANDS.filter((name) => !["ask", "load", "crowd"].includes(name));
 const NEEDS_ORDER = ["increment", "update", "lock", "lives", "release"] as const;
 const CUT: Plan["faults"][number] = {
   kind: "partition",

@@ -10,7 +10,7 @@ import {
 } from "../../../sim/cache/witness/forgetting.ts";
 import { ignoredTooEarly } from "../../../sim/cache/witness/ignored-requests.ts";
 import { endsTooSoon } from "../../../sim/cache/witness/lasting-records.ts";
-import { missedWrite, tooFarAhead } from "../../../sim/cache/witness/missed-write.ts";
+import { missedRead, missedWrite, tooFarAhead } from "../../../sim/cache/witness/missed-write.ts";
 import { sparedTheNearest } from "../../../sim/cache/witness/nearest-owners.ts";
 import { createRefusalWatch } from "../../../sim/cache/witness/refusals.ts";
 import { outlivedLease } from "../../../sim/cache/witness/outlived-lease.ts";
@@ -91,6 +91,13 @@ describe("a read can miss what was confirmed", () => {
   ])("$name", ({ n2, isMissed }) => {
     const view = viewOf([owner("n1", present), n2, owner("n3", old)], present);
     expect(missedWrite(view, KEY, 2) !== null).toBe(isMissed);
+  });
+
+  test("also one that no write has confirmed, once another read has returned it", () => {
+    const judge = (n2: CacheRecord) =>
+      missedRead(viewOf([owner("n1", present), owner("n2", n2), owner("n3", old)], old), KEY, "2.n1@1", 2);
+    expect(judge(present)).toBeNull();
+    expect(judge(old)).toMatch(/^a read has returned 2\.n1@1 of "k", and the next one can miss it: n2 has /);
   });
 
   test("while members change, only if it can miss it in both groups of owners", () => {

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { format } from "prettier";
 import { describe, expect, test } from "vitest";
+import { STEPS as MODEL_STEPS } from "../../../sim/cache/errands/model/compare.ts";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
 import { drawPlan } from "../../../sim/plan/draw/draw-plan.ts";
 import { checkPlan } from "../../../sim/plan/load/load-plan-check.ts";
@@ -105,8 +106,9 @@ describe.each(files)("%s", (file) => {
 
   test("is small enough to run thousands of times", () => {
     const plan = drawPlan(scenario, { seed: 1, system: plainCache, policy: "abd", invariants: [] });
-    expect(plan.operations.length).toBeGreaterThan(60);
-    expect(plan.operations.length).toBeLessThan(150);
+    const steps = plan.operations.reduce((sum, { f }) => sum + (f === "model" ? MODEL_STEPS : 1), 0);
+    expect(steps).toBeGreaterThan(60);
+    expect(steps).toBeLessThan(150);
     // Where all background work is rarer, a longer run costs no more.
     const periods = ["healthMs", "expiryMs", "repairMs"].map((name) => plan.timing?.[name] ?? 1000);
     expect(plan.phases.endMs).toBeLessThanOrEqual(30 * Math.max(1000, Math.min(...periods)));

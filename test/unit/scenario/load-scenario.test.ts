@@ -56,7 +56,6 @@ describe("a short scenario", () => {
           change: 0,
           follow: 0,
           crowd: 0,
-          own: 0,
         },
         loads: { min: 1, max: 50 },
         bursts: 0.3,
@@ -325,7 +324,7 @@ describe("what does not fit together", () => {
     [
       "a mix of nothing",
       "workload: { mix: { get: 0 } }\n",
-      "s.yaml:3:18 workload.mix: expected a weight above 0 for at least one of get, set, delete, compareAndSet, touch, getOrLoad, others, outside, near, several, lock, change, follow, crowd, own",
+      "s.yaml:3:18 workload.mix: expected a weight above 0 for at least one of get, set, delete, compareAndSet, touch, getOrLoad, others, outside, near, several, lock, change, follow, crowd, own, model",
     ],
     [
       "a deadline of nothing",

@@ -1,0 +1,35 @@
+/**
+ * A node forgets records early when it has passed a barrier: all members have been told to take no heed of what is still on its way.
+ * One that was not told takes a late write, and the deleted value is back.
+ */
+import { isBarrier } from "../../../src/background/barrier.ts";
+import type { RequestMessage } from "../../../src/wire/messages.ts";
+import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
+
+/** Notes the latest request of each peer's barriers. The first ones ask what is under way, and the last says what is over. */
+export function noteBarrier(
+  { barriers }: ClusterView,
+  self: SeenNode,
+  peer: string,
+  heard: RequestMessage,
+): void {
+  if (heard.type !== "policy" || !isBarrier(heard)) return;
+  const { incarnation, request, body } = heard;
+  const link = `${peer} ${self.id}`;
+  const last = barriers.get(link);
+  if (last?.incarnation === incarnation && last.request > request) return;
+  if (last !== undefined && last.incarnation > incarnation) return;
+  barriers.set(link, { incarnation, request, isTold: body !== null });
+}
+
+/** The node has passed a barrier. Returns what is wrong, if anything. */
+export function passedTooEarly({ barriers }: ClusterView, self: SeenNode): string | null {
+  const own = ask(self, ({ standing }) => standing?.());
+  const untold = own?.others.find((id) => {
+    const last = barriers.get(`${self.id} ${id}`);
+    return last?.incarnation === own.incarnation && !last.isTold;
+  });
+  return untold === undefined
+    ? null
+    : `${self.id} forgets records early, and has not told ${untold} which requests are over`;
+}

@@ -1,0 +1,46 @@
+import { createSystemClock } from "@phyxius/clock";
+import { expect, test } from "vitest";
+import { noteBarrier, passedTooEarly } from "../../../sim/cache/witness/barrier-watch.ts";
+import { createView, type SeenNode } from "../../../sim/cache/witness/cluster-view.ts";
+import type { Json } from "../../../src/wire/messages.ts";
+
+const LIFE = 2;
+const OVER = [["a", LIFE, 1]];
+
+function node(id: string): SeenNode {
+  const counters = { incarnation: LIFE, epoch: 1, forgotten: 0, promisedUpTo: 0 };
+  const standing = () => ({ ...counters, isChanging: false, hasCaughtUp: true, others: ["b"] });
+  return { id, insights: [{ standing }], clock: createSystemClock(), backing: null, isUp: true };
+}
+
+/** The node "a" passes a barrier after "b" has heard these of its requests. */
+function problemAfter(
+  ...heard: readonly (readonly [request: number, body: Json, life?: number])[]
+): string | null {
+  const view = createView();
+  for (const [request, body, incarnation = LIFE] of heard) {
+    // Each time in another life.
+    noteBarrier(view, node("b"), "a", {
+      type: "policy",
+      kind: "barrier",
+      key: "",
+      record: null,
+      incarnation,
+      request,
+      body,
+    });
+  }
+  return passedTooEarly(view, node("a"));
+}
+
+test("a barrier is passed only when the others were told what is over, after they were asked", () => {
+  expect(problemAfter([1, null], [2, OVER])).toBeNull();
+  expect(problemAfter([1, null], [2, OVER], [3, null])).toBe(
+    "a forgets records early, and has not told b which requests are over",
+  );
+});
+
+test("a question that comes late, or from an earlier life, changes nothing", () => {
+  expect(problemAfter([2, OVER], [1, null])).toBeNull();
+  expect(problemAfter([2, OVER], [9, null, LIFE - 1])).toBeNull();
+});
