@@ -2,6 +2,7 @@ import { policy as readOneWriteAll } from "../../examples/read-one-write-all.ts"
 import { describe, expect, test } from "vitest";
 import { invariants } from "../../sim/cache/invariants/index.ts";
 import { drawPlan } from "../../sim/plan/draw/draw-plan.ts";
+import { minorityOf } from "../../sim/plan/scenario/scenario.ts";
 import { run } from "../../sim/run/run.ts";
 import { withPolicyFiles } from "../../sim/registry/with-files.ts";
 import { cacheSystem } from "../../sim/cache/cache.ts";
@@ -50,7 +51,10 @@ export function testKeptPromises(
       const { cluster } = loaded;
       // What needs disks has them; all else must hold with and without. A journal knows wall clocks only.
       const onDisk = { ...cluster, durability: "journal" as const, ttlMode: "absolute" as const };
-      const scenario = durability === "memory" ? loaded : { ...loaded, cluster: onDisk };
+      // If a majority of owners loses its journals, the others wait for an operator: see the limits in `docs/cluster.md`.
+      const forgetting = Math.min(loaded.budget.forgetting, Math.max(1, minorityOf(cluster.replication)));
+      const withJournals = { ...loaded, cluster: onDisk, budget: { ...loaded.budget, forgetting } };
+      const scenario = durability === "memory" ? loaded : withJournals;
       for (const seed of seeds) {
         const plan = drawPlan(scenario, {
           seed,
