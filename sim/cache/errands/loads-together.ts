@@ -2,7 +2,7 @@
 import { ms } from "@phyxius/clock";
 import { InvalidArgumentError, type Loader, type LoadOptions, type Namespace } from "../../../src/index.ts";
 import { createPick, endOf, type Errand, ERRANDS, must } from "./errand.ts";
-import { loadElsewhere, WAITING, type Wanted } from "./peer-programs.ts";
+import { loadElsewhere, waitingFor, type Wanted } from "./peer-programs.ts";
 import { load, lookUpOrLoad } from "./ways-to-load.ts";
 
 const LOAD_MS = 10;
@@ -108,7 +108,7 @@ export const LOADS_TOGETHER: readonly ((errand: Errand) => Promise<void>)[] = [
     const { cache, clock, id, number, isUndisturbed, left } = errand;
     const namespace = `${ERRANDS} loaded once for ${id}`;
     const loader = () => clock.sleep(ms(LOAD_MS)).then(() => "here");
-    const options = { ...WAITING, negativeTtlMs: LONG_MS };
+    const options = { ...waitingFor(left), negativeTtlMs: LONG_MS };
     let loadedTwice = 0;
     // On a single node, both callers share one load.
     const keys = cache.members().members.length === 1 ? CIRCLE : [...CIRCLE, NOT_KEPT];
@@ -141,7 +141,7 @@ export const LOADS_TOGETHER: readonly ((errand: Errand) => Promise<void>)[] = [
       if (keys.includes("quick")) tookMs = clock.now().monoMs - sinceMs;
       return new Map(keys.map((key) => [key, "here"]));
     };
-    const options = { concurrency: 1, ...WAITING, ...left() };
+    const options = { concurrency: 1, ...waitingFor(left), ...left() };
     const loaded = await cache.namespace(namespace).getOrLoadMany(["slow", "quick"], loader, options);
     const { error } = await elsewhere;
     if (error !== null) throw error;

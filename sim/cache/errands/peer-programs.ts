@@ -3,7 +3,7 @@ import { type Clock, ms } from "@phyxius/clock";
 import { type Cache, DEFAULT_LIMITS, type Namespace, UnavailableError } from "../../../src/index.ts";
 import { namedKeyOf } from "../../../src/operations/key-names.ts";
 import type { Json } from "../../../src/wire/messages.ts";
-import { endOf, type Errand, FOREVER_MS, must, repeated } from "./errand.ts";
+import { ANSWER_MS, endOf, type Errand, FOREVER_MS, must, repeated } from "./errand.ts";
 
 const ECHO = "echo";
 const FAIL = "fail";
@@ -11,8 +11,15 @@ const TALK = "talk";
 const HELD = "held";
 const CHANGE = "change";
 const LOAD = "load";
-/** Longer than any client waits. */
-export const WAITING = { waitForOthersMs: 10_000 };
+
+/** Longer than the client waits. If the word that a load has ended is lost, a node waits that long, so it must not outlast the run. */
+export function waitingFor(left: Errand["left"]): Waiting {
+  return { waitForOthersMs: left().deadlineMs + ANSWER_MS };
+}
+
+interface Waiting {
+  readonly waitForOthersMs: number;
+}
 
 interface Limit {
   readonly deadlineMs?: number;
@@ -57,12 +64,19 @@ export function answerPeers(cache: Cache, clock: Clock): void {
     return { wasAsked, hasForgotten, keys, outside: heldIn(cache, undefined) };
   });
   cache.onAsk(LOAD, async (body) => {
-    const { namespace, key, value, loadMs = 0, ttlMs = FOREVER_MS } = body as unknown as Wanted;
+    const {
+      namespace,
+      key,
+      value,
+      loadMs = 0,
+      ttlMs = FOREVER_MS,
+      waitForOthersMs,
+    } = body as unknown as Wanted & Waiting;
     const loader = async (): Promise<string | undefined> => {
       if (loadMs > 0) await clock.sleep(ms(loadMs));
       return value ?? undefined;
     };
-    const options = { ttlMs, negativeTtlMs: FOREVER_MS, ...WAITING };
+    const options = { ttlMs, negativeTtlMs: FOREVER_MS, waitForOthersMs };
     return (await cache.namespace(namespace).getOrLoad(key, loader, options)) ?? null;
   });
   /** The message may come twice, the second time long after the first was answered. */
@@ -147,7 +161,7 @@ export interface Wanted {
 export async function loadElsewhere({ cache, number, left }: Errand, wanted: Wanted): Promise<Json> {
   const others = cache.members().members.filter(({ id }) => id !== cache.self);
   const node = others[number % Math.max(1, others.length)]?.id ?? cache.self;
-  return cache.ask(node, LOAD, { ...wanted }, left());
+  return cache.ask(node, LOAD, { ...wanted, ...waitingFor(left) }, left());
 }
 
 /** What a node holds. */

@@ -74,7 +74,9 @@ async function clearElsewhere(errand: Errand): Promise<void> {
     const { error, atMs } = end ?? { error: null, atMs: Number.POSITIVE_INFINITY };
     if (error !== null) throw error;
     const sinceMs = clock.now().monoMs - atMs;
-    const { value } = part.peek<string>("value") ?? { value: await part.get<string>("value", left()) };
+    // This also ends the errand when its time is over while a near copy answers.
+    const limit = left();
+    const { value } = part.peek<string>("value") ?? { value: await part.get<string>("value", limit) };
     const isLate = isGone || sinceMs > NEAR_STALE_MS;
     must(
       value === undefined || !isLate,
