@@ -102,7 +102,8 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds): Sched
     next() {
       while (waiting.length > 0) {
         const dues = waiting.map(dueOf);
-        const share = waiting.find(isUrgent) ?? (waiting[dues.indexOf(Math.min(...dues))] as Share);
+        const behind = waiting[dues.indexOf(Math.min(...dues))] as Share;
+        const share = waiting.find(isUrgent) ?? behind;
         const jobIndex = shares.indexOf(share);
         const seeds = take(sizeOf(share), jobIndex);
         if (seeds !== null) {
