@@ -174,8 +174,10 @@ export function createStore(
 
   return {
     get(key) {
+      // Also without a record: one that comes after an unnoticed step back of the clock would count as written before it.
+      const nowMs = ttl.nowMs();
       const record = state.deref().records.get(key);
-      if (record === undefined || isPast(record, ttl.nowMs())) return undefined;
+      if (record === undefined || isPast(record, nowMs)) return undefined;
       evictor?.noteUsed(key);
       options.hooks?.witness?.used?.(key);
       return ttl.asSetNow(record);

@@ -15,8 +15,11 @@ export function createMayAnswer(
   const isThere = (node: string): boolean => state.deref().nodes.get(node)?.isSuspected !== true;
   return (node, { kind, key }) => {
     if (node !== self) return isThere(node);
-    // A store may be on its way to the disk. What this node can read it has read; if it waits, then for the others.
-    const others = (): boolean => membership.ownersOf(key).some((owner) => owner !== self && isThere(owner));
-    return catchUp.mayVote(key) && (kind !== "get" || others());
+    if (!catchUp.mayVote(key)) return false;
+    // A store may be on its way to the disk.
+    if (kind !== "get") return true;
+    // A read waits for the other owners. Where there are none, it waits for a vote that goes to the disk.
+    const others = membership.ownersOf(key).filter((owner) => owner !== self);
+    return others.length === 0 || others.some(isThere);
   };
 }

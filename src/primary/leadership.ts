@@ -134,31 +134,46 @@ export function createLeadership(host: LeadershipHost): Leadership {
     retireIfBehind(state, epoch);
   }
 
+  /**
+   * The next write of the key must have a higher counter. What was forgotten counts too: it may still be in a journal, or at an
+   * owner that was not told, and would then replace that write.
+   */
+  function floorOf(key: string): number {
+    return store.get(key)?.version.counter ?? store.forgotten();
+  }
+
   function leadOf(key: string): Lead | null {
     const state = keys.get(key);
     if (state !== undefined && state.lead !== null) retireIfBehind(state, epochHeard(key));
     if (state !== undefined && (state.lead !== null || state.heard > 0)) return state.lead;
-    if (hasClearedHeard || epochHeard(key) > 0 || !rights.holds(key)) return null;
+    const floor = floorOf(key);
+    if (hasClearedHeard || epochHeard(key) > 0 || epochOf(floor) > 0 || !rights.holds(key)) return null;
     if (membership.epoch > 1) hooks.sometimes("led-by-right");
-    const counter = Math.max(counterFloor, store.get(key)?.version.counter ?? 0);
+    const counter = Math.max(counterFloor, floor);
     return { counter, first: counter, base: null };
   }
 
   function begin(key: string): Takeover {
     const owners = membership.quorumsOf(key);
     const leaders = leadersAmong(owners);
-    const above = Math.max(epochHeard(key), epochOf(counterFloor));
+    const floor = floorOf(key);
+    // It may go on in the epoch of what was forgotten, or each new key would use up one.
+    const above = Math.max(epochHeard(key), epochOf(counterFloor), epochOf(floor) - 1);
     const takeover = new Takeover(kit, host.isSuspected, key, {
       others: owners.nodes.filter((owner) => owner !== self),
       epoch: nextEpoch(above, leaders.indexOf(self), leaders.length),
-      onEnd: (end) => ended(takeover, end),
+      onEnd: (end) => ended(takeover, floor, end),
     });
     takeovers.add(takeover);
     ticker.start();
     return takeover;
   }
 
-  function ended(takeover: Takeover, { isLeading, refusedIn, newest, isHandedOver }: TakeoverEnd): void {
+  function ended(
+    takeover: Takeover,
+    floor: number,
+    { isLeading, refusedIn, newest, isHandedOver }: TakeoverEnd,
+  ): void {
     const { key } = takeover;
     takeovers.delete(takeover);
     const state = stateOf(key);
@@ -170,11 +185,11 @@ export function createLeadership(host: LeadershipHost): Leadership {
       hear(key, refusedIn);
       over();
     } else if (!isLeading) state.takeover = null;
-    else if (newest === null || !isNews(newest)) begun(takeover, isHandedOver, over);
+    else if (newest === null || !isNews(newest)) begun(takeover, floor, isHandedOver, over);
     else {
       kit.keep(newest, (end) => {
         if (state.takeover !== takeover) return;
-        if (end === "kept") begun(takeover, isHandedOver, over);
+        if (end === "kept") begun(takeover, floor, isHandedOver, over);
         else state.takeover = null;
       });
     }
@@ -184,10 +199,10 @@ export function createLeadership(host: LeadershipHost): Leadership {
     return compareMaybeVersions(version, store.get(key)?.version ?? null) > 0;
   }
 
-  function begun({ key, epoch }: Takeover, isHandedOver: boolean, over: () => void): void {
+  function begun({ key, epoch }: Takeover, floor: number, isHandedOver: boolean, over: () => void): void {
     const state = stateOf(key);
     if (epochHeard(key) <= epoch) {
-      const first = counterAt(epoch);
+      const first = Math.max(counterAt(epoch), floor);
       state.heard = epoch;
       state.lead = { counter: first, first, base: store.get(key)?.version ?? null };
       onTakenOver(key, epoch, isHandedOver);
