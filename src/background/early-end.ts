@@ -8,8 +8,7 @@
  */
 import { sizeOf } from "../hooks.ts";
 import type { CacheRecord } from "../local/record.ts";
-import { isLockKey } from "../locks/lock-record.ts";
-import { namedKeyOf } from "../operations/key-names.ts";
+import { isGenerationKey } from "../operations/key-names.ts";
 import { Barrier } from "./barrier.ts";
 import type { BackgroundKit } from "./background.ts";
 import type { Settled } from "./settled-records.ts";
@@ -57,7 +56,7 @@ export function createEarlyEnd(kit: BackgroundKit): EarlyEnd {
     isUseless({ key, value, expireAtMs }, nowMs) {
       if (!isShort()) return false;
       // The version of what is left of a generation matters as long as it would have lasted.
-      return value === null ? namedKeyOf(key) !== null || isLockKey(key) : expireAtMs + spareMs <= nowMs;
+      return value === null ? !isGenerationKey(key) : expireAtMs + spareMs <= nowMs;
     },
     isDue: isShort,
     goOn(oldest) {

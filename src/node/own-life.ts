@@ -4,6 +4,7 @@ import type { RecordLog } from "../durable/record-log.ts";
 import type { Hooks } from "../hooks.ts";
 import { type Arrival, createArrival } from "../membership/arrival.ts";
 import { majorityOf } from "../membership/placement.ts";
+import { isGenerationKey } from "../operations/key-names.ts";
 import type { ResolvedOptions } from "../resolve-options.ts";
 import type { Policy } from "../policies/policy.ts";
 import type { Rpc } from "../transport/rpc.ts";
@@ -43,12 +44,14 @@ export function followOwnLife(options: OwnLifeOptions): Arrival {
   const isBestEffort = policy.handover?.(replication, parameters).isBestEffort === true;
 
   function bury(): void {
-    const expireAtMs = ttl.nowMs();
+    const nowMs = ttl.nowMs();
     const left = [...state.deref().records.values()].filter(
       ({ key, value }) => value !== null && !catchUp.mayVote(key),
     );
     store.applyAll(
-      left.map(({ key, version: { counter } }) => {
+      left.map(({ key, version: { counter }, expireAtMs: endMs }) => {
+        // The new version of a generation is one too. If it were forgotten, so would be all values that are written in it.
+        const expireAtMs = isGenerationKey(key) ? endMs : nowMs;
         const version = { counter: counter + 1, node: self, incarnation: rpc.incarnation };
         return { key, version, value: null, expireAtMs, operation: 0 };
       }),

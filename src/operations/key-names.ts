@@ -1,4 +1,5 @@
 /** What keys look like that programs do not give: those of namespaces, and those whose versions are generations. */
+import { isLockKey } from "../locks/lock-record.ts";
 
 /** These keys begin with it, and no other. */
 export const RESERVED = "\u0000";
@@ -21,6 +22,11 @@ export function generationKeyOf(name: string): string {
 /** The same of a tag. No namespace has an empty name. */
 export function tagKeyOf(tag: string): string {
   return RESERVED + GENERATION + tag;
+}
+
+/** Whether the versions of the key are the generations of a namespace or a tag. */
+export function isGenerationKey(full: string): boolean {
+  return namedKeyOf(full) === null && !isLockKey(full);
 }
 
 export interface NamedKey {

@@ -1,6 +1,6 @@
 import type { CacheRecord } from "../../../src/index.ts";
 import { isLockKey } from "../../../src/locks/lock-record.ts";
-import { namedKeyOf } from "../../../src/operations/key-names.ts";
+import { isGenerationKey } from "../../../src/operations/key-names.ts";
 
 /** More than any wall clock is wrong by. */
 const LOCK_MS = 600_000;
@@ -15,7 +15,7 @@ const GENERATION_MS = 315_360_000_000;
  */
 export function endsTooSoon({ key, value, expireAtMs }: CacheRecord, nowMs: number): string | null {
   const isLock = isLockKey(key);
-  if (value === null || (!isLock && namedKeyOf(key) !== null)) return null;
+  if (isLock ? value === null : !isGenerationKey(key)) return null;
   const leftMs = expireAtMs - nowMs;
   if (leftMs >= (isLock ? LOCK_MS : GENERATION_MS)) return null;
   return `${isLock ? "the lock" : "the generation"} ${JSON.stringify(key)} is forgotten in ${leftMs} ms`;

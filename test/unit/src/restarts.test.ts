@@ -198,6 +198,24 @@ describe("when too many have forgotten", () => {
     for (const name of ["n1", "n2", "n3"]) expect(await read(name)).toBe("next");
   });
 
+  test("what is written afterwards in a namespace that was cleared before, or with a tag that was deleted, stays", async () => {
+    const options = { timing: { graceMs: 4000, expiryMs: 200 } };
+    for (const name of ["n1", "n2", "n3"]) stop(name);
+    for (const name of ["n1", "n2", "n3"]) start(name, options);
+    const cache = node("n3");
+    await settled(cache.namespace("users").clear());
+    await settled(cache.deleteTag("tag"));
+    await pass(3000);
+    restart("n1", options);
+    restart("n2", options);
+    await pass(5000);
+    await settled(cache.namespace("users").set("k", "in a namespace"));
+    await settled(cache.set("k", "with a tag", undefined, { tags: ["tag"] }));
+    await pass(15_000);
+    const found = await settled(Promise.all([cache.namespace("users").get("k"), cache.get("k")]));
+    expect(found).toEqual(["in a namespace", "with a tag"]);
+  });
+
   test("nor is the last one waited for when it is cut off: it forgets what it remembers when it is back", async () => {
     await replaceBehind("n3");
     restart("n1");
