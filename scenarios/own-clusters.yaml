@@ -14,7 +14,7 @@ story: >
   Programs have small clusters of their own. They cut, delay and end nodes there at the worst moment, and know exactly what must
   come of it.
 
-weight: 3
+weight: 6
 
 cluster: { machines: 3, replication: 3 }
 

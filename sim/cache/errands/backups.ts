@@ -2,7 +2,7 @@
  * Saves the values of a node in a file, changes some of them, and imports the file. Nothing that has ended may come back with it,
  * and values of which the cluster has never heard must be restored.
  */
-import { type Cache, IndeterminateError, type Namespace } from "../../../src/index.ts";
+import { type Cache, CacheError, IndeterminateError, type Namespace } from "../../../src/index.ts";
 import { readSnapshot, type SnapshotEntry, writeSnapshot } from "../../../src/durable/snapshot-format.ts";
 import type { SnapshotFiles } from "../../../src/durable/snapshot-file.ts";
 import { NotSupportedError } from "../../../src/errors.ts";
@@ -76,7 +76,8 @@ async function importHere(cache: Cache, path: string): Promise<Answer> {
     return { values: stored + skipped + failed, stored, failed, refusal };
   } catch (error) {
     if (isFailure(error)) throw error;
-    return { values: 0, stored: 0, failed: 0, refusal: String(error) };
+    const code = error instanceof CacheError ? error.code : "no code";
+    return { values: 0, stored: 0, failed: 0, refusal: `${code}: ${String(error)}` };
   }
 }
 
@@ -260,6 +261,7 @@ async function refuseDamaged(
     await files.write(file, "", damaged());
     const { refusal } = await inTime(errand, importHere(errand.cache, file));
     must(refusal !== null, "a damaged file was imported");
+    must(refusal?.startsWith("invalid-snapshot:") === true, `a damaged file was refused with ${refusal}`);
   }
   const stored = (await askHolders(errand, namespace)).flatMap(({ keys }) => keys);
   must(stored.length === 0, `"${stored[0]}" was stored from a damaged file`);

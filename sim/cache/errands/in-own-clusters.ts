@@ -8,9 +8,11 @@ import { clearMeanwhile, deleteMeanwhile } from "./deleted-meanwhile.ts";
 import { createPick, type Errand } from "./errand.ts";
 import { answerLate } from "./late-answers.ts";
 import { askWithoutOne, countAtOnce } from "./many-at-once.ts";
+import { tryAllCalls } from "./policy-limits.ts";
 import { followQuietly } from "./quiet-followers.ts";
 import { loseWrites, returnAlone, returnFromLoad } from "./returned-nodes.ts";
 import { endWithValue } from "./shortest-copies.ts";
+import { writeAhead } from "./writers-ahead.ts";
 
 const ERRANDS_THERE = [
   answerLate,
@@ -46,6 +48,9 @@ const ALL = [
   loseWrites,
   returnAlone,
   returnFromLoad,
+  tryAllCalls,
+  tryAllCalls,
+  writeAhead,
 ];
 
 export async function own(errand: Errand): Promise<void> {

@@ -5,6 +5,7 @@ import { withOwnCluster } from "./own-cluster.ts";
 import { within } from "./punctual.ts";
 
 const KEYS = Array.from({ length: 24 }, (_, number) => `key ${number}`);
+const POLICIES = ["abd", "quorum", "async-primary", "paxos"] as const;
 const LIFE_MS = 60_000;
 /** Undefined for the usual number. */
 const LIMITS = [undefined, 1, 2, 5] as const;
@@ -64,8 +65,9 @@ export async function countAtOnce(errand: Errand): Promise<void> {
 export async function askWithoutOne(errand: Errand): Promise<void> {
   const { clock, id, left } = errand;
   if (left().deadlineMs < NEEDED_MS) return;
-  const concurrency = 1 + createPick(id)(4);
-  const options = { policy: "abd", replication: 1, timing: { deadlineMs: USUAL_MS } };
+  const pick = createPick(id);
+  const [concurrency, policy] = [1 + pick(4), POLICIES[pick(POLICIES.length)]];
+  const options = { policy, replication: 1, timing: { deadlineMs: USUAL_MS } };
   await withOwnCluster(errand, options, async ({ network, caches: [cache] }) => {
     await CALLS["setMany"]?.(cache, {});
     network.cut(["b"], ["a", "c"]);

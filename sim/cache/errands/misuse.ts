@@ -46,76 +46,97 @@ const VALUES: Readonly<Record<string, unknown>> = {
 };
 const NAMES = Object.keys(VALUES);
 
-/** Each has one argument that is wrong. Where its type forbids that, a program in JavaScript could still make it. */
-const CALLS: readonly Call[] = [
-  (cache) => cache.get(""),
-  (cache) => cache.peek(5 as never),
-  (cache) => cache.peek(""),
-  (cache) => cache.peek("\u0000k"),
-  (cache) => cache.lookup("\u0000k"),
-  (cache) => cache.read("\ud800"),
-  // It has fewer characters than any limit here, but more bytes.
-  (cache) => cache.delete("\u6771".repeat(2000)),
-  (cache) => cache.get(KEY, { deadlineMs: 0 }),
-  (cache) => cache.get(KEY, { deadline: 100 } as never),
-  (cache) => cache.set(KEY, 1, -1),
-  (cache) => cache.set(KEY, 1, Number.NaN),
-  (cache) => cache.set(KEY, 1, 1000, { tags: [""] }),
-  (cache) => cache.delete(KEY, { deadlineMs: 1.5 }),
-  (cache) => cache.touch(KEY, 0),
-  (cache) => cache.compareAndSet(KEY, 5 as never, 1, 1000),
-  (cache) => cache.update(KEY, 5 as never, 1000),
-  (cache) => cache.increment(KEY, Number.NaN, 1000),
-  (cache) => cache.remainingMs("", { deadlineMs: 100 }),
-  (cache) => cache.getOrLoad(KEY, 5 as never),
-  (cache) => cache.getOrLoad(KEY, load, { ttlMs: -1 }),
-  (cache) => cache.getOrLoad(KEY, load, { staleMs: -1 }),
-  (cache) => cache.getOrLoad(KEY, load, { loadMs: 0 }),
-  (cache) => cache.getOrLoad(KEY, load, { signal: 5 as never }),
-  (cache) => cache.getOrLoad(KEY, load, { whenUnavailable: "wait" as never }),
-  (cache) => cache.getOrLoad(KEY, load, { waitForOthersMs: -1 }),
-  (cache) => cache.namespace("").get(KEY),
-  (cache) => cache.namespace("n").get(""),
-  (cache) => cache.namespace("n").set(KEY, 1, 1000, { deadlineMs: "5" as never }),
-  (cache) => cache.getMany(5 as never),
-  (cache) => cache.deleteTag(""),
-  (cache) => cache.lock(KEY, { ttlMs: -1 }),
-  (cache) => cache.lock(KEY, { ttlMs: Number.POSITIVE_INFINITY }),
-  (cache) => cache.listKeys({ count: 0 }),
-  (cache) => cache.ask("nobody", "topic", null),
-  (cache) => cache.get("k".repeat(LONG)),
-  (cache) => cache.set("é".repeat(LONG / 2), 1),
-  (cache) => cache.namespace("n".repeat(LONG)),
-  (cache) => cache.namespace("a\u0001b"),
-  (cache) => cache.namespace("n").get(`${KEY}\ud800`),
-  (cache) => cache.set(KEY, 1, 1000, { tags: Array.from({ length: 17 }, (_, tag) => `tag ${tag}`) }),
-  (cache) => cache.set(KEY, 1, DEFAULT_LIMITS.ttlMsMax + 1),
-  (cache) => cache.compareAndSet(KEY, "", 1, 1000),
-  (cache) => cache.compareAndSet(KEY, null, 1, 0),
-  (cache) => cache.touch(KEY, 1000, { deadlineMs: -1 }),
-  (cache) => cache.update(KEY, () => 1, -1),
-  (cache) => cache.updateEntry(KEY, null as never),
-  (cache) => cache.increment(KEY, "1" as never, 1000),
-  (cache) => cache.getMany([KEY], { concurrency: 0 }),
-  (cache) => cache.getMany(KEY as never),
-  (cache) => cache.setMany([KEY] as never),
-  (cache) => cache.setMany([[KEY, 1]], 1000, { concurrency: 1.5 }),
-  (cache) => cache.getOrLoadMany([KEY], 5 as never),
-  (cache) => cache.getOrLoadMany([KEY], () => new Map(), { count: 5 } as never),
-  (cache) => cache.getOrLoad(KEY, load, { negativeTtlMs: -1 }),
-  (cache) => cache.getOrLoad(KEY, load, { pauseMs: Number.NaN }),
-  (cache) => cache.getOrLoad(KEY, load, { tags: "tag" as never }),
-  (cache) => cache.getOrLoad(KEY, load, { deadlineMs: 0 }),
-  (cache) => cache.namespace("n").getOrLoad(KEY, load, { ttl: 1000 } as never),
-  (cache) => cache.namespace("n").clear({ deadlineMs: 0.5 }),
-  (cache) => cache.deleteTag(KEY, { deadlineMs: 0 }),
-  (cache) => cache.lock(""),
-  (cache) => cache.lock(KEY, { waitMs: -1 }),
-  (cache) => cache.lock(KEY, { ttl: 1000 } as never),
-  (cache) => cache.listKeys({ from: -1 }),
-  (cache) => cache.countKeys({ count: 5 } as never),
-  (cache) => cache.ask(cache.self, "", null),
-];
+/** By the code of its error. Each has one argument that is wrong. Where its type forbids that, a program in JavaScript could still make it. */
+const CALLS_BY_CODE: Readonly<Record<string, readonly Call[]>> = {
+  "invalid-key": [
+    (cache) => cache.get(""),
+    (cache) => cache.peek(5 as never),
+    (cache) => cache.peek(""),
+    (cache) => cache.peek("\u0000k"),
+    (cache) => cache.lookup("\u0000k"),
+    (cache) => cache.read("\ud800"),
+    // It has fewer characters than any limit here, but more bytes.
+    (cache) => cache.delete("\u6771".repeat(2000)),
+    (cache) => cache.remainingMs("", { deadlineMs: 100 }),
+    (cache) => cache.namespace("n").get(""),
+    (cache) => cache.getMany(5 as never),
+    (cache) => cache.get("k".repeat(LONG)),
+    (cache) => cache.set("é".repeat(LONG / 2), 1),
+    (cache) => cache.namespace("n").get(`${KEY}\ud800`),
+    (cache) => cache.getMany(KEY as never),
+    (cache) => cache.setMany([KEY] as never),
+    (cache) => cache.lock(""),
+    (cache) => cache.ask(cache.self, "", null),
+  ],
+  "invalid-deadline": [
+    (cache) => cache.get(KEY, { deadlineMs: 0 }),
+    (cache) => cache.delete(KEY, { deadlineMs: 1.5 }),
+    (cache) => cache.getOrLoad(KEY, load, { loadMs: 0 }),
+    (cache) => cache.getOrLoad(KEY, load, { waitForOthersMs: -1 }),
+    (cache) => cache.namespace("n").set(KEY, 1, 1000, { deadlineMs: "5" as never }),
+    (cache) => cache.touch(KEY, 1000, { deadlineMs: -1 }),
+    (cache) => cache.getOrLoad(KEY, load, { deadlineMs: 0 }),
+    (cache) => cache.namespace("n").clear({ deadlineMs: 0.5 }),
+    (cache) => cache.deleteTag(KEY, { deadlineMs: 0 }),
+  ],
+  "invalid-options": [
+    (cache) => cache.get(KEY, { deadline: 100 } as never),
+    (cache) => cache.getOrLoad(KEY, load, { signal: 5 as never }),
+    (cache) => cache.getOrLoad(KEY, load, { whenUnavailable: "wait" as never }),
+    (cache) => cache.listKeys({ count: 0 }),
+    (cache) => cache.getOrLoadMany([KEY], () => new Map(), { count: 5 } as never),
+    (cache) => cache.namespace("n").getOrLoad(KEY, load, { ttl: 1000 } as never),
+    (cache) => cache.lock(KEY, { ttl: 1000 } as never),
+    (cache) => cache.listKeys({ from: -1 }),
+    (cache) => cache.countKeys({ count: 5 } as never),
+  ],
+  "invalid-ttl": [
+    (cache) => cache.set(KEY, 1, -1),
+    (cache) => cache.set(KEY, 1, Number.NaN),
+    (cache) => cache.touch(KEY, 0),
+    (cache) => cache.getOrLoad(KEY, load, { ttlMs: -1 }),
+    (cache) => cache.getOrLoad(KEY, load, { staleMs: -1 }),
+    (cache) => cache.lock(KEY, { ttlMs: -1 }),
+    (cache) => cache.lock(KEY, { ttlMs: Number.POSITIVE_INFINITY }),
+    (cache) => cache.set(KEY, 1, DEFAULT_LIMITS.ttlMsMax + 1),
+    (cache) => cache.compareAndSet(KEY, null, 1, 0),
+    (cache) => cache.update(KEY, () => 1, -1),
+    (cache) => cache.getOrLoad(KEY, load, { negativeTtlMs: -1 }),
+    (cache) => cache.getOrLoad(KEY, load, { pauseMs: Number.NaN }),
+    (cache) => cache.lock(KEY, { waitMs: -1 }),
+  ],
+  "invalid-tag": [
+    (cache) => cache.set(KEY, 1, 1000, { tags: [""] }),
+    (cache) => cache.deleteTag(""),
+    (cache) => cache.set(KEY, 1, 1000, { tags: Array.from({ length: 17 }, (_, tag) => `tag ${tag}`) }),
+    (cache) => cache.getOrLoad(KEY, load, { tags: "tag" as never }),
+  ],
+  "invalid-version": [
+    (cache) => cache.compareAndSet(KEY, 5 as never, 1, 1000),
+    (cache) => cache.compareAndSet(KEY, "", 1, 1000),
+  ],
+  "invalid-value": [
+    (cache) => cache.update(KEY, 5 as never, 1000),
+    (cache) => cache.increment(KEY, Number.NaN, 1000),
+    (cache) => cache.updateEntry(KEY, null as never),
+    (cache) => cache.increment(KEY, "1" as never, 1000),
+  ],
+  "invalid-loader": [
+    (cache) => cache.getOrLoad(KEY, 5 as never),
+    (cache) => cache.getOrLoadMany([KEY], 5 as never),
+  ],
+  "invalid-namespace": [
+    (cache) => cache.namespace("").get(KEY),
+    (cache) => cache.namespace("n".repeat(LONG)),
+    (cache) => cache.namespace("a\u0001b"),
+  ],
+  "invalid-members": [(cache) => cache.ask("nobody", "topic", null)],
+  "invalid-concurrency": [
+    (cache) => cache.getMany([KEY], { concurrency: 0 }),
+    (cache) => cache.setMany([[KEY, 1]], 1000, { concurrency: 1.5 }),
+  ],
+};
+const CALLS = Object.entries(CALLS_BY_CODE).flatMap(([code, calls]) => calls.map((call) => ({ code, call })));
 
 /**
  * Makes one of these calls. Returns what is wrong with the answer, or null.
@@ -123,18 +144,19 @@ const CALLS: readonly Call[] = [
  * @param pick one of so many
  */
 export async function misuse(cache: Cache, pick: (count: number) => number): Promise<string | null> {
-  const call = CALLS[pick(CALLS.length + NAMES.length)];
-  if (call !== undefined) return refusalOf(call.toString(), () => call(cache));
+  const wrong = CALLS[pick(CALLS.length + NAMES.length)];
+  if (wrong !== undefined) return refusalOf(wrong.call.toString(), wrong.code, () => wrong.call(cache));
   const name = NAMES[pick(NAMES.length)] as string;
-  return refusalOf(`a set of ${name}`, () => cache.set(KEY, VALUES[name]));
+  return refusalOf(`a set of ${name}`, "invalid-value", () => cache.set(KEY, VALUES[name]));
 }
 
-async function refusalOf(name: string, call: () => unknown): Promise<string | null> {
+async function refusalOf(name: string, code: string, call: () => unknown): Promise<string | null> {
   try {
     await call();
   } catch (error) {
-    if (error instanceof InvalidArgumentError || error instanceof NotSupportedError) return null;
-    return `${name} failed with "${String(error)}"`;
+    if (error instanceof NotSupportedError) return null;
+    if (!(error instanceof InvalidArgumentError)) return `${name} failed with "${String(error)}"`;
+    return error.code === code ? null : `${name} was refused with the code ${error.code}, and not ${code}`;
   }
   return `${name} was not refused`;
 }

@@ -95,7 +95,7 @@ const transport: Transport = {
 export function checkOptions(clock: Clock, pick: (count: number) => number): string | null {
   const place = pick(WRONG.length + RIGHT.length + OWNERS_MAX);
   const wrong = WRONG[place];
-  if (wrong !== undefined) return refusalOf(wrong, clock);
+  if (wrong !== undefined) return refusalOf(wrong, clock) ?? refusalOf(amongRight(wrong), clock, wrong);
   const right = RIGHT[place - WRONG.length];
   if (right !== undefined) return takes(right, clock);
   return keepsPromises(place - WRONG.length - RIGHT.length + 1, clock);
@@ -105,12 +105,31 @@ function resolve(setup: CacheSetup, clock: Clock): ResolvedOptions {
   return resolveOptions(completeOptions({ transport, clock, ...setup }));
 }
 
-function refusalOf(setup: CacheSetup, clock: Clock): string | null {
+/** What is right, in each group of options. */
+const BEFORE = {
+  policyOptions: { hedge: 50 },
+  limits: { hintsMax: 8 },
+  timing: { repairMs: 5 },
+  health: { degradedAfter: 1 },
+  nearCopies: { recordsMax: 1 },
+} as const satisfies CacheSetup;
+
+/** The same mistake, after a right option of its group. */
+function amongRight(wrong: CacheSetup): CacheSetup {
+  const entries = Object.entries(wrong).map(([name, value]: [string, unknown]) => {
+    const isGroup = name in BEFORE && typeof value === "object" && wrong.policy !== "paxos";
+    return [name, isGroup ? { ...BEFORE[name as keyof typeof BEFORE], ...value } : value];
+  });
+  return Object.fromEntries(entries) as CacheSetup;
+}
+
+/** @param wrong the part of it that the error must name */
+function refusalOf(setup: CacheSetup, clock: Clock, wrong = setup): string | null {
   try {
     resolve(setup, clock);
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) return `${textOf(setup)} failed with "${String(error)}"`;
-    const isNamed = lastNamesOf(setup).some((name) => error.message.includes(name));
+    const isNamed = lastNamesOf(wrong).some((name) => error.message.includes(name));
     return isNamed ? null : `${textOf(setup)} was refused, and nobody can see why: "${error.message}"`;
   }
   return `the options ${textOf(setup)} were not refused`;

@@ -16,6 +16,7 @@ import { createLogFormat } from "../../../src/durable/log-format.ts";
 import { readLog } from "../../../src/durable/read-log.ts";
 import { endOf, FOREVER_MS } from "./errand.ts";
 import { checkEntries } from "./journal-entries.ts";
+import { MemoryDisk } from "./memory-disk.ts";
 
 type Pick = (count: number) => number;
 
@@ -27,54 +28,12 @@ const WRITES_PER_LIFE = 3;
 const TURNS_MAX = 60;
 /** How long a sync takes. */
 const SYNC_TURNS = 5;
-const BLANK_BYTES = 40;
 
 async function turns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn++) await Promise.resolve();
 }
 
-/** A file in memory. */
-class File implements Disk {
-  private bytes: Uint8Array;
-  private safeLength: number;
-
-  constructor(bytes: Uint8Array) {
-    this.bytes = bytes;
-    this.safeLength = bytes.length;
-  }
-
-  safe(): Uint8Array {
-    return this.bytes.slice(0, this.safeLength);
-  }
-
-  async read(offset: number, bytesMax: number): Promise<Uint8Array> {
-    return this.bytes.slice(offset, offset + bytesMax);
-  }
-
-  async append(bytes: Uint8Array): Promise<void> {
-    this.bytes = Buffer.concat([this.bytes, bytes]);
-  }
-
-  async sync(): Promise<void> {
-    const { bytes } = this;
-    await turns(SYNC_TURNS);
-    // Another file may have taken its place.
-    if (this.bytes.length >= bytes.length) this.safeLength = Math.max(this.safeLength, bytes.length);
-  }
-
-  async replace(parts: Iterable<Uint8Array>): Promise<void> {
-    this.bytes = Buffer.concat([...parts]);
-    this.safeLength = this.bytes.length;
-  }
-
-  /** What a crash leaves: all that is safe, and some of the rest, or zeros in its place. */
-  afterCrash(pick: Pick): Uint8Array {
-    const { bytes, safeLength } = this;
-    const kept = bytes.slice(0, safeLength + pick(bytes.length - safeLength + 1));
-    const isWhole = kept.length === safeLength;
-    return isWhole && pick(2) === 0 ? Buffer.concat([kept, new Uint8Array(pick(BLANK_BYTES))]) : kept;
-  }
-}
+const diskWith = (bytes: Uint8Array): MemoryDisk => new MemoryDisk(bytes, () => turns(SYNC_TURNS));
 
 /** Journals as earlier releases wrote them, entry by entry. */
 const HEADS = {
@@ -144,7 +103,7 @@ async function open(clock: Clock, pick: Pick, disk: Disk): Promise<Opened> {
 
 async function openGiven(clock: Clock, pick: Pick, { entries, records }: Given): Promise<string | null> {
   const bytes = Buffer.concat(entries.map((entry) => Buffer.from(entry, "base64")));
-  const disk = new File(bytes);
+  const disk = diskWith(bytes);
   const { value: opened, error } = await endOf(open(clock, pick, disk));
   if (opened === undefined) {
     if (records !== null) return `a node refused the journal of an earlier release: ${String(error)}`;
@@ -165,7 +124,7 @@ async function noticeDamage(pick: Pick, bytes: Uint8Array): Promise<string | nul
   const damaged = bytes.slice();
   const at = pick(bytes.length);
   damaged[at] = (damaged[at] as number) ^ (1 << pick(8));
-  const { status } = await readLog(new File(damaged), createLogFormat(), 1 + pick(bytes.length));
+  const { status } = await readLog(diskWith(damaged), createLogFormat(), 1 + pick(bytes.length));
   return status === "damaged"
     ? null
     : `a journal was damaged at byte ${at} of ${bytes.length}, and found ${status}`;
@@ -179,7 +138,7 @@ async function surviveCrashes(clock: Clock, pick: Pick): Promise<string | null> 
   let bytes: Uint8Array = new Uint8Array(0);
   let safe = bytes;
   for (let life = 1; life <= LIVES; life++) {
-    const disk = new File(bytes);
+    const disk = diskWith(bytes);
     const { cache, events } = await open(clock, pickSame, disk);
     const problem =
       problemIn(events, life) ??

@@ -15,6 +15,7 @@ import { checkMovingEnds, checkSameEnds } from "./moving-ends.ts";
 import { checkOwnNetwork } from "./own-network.ts";
 import { checkStore } from "./own-store.ts";
 import { checkRefusingDisk } from "./refusing-disks.ts";
+import { checkSharedFolder } from "./shared-folder.ts";
 import { checkHandover } from "./taken-over.ts";
 
 const TIMES = 3;
@@ -36,6 +37,7 @@ export const CHECKS: readonly Check[] = [
   checkHandover,
   checkSilence,
   checkRefusingDisk,
+  checkSharedFolder,
   checkStore,
   checkStore,
   checkMovingEnds,

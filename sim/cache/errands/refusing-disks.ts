@@ -1,12 +1,12 @@
 /** A journal on a disk that is full or fails for a while. When that is over it must hold all that it has kept, and what the node is by then. */
 import { createControlledClock } from "@phyxius/clock";
-import type { CacheRecord, Disk } from "../../../src/index.ts";
-import { DiskError, type DiskErrorCode } from "../../../src/durable/disk.ts";
+import type { CacheRecord } from "../../../src/index.ts";
 import { createLogFormat, type Life } from "../../../src/durable/log-format.ts";
 import { readLog } from "../../../src/durable/read-log.ts";
 import { startRecordLog } from "../../../src/durable/record-log.ts";
 import { NO_VOTES } from "../../../src/membership/agreement.ts";
 import type { Pick } from "./drawn-messages.ts";
+import { DISK_PROBLEMS, MemoryDisk } from "./memory-disk.ts";
 
 const STEPS = 8;
 const KEYS = ["one", "two"];
@@ -14,7 +14,7 @@ const RETRY_MS = 10;
 const RETRY_MS_MAX = 40;
 /** More than a write takes, or a file that is written anew. */
 const TURNS = 30;
-const PROBLEMS: readonly (DiskErrorCode | null)[] = [null, null, "disk-full", "disk-failed"];
+const PROBLEMS = [null, null, null, ...DISK_PROBLEMS];
 
 const LIFE: Life = {
   node: "n1",
@@ -28,37 +28,10 @@ const LIFE: Life = {
   forgotten: 0,
 };
 
-class RefusingDisk implements Disk {
-  problem: DiskErrorCode | null = null;
-  private bytes: Uint8Array = new Uint8Array(0);
-
-  async read(offset: number, bytesMax: number): Promise<Uint8Array> {
-    return this.bytes.slice(offset, offset + bytesMax);
-  }
-
-  async append(bytes: Uint8Array): Promise<void> {
-    this.refuse();
-    this.bytes = Buffer.concat([this.bytes, bytes]);
-  }
-
-  async sync(): Promise<void> {
-    if (this.problem === "disk-failed") this.refuse();
-  }
-
-  async replace(parts: Iterable<Uint8Array>): Promise<void> {
-    this.refuse();
-    this.bytes = Buffer.concat([...parts]);
-  }
-
-  private refuse(): void {
-    if (this.problem !== null) throw new DiskError(this.problem, "a disk that refuses for a while");
-  }
-}
-
 /** Returns what is wrong, or null. */
 export async function checkRefusingDisk(pick: Pick): Promise<string | null> {
   const clock = createControlledClock();
-  const disk = new RefusingDisk();
+  const disk = new MemoryDisk();
   const held = new Map<string, CacheRecord>();
   let promised = 1;
   const life = (): Life => ({ ...LIFE, promised });

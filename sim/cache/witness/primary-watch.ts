@@ -24,6 +24,7 @@ export function keepingOrder(
       const stream = watchStream(kit, tell);
       const pace = watchPace(kit, plan, tell);
       const takeovers = watchTakeovers(kit, tell);
+      kit.membership.onMove(() => takeovers.moved());
       const followers = watchFollowers(kit, tell);
       const idle = watchIdle(kit, tell);
       const writes = watchSingleWrites(kit.self, tell);

@@ -18,6 +18,8 @@ export interface TakeoverWatch {
   sent(to: string, message: Message): void;
   answered(from: string, reply: ReplyMessage): void;
   reached(probe: string): void;
+  /** Members have changed, which ends every attempt. */
+  moved(): void;
   /** It leads the key from now on. */
   completed(key: string, epoch: number): void;
 }
@@ -74,6 +76,7 @@ export function watchTakeovers(
     reached(probe) {
       if (probe === "handed-over" || probe === "failed-over") isHandedOver = probe === "handed-over";
     },
+    moved: () => takeovers.clear(),
     completed(key, epoch) {
       const takeover = takeovers.get(`${epoch} ${key}`);
       // The only owner asks nobody.

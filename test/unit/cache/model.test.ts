@@ -1,9 +1,7 @@
-import { createControlledClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
-import { compareWithModel } from "../../../sim/cache/errands/model/compare.ts";
 import { createModel } from "../../../sim/cache/errands/model/model.ts";
-import { endOf } from "../../../sim/cache/errands/errand.ts";
-import { type Cache, createCache } from "../../../src/index.ts";
+import { type Act, judgeRace, type Race } from "../../../sim/cache/errands/model/race.ts";
+import { firstProblem } from "../../support/drawn-clusters.ts";
 
 const span = (fromMs: number, untilMs: number) => ({ fromMs, untilMs });
 
@@ -30,51 +28,71 @@ test("a touch never shortens a life, and a step back of the clocks delays only i
   expect(model.entryOf("k")).toMatchObject({ sureUntilMs: 205, goneFromMs: 257 });
 });
 
-/** What is wrong in the first cluster of a few in which anything is. Null if nothing is. */
-async function problemOf(change: (cache: Cache) => Partial<Cache>, clusters: number): Promise<string | null> {
-  for (let number = 1; number <= clusters; number++) {
-    const clock = createControlledClock({ initialTime: 1_700_000_000_000 });
-    const start: typeof createCache = (setup) => {
-      const cache = createCache(setup);
-      return { ...cache, ...change(cache) };
-    };
-    const state = { isOver: false };
-    const ending = endOf(compareWithModel({ policy: "abd", clock, id: `c1:${number}`, start }));
-    void ending.then(() => (state.isOver = true));
-    while (!state.isOver) {
-      await new Promise((resolve) => setImmediate(resolve));
-      clock.advanceBy(1);
-    }
-    const { error } = await ending;
-    if (error instanceof Error) return error.message;
-  }
-  return null;
-}
-
 test("the cache does what the model does", async () => {
-  expect(await problemOf(() => ({}), 1)).toBeNull();
+  expect(await firstProblem("abd", 1)).toBeNull();
 });
 
-test.each<[string, (cache: Cache) => Partial<Cache>, RegExp]>([
-  ["lists no keys", () => ({ listKeys: async () => ({ keys: [], next: null }) }), /was on no page/],
+const act = (node: string, value: string | undefined, fromMs: number, untilMs: number): Act => ({
+  node,
+  value,
+  fromMs,
+  untilMs,
+});
+const first = act("a", "one", 0, 70);
+const calm: Race = {
+  ttlMs: 600,
+  isOnce: false,
+  hasNear: false,
+  isHealthy: true,
+  loads: [first],
+  writes: [],
+  answers: [],
+};
+const deleted = act("b", undefined, 10, 12);
+
+test.each<[string, Partial<Race>, string | null]>([
+  ["a caller shares a load", { answers: [act("a", "one", 30, 70)] }, null],
   [
-    "tells followers nothing",
-    () => ({ followChanges: async () => () => {} }),
-    /a follower did not hear of it/,
+    "a caller gets what nobody wrote",
+    { answers: [act("a", "two", 30, 70)] },
+    'a returned "two", which nobody had written',
   ],
   [
-    "keeps values for ever",
-    (cache) => ({
-      setMany: (entries) => cache.setMany(entries, Infinity),
-      namespace: () => ({
-        ...cache.namespace("part"),
-        setMany: (entries) => cache.namespace("part").setMany(entries, Infinity),
-      }),
-    }),
-    /and not nothing|said Infinity ms|had no value|which has ended|was absent/,
+    "a caller from before a deletion gets the value",
+    { writes: [deleted], answers: [act("a", "one", 11, 70)] },
+    null,
   ],
-])("a cache that %s is noticed, and the message says in which cluster", async (_, change, expected) => {
-  const problem = await problemOf(change, 5);
-  expect(problem).toMatch(expected);
-  expect(problem).toMatch(/in a cluster of \d members? with \d cop(y|ies), .* after: /);
+  [
+    "one from after it does",
+    { writes: [deleted], answers: [act("a", "one", 13, 70)] },
+    'a returned "one" after b had replaced or deleted it',
+  ],
+  [
+    "the deleted tag is not that of the value",
+    {
+      loads: [{ ...first, isUntagged: true }],
+      writes: [{ ...deleted, isOfTag: true }],
+      answers: [act("a", "one", 13, 70)],
+    },
+    null,
+  ],
+  [
+    "the time of the value was over",
+    { ttlMs: 40, answers: [act("a", "one", 50, 70)] },
+    'a returned "one" to a call that began 50 ms after its load, with 40 ms to live',
+  ],
+  [
+    "a node loads twice",
+    { loads: [first, act("a", "two", 30, 100)] },
+    "a called the loader 30 ms after a had done so",
+  ],
+  ["it does so after a deletion", { loads: [first, act("a", "two", 30, 100)], writes: [deleted] }, null],
+  ["two nodes load", { loads: [first, act("b", "two", 30, 100)] }, null],
+  [
+    "two load that should wait for each other",
+    { isOnce: true, loads: [first, act("b", "two", 30, 100)] },
+    "b called the loader 30 ms after a had done so",
+  ],
+])("a race in which %s", (_, race, problem) => {
+  expect(judgeRace({ ...calm, ...race })).toBe(problem);
 });

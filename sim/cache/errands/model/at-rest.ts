@@ -1,10 +1,11 @@
 /** What must become true of a cluster that is left alone. Each function returns what is not true yet, or null. */
-import { type CacheRecord, createPlacement } from "../../../../src/index.ts";
+import { type CacheRecord, createPlacement, formatVersion } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/operations/key-names.ts";
-import { nowMs, type Session, valueText } from "./session.ts";
+import { nowMs, reachable, type Session, valueText } from "./session.ts";
+import { TIGHT_RECORDS } from "./world.ts";
 
-function firstProblem(nodes: readonly string[], problemOf: (node: string) => string | null): string | null {
-  return nodes.map(problemOf).find((problem) => problem !== null) ?? null;
+function firstProblem(names: readonly string[], problemOf: (name: string) => string | null): string | null {
+  return names.map(problemOf).find((problem) => problem !== null) ?? null;
 }
 
 /** Without those that tell the generations of namespaces and tags, which stay. */
@@ -20,6 +21,56 @@ export function unhealthy({ cluster }: Session): string | null {
     const { nodes } = cluster.cacheOf(node).getStateSnapshot();
     const peer = members.find((other) => other !== node && nodes.get(other)?.status !== "healthy");
     return peer === undefined ? null : `${node} takes ${peer} for ${nodes.get(peer)?.status ?? "unknown"}`;
+  });
+}
+
+/** Members have caught up, and do not change. */
+export function unready({ cluster }: Session): string | null {
+  return firstProblem(cluster.members(), (node) => {
+    const { catchUp, membership } = cluster.cacheOf(node).getStateSnapshot();
+    return catchUp.isDone && membership.configuration.previous === null ? null : `${node} has not caught up`;
+  });
+}
+
+/** The others take the node that is cut off for gone. */
+export function unsuspected(session: Session): string | null {
+  const { cluster, cutOff } = session;
+  return firstProblem(cutOff === null ? [] : reachable(session), (node) => {
+    const { nodes } = cluster.cacheOf(node).getStateSnapshot();
+    return nodes.get(cutOff ?? "")?.isSuspected === true ? null : `${node} does not suspect ${cutOff}`;
+  });
+}
+
+/** The owners of each key that reach each other hold the same record. A write that was half made can then do nothing more. */
+export function disagreeing(session: Session): string | null {
+  const { world, cluster } = session;
+  const placement = createPlacement({ nodes: cluster.members(), replication: world.replication });
+  const held = new Map(reachable(session).map((node) => [node, cluster.cacheOf(node).getStateSnapshot()]));
+  const keys = new Set([...held.values()].flatMap(({ records }) => [...records.keys()]));
+  return firstProblem([...keys], (key) => {
+    const owners = placement.ownersOf(key).filter((owner) => held.has(owner));
+    const records = owners.map((owner) => held.get(owner)?.records.get(key));
+    const versions = records.map((record) =>
+      record === undefined ? "nothing" : formatVersion(record.version),
+    );
+    if (new Set(versions).size <= 1) return null;
+    return `${owners.join(", ")} hold ${versions.join(", ")} of "${namedKeyOf(key)?.key ?? key}"`;
+  });
+}
+
+/** Members with tight room have some left. */
+export function crowded({ cluster }: Session): string | null {
+  return firstProblem(cluster.members(), (node) => {
+    const { size } = cluster.cacheOf(node).getStateSnapshot().records;
+    return size <= 0.75 * TIGHT_RECORDS ? null : `${node} has made no room`;
+  });
+}
+
+/** No node holds anything that is under way. */
+export function busy({ world, cluster }: Session): string | null {
+  return firstProblem(world.nodes, (node) => {
+    const over = cluster.holdingsOf(node).find(({ level, max }) => level > max);
+    return over === undefined ? null : `${node} holds ${over.level} ${over.name}`;
   });
 }
 
@@ -41,16 +92,15 @@ export function unrepaired(session: Session): string | null {
   });
 }
 
-/** Once all values have ended, no node holds a record, or anything that was under way. */
+/** Once all values have ended, no node holds a record. */
 export function leftOver(session: Session): string | null {
-  const { world, cluster, happened } = session;
+  const { world, happened } = session;
+  // What was cleared stays for as long as it would have lived, and what leaves enough room for all of the grace.
+  if (happened.has("clear") || world.room === "tight") return null;
   return firstProblem(world.nodes, (node) => {
-    // What was cleared stays for as long as it would have lived.
-    const [record] = happened.has("clear") ? [] : recordsOf(session, node);
-    if (record !== undefined)
-      return `${node} holds a record of "${namedKeyOf(record.key)?.key}", which has ended`;
-    const over = cluster.holdingsOf(node).find(({ level, max }) => level > max);
-    return over === undefined ? null : `${node} holds ${over.level} ${over.name}`;
+    const [record] = recordsOf(session, node);
+    if (record === undefined) return null;
+    return `${node} holds a record of "${namedKeyOf(record.key)?.key}", which has ended`;
   });
 }
 

@@ -7,18 +7,28 @@ import type { InMemoryNetwork } from "../../../../src/transport/in-memory-transp
 import type { Transport } from "../../../../src/transport/transport.ts";
 import type { Gauge } from "../../../contract/accounts.ts";
 import { createHoldings, type Holdings } from "../../holdings.ts";
+import { type DiskProblem, MemoryDisk } from "../memory-disk.ts";
 import { type Shift, shifted } from "../slow-nodes.ts";
-import { setupOf, type World } from "./world.ts";
+import { setupOf, sizesOf, type World } from "./world.ts";
+
+/** After how many milliseconds each copy of a message leaves. No copy does if it is lost. */
+export type Weather = (from: string, to: string, type: string) => readonly number[];
 
 export interface Cluster {
   readonly network: InMemoryNetwork;
   /** By how much the clocks of the nodes differ from that of the machine. */
   readonly shift: Shift;
+  /** Null while each message leaves at once. */
+  weather: Weather | null;
   cacheOf(node: string): Cache;
+  /** Gives the disk of a node a problem, or takes that away. */
+  spoilDisk(node: string, problem: DiskProblem | null): void;
+  /** Whether every crash would leave this text in the journal of the node. */
+  isSafe(node: string, text: string): boolean;
   /** As the first node knows them. */
   members(): readonly string[];
-  /** The node crashes, and comes back with nothing in its memory. */
-  restart(node: string): void;
+  /** The node crashes, and comes back with nothing but its journal, if it has one and that is kept. */
+  restart(node: string, disk: "kept" | "lost"): Promise<void>;
   /** What the node holds only while something is under way. */
   holdingsOf(node: string): readonly Gauge[];
   stop(): Promise<void>;
@@ -26,55 +36,88 @@ export interface Cluster {
 
 export interface ClusterOptions {
   readonly clock: Clock;
-  readonly random: () => number;
-  readonly createCache: (setup: CacheSetup) => Cache;
+  /** One of so many. */
+  readonly pick: (count: number) => number;
+  readonly open: (setup: CacheSetup) => Promise<Cache>;
 }
 
-export function startCluster(world: World, { clock, random, createCache }: ClusterOptions): Cluster {
-  const network = createInMemoryNetwork({ nodes: world.nodes, clock, latencyMs: ms(world.latencyMs) });
-  const shift = { wallMs: 0, monoMs: 0 };
-  const running = new Map<string, { readonly cache: Cache; readonly holdings: Holdings }>();
-  const stopping: Promise<void>[] = [];
+interface Running {
+  readonly cache: Cache;
+  readonly disk: MemoryDisk | null;
+  readonly holdings: Holdings;
+}
 
-  function start(node: string, kind: CacheSetup["start"]): void {
-    const holdings = createHoldings();
-    const former = running.get(node);
-    const cache = createCache({
-      ...setupOf(world),
-      start: kind,
-      transport: world.losesInvalidations ? withoutInvalidations(network.join(node)) : network.join(node),
-      clock: shifted(clock, shift),
-      random,
-      hooks: { ...NO_HOOKS, sizes: world.sizes, holds: holdings.add },
-    });
-    running.set(node, { cache, holdings });
-    // The network has forgotten it already, so nobody hears what it says last.
-    if (former !== undefined) stopping.push(former.cache.stop());
+const PARTS = 1000;
+
+export async function startCluster(world: World, { clock, pick, open }: ClusterOptions): Promise<Cluster> {
+  const { nodes, syncMs } = world;
+  const network = createInMemoryNetwork({ nodes, clock, latencyMs: ms(world.latencyMs) });
+  const running = new Map<string, Running>();
+  const stopping: Promise<void>[] = [];
+  const runningOf = (node: string): Running => running.get(node) as Running;
+
+  function connect(node: string): Transport {
+    const transport = network.join(node);
+    return {
+      ...transport,
+      send(to, frame) {
+        const type = messageTypeOf(frame) ?? "";
+        if (world.losesInvalidations && type === "invalidate") return;
+        for (const delayMs of cluster.weather?.(node, to, type) ?? [0]) {
+          if (delayMs === 0) transport.send(to, frame);
+          else void clock.sleep(ms(delayMs)).then(() => transport.send(to, frame));
+        }
+      },
+    };
   }
 
-  for (const node of world.nodes) start(node, "new");
-  const cacheOf = (node: string): Cache => running.get(node)?.cache as Cache;
-  return {
+  function diskWith(bytes: Uint8Array | undefined): MemoryDisk | null {
+    if (syncMs === null) return null;
+    return new MemoryDisk(bytes, syncMs === 0 ? undefined : () => clock.sleep(ms(syncMs)));
+  }
+
+  async function start(node: string, own: CacheSetup, journal?: Uint8Array): Promise<void> {
+    const [holdings, disk, transport] = [createHoldings(), diskWith(journal), connect(node)];
+    const former = running.get(node);
+    // The network has forgotten it already, so nobody hears what it says last.
+    if (former !== undefined) stopping.push(former.cache.stop());
+    const cache = await open({
+      ...setupOf(world),
+      ...own,
+      ...(disk !== null && { durability: "journal", disk }),
+      transport,
+      clock: shifted(clock, cluster.shift),
+      random: () => pick(PARTS) / PARTS,
+      hooks: { ...NO_HOOKS, sizes: sizesOf(world), holds: holdings.add },
+    });
+    running.set(node, { cache, disk, holdings });
+  }
+
+  const cluster: Cluster = {
     network,
-    shift,
-    cacheOf,
+    shift: { wallMs: 0, monoMs: 0 },
+    weather: null,
+    cacheOf: (node) => runningOf(node).cache,
+    spoilDisk(node, problem) {
+      const { disk } = runningOf(node);
+      if (disk !== null) disk.problem = problem;
+    },
+    isSafe: (node, text) => Buffer.from(runningOf(node).disk?.safe() ?? []).includes(text),
     members: () =>
-      cacheOf(world.nodes[0] as string)
-        .members()
+      runningOf(nodes[0] as string)
+        .cache.members()
         .members.map(({ id }) => id),
-    restart: (node) => start(node, "rejoin"),
-    holdingsOf: (node) => running.get(node)?.holdings.gauges(world.nodes.length) ?? [],
+    restart(node, disk) {
+      const journal = disk === "kept" ? runningOf(node).disk?.afterCrash(pick) : undefined;
+      return start(node, journal === undefined ? { start: "rejoin" } : {}, journal);
+    },
+    holdingsOf: (node) => runningOf(node).holdings.gauges(nodes.length),
     async stop() {
       await Promise.all([...stopping, ...[...running.values()].map(({ cache }) => cache.stop())]);
     },
   };
-}
-
-function withoutInvalidations(transport: Transport): Transport {
-  return {
-    ...transport,
-    send(to, frame) {
-      if (messageTypeOf(frame) !== "invalidate") transport.send(to, frame);
-    },
-  };
+  await Promise.all(
+    nodes.map((node, place) => start(node, { start: "new", incarnation: world.lives[place] })),
+  );
+  return cluster;
 }

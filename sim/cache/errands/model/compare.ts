@@ -3,22 +3,28 @@
  * features meet in any combination, and as one program makes all calls, it knows exactly what each of them must return.
  */
 import { type Clock, ms } from "@phyxius/clock";
-import { type Cache, createCache, type KeyChange } from "../../../../src/index.ts";
+import { type Cache, openCache } from "../../../../src/index.ts";
 import { messageOf } from "../../../../src/errors.ts";
 import type { CacheSetup } from "../../../../src/setup.ts";
 import { createDraw, type Draw } from "../../../kernel/draw.ts";
 import { mixString } from "../../../kernel/mix.ts";
 import { createPick, type Errand, must } from "../errand.ts";
-import { leftOver, unhealthy, unread, unrepaired } from "./at-rest.ts";
+import { getAll, listAll, setAll } from "./all-keys.ts";
+import { busy, leftOver, unhealthy, unread, unrepaired } from "./at-rest.ts";
 import { startCluster } from "./cluster.ts";
-import { disturb, recover } from "./events.ts";
-import { createModel } from "./model.ts";
-import { getAll, getCutOff, listAll, setAll, TTLS_MS, useKeys } from "./operations.ts";
+import { disturb } from "./events.ts";
+import { createFollowers, type Followers } from "./following.ts";
+import { createModel, type Model } from "./model.ts";
+import { crowd, passLock, timeLeft } from "./one-key.ts";
+import { getCutOff, TTLS_MS, useKeys } from "./operations.ts";
+import { race } from "./race.ts";
+import { recover } from "./recovery.ts";
 import { drawNode, eventually, type Session } from "./session.ts";
-import { drawWorld, STALE_MS, type World, worldText } from "./world.ts";
+import { drawWorld, type EventName, SLEEP_MS_MAX, STALE_MS, worldText } from "./world.ts";
 
-export const STEPS = 40;
-const PARTS = 1000;
+export const STEPS = 32;
+/** With long values, each step takes much time. */
+const LONG_STEPS = 15;
 const KINDS = [
   "use",
   "use",
@@ -29,12 +35,15 @@ const KINDS = [
   "getCutOff",
   "list",
   "wait",
-  "disturb",
-  "disturb",
+  "race",
+  "race",
+  "lock",
+  "crowd",
+  "stale",
 ] as const;
 const WAITS_MS = [30, 200, 1300];
-/** After these, a follower may hear that everything has changed, in place of what has. */
-const HIDING = ["cut", "restart", "move"] as const;
+/** After any other event, a follower may hear that everything has changed, in place of what has. */
+const HARMLESS: ReadonlySet<EventName> = new Set(["sleep", "setBack", "clear", "deleteTag"]);
 /** A follower has heard of a change by then. */
 const TOLD_MS = 30;
 const LAST_TTL_MS = 100;
@@ -47,11 +56,11 @@ export interface Comparison {
   /** Decides everything. */
   readonly id: string;
   /** Default: the cache as it is. */
-  readonly start?: (setup: CacheSetup) => Cache;
+  readonly open?: (setup: CacheSetup) => Promise<Cache>;
 }
 
 /** No comparison takes longer. */
-const NEEDED_MS = 60_000;
+const NEEDED_MS = 300_000;
 /** The model knows what these promise, and which faults they bear. */
 const POLICIES = ["abd", "quorum", "async-primary", "paxos"];
 
@@ -63,18 +72,11 @@ export function suitsModel(
 }
 
 /** The machine must not stand still meanwhile. @throws Error if an answer is wrong, or an operation fails */
-export async function compareWithModel({
-  policy,
-  clock,
-  id,
-  start = createCache,
-}: Comparison): Promise<void> {
+export async function compareWithModel({ policy, clock, id, open = openCache }: Comparison): Promise<void> {
   const draw = createDraw(mixString(0, id));
   const world = drawWorld(policy, draw.at("world"));
-  const pick = createPick(id);
-  const random = (): number => pick(PARTS) / PARTS;
-  const cluster = startCluster(world, { clock, random, createCache: start });
-  const model = createModel((ttlMs) => earlyMs(world, ttlMs));
+  const cluster = await startCluster(world, { clock, pick: createPick(id), open });
+  const model: Model = createModel((ttlMs) => earlyMs(session, ttlMs));
   const session: Session = {
     world,
     cluster,
@@ -83,63 +85,74 @@ export async function compareWithModel({
     happened: new Set(),
     cutOff: null,
     sleptMs: 0,
+    lastNumber: 0,
+    lastToken: 0,
     trail: [],
   };
+  const followers = createFollowers(session);
   try {
-    await takeSteps(session, draw.at("step"));
-    await comeToRest(session, draw.at("rest"));
+    await takeSteps(session, draw.at("step"), followers);
+    await comeToRest(session, draw.at("rest"), followers);
   } catch (error) {
     const where = `in a cluster of ${worldText(world)}, after: ${session.trail.slice(-SHOWN).join("; ")}`;
     throw new Error(`${messageOf(error)}, ${where}`, { cause: error });
   } finally {
+    followers.end();
     await cluster.stop();
   }
 }
 
-/** Each transfer takes its time and four thousandths off a relative time to live, and a record may move often. */
-function earlyMs({ isRelative, latencyMs }: World, ttlMs: number): number {
+/** Each transfer takes its time and four thousandths of the time since the last message off a relative time to live, and a record may move often. */
+function earlyMs({ world: { isRelative, latencyMs }, sleptMs }: Session, ttlMs: number): number {
   const transfers = 10;
-  return isRelative ? transfers * (latencyMs + 1 + 0.004 * ttlMs) : 0;
+  return isRelative ? transfers * (latencyMs + 1 + 0.004 * (ttlMs + Math.min(sleptMs, SLEEP_MS_MAX))) : 0;
 }
 
-async function takeSteps(session: Session, draws: Draw): Promise<void> {
-  const { world, cluster, clock, happened } = session;
-  const heard: (KeyChange | null)[] = [];
-  const first = cluster.cacheOf(world.nodes[0] as string);
-  const stopFollowing = await first.followChanges((change) => void heard.push(change));
-  for (let step = 1; step <= STEPS; step++) {
-    heard.length = 0;
-    const changed = await takeStep(session, draws.at(step), step);
+async function takeSteps(session: Session, draws: Draw, followers: Followers): Promise<void> {
+  const { world, clock, happened } = session;
+  const steps = world.valueLength === 0 ? STEPS : LONG_STEPS;
+  for (let step = 1; step <= steps; step++) {
+    await followers.begin();
+    const changed = await takeStep(session, draws.at(step));
     await clock.sleep(ms(world.hasNear ? STALE_MS + 1 : TOLD_MS));
-    if (changed.length === 0 || HIDING.some((name) => happened.has(name))) continue;
-    must(!heard.includes(null), "nothing was wrong, and a follower heard that everything may have changed");
-    const untold = changed.find((key) => !heard.some((change) => change?.key === key));
+    if (changed.length === 0 || [...happened].some((name) => !HARMLESS.has(name))) continue;
+    must(!followers.areLost(), "nothing was wrong, and a follower heard that everything may have changed");
+    const untold = followers.untold(changed);
     must(untold === undefined, `"${untold}" had changed, and a follower did not hear of it`);
   }
-  stopFollowing();
 }
 
 /** Resolves with the keys that have changed. */
-async function takeStep(session: Session, draw: Draw, step: number): Promise<readonly string[]> {
-  const kind = draw.pick("kind", KINDS);
-  if (kind === "use") return useKeys(session, draw, step);
-  if (kind === "setAll") return setAll(session, drawNode(session, draw), step, draw.pick("ttl", TTLS_MS));
+async function takeStep(session: Session, draw: Draw): Promise<readonly string[]> {
+  const kind = draw.uniform("event") < session.world.eventShare ? "disturb" : draw.pick("kind", KINDS);
+  if (kind === "use") return useKeys(session, draw);
+  if (kind === "setAll") return setAll(session, drawNode(session, draw), draw.pick("ttl", TTLS_MS));
   if (kind === "getAll") await getAll(session, drawNode(session, draw));
   else if (kind === "getCutOff") await getCutOff(session, draw);
   else if (kind === "list") await listAll(session, draw);
-  else if (kind === "disturb") await disturb(session, draw, step);
+  else if (kind === "race") await race(session, draw);
+  else if (kind === "lock") await passLock(session, draw);
+  else if (kind === "disturb") await disturb(session, draw.at("disturb"));
+  else if (kind === "stale") await timeLeft(session, draw);
+  else if (kind === "crowd") await crowd(session, draw);
   else await session.clock.sleep(ms(draw.pick("wait", WAITS_MS)));
   return [];
 }
 
-async function comeToRest(session: Session, draw: Draw): Promise<void> {
+async function comeToRest(session: Session, draw: Draw, followers: Followers): Promise<void> {
   const { cluster } = session;
   session.trail.push("rest");
   await recover(session);
   await eventually(session, () => unhealthy(session) ?? unrepaired(session));
   for (const node of cluster.members()) await getAll(session, cluster.cacheOf(node));
-  await setAll(session, drawNode(session, draw), STEPS + 1, LAST_TTL_MS);
-  await eventually(session, () => leftOver(session));
+  await followers.begin();
+  const changed = await setAll(session, drawNode(session, draw), LAST_TTL_MS);
+  await eventually(session, () => {
+    const untold = followers.untold(changed);
+    return untold === undefined ? null : `"${untold}" had changed, and a follower did not hear of it`;
+  });
+  followers.end();
+  await eventually(session, () => leftOver(session) ?? busy(session));
   const problem = unread(session);
   must(problem === null, problem ?? "");
 }

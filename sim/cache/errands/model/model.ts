@@ -5,7 +5,7 @@
 
 export interface Entry {
   readonly value: string;
-  readonly isTagged: boolean;
+  readonly tags: readonly string[];
   /** Until then every read finds it. */
   readonly sureUntilMs: number;
   /** From then on none does. */
@@ -24,7 +24,7 @@ export interface Model {
   entryOf(key: string): Entry | undefined;
   /** What an operation in that time may find. */
   presenceOf(key: string, span: Span): Presence;
-  write(key: string, value: string, ttlMs: number, span: Span, isTagged?: boolean): void;
+  write(key: string, value: string, ttlMs: number, span: Span, tags?: readonly string[]): void;
   /** A touch has found the value. */
   extend(key: string, ttlMs: number, span: Span): void;
   delete(isMeant: (key: string, entry: Entry) => boolean): void;
@@ -46,8 +46,8 @@ export function createModel(earlyMs: (ttlMs: number) => number): Model {
       if (entry === undefined || fromMs >= entry.goneFromMs) return "absent";
       return untilMs < entry.sureUntilMs - ROUNDED_MS ? "present" : "either";
     },
-    write(key, value, ttlMs, span, isTagged = false) {
-      entries.set(key, { value, isTagged, ...endsOf(ttlMs, span) });
+    write(key, value, ttlMs, span, tags = []) {
+      entries.set(key, { value, tags, ...endsOf(ttlMs, span) });
     },
     extend(key, ttlMs, span) {
       const entry = entries.get(key) as Entry;

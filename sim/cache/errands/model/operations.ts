@@ -1,10 +1,35 @@
-/** What clients do to a cluster that is compared with a model. Each operation checks its answer, and tells the model. */
+/** What clients do to single keys of a cluster that is compared with a model. Each operation checks its answer, and tells the model. */
 import { ms } from "@phyxius/clock";
-import { type Cache, type KeyedOperations, UnavailableError } from "../../../../src/index.ts";
+import {
+  type Cache,
+  IndeterminateError,
+  type KeyedOperations,
+  UnavailableError,
+} from "../../../../src/index.ts";
 import type { Draw } from "../../../kernel/draw.ts";
 import { endOf, must } from "../errand.ts";
-import { load } from "../ways-to-load.ts";
-import { drawNode, partOf, requireFound, type Session, TAG, timed, valueText } from "./session.ts";
+import { lookUpOrLoad } from "../ways-to-load.ts";
+import { unhealthy } from "./at-rest.ts";
+import type { Span } from "./model.ts";
+import {
+  drawNode,
+  type Limit,
+  newName,
+  partOf,
+  requireFound,
+  requireSafe,
+  type Session,
+  TAGS,
+  timed,
+  valueText,
+} from "./session.ts";
+
+/** How a key is used while calls may fail. */
+export interface Trouble {
+  readonly limit: Limit;
+  /** Told that the key may have changed in a way that the model does not know. */
+  readonly doubt: (key: string) => void;
+}
 
 interface Call {
   readonly session: Session;
@@ -15,6 +40,8 @@ interface Call {
   /** What to write, which nobody else does. */
   readonly value: string;
   readonly ttlMs: number;
+  /** Null if every call must succeed. */
+  readonly trouble: Trouble | null;
 }
 
 /** Resolves with whether the key has another value now, or none any more. */
@@ -22,22 +49,74 @@ type KeyOperation = (call: Call) => Promise<boolean>;
 
 export const TTLS_MS = [150, 600, 3000, 60_000, Infinity];
 const CUT_OFF_MS = 50;
+/** No node has this name. */
+const NO_VERSION = "1.nobody@1";
 
-async function get({ session, cache, part, key }: Call): Promise<boolean> {
-  const [found, span] = await timed(session, () => part.get(key));
+function ask<Result>(
+  { session, trouble }: Call,
+  call: (limit: Limit) => Promise<Result>,
+): Promise<[Result, Span]> {
+  const limit = trouble?.limit ?? {};
+  return timed(session, () => call(limit), limit);
+}
+
+/** The answers so far do not say what the key holds. */
+function overwrite(call: Call): Promise<boolean> {
+  call.trouble?.doubt(call.key);
+  return set(call);
+}
+
+async function get(call: Call): Promise<boolean> {
+  const { session, cache, part, key } = call;
+  const [found, span] = await ask(call, (limit) => part.get(key, limit));
   requireFound(session, key, found, span, `a get at ${cache.self}`);
   return false;
 }
 
-async function set({ session, draw, part, key, value, ttlMs }: Call): Promise<boolean> {
-  const isTagged = session.world.events.includes("deleteTag") && draw.uniform("tagged") < 0.5;
-  const [, span] = await timed(session, () => part.set(key, value, ttlMs, isTagged ? { tags: [TAG] } : {}));
-  session.model.write(key, value, ttlMs, span, isTagged);
+async function peek({ session, cache, part, key }: Call): Promise<boolean> {
+  const [hit, span] = await timed(session, async () => part.peek(key));
+  if (hit !== undefined) requireFound(session, key, hit.value, span, `a peek at ${cache.self}`);
+  return false;
+}
+
+/** Resolves with the version of the value. */
+async function readVersion(call: Call): Promise<string | null> {
+  const { session, cache, part, key } = call;
+  const [{ value, version }, span] = await ask(call, (limit) => part.read(key, limit));
+  requireFound(session, key, value, span, `a read at ${cache.self}`);
+  must((version === null) === (value === undefined), `a read gave ${valueText(value)} in version ${version}`);
+  return version;
+}
+
+async function set(call: Call): Promise<boolean> {
+  const { session, draw, part, key, value, ttlMs } = call;
+  const tags = TAGS.filter((tag) => session.world.events.includes("deleteTag") && draw.uniform(tag) < 0.5);
+  const [, span] = await ask(call, (limit) => part.set(key, value, ttlMs, { tags, ...limit }));
+  requireSafe(session, value);
+  session.model.write(key, value, ttlMs, span, tags);
   return true;
 }
 
-async function remove({ session, part, key }: Call): Promise<boolean> {
-  const [, span] = await timed(session, () => part.delete(key));
+async function compareAndSet(call: Call): Promise<boolean> {
+  const { session, draw, cache, part, key, value, ttlMs } = call;
+  const version = await readVersion(call);
+  if (!["paxos", "async-primary"].includes(session.world.policy)) return false;
+  const expected = draw.pick("expected", [version, version, null, NO_VERSION]);
+  const [swap, span] = await ask(call, (limit) => part.compareAndSet(key, expected, value, ttlMs, limit));
+  const presence = session.model.presenceOf(key, span);
+  const what = `"${key}" was ${presence}, and a compare-and-set at ${cache.self} that expected ${expected}`;
+  // It may have ended since it was read.
+  const isSure = presence === "present" || (presence === "absent" && version === null);
+  if (isSure)
+    must(swap.isSet === (expected === version), `${what} in place of ${version} said ${swap.isSet}`);
+  if (swap.isSet) session.model.write(key, value, ttlMs, span);
+  else requireFound(session, key, swap.value, span, what);
+  return swap.isSet;
+}
+
+async function remove(call: Call): Promise<boolean> {
+  const { session, part, key } = call;
+  const [, span] = await ask(call, (limit) => part.delete(key, limit));
   const wasThere = session.model.presenceOf(key, span) === "present";
   session.model.delete((other) => other === key);
   return wasThere;
@@ -45,9 +124,9 @@ async function remove({ session, part, key }: Call): Promise<boolean> {
 
 async function touch(call: Call): Promise<boolean> {
   const { session, cache, part, key, ttlMs } = call;
-  const [isFound, span] = await timed(session, () => part.touch(key, ttlMs));
+  const [isFound, span] = await ask(call, (limit) => part.touch(key, ttlMs, limit));
   const presence = session.model.presenceOf(key, span);
-  if (presence === "either") return set(call);
+  if (presence === "either") return overwrite(call);
   // A touch still finds a value whose tag was deleted.
   const isRight = isFound === (presence === "present") || (isFound && session.happened.has("deleteTag"));
   must(isRight, `"${key}" was ${presence}, and a touch at ${cache.self} said ${isFound}`);
@@ -55,8 +134,9 @@ async function touch(call: Call): Promise<boolean> {
   return false;
 }
 
-async function remaining({ session, cache, part, key }: Call): Promise<boolean> {
-  const [leftMs, span] = await timed(session, () => part.remainingMs(key));
+async function remaining(call: Call): Promise<boolean> {
+  const { session, cache, part, key } = call;
+  const [leftMs, span] = await ask(call, (limit) => part.remainingMs(key, limit));
   const entry = session.model.entryOf(key);
   requireFound(session, key, leftMs === undefined ? undefined : (entry?.value ?? ""), span, "remainingMs");
   if (leftMs === undefined || entry === undefined) return false;
@@ -67,21 +147,32 @@ async function remaining({ session, cache, part, key }: Call): Promise<boolean> 
 }
 
 async function getOrLoad(call: Call): Promise<boolean> {
-  const { session, draw, cache, part, key, value, ttlMs } = call;
+  const { session, draw, cache, part, key, value, ttlMs, trouble } = call;
   const options = { ttlMs, waitForOthersMs: draw.pick("wait", [0, 100]), whenUnavailable: "fail" } as const;
-  const way = draw.int("way", 0, 5);
-  const [found, span] = await timed(session, () => load(way, part, key, () => value, options));
+  const way = draw.int("way", 0, 1);
+  const isHealthy = unhealthy(session) === null;
+  // A load goes on when its caller has given up.
+  trouble?.doubt(key);
+  const [loaded, span] = await ask(call, (limit) =>
+    lookUpOrLoad(way, part, key, () => value, { ...options, ...limit }),
+  );
+  const found = loaded.status === "negative" ? undefined : loaded.value;
   must(found !== undefined, `a load of "${key}" at ${cache.self} gave nothing`);
   requireFound(session, key, found === value ? undefined : found, span, `a load at ${cache.self}`);
   if (found !== value) return false;
   // Where the old value had not ended for all owners, either may stay.
-  if (session.model.presenceOf(key, span) === "either") return set(call);
+  if (trouble !== null || session.model.presenceOf(key, span) === "either") return overwrite(call);
+  if (loaded.status === "loaded" && !loaded.isStored) {
+    // A load does not wait for owners that are taken for gone.
+    must(!isHealthy, `a load of "${key}" at ${cache.self} was not stored`);
+    return overwrite(call);
+  }
   session.model.write(key, value, ttlMs, span);
   return true;
 }
 
 async function update(call: Call): Promise<boolean> {
-  const { session, cache, part, key, value, ttlMs } = call;
+  const { session, draw, cache, part, key, value, ttlMs } = call;
   const isPlain = !session.world.events.includes("deleteTag");
   if (session.world.policy !== "paxos" || !isPlain) return set(call);
   let found: unknown;
@@ -89,7 +180,11 @@ async function update(call: Call): Promise<boolean> {
     found = present;
     return value;
   };
-  const [written, span] = await timed(session, () => part.update(key, change, ttlMs));
+  const [written, span] = await ask(call, (limit) =>
+    draw.uniform("entry") < 0.5
+      ? part.update(key, change, ttlMs, limit)
+      : part.updateEntry(key, (entry) => ({ result: change(entry?.value), next: { value, ttlMs } }), limit),
+  );
   requireFound(session, key, found, span, `an update at ${cache.self}`);
   must(written === value, `an update wrote ${valueText(value)}, and returned ${valueText(written)}`);
   session.model.write(key, value, ttlMs, span);
@@ -98,126 +193,71 @@ async function update(call: Call): Promise<boolean> {
 
 const OPERATIONS: Readonly<Record<string, KeyOperation>> = {
   get,
+  peek,
   set,
+  compareAndSet,
   delete: remove,
   touch,
   remaining,
   getOrLoad,
   update,
 };
-const NAMES = ["get", "get", "set", ...Object.keys(OPERATIONS)];
+const NAMES = ["get", "set", "set", ...Object.keys(OPERATIONS)];
 
 /** Owners confirm a near copy after the read that has made it. */
-async function awaitCopies({ clock, world }: Session): Promise<void> {
+export async function awaitCopies({ clock, world }: Session): Promise<void> {
   await clock.sleep(ms(1 + 4 * world.latencyMs));
 }
 
-const valueOf = ({ world }: Session, name: string): string => name.padEnd(world.valueLength, ".");
-
-/**
- * Some keys get an operation each, at the same time and through any nodes.
- *
- * @param step names the values
- * @returns the keys that have changed
- */
-export async function useKeys(session: Session, draw: Draw, step: number): Promise<readonly string[]> {
-  const keys = draw.shuffle("keys", session.world.keys).slice(0, draw.pick("count", [1, 1, 3]));
-  const changed = await Promise.all(
-    keys.map(async (key) => {
-      const own = draw.at(key);
-      const name = own.pick("operation", NAMES);
-      const cache = drawNode(session, own);
-      const [value, ttlMs] = [valueOf(session, `${step} ${key}`), own.pick("ttl", TTLS_MS)];
-      const call = { session, draw: own, cache, part: partOf(session, cache), key, value, ttlMs };
-      session.trail.push(`${name} "${key}" at ${cache.self}`);
-      // A node sees at once what it has written, also if it had a near copy.
-      const readsAround = own.uniform("again") < 0.5;
-      if (readsAround && session.world.hasNear) {
-        await get(call);
-        await awaitCopies(session);
-      }
-      const hasChanged = await (OPERATIONS[name] as KeyOperation)(call);
-      if (hasChanged && readsAround) await get(call);
-      return hasChanged ? [key] : [];
-    }),
-  );
-  return changed.flat();
+export function newValue(session: Session, key: string): string {
+  return newName(session, key).padEnd(session.world.valueLength, ".");
 }
 
-/** Writes all keys with one call. */
-export async function setAll(
+/** One operation through any node. Resolves with whether the key has changed. */
+export async function useKey(
   session: Session,
-  cache: Cache,
-  step: number,
-  ttlMs: number,
-): Promise<readonly string[]> {
-  const entries = session.world.keys.map((key) => [key, valueOf(session, `${step} ${key}`)] as const);
-  session.trail.push(`setMany at ${cache.self}`);
-  const [written, span] = await timed(session, () => partOf(session, cache).setMany(entries, ttlMs));
-  for (const [key, value] of entries) {
-    const end = written.get(key);
-    if (end?.status === "failed") throw end.error;
-    session.model.write(key, value, ttlMs, span);
+  draw: Draw,
+  key: string,
+  trouble: Trouble | null,
+): Promise<boolean> {
+  const name = draw.pick("operation", NAMES);
+  const cache = drawNode(session, draw);
+  const [value, ttlMs] = [newValue(session, key), draw.pick("ttl", TTLS_MS)];
+  const call = { session, draw, cache, part: partOf(session, cache), key, value, ttlMs, trouble };
+  session.trail.push(`${name} "${key}" at ${cache.self}`);
+  // A node sees at once what it has written, also if it had a near copy.
+  const readsAround = draw.uniform("again") < 0.6;
+  if (readsAround && session.world.hasNear) {
+    await get(call);
+    await awaitCopies(session);
   }
-  return session.world.keys;
+  try {
+    const hasChanged = await (OPERATIONS[name] as KeyOperation)(call);
+    if (hasChanged && readsAround) await get(call);
+    return hasChanged;
+  } catch (error) {
+    if (error instanceof IndeterminateError) trouble?.doubt(key);
+    throw error;
+  }
 }
 
-/** Reads all keys with one call, twice, since the first may only make near copies. */
-export async function getAll(session: Session, cache: Cache): Promise<void> {
-  const { world } = session;
-  session.trail.push(`getMany at ${cache.self}`);
-  for (let times = world.hasNear ? 2 : 1; times > 0; times--) {
-    const [found, span] = await timed(session, () => partOf(session, cache).getMany(world.keys));
-    for (const key of world.keys) {
-      const end = found.get(key);
-      if (end?.status === "unavailable" || end?.status === "refused") throw end.error;
-      requireFound(
-        session,
-        key,
-        end?.status === "hit" ? end.value : undefined,
-        span,
-        `getMany at ${cache.self}`,
-      );
-    }
-    if (times > 1) await awaitCopies(session);
-  }
+/** Some keys get an operation each, at the same time. Resolves with those that have changed. */
+export async function useKeys(session: Session, draw: Draw): Promise<readonly string[]> {
+  const keys = draw.shuffle("keys", session.world.keys).slice(0, draw.pick("count", [1, 3, 8]));
+  const changed = await Promise.all(keys.map((key) => useKey(session, draw.at(key), key, null)));
+  return keys.filter((_key, place) => changed[place]);
 }
 
 /** A node that reaches nobody may fail, and must not make up an answer from what it holds. */
 export async function getCutOff(session: Session, draw: Draw): Promise<void> {
   const { world, cluster, cutOff } = session;
-  if (cutOff === null) return;
-  const key = draw.pick("key", world.keys);
-  const part = partOf(session, cluster.cacheOf(cutOff));
-  session.trail.push(`get "${key}" at ${cutOff}`);
-  const [{ value, error }, span] = await timed(session, () =>
-    endOf(part.get(key, { deadlineMs: CUT_OFF_MS })),
-  );
-  if (error === null) requireFound(session, key, value, span, `a get at ${cutOff}, which is cut off,`);
-  else if (!(error instanceof UnavailableError)) throw error;
-}
-
-/** Goes through the pages of all keys. */
-export async function listAll(session: Session, draw: Draw): Promise<void> {
-  const { world, model } = session;
-  const cache = drawNode(session, draw);
-  const options = { namespace: world.namespace, count: draw.pick("count", [1, 2, 100]) };
-  session.trail.push(`listKeys at ${cache.self}`);
-  const [listed, span] = await timed(session, async () => {
-    const keys: string[] = [];
-    for (let from: number | null = 0; from !== null;) {
-      const page = await cache.listKeys({ ...options, from });
-      keys.push(...page.keys);
-      from = page.next;
-    }
-    return keys;
-  });
-  const missing = world.keys.find(
-    (key) => model.presenceOf(key, span) === "present" && !listed.includes(key),
-  );
-  must(missing === undefined, `"${missing}" had a value, and was on no page of ${cache.self}`);
-  // A node that has missed a change lists what it holds.
-  if (session.happened.has("cut")) return;
-  const gone = listed.find((key) => model.presenceOf(key, span) === "absent");
-  must(gone === undefined, `"${gone}" had no value, and was on a page of ${cache.self}`);
+  // A primary does not know that it has a successor.
+  if (cutOff === null || world.policy === "async-primary") return;
+  const [cache, key] = [cluster.cacheOf(cutOff), draw.pick("key", world.keys)];
+  const trouble = { limit: { deadlineMs: CUT_OFF_MS }, doubt() {} };
+  const call = { session, draw, cache, part: partOf(session, cache), key, value: "", ttlMs: 0, trouble };
+  session.trail.push(`read "${key}" at ${cutOff}`);
+  const read = draw.pick<(call: Call) => Promise<unknown>>("way", [get, get, peek, readVersion, remaining]);
+  const { error } = await endOf(read(call));
+  if (error !== null && !(error instanceof UnavailableError)) throw error;
 }

@@ -1,8 +1,9 @@
 /** What all steps know of a cluster that is compared with a model. */
 import { type Clock, ms } from "@phyxius/clock";
 import type { Cache, KeyedOperations } from "../../../../src/index.ts";
+import { majorityOf } from "../../../../src/membership/placement.ts";
 import type { Draw } from "../../../kernel/draw.ts";
-import { must } from "../errand.ts";
+import { must, SPARE_MS } from "../errand.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Model, Span } from "./model.ts";
 import type { EventName, World } from "./world.ts";
@@ -18,29 +19,59 @@ export interface Session {
   /** The node that reaches no other. */
   cutOff: string | null;
   sleptMs: number;
+  /** Numbers values and keys that nobody has used before. */
+  lastNumber: number;
+  /** That of the last holder of the lock. */
+  lastToken: number;
   /** What was done last, to say what led to a wrong answer. */
   readonly trail: string[];
 }
 
-export const TAG = "tag";
+export const TAGS = ["x", "y"];
 const LOOK_MS = 50;
 /** Nodes have got over anything by then. */
-const PATIENCE_MS = 8000;
+export const PATIENCE_MS = 8000;
 
 export function nowMs({ clock, sleptMs }: Session): number {
   return clock.now().monoMs + sleptMs;
 }
 
-export async function timed<Result>(session: Session, call: () => Promise<Result>): Promise<[Result, Span]> {
+/** The options of a call: none, or its deadline. */
+export interface Limit {
+  readonly deadlineMs?: number;
+}
+
+/** However the call ends, it must do so within its limit. */
+export async function timed<Result>(
+  session: Session,
+  call: () => Promise<Result>,
+  { deadlineMs = Infinity }: Limit = {},
+): Promise<[Result, Span]> {
   const fromMs = nowMs(session);
-  const result = await call();
+  const result = await call().finally(() => {
+    const tookMs = nowMs(session) - fromMs;
+    must(tookMs <= deadlineMs + SPARE_MS, `a call had ${deadlineMs} ms, and ended after ${tookMs} ms`);
+  });
   return [result, { fromMs, untilMs: nowMs(session) }];
 }
 
+/** A key or a value that nobody else has. */
+export function newName(session: Session, name: string): string {
+  return `${++session.lastNumber} ${name}`;
+}
+
+export function reachable({ cluster, cutOff }: Session): readonly string[] {
+  return cluster.members().filter((node) => node !== cutOff);
+}
+
+/** The nodes that are no members. */
+export function sparesOf({ world, cluster }: Session): readonly string[] {
+  return world.nodes.filter((node) => !cluster.members().includes(node));
+}
+
 /** A member that reaches the others. */
-export function drawNode({ cluster, cutOff }: Session, draw: Draw): Cache {
-  const reachable = cluster.members().filter((node) => node !== cutOff);
-  return cluster.cacheOf(draw.pick("node", reachable));
+export function drawNode(session: Session, draw: Draw): Cache {
+  return session.cluster.cacheOf(draw.pick("node", reachable(session)));
 }
 
 /** Where the keys are. */
@@ -61,6 +92,14 @@ export async function eventually({ clock }: Session, problemNow: () => string | 
 /** Values begin with what tells them apart. */
 export function valueText(value: unknown): string {
   return typeof value === "string" ? `"${value.replace(/\.+$/, "")}"` : "nothing";
+}
+
+/** Checks that no power loss could take away a write that was just confirmed. */
+export function requireSafe({ world, cluster }: Session, value: string): void {
+  if (world.syncMs === null) return;
+  const count = world.nodes.filter((node) => cluster.isSafe(node, JSON.stringify(value))).length;
+  const needed = world.policy === "async-primary" ? 1 : majorityOf(world.replication);
+  must(count >= needed, `${valueText(value)} was confirmed, and was safe in ${count} journals`);
 }
 
 /** Checks what an operation has found of a key. */

@@ -3,13 +3,36 @@ import type { CacheSetup } from "../../../../src/setup.ts";
 import type { Draw } from "../../../kernel/draw.ts";
 import { SMALL_SIZES } from "../../cache-settings.ts";
 
-export const EVENTS = ["cut", "restart", "move", "sleep", "setBack", "clear", "deleteTag"] as const;
+export const EVENTS = [
+  "cut",
+  "restart",
+  "move",
+  "sleep",
+  "setBack",
+  "clear",
+  "deleteTag",
+  "powerLoss",
+  "loseJournal",
+  "lose",
+  "forget",
+  "outage",
+  "fill",
+  "absence",
+  "lateWrites",
+  "fullDisk",
+  "halfWrites",
+] as const;
 export type EventName = (typeof EVENTS)[number];
+/** These need a node that is no member. */
+const WITH_SPARE: ReadonlySet<EventName> = new Set(["move", "lose", "absence", "lateWrites"]);
+const WITH_JOURNAL: ReadonlySet<EventName> = new Set(["powerLoss", "loseJournal", "fullDisk"]);
 
-/** The first node follows changes, and stays a member that never restarts. */
-export const NODES = ["a", "b", "c", "d", "e"] as const;
+/** The first node follows changes, and stays a member. */
+export const NODES = ["a", "b", "c", "d", "e", "f"] as const;
 
 export const STALE_MS = 120;
+/** With small sizes, owners forget a node with near copies that is silent for so long. */
+export const SILENCE_MS = 300;
 export const TIMING = {
   retryMs: 20,
   retryMsMax: 80,
@@ -18,54 +41,98 @@ export const TIMING = {
   healthMs: 250,
   repairMs: 200,
 };
+export const SLEEP_MS_MAX = 2 * TIMING.graceMs;
+/** Nobody waits so long. Whatever nodes forget, they forget because room is short. */
+const LONG_GRACE_MS = 100_000;
+const ALWAYS_SHORT_PERCENT = 400;
+/** More than twice what all steps together leave behind. */
+export const TIGHT_RECORDS = 32;
+export const TIGHT_BYTES = 4000;
 /** Three values of this length are more than one message holds. */
 const LONG_VALUE = 250_000;
 /** No step changes a record so often. If a node remembered fewer changes, followers could be told that they have missed some. */
 const CHANGES_PER_KEY = 3;
 
+/** With `short`, nodes always find that room is short. With `tight`, a client can fill them. */
+export type Room = "ample" | "short" | "tight";
+
 export interface World {
   readonly policy: string;
   /** The first of them are the members. */
   readonly nodes: readonly string[];
+  /** The number of the first life of each. */
+  readonly lives: readonly number[];
   readonly memberCount: number;
   readonly replication: number;
   readonly latencyMs: number;
+  /** How long a sync of a journal takes. Null without journals. */
+  readonly syncMs: number | null;
   readonly isRelative: boolean;
+  readonly isHedged: boolean;
   readonly hasNear: boolean;
   /** Nodes then find out by themselves that a near copy is outdated. */
   readonly losesInvalidations: boolean;
+  readonly followerCount: number;
+  readonly room: Room;
   readonly sizes: Readonly<Record<string, number>>;
   readonly keys: readonly string[];
   readonly namespace: string | undefined;
   readonly valueLength: number;
   /** Most are left out, so that one does not hide what another does. */
   readonly events: readonly EventName[];
+  /** Of all steps. */
+  readonly eventShare: number;
 }
 
 export function drawWorld(policy: string, draw: Draw): World {
   const isSo = (name: string, share = 0.5): boolean => draw.uniform(name) < share;
-  const memberCount = draw.pick("members", [1, 2, 3, 3, 3, 4, 5]);
-  const eventShare = draw.pick("events", [0.25, 0.5]);
-  const events = EVENTS.filter((name) => isSo(`event ${name}`, eventShare));
-  const small = Object.entries(SMALL_SIZES).filter(([name]) => isSo(`small ${name}`));
-  const sizes = Object.fromEntries(small.map(([name, { min, max }]) => [name, draw.int(name, min, max)]));
-  const isLong = isSo("long", 0.1);
+  const memberCount = draw.pick("members", [1, 2, 3, 3, 3, 3, 4, 4, 5]);
+  const isLong = isSo("long", 0.07);
   const keyCount = isLong ? 8 : draw.pick("keys", [1, 3, 8]);
+  const hasJournal = !isLong && isSo("journal", 0.4);
+  // A long value that is lost on its way is waited for, and nothing is forgotten meanwhile.
+  const room = isLong ? "ample" : draw.pick<Room>("room", ["ample", "ample", "short", "short", "tight"]);
+  const share = draw.pick("events", [0.25, 0.5]);
+  const events = EVENTS.filter((name) => {
+    if (name === "fill") return room === "tight";
+    // What was cleared takes up room for as long as it would have lived.
+    if (name === "clear" && room === "tight") return false;
+    if (WITH_JOURNAL.has(name)) return hasJournal && isSo(name);
+    return isSo(`event ${name}`, name === "outage" ? 0.6 : share);
+  });
+  const hasSpare = events.some((name) => WITH_SPARE.has(name));
+  const nodes = NODES.slice(0, memberCount + (hasSpare ? 1 : 0));
   return {
     policy,
-    nodes: NODES.slice(0, memberCount + (events.includes("move") ? 1 : 0)),
+    nodes,
+    lives: nodes.map((node) => (isSo("lives") ? draw.int(`life ${node}`, 1, 300) : 1)),
     memberCount,
-    replication: Math.min(memberCount, draw.pick("replication", [1, 2, 3, 3, 3, 5])),
+    replication: Math.min(memberCount, draw.pick("replication", [1, 2, 3, 3, 3, 3, 3, 5])),
     latencyMs: draw.int("latency", 0, 2),
-    isRelative: isSo("relative", 0.25),
+    syncMs: hasJournal ? draw.int("sync", 0, 3) : null,
+    isRelative: !hasJournal && isSo("relative", 0.3),
+    isHedged: (policy === "abd" || policy === "quorum") && isSo("hedged", 0.25),
     hasNear: isSo("near"),
     losesInvalidations: isSo("near") && isSo("invalidations"),
-    sizes: isLong || isSo("usual", 0.125) ? {} : { ...sizes, changesTold: CHANGES_PER_KEY * keyCount },
+    followerCount: draw.pick("followers", [1, 1, 1, 2]),
+    room,
+    sizes: isLong || isSo("usual", 0.125) ? {} : drawSizes(draw, keyCount),
     keys: Array.from({ length: keyCount }, (_, number) => `key ${number}`),
-    namespace: isSo("namespace") ? "part" : undefined,
+    namespace: events.includes("clear") || isSo("namespace", 0.25) ? "part" : undefined,
     valueLength: isLong ? LONG_VALUE : 0,
     events,
+    eventShare: draw.pick("event share", [0.2, 0.6]),
   };
+}
+
+function drawSizes(draw: Draw, keyCount: number): World["sizes"] {
+  const small = Object.entries(SMALL_SIZES).filter(([name]) => draw.uniform(`small ${name}`) < 0.5);
+  const sizes = Object.fromEntries(small.map(([name, { min, max }]) => [name, draw.int(name, min, max)]));
+  return { ...sizes, watcherSilenceMs: SILENCE_MS, changesTold: CHANGES_PER_KEY * keyCount };
+}
+
+export function sizesOf({ sizes, room }: World): World["sizes"] {
+  return room === "short" ? { ...sizes, shortPercent: ALWAYS_SHORT_PERCENT } : sizes;
 }
 
 /** The options that all its nodes have. */
@@ -75,8 +142,15 @@ export function setupOf(world: World): CacheSetup {
     members: world.nodes.slice(0, world.memberCount),
     replication: world.replication,
     ttlMode: world.isRelative ? "relative" : "absolute",
-    timing: TIMING,
-    limits: { keyBytesMax: 64, valueBytesMax: LONG_VALUE + 1000, journalEntriesMax: 20 },
+    timing: world.room === "ample" ? TIMING : { ...TIMING, graceMs: LONG_GRACE_MS },
+    limits: {
+      keyBytesMax: 64,
+      valueBytesMax: LONG_VALUE + 1000,
+      journalEntriesMax: 20,
+      logSlackBytes: 500,
+      ...(world.room === "tight" && { recordsMax: TIGHT_RECORDS, bytesMax: TIGHT_BYTES }),
+    },
+    ...(world.isHedged && { policyOptions: { hedge: 50 } }),
     ...(world.hasNear && { nearCopies: { staleMsMax: STALE_MS } }),
   };
 }
@@ -85,9 +159,12 @@ export function worldText(world: World): string {
   return [
     `${world.memberCount} ${world.memberCount === 1 ? "member" : "members"} with ${world.replication} ${world.replication === 1 ? "copy" : "copies"}`,
     `latency ${world.latencyMs} ms`,
+    ...(world.syncMs === null ? [] : [`journals that sync in ${world.syncMs} ms`]),
     ...(world.isRelative ? ["relative times"] : []),
+    ...(world.isHedged ? ["hedged reads"] : []),
     ...(world.hasNear ? ["near copies"] : []),
     ...(world.losesInvalidations ? ["lost invalidations"] : []),
+    ...(world.room === "ample" ? [] : [`${world.room} room`]),
     ...(world.namespace === undefined ? [] : ["a namespace"]),
     ...(world.valueLength === 0 ? [] : ["long values"]),
     ...(Object.keys(world.sizes).length === 0 ? [] : ["small sizes"]),

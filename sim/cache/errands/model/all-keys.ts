@@ -1,0 +1,96 @@
+/** Calls for all keys of a cluster that is compared with a model. */
+import { type Cache, IndeterminateError } from "../../../../src/index.ts";
+import type { Draw } from "../../../kernel/draw.ts";
+import { failKnown, must } from "../errand.ts";
+import { disagreeing } from "./at-rest.ts";
+import { awaitCopies, newValue, type Trouble } from "./operations.ts";
+import { drawNode, partOf, requireFound, requireSafe, type Session, timed } from "./session.ts";
+
+/** While calls may fail, keys take turns, so that some come before the trouble and some after it. */
+function optionsOf(trouble: Trouble | null): { readonly concurrency?: number; readonly deadlineMs?: number } {
+  return trouble === null ? {} : { concurrency: 1, ...trouble.limit };
+}
+
+/** Writes all keys with one call. */
+export async function setAll(
+  session: Session,
+  cache: Cache,
+  ttlMs: number,
+  trouble: Trouble | null = null,
+): Promise<readonly string[]> {
+  const entries = session.world.keys.map((key) => [key, newValue(session, key)] as const);
+  const options = optionsOf(trouble);
+  session.trail.push(`setMany at ${cache.self}`);
+  const [written, span] = await timed(
+    session,
+    () => partOf(session, cache).setMany(entries, ttlMs, options),
+    options,
+  );
+  for (const [key, value] of entries) {
+    const end = written.get(key);
+    if (end?.status !== "failed") {
+      if (ttlMs > span.untilMs - span.fromMs) requireSafe(session, value);
+      session.model.write(key, value, ttlMs, span);
+    } else if (trouble === null) throw end.error;
+    else if (end.error instanceof IndeterminateError) trouble.doubt(key);
+    else failKnown(end.error);
+  }
+  return session.world.keys;
+}
+
+export async function deleteAll(session: Session, cache: Cache): Promise<void> {
+  session.trail.push(`delete all at ${cache.self}`);
+  await Promise.all(session.world.keys.map((key) => partOf(session, cache).delete(key)));
+  session.model.delete(() => true);
+}
+
+/** Reads all keys with one call, twice, since the first may only make near copies. */
+export async function getAll(session: Session, cache: Cache, trouble: Trouble | null = null): Promise<void> {
+  const { world } = session;
+  const options = optionsOf(trouble);
+  session.trail.push(`getMany at ${cache.self}`);
+  for (let times = world.hasNear ? 2 : 1; times > 0; times--) {
+    const [found, span] = await timed(
+      session,
+      () => partOf(session, cache).getMany(world.keys, options),
+      options,
+    );
+    for (const key of world.keys) {
+      const end = found.get(key);
+      if (end?.status === "unavailable" || end?.status === "refused") {
+        if (trouble === null) throw end.error;
+        failKnown(end.error);
+        continue;
+      }
+      const value = end?.status === "hit" ? end.value : undefined;
+      requireFound(session, key, value, span, `getMany at ${cache.self}`);
+    }
+    if (times > 1) await awaitCopies(session);
+  }
+}
+
+/** Goes through the pages of all keys. */
+export async function listAll(session: Session, draw: Draw): Promise<void> {
+  const { world, model } = session;
+  const cache = drawNode(session, draw);
+  const options = { namespace: world.namespace, count: draw.pick("count", [1, 2, 100]) };
+  // A node that has missed a change lists what it holds.
+  const isRepaired = session.cutOff === null && disagreeing(session) === null;
+  session.trail.push(`listKeys at ${cache.self}`);
+  const [listed, span] = await timed(session, async () => {
+    const keys: string[] = [];
+    for (let from: number | null = 0; from !== null;) {
+      const page = await cache.listKeys({ ...options, from });
+      keys.push(...page.keys);
+      from = page.next;
+    }
+    return keys;
+  });
+  const missing = world.keys.find(
+    (key) => model.presenceOf(key, span) === "present" && !listed.includes(key),
+  );
+  must(missing === undefined, `"${missing}" had a value, and was on no page of ${cache.self}`);
+  if (!isRepaired) return;
+  const gone = world.keys.find((key) => model.presenceOf(key, span) === "absent" && listed.includes(key));
+  must(gone === undefined, `"${gone}" had no value, and was on a page of ${cache.self}`);
+}

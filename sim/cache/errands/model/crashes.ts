@@ -1,0 +1,84 @@
+/** Nodes of a cluster that is compared with a model crash and come back. */
+import { ms } from "@phyxius/clock";
+import type { Draw } from "../../../kernel/draw.ts";
+import { must } from "../errand.ts";
+import { getAll } from "./all-keys.ts";
+import { unready } from "./at-rest.ts";
+import { hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts";
+import { eventually, type Session } from "./session.ts";
+import { STALE_MS } from "./world.ts";
+
+/** A node gives up waiting for those that have forgotten everything before that. */
+const GIVEN_UP_MS = 2600;
+
+export async function restart(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock } = session;
+  const isKept = world.syncMs !== null && draw.uniform("kept") < 0.6;
+  if (!mayRestart(session) || (!isKept && world.replication < 2)) return null;
+  // A node that starts may meet one that is silent, and must wait for it if it has forgotten something.
+  if (hasPrimary(session) || draw.uniform("silent") < 0.5) await recover(session);
+  else await eventually(session, () => unready(session));
+  const node = draw.pick("node", cluster.members().slice(isKept ? 0 : 1));
+  await cluster.restart(node, isKept ? "kept" : "lost");
+  const isWaiting = !isKept && session.cutOff !== null;
+  if (isWaiting) await clock.sleep(ms(draw.pick("for", [50, 700])));
+  const isMissed = !isKept && world.replication < 3;
+  if (isWaiting || isMissed || world.room === "tight" || hasPrimary(session)) await recoverFromCrash(session);
+  return `${node} restarts ${isKept ? "with its journal" : "empty"}`;
+}
+
+/** A node loses its journal while another one is down, whose journal is whole. */
+export async function loseJournal(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock } = session;
+  if (world.replication < 2 || hasPrimary(session) || !mayRestart(session)) return null;
+  await recover(session);
+  const node = draw.pick("node", cluster.members().slice(1));
+  const down = draw.pick(
+    "down",
+    cluster.members().filter((other) => other !== node),
+  );
+  cluster.network.leave(down);
+  await cluster.restart(node, "lost");
+  await clock.sleep(ms(draw.pick("for", [50, GIVEN_UP_MS, GIVEN_UP_MS])));
+  await cluster.restart(down, "kept");
+  await recover(session);
+  await getAll(session, cluster.cacheOf(node));
+  return `${node} restarts empty while ${down} is down`;
+}
+
+export async function powerLoss(session: Session): Promise<string | null> {
+  const { world, cluster } = session;
+  if (!mayRestart(session)) return null;
+  await recover(session);
+  await Promise.all(world.nodes.map((node) => cluster.restart(node, "kept")));
+  const problem = unready(session);
+  must(problem === null, `all nodes have read their journals, and ${problem}`);
+  await recoverFromCrash(session);
+  return "all lose power";
+}
+
+/**
+ * Two of three restart empty. The third cannot know that its values are the latest, so all are deleted after a while. If it ends
+ * too, the others go on without it.
+ */
+export async function forget(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock, model } = session;
+  const [first = "", ...others] = cluster.members();
+  const isThree = others.length === 2 && world.replication === 3;
+  if (!isThree || world.syncMs !== null || hasPrimary(session) || !mayRestart(session)) return null;
+  await recover(session);
+  await Promise.all(others.map((node) => cluster.restart(node, "lost")));
+  // Only it knows of members that have changed, and nodes that are no members remember earlier lives.
+  const isLast = world.nodes.length === 3 && draw.uniform("last") < 0.5;
+  if (isLast) {
+    await clock.sleep(ms(draw.pick("after", [0, 30, 500])));
+    cluster.network.leave(first);
+    await eventually(session, () => unready(session));
+    await cluster.restart(first, "lost");
+  }
+  await recover(session);
+  await clock.sleep(ms(STALE_MS + 1));
+  model.delete(() => true);
+  session.lastToken = 0;
+  return `${others.join(" and ")} restart empty${isLast ? `, and later ${first}` : ""}`;
+}

@@ -1,0 +1,79 @@
+/** A client fills a cluster that is compared with a model. Full nodes refuse new keys and nothing else, until room is made. */
+import { ms } from "@phyxius/clock";
+import { IndeterminateError, type KeyedOperations, StoreFullError } from "../../../../src/index.ts";
+import type { Draw } from "../../../kernel/draw.ts";
+import { endOf, must } from "../errand.ts";
+import { getAll } from "./all-keys.ts";
+import { crowded, disagreeing } from "./at-rest.ts";
+import { newValue } from "./operations.ts";
+import { recover } from "./recovery.ts";
+import { drawNode, eventually, newName, partOf, type Session, timed } from "./session.ts";
+import { TIGHT_BYTES, TIGHT_RECORDS } from "./world.ts";
+
+const KEPT_MS = 60_000;
+/** Filling takes less time. */
+const SHORT_MS = 1500;
+
+/** Whether the write has certainly not happened. @throws what has another reason than room */
+function isRefusal({ world }: Session, error: unknown): boolean {
+  if (error instanceof StoreFullError) return true;
+  // There a write takes one round trip, in which some owners may store it.
+  if (world.policy === "quorum" && error instanceof IndeterminateError) return false;
+  throw error;
+}
+
+/** Resolves with the keys that were stored, and last with the one that was not. */
+async function fillUp(session: Session, part: KeyedOperations, ttlMs: number): Promise<readonly string[]> {
+  const { cluster } = session;
+  const keys: string[] = [];
+  for (;;) {
+    must(keys.length <= TIGHT_RECORDS * cluster.members().length, `${keys.length} keys found room`);
+    const key = newName(session, "filler");
+    keys.push(key);
+    const { error } = await endOf(part.set(key, 0, ttlMs));
+    if (error === null) continue;
+    if (isRefusal(session, error))
+      must((await part.get(key)) === undefined, `"${key}" was refused, and then found`);
+    return keys;
+  }
+}
+
+/** One value takes all the bytes. It may be replaced by a smaller one, and not by a larger one. */
+async function grow(session: Session, part: KeyedOperations): Promise<string> {
+  const key = newName(session, "filler");
+  const write = (length: number): Promise<void> => part.set(key, "x".repeat(length), KEPT_MS);
+  await write(TIGHT_BYTES);
+  await eventually(session, () => disagreeing(session));
+  const { error } = await endOf(write(TIGHT_BYTES + 1));
+  must(error !== null, "nodes had no bytes left, and took a larger value");
+  isRefusal(session, error);
+  await write(1);
+  await part.delete(key);
+  await eventually(session, () => disagreeing(session));
+  return "a value took all the room for a moment";
+}
+
+export async function fill(session: Session, draw: Draw): Promise<string> {
+  const { world, clock, model } = session;
+  await recover(session);
+  const cache = drawNode(session, draw);
+  const part = partOf(session, cache);
+  if (draw.uniform("bytes") < 0.5) return grow(session, part);
+  const ends = draw.pick("end", ["are deleted", "expire"] as const);
+  session.trail.push(`${cache.self} fills the cluster with keys that ${ends}`);
+  const keys = await fillUp(session, part, ends === "expire" ? SHORT_MS : KEPT_MS);
+  await part.delete(keys.at(-1) as string);
+  for (const key of world.keys) {
+    const [{ value: before }, read] = await timed(session, () => part.read(key));
+    const leftMs = (model.entryOf(key)?.sureUntilMs ?? 0) - read.untilMs;
+    if (before === undefined || leftMs < SHORT_MS) continue;
+    const value = newValue(session, key);
+    const [, span] = await timed(session, () => part.set(key, value, KEPT_MS));
+    model.write(key, value, KEPT_MS, span);
+  }
+  await getAll(session, cache);
+  if (ends === "expire") await clock.sleep(ms(SHORT_MS));
+  else for (const key of keys) await part.delete(key);
+  await eventually(session, () => crowded(session));
+  return "there is room again";
+}

@@ -1,0 +1,85 @@
+/** Processes that open the folder of one journal, close it, and are killed. One at a time has it, and finds all that was written. */
+import type { Computer } from "../../../src/durable/computer.ts";
+import { UnopenedError } from "../../../src/durable/disk.ts";
+import { createDiskOn, type FileDisk } from "../../../src/durable/file-disk.ts";
+import { messageOf } from "../../../src/errors.ts";
+import { FileTree } from "../../world/disks/file-tree.ts";
+import { createSimulatedComputer, type SimulatedComputer } from "../simulated-computer.ts";
+import type { Pick } from "./drawn-messages.ts";
+import { endOf } from "./errand.ts";
+
+const FOLDER = "/data/journal";
+const STEPS = 7;
+const BYTES_MAX = 100;
+/** More than is left in the last block of a file. */
+const FIRST_BYTES = 600;
+/** A file that is whole may be refused for these reasons. */
+const NOT_NOW = ["EACCES", "EPERM", "EROFS", "EBUSY", "EMFILE", "ENFILE"];
+
+interface Process {
+  readonly computer: SimulatedComputer;
+  readonly disk: FileDisk;
+}
+
+function refusing(computer: Computer, code: string): Computer {
+  return {
+    ...computer,
+    open: (path, flags) =>
+      flags === "r+" ? Promise.reject(Object.assign(new Error(code), { code })) : computer.open(path, flags),
+  };
+}
+
+/** Returns what is wrong, or null. */
+export async function checkSharedFolder(pick: Pick): Promise<string | null> {
+  const files = new FileTree(() => 0);
+  const done: string[] = [];
+  const written: number[] = [];
+  let holder: Process | null = null;
+
+  let isFull = false;
+
+  function takeRoom(): void {
+    if (isFull) throw new Error("the disk is full");
+  }
+
+  function start(refusal: string | null): Process {
+    const computer = createSimulatedComputer({ files, sync: async () => {}, takeRoom });
+    const disk = createDiskOn(refusal === null ? computer : refusing(computer, refusal), FOLDER, 1 + pick(4));
+    return { computer, disk };
+  }
+
+  for (let step = 1; step <= STEPS; step++) {
+    if (holder !== null && pick(3) > 0) {
+      const isKilled = pick(2) === 0;
+      done.push(isKilled ? "kill" : "close");
+      if (isKilled) holder.computer.cutOff();
+      else await holder.disk.close();
+      holder = null;
+    }
+    const refusal = step > 1 && pick(5) === 0 ? (NOT_NOW[pick(NOT_NOW.length)] as string) : null;
+    const next = start(refusal);
+    done.push(refusal === null ? "open" : `open with ${refusal}`);
+    const { value: found, error } = await endOf(next.disk.read(0, BYTES_MAX));
+    const mustFail = holder !== null || refusal !== null;
+    if (mustFail ? !(error instanceof UnopenedError) : found?.join() !== written.join()) {
+      const end =
+        found === undefined
+          ? `was told "${String(error)}"`
+          : `read ${found.length} of ${written.length} bytes`;
+      return `after ${done.join(", ")}, a process in the folder of a journal ${end}`;
+    }
+    if (mustFail) {
+      await next.disk.close();
+      continue;
+    }
+    holder = next;
+    written.push(step);
+    if (pick(2) === 0) await next.disk.replace(written.map((byte) => Uint8Array.of(byte)));
+    else await Promise.all([next.disk.append(Uint8Array.of(step)), next.disk.sync()]);
+  }
+  if (holder === null) return null;
+  await holder.disk.replace([Uint8Array.from(written)]);
+  isFull = true;
+  const { error } = await endOf(holder.disk.appendFirst?.(new Uint8Array(FIRST_BYTES)) ?? Promise.resolve());
+  return error === null ? null : `a full disk had kept no room for the start of a node: ${messageOf(error)}`;
+}

@@ -1,0 +1,30 @@
+/** A node writes whose wall clock is far ahead. The write may fail, and its error must say whether it may have happened. */
+import { messageOf } from "../../../src/errors.ts";
+import { IndeterminateError } from "../../../src/index.ts";
+import { createPick, endOf, type Errand, failKnown, FOREVER_MS, must } from "./errand.ts";
+import { withOwnCluster } from "./own-cluster.ts";
+import { aheadOf } from "./slow-nodes.ts";
+
+/** Only `quorum` orders writes by the time of day. */
+const POLICIES = ["quorum", "quorum", "quorum", "abd", "paxos", "async-primary"] as const;
+const AHEAD_MS = [300, 2000, 60_000] as const;
+
+export async function writeAhead(errand: Errand): Promise<void> {
+  const { clock, id } = errand;
+  const pick = createPick(id);
+  const [policy, byMs] = [POLICIES[pick(POLICIES.length)], AHEAD_MS[pick(AHEAD_MS.length)] as number];
+  const clockOf = (node: string) => (node === "a" ? aheadOf(clock, byMs) : clock);
+  await withOwnCluster(errand, { policy, clockOf }, async ({ caches }) => {
+    const { error } = await endOf(caches[0].set("key", "ahead", FOREVER_MS));
+    if (error instanceof IndeterminateError) return;
+    if (error !== null) failKnown(error);
+    for (const cache of caches) {
+      const found = await cache.get("key");
+      const end = error === null ? "was confirmed" : `ended with "${messageOf(error)}"`;
+      must(
+        (found === undefined) === (error !== null),
+        `a write ${byMs} ms ahead ${end}, and ${cache.self} found ${String(found)}`,
+      );
+    }
+  });
+}

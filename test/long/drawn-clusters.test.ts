@@ -1,0 +1,101 @@
+import { expect, test } from "vitest";
+import {
+  type Cache,
+  type CacheSetup,
+  type Disk,
+  IndeterminateError,
+  type KeyedOperations,
+  openCache,
+  UnavailableError,
+} from "../../src/index.ts";
+import { firstProblem } from "../support/drawn-clusters.ts";
+
+const CLUSTERS_MAX = 150;
+
+type Open = (setup: CacheSetup) => Promise<Cache>;
+
+function changed(change: (cache: Cache) => Partial<Cache>): Open {
+  return async (setup) => {
+    const cache = await openCache(setup);
+    return { ...cache, ...change(cache) };
+  };
+}
+
+/** The same change in the cache and in its namespaces. */
+function everywhere(change: (part: KeyedOperations) => Partial<KeyedOperations>): Open {
+  return changed((cache) => ({
+    ...change(cache),
+    namespace: (name) => ({ ...cache.namespace(name), ...change(cache.namespace(name)) }),
+  }));
+}
+
+function withoutSync(disk: Disk): Disk {
+  return {
+    read: (offset, bytesMax) => disk.read(offset, bytesMax),
+    append: (bytes) => disk.append(bytes),
+    replace: (parts) => disk.replace(parts),
+    sync: async () => {},
+  };
+}
+
+function denied(error: unknown): never {
+  throw error instanceof IndeterminateError ? new UnavailableError(error.message) : error;
+}
+
+test.each(["abd", "quorum", "async-primary", "paxos"])(
+  "under %s, the cache does what the model does",
+  async (policy) => {
+    expect(await firstProblem(policy, 8)).toBeNull();
+  },
+);
+
+test.each<[string, string, Open, RegExp]>([
+  [
+    "lists no keys",
+    "abd",
+    changed(() => ({ listKeys: async () => ({ keys: [], next: null }) })),
+    /was on no page/,
+  ],
+  [
+    "tells followers nothing",
+    "abd",
+    changed(() => ({ followChanges: async () => () => {} })),
+    /a follower did not hear of it/,
+  ],
+  [
+    "keeps values for ever",
+    "abd",
+    everywhere((part) => ({
+      setMany: (entries, _ttlMs, options) => part.setMany(entries, Infinity, options),
+    })),
+    /and not nothing|said Infinity ms|had no value|which has ended|was absent/,
+  ],
+  [
+    "does not sync its journal",
+    "quorum",
+    (setup) => openCache({ ...setup, ...(setup.disk && { disk: withoutSync(setup.disk) }) }),
+    /was confirmed, and was safe in \d journals|found nothing .* (all lose power|with its journal)/,
+  ],
+  [
+    "ignores the deadline of many keys",
+    "abd",
+    everywhere((part) => ({ getMany: (keys) => part.getMany(keys) })),
+    /a call had \d+ ms, and ended after/,
+  ],
+  [
+    "denies increments that may have happened",
+    "paxos",
+    everywhere((part) => ({ increment: (...args) => part.increment(...args).catch(denied) })),
+    /an increment by \d+ was unavailable, and the sum of all is/,
+  ],
+  [
+    "has no limit of bytes",
+    "abd",
+    (setup) => openCache({ ...setup, limits: { ...setup.limits, bytesMax: 1e9 } }),
+    /had no bytes left, and took a larger value/,
+  ],
+])("a cache that %s is noticed, and the message says in which cluster", async (_, policy, open, expected) => {
+  const problem = await firstProblem(policy, CLUSTERS_MAX, open);
+  expect(problem).toMatch(expected);
+  expect(problem).toMatch(/in a cluster of \d members? with \d cop(y|ies), .* after: /);
+});
