@@ -59,6 +59,27 @@ const LOADS: Calls = {
   getOrLoad: ({ part, limit }) => part.getOrLoad("loaded", () => 1, { whenUnavailable: "fail", ...limit }),
 };
 
+/** A program asks one on another node, which is killed before it answers, or was before. */
+export async function askTheDying(errand: Errand): Promise<void> {
+  const isAsked = createPick(errand.id)(2) === 0;
+  await withOwnCluster(
+    errand,
+    { timing: { deadlineMs: USUAL_MS } },
+    async ({ network, caches: [cache, other] }) => {
+      other.onAsk("anything", () => {
+        network.leave("b");
+        return null;
+      });
+      if (!isAsked) network.leave("b");
+      const { error } = await endOf(cache.ask("b", "anything", null));
+      must(
+        error instanceof UnavailableError,
+        `a question to a node that was killed ended with ${String(error)}`,
+      );
+    },
+  );
+}
+
 export async function callWhenCutOff(errand: Errand): Promise<void> {
   const { clock, id, left } = errand;
   if (left().deadlineMs < NEEDED_MS) return;

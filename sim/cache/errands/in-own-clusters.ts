@@ -2,7 +2,7 @@
 import { loseHolder } from "./abandoned-locks.ts";
 import { loadAfterCrash } from "./crashed-loaders.ts";
 import { changeWhileStale, loadUnreadable, shareLoads } from "./changed-while-loading.ts";
-import { callWhenCutOff } from "./cut-off-calls.ts";
+import { askTheDying, callWhenCutOff } from "./cut-off-calls.ts";
 import { listWhenCutOff } from "./cut-off-pages.ts";
 import { clearMeanwhile, deleteMeanwhile } from "./deleted-meanwhile.ts";
 import { createPick, type Errand } from "./errand.ts";
@@ -51,6 +51,7 @@ const ALL = [
   tryAllCalls,
   tryAllCalls,
   writeAhead,
+  askTheDying,
 ];
 
 export async function own(errand: Errand): Promise<void> {

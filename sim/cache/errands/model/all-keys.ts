@@ -6,6 +6,8 @@ import { disagreeing } from "./at-rest.ts";
 import { awaitCopies, newValue, type Trouble } from "./operations.ts";
 import { drawNode, partOf, requireFound, requireSafe, type Session, timed } from "./session.ts";
 
+const SHORT = { deadlineMs: 25 };
+
 /** While calls may fail, keys take turns, so that some come before the trouble and some after it. */
 function optionsOf(trouble: Trouble | null): { readonly concurrency?: number; readonly deadlineMs?: number } {
   return trouble === null ? {} : { concurrency: 1, ...trouble.limit };
@@ -67,6 +69,20 @@ export async function getAll(session: Session, cache: Cache, trouble: Trouble | 
     }
     if (times > 1) await awaitCopies(session);
   }
+}
+
+/** A node that reaches only some others may fail to read a key, and must not be wrong. */
+export async function getSome(session: Session, draw: Draw, cache: Cache): Promise<void> {
+  const { world, cluster, trail } = session;
+  const silent = world.nodes.filter((node) => node !== cache.self && draw.uniform(`silent ${node}`) < 0.5);
+  trail.push(`get at ${cache.self} without ${silent.join(", ") || "nobody"}`);
+  cluster.weather = (from, to) => (from === cache.self && silent.includes(to) ? [] : [0]);
+  const gets = world.keys.map(async (key) => {
+    const [found, span] = await timed(session, () => partOf(session, cache).get(key, SHORT), SHORT);
+    requireFound(session, key, found, span, `a get at ${cache.self}`);
+  });
+  await Promise.all(gets.map((get) => get.catch(failKnown)));
+  cluster.weather = null;
 }
 
 /** Goes through the pages of all keys. */

@@ -43,7 +43,7 @@ const KINDS = [
 ] as const;
 const WAITS_MS = [30, 200, 1300];
 /** After any other event, a follower may hear that everything has changed, in place of what has. */
-const HARMLESS: ReadonlySet<EventName> = new Set(["sleep", "setBack", "clear", "deleteTag"]);
+const HARMLESS: ReadonlySet<EventName> = new Set(["sleep", "setBack", "deleteTag"]);
 /** A follower has heard of a change by then. */
 const TOLD_MS = 30;
 const LAST_TTL_MS = 100;
@@ -82,6 +82,7 @@ export async function compareWithModel({ policy, clock, id, open = openCache }: 
     cluster,
     model,
     clock,
+    namespaces: new Map(),
     happened: new Set(),
     cutOff: null,
     sleptMs: 0,

@@ -2,14 +2,15 @@
 import { ms } from "@phyxius/clock";
 import type { Draw } from "../../../kernel/draw.ts";
 import { absence, cut, fullDisk, lateWrites } from "./absences.ts";
-import { getAll, listAll, setAll } from "./all-keys.ts";
+import { getAll, getSome, listAll, setAll } from "./all-keys.ts";
 import { forget, loseJournal, powerLoss, restart } from "./crashes.ts";
 import { fill } from "./fill.ts";
 import { lose, move } from "./members.ts";
 import { halfWrites } from "./one-key.ts";
 import { TTLS_MS } from "./operations.ts";
 import { outage } from "./outage.ts";
-import { drawNode, type Session, TAGS } from "./session.ts";
+import { hasPrimary } from "./recovery.ts";
+import { drawNode, type Session, sparesOf, TAGS } from "./session.ts";
 import { type EventName, SLEEP_MS_MAX, STALE_MS } from "./world.ts";
 
 /** Resolves with what has happened, or with null if that cannot happen now. */
@@ -38,14 +39,19 @@ async function setBack(session: Session, draw: Draw): Promise<string | null> {
 
 /** Another node has just read the namespace. Its reads may be stale for a moment, but its writes must not go to what was cleared. */
 async function clear(session: Session, draw: Draw): Promise<string | null> {
-  const { world, clock, model } = session;
+  const { world, cluster, clock, model } = session;
   if (world.namespace === undefined) return null;
-  const [cache, other] = [drawNode(session, draw), drawNode(session, draw.at("other"))];
+  const cache = drawNode(session, draw);
+  // An owner of the generation hears of the clearing at once, and a node that is no member is none.
+  const other = cluster.cacheOf(
+    draw.pick("other", [drawNode(session, draw.at("other")).self, ...sparesOf(session)]),
+  );
   await getAll(session, other);
   await cache.namespace(world.namespace).clear();
   model.delete(() => true);
-  if (draw.uniform("writes") < 0.7) await setAll(session, other, draw.pick("ttl", TTLS_MS));
+  if (draw.uniform("writes") < 0.6) await setAll(session, other, draw.pick("ttl", TTLS_MS));
   if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  if (!hasPrimary(session)) await getSome(session, draw, other);
   await getAll(session, cache);
   return `${cache.self} clears the namespace`;
 }

@@ -227,13 +227,21 @@ export async function useKey(
   session.trail.push(`${name} "${key}" at ${cache.self}`);
   // A node sees at once what it has written, also if it had a near copy.
   const readsAround = draw.uniform("again") < 0.6;
-  if (readsAround && session.world.hasNear) {
-    await get(call);
+  // So does another one, once it has read that from the owners.
+  const other = drawNode(session, draw.at("other"));
+  const watching = { ...call, cache: other, part: partOf(session, other) };
+  const isWatched = readsAround && session.world.hasNear;
+  if (isWatched) {
+    await Promise.all([get(call), get(watching)]);
     await awaitCopies(session);
   }
   try {
     const hasChanged = await (OPERATIONS[name] as KeyOperation)(call);
     if (hasChanged && readsAround) await get(call);
+    if (hasChanged && isWatched && trouble === null) {
+      const isNewer = (await readVersion(watching)) !== null || name === "delete";
+      if (isNewer) await get(watching);
+    }
     return hasChanged;
   } catch (error) {
     if (error instanceof IndeterminateError) trouble?.doubt(key);

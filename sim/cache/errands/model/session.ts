@@ -14,6 +14,8 @@ export interface Session {
   readonly model: Model;
   /** That of the machine. */
   readonly clock: Clock;
+  /** Programs keep the object of a namespace, and it remembers what it has heard. */
+  readonly namespaces: Map<Cache, KeyedOperations>;
   /** The kinds of events that have happened. */
   readonly happened: Set<EventName>;
   /** The node that reaches no other. */
@@ -75,8 +77,11 @@ export function drawNode(session: Session, draw: Draw): Cache {
 }
 
 /** Where the keys are. */
-export function partOf({ world: { namespace } }: Session, cache: Cache): KeyedOperations {
-  return namespace === undefined ? cache : cache.namespace(namespace);
+export function partOf({ world: { namespace }, namespaces }: Session, cache: Cache): KeyedOperations {
+  if (namespace === undefined) return cache;
+  const part = namespaces.get(cache) ?? cache.namespace(namespace);
+  namespaces.set(cache, part);
+  return part;
 }
 
 /** @param problemNow says what is not yet as it must be in the end, or null */

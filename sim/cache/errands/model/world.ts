@@ -24,7 +24,7 @@ export const EVENTS = [
 ] as const;
 export type EventName = (typeof EVENTS)[number];
 /** These need a node that is no member. */
-const WITH_SPARE: ReadonlySet<EventName> = new Set(["move", "lose", "absence", "lateWrites"]);
+const WITH_SPARE: ReadonlySet<EventName> = new Set(["move", "lose", "absence", "lateWrites", "clear"]);
 const WITH_JOURNAL: ReadonlySet<EventName> = new Set(["powerLoss", "loseJournal", "fullDisk"]);
 
 /** The first node follows changes, and stays a member. */
