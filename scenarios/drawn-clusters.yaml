@@ -11,8 +11,8 @@
 name: drawn-clusters
 tags: [everything, clocks, members]
 story: >
-  Programs draw small clusters of their own, use them and disturb them. Every answer must be that of a model, and
-  operations may fail only during an outage.
+  Programs draw small clusters of their own, use them and disturb them. Every answer must be that of a model. While
+  a majority of the owners works, every operation must succeed.
 
 weight: 50
 

@@ -174,7 +174,7 @@ export function createStore(
 
   return {
     get(key) {
-      // Also without a record: one that comes after an unnoticed step back of the clock would count as written before it.
+      // The node notices a step back of its clock only when it looks. It must do so before it stores a new key, or that ends early.
       const nowMs = ttl.nowMs();
       const record = state.deref().records.get(key);
       if (record === undefined || isPast(record, nowMs)) return undefined;

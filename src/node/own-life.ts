@@ -50,7 +50,7 @@ export function followOwnLife(options: OwnLifeOptions): Arrival {
     );
     store.applyAll(
       left.map(({ key, version: { counter }, expireAtMs: endMs }) => {
-        // The new version of a generation is one too. If it were forgotten, so would be all values that are written in it.
+        // Deleting a generation begins the next one. The owners must keep it, or they lose all values that clients write in it.
         const expireAtMs = isGenerationKey(key) ? endMs : nowMs;
         const version = { counter: counter + 1, node: self, incarnation: rpc.incarnation };
         return { key, version, value: null, expireAtMs, operation: 0 };

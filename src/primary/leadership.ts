@@ -157,7 +157,7 @@ export function createLeadership(host: LeadershipHost): Leadership {
     const owners = membership.quorumsOf(key);
     const leaders = leadersAmong(owners);
     const floor = floorOf(key);
-    // It may go on in the epoch of what was forgotten, or each new key would use up one.
+    // The node may reuse the epoch of what it has forgotten. Otherwise each new key would use up an epoch.
     const above = Math.max(epochHeard(key), epochOf(counterFloor), epochOf(floor) - 1);
     const takeover = new Takeover(kit, host.isSuspected, key, {
       others: owners.nodes.filter((owner) => owner !== self),

@@ -26,7 +26,7 @@ import { roomProblem } from "./scenario-check-room.ts";
 import type { ScenarioTrace } from "./scenario-trace.ts";
 import { MACHINES_MAX } from "./scenario-cluster.ts";
 import type { FaultSpec } from "./scenario-faults.ts";
-import { MIX_NAMES, OPERATIONS_MAX } from "./scenario-workload.ts";
+import { MIX_NAMES, MODEL_DEADLINE_MS, OPERATIONS_MAX } from "./scenario-workload.ts";
 import { minorityOf, promisedDriftPpm, type Scenario } from "./scenario.ts";
 import { isPolicyFile } from "../../contract/policy-file.ts";
 import { policyName } from "../../contract/policy-text.ts";
@@ -115,6 +115,10 @@ function checkWorkload({ workload, phases }: Scenario): ContentProblem[] {
   if (trace !== undefined) found.push(...checkTrace(trace, clients * operations, { gap, think }));
   if (deadlineMs < 1) {
     found.push(problem(["workload", "deadline"], `expected at least 1ms, got ${durationText(deadlineMs)}`));
+  }
+  if ((mix.model ?? 0) > 0 && deadlineMs < MODEL_DEADLINE_MS) {
+    const message = `the operation model needs at least ${durationText(MODEL_DEADLINE_MS)}, got ${durationText(deadlineMs)}: raise the deadline, or take model out of the mix`;
+    found.push(problem(["workload", "deadline"], message));
   }
   if (ttl?.lasts.min === 0) {
     found.push(problem(["workload", "ttl", "lasts"], "expected more than 0ms"));

@@ -17,6 +17,8 @@ const KEYS_MAX = 10_000;
 const CLIENTS_MAX = 9000;
 export const OPERATIONS_MAX = 900_000;
 const VALUE_LENGTH_MAX = 10_000;
+/** The least deadline of the operation `model`. */
+export const MODEL_DEADLINE_MS = 300_000;
 
 const weight = z.number().min(0).max(1_000_000);
 
@@ -56,7 +58,7 @@ const mix = z.strictObject({
   model: weight
     .optional()
     .describe(
-      "Draws a cluster for itself, and compares every answer with a model. Needs a deadline of a minute, and no faults.",
+      "Draws a cluster for itself, and compares every answer with a model. Needs a deadline of five minutes, and no faults.",
     ),
 });
 

@@ -14,6 +14,12 @@ function recordsOf({ cluster }: Session, node: string): readonly CacheRecord[] {
   return [...records.values()].filter(({ key }) => namedKeyOf(key) !== null);
 }
 
+/** How many records of the key all nodes hold together. */
+export function countRecords(session: Session, key: string): number {
+  const records = session.world.nodes.flatMap((node) => recordsOf(session, node));
+  return records.filter((record) => namedKeyOf(record.key)?.key === key).length;
+}
+
 /** Members take each other for healthy. */
 export function unhealthy({ cluster }: Session): string | null {
   const members = cluster.members();
@@ -32,10 +38,9 @@ export function unready({ cluster }: Session): string | null {
   });
 }
 
-/** The others take the node that is cut off for gone. */
-export function unsuspected(session: Session): string | null {
-  const { cluster, cutOff } = session;
-  return firstProblem(cutOff === null ? [] : reachable(session), (node) => {
+/** The others take the node that is cut off for gone. Clients also use those that are no members. */
+export function unsuspected({ world, cluster, cutOff }: Session): string | null {
+  return firstProblem(cutOff === null ? [] : world.nodes.filter((node) => node !== cutOff), (node) => {
     const { nodes } = cluster.cacheOf(node).getStateSnapshot();
     return nodes.get(cutOff ?? "")?.isSuspected === true ? null : `${node} does not suspect ${cutOff}`;
   });

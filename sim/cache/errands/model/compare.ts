@@ -8,6 +8,7 @@ import { messageOf } from "../../../../src/errors.ts";
 import type { CacheSetup } from "../../../../src/setup.ts";
 import { createDraw, type Draw } from "../../../kernel/draw.ts";
 import { mixString } from "../../../kernel/mix.ts";
+import { MODEL_DEADLINE_MS } from "../../../plan/scenario/scenario-workload.ts";
 import { createPick, type Errand, must } from "../errand.ts";
 import { getAll, listAll, setAll } from "./all-keys.ts";
 import { busy, leftOver, unhealthy, unread, unrepaired } from "./at-rest.ts";
@@ -59,8 +60,6 @@ export interface Comparison {
   readonly open?: (setup: CacheSetup) => Promise<Cache>;
 }
 
-/** No comparison takes longer. */
-const NEEDED_MS = 300_000;
 /** The model knows what these promise, and which faults they bear. */
 const POLICIES = ["abd", "quorum", "async-primary", "paxos"];
 
@@ -68,7 +67,7 @@ export function suitsModel(
   { policy, isUndisturbed }: Pick<Errand, "policy" | "isUndisturbed">,
   deadlineMs: number,
 ): boolean {
-  return isUndisturbed && deadlineMs >= NEEDED_MS && POLICIES.some((known) => known === policy);
+  return isUndisturbed && deadlineMs >= MODEL_DEADLINE_MS && POLICIES.some((known) => known === policy);
 }
 
 /** The machine must not stand still meanwhile. @throws Error if an answer is wrong, or an operation fails */

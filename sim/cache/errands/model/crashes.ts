@@ -8,7 +8,7 @@ import { hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts
 import { eventually, type Session } from "./session.ts";
 import { STALE_MS } from "./world.ts";
 
-/** A node gives up waiting for those that have forgotten everything before that. */
+/** Within this time, a node without a journal stops waiting for nodes that are down. */
 const GIVEN_UP_MS = 2600;
 
 export async function restart(session: Session, draw: Draw): Promise<string | null> {
@@ -68,7 +68,7 @@ export async function forget(session: Session, draw: Draw): Promise<string | nul
   if (!isThree || world.syncMs !== null || hasPrimary(session) || !mayRestart(session)) return null;
   await recover(session);
   await Promise.all(others.map((node) => cluster.restart(node, "lost")));
-  // Only it knows of members that have changed, and nodes that are no members remember earlier lives.
+  // The first node may end only where members never change, since nobody else would know the present ones.
   const isLast = world.nodes.length === 3 && draw.uniform("last") < 0.5;
   if (isLast) {
     await clock.sleep(ms(draw.pick("after", [0, 30, 500])));

@@ -5,13 +5,12 @@ import type { Draw } from "../../../kernel/draw.ts";
 import { endOf, must } from "../errand.ts";
 import { getAll } from "./all-keys.ts";
 import { crowded, disagreeing } from "./at-rest.ts";
-import { newValue } from "./operations.ts";
+import { LASTING_MS, replace } from "./operations.ts";
 import { recover } from "./recovery.ts";
 import { drawNode, eventually, newName, partOf, type Session, timed } from "./session.ts";
 import { TIGHT_BYTES, TIGHT_RECORDS } from "./world.ts";
 
-const KEPT_MS = 60_000;
-/** Filling takes less time. */
+/** A client fills the cluster in less time than this. */
 const SHORT_MS = 1500;
 
 /** Whether the write has certainly not happened. @throws what has another reason than room */
@@ -41,7 +40,7 @@ async function fillUp(session: Session, part: KeyedOperations, ttlMs: number): P
 /** One value takes all the bytes. It may be replaced by a smaller one, and not by a larger one. */
 async function grow(session: Session, part: KeyedOperations): Promise<string> {
   const key = newName(session, "filler");
-  const write = (length: number): Promise<void> => part.set(key, "x".repeat(length), KEPT_MS);
+  const write = (length: number): Promise<void> => part.set(key, "x".repeat(length), LASTING_MS);
   await write(TIGHT_BYTES);
   await eventually(session, () => disagreeing(session));
   const { error } = await endOf(write(TIGHT_BYTES + 1));
@@ -61,15 +60,12 @@ export async function fill(session: Session, draw: Draw): Promise<string> {
   if (draw.uniform("bytes") < 0.5) return grow(session, part);
   const ends = draw.pick("end", ["are deleted", "expire"] as const);
   session.trail.push(`${cache.self} fills the cluster with keys that ${ends}`);
-  const keys = await fillUp(session, part, ends === "expire" ? SHORT_MS : KEPT_MS);
+  const keys = await fillUp(session, part, ends === "expire" ? SHORT_MS : LASTING_MS);
   await part.delete(keys.at(-1) as string);
   for (const key of world.keys) {
     const [{ value: before }, read] = await timed(session, () => part.read(key));
     const leftMs = (model.entryOf(key)?.sureUntilMs ?? 0) - read.untilMs;
-    if (before === undefined || leftMs < SHORT_MS) continue;
-    const value = newValue(session, key);
-    const [, span] = await timed(session, () => part.set(key, value, KEPT_MS));
-    model.write(key, value, KEPT_MS, span);
+    if (before !== undefined && leftMs >= SHORT_MS) await replace(session, cache, key);
   }
   await getAll(session, cache);
   if (ends === "expire") await clock.sleep(ms(SHORT_MS));

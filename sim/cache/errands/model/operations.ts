@@ -9,7 +9,7 @@ import {
 import type { Draw } from "../../../kernel/draw.ts";
 import { endOf, must } from "../errand.ts";
 import { lookUpOrLoad } from "../ways-to-load.ts";
-import { unhealthy } from "./at-rest.ts";
+import { countRecords } from "./at-rest.ts";
 import type { Span } from "./model.ts";
 import {
   drawNode,
@@ -48,6 +48,7 @@ interface Call {
 type KeyOperation = (call: Call) => Promise<boolean>;
 
 export const TTLS_MS = [150, 600, 3000, 60_000, Infinity];
+export const LASTING_MS = 60_000;
 const CUT_OFF_MS = 50;
 /** No node has this name. */
 const NO_VERSION = "1.nobody@1";
@@ -146,11 +147,15 @@ async function remaining(call: Call): Promise<boolean> {
   return false;
 }
 
+function suspectsAnybody(cache: Cache): boolean {
+  return cache.getStateSnapshot().nodes.some(({ isSuspected }) => isSuspected);
+}
+
 async function getOrLoad(call: Call): Promise<boolean> {
   const { session, draw, cache, part, key, value, ttlMs, trouble } = call;
   const options = { ttlMs, waitForOthersMs: draw.pick("wait", [0, 100]), whenUnavailable: "fail" } as const;
   const way = draw.int("way", 0, 1);
-  const isHealthy = unhealthy(session) === null;
+  const [wasSuspicious, heldBefore] = [suspectsAnybody(cache), countRecords(session, key)];
   // A load goes on when its caller has given up.
   trouble?.doubt(key);
   const [loaded, span] = await ask(call, (limit) =>
@@ -163,8 +168,9 @@ async function getOrLoad(call: Call): Promise<boolean> {
   // Where the old value had not ended for all owners, either may stay.
   if (trouble !== null || session.model.presenceOf(key, span) === "either") return overwrite(call);
   if (loaded.status === "loaded" && !loaded.isStored) {
-    // A load does not wait for owners that are taken for gone.
-    must(!isHealthy, `a load of "${key}" at ${cache.self} was not stored`);
+    // A node does not wait for owners that it suspects. And an owner that forgets what the load has met cannot order the two.
+    const isExcused = wasSuspicious || suspectsAnybody(cache) || countRecords(session, key) < heldBefore;
+    must(isExcused, `a load of "${key}" at ${cache.self} was not stored`);
     return overwrite(call);
   }
   session.model.write(key, value, ttlMs, span);
@@ -211,6 +217,13 @@ export async function awaitCopies({ clock, world }: Session): Promise<void> {
 
 export function newValue(session: Session, key: string): string {
   return newName(session, key).padEnd(session.world.valueLength, ".");
+}
+
+/** Gives the key a new value that lasts. */
+export async function replace(session: Session, cache: Cache, key: string): Promise<void> {
+  const value = newValue(session, key);
+  const [, span] = await timed(session, () => partOf(session, cache).set(key, value, LASTING_MS));
+  session.model.write(key, value, LASTING_MS, span);
 }
 
 /** One operation through any node. Resolves with whether the key has changed. */

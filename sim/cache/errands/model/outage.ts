@@ -10,7 +10,7 @@ import { DISK_PROBLEMS } from "../memory-disk.ts";
 import { getAll, setAll } from "./all-keys.ts";
 import { busy, disagreeing } from "./at-rest.ts";
 import type { Weather } from "./cluster.ts";
-import { newValue, type Trouble, TTLS_MS, useKey } from "./operations.ts";
+import { LASTING_MS, replace, type Trouble, TTLS_MS, useKey } from "./operations.ts";
 import { hasPrimary, mayRestart, recover } from "./recovery.ts";
 import { drawNode, eventually, newName, partOf, type Session, timed } from "./session.ts";
 import { STALE_MS } from "./world.ts";
@@ -21,7 +21,6 @@ const DEADLINES_MS = [3, 10, 30, 70, 70, 400];
 /** Calls and the trouble begin within this time. */
 const SPREAD_MS = 20;
 const DELAY_MS_MAX = 30;
-const KEPT_MS = 60_000;
 
 /** Begins, and says what goes wrong. Null if that cannot. */
 type Outage = (session: Session, draw: Draw) => Promise<string | null>;
@@ -47,7 +46,7 @@ async function badWeather(session: Session, draw: Draw): Promise<string> {
   return `${percent} % of ${name} are ${fate}`;
 }
 
-/** Calls of several steps get far, and no further. */
+/** The network is slow and then silent, so a call of several steps fails in the middle. */
 async function fading(session: Session, draw: Draw): Promise<string> {
   const [count, lateMs] = [draw.int("messages", 0, 40), draw.int("late", 2, 8)];
   let sent = 0;
@@ -94,7 +93,7 @@ async function goWrong(session: Session, draw: Draw): Promise<void> {
   for (const node of world.nodes) cluster.spoilDisk(node, null);
 }
 
-/** Resolves when its time has come. */
+/** Waits for the moment of a call, and draws its deadline. */
 async function troubleOf({ clock }: Session, draw: Draw, doubted: Set<string>): Promise<Trouble> {
   await clock.sleep(ms(draw.int("after", 0, SPREAD_MS)));
   return { limit: { deadlineMs: draw.pick("deadline", DEADLINES_MS) }, doubt: (key) => doubted.add(key) };
@@ -130,7 +129,7 @@ async function countTogether(session: Session, draw: Draw): Promise<() => Promis
     // Most go through the same node, where they wait for each other.
     const part = partOf(session, drawNode(session, own.uniform("same") < 0.7 ? draw : own));
     const end = await endOf(
-      timed(session, () => part.increment(key, amountOf(place), KEPT_MS, limit), limit),
+      timed(session, () => part.increment(key, amountOf(place), LASTING_MS, limit), limit),
     );
     if (end.error !== null) failKnown(end.error);
     return end;
@@ -153,7 +152,7 @@ async function countTogether(session: Session, draw: Draw): Promise<() => Promis
 }
 
 export async function outage(session: Session, draw: Draw): Promise<string> {
-  const { world, clock, model } = session;
+  const { world, clock } = session;
   await recover(session);
   const doubted = new Set<string>();
   const [checkSum] = await Promise.all([
@@ -165,11 +164,7 @@ export async function outage(session: Session, draw: Draw): Promise<string> {
   await recover(session);
   await eventually(session, () => busy(session) ?? disagreeing(session));
   await checkSum?.();
-  for (const key of doubted) {
-    const [part, value] = [partOf(session, drawNode(session, draw.at(key))), newValue(session, key)];
-    const [, span] = await timed(session, () => part.set(key, value, KEPT_MS));
-    model.write(key, value, KEPT_MS, span);
-  }
+  for (const key of doubted) await replace(session, drawNode(session, draw.at(key)), key);
   if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
   await getAll(session, drawNode(session, draw));
   return "the outage is over";

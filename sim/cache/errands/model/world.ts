@@ -45,7 +45,7 @@ export const SLEEP_MS_MAX = 2 * TIMING.graceMs;
 /** Nobody waits so long. Whatever nodes forget, they forget because room is short. */
 const LONG_GRACE_MS = 100_000;
 const ALWAYS_SHORT_PERCENT = 400;
-/** More than twice what all steps together leave behind. */
+/** Nodes forget ended records when half of this is used, so only a client that fills them meets the limit. */
 export const TIGHT_RECORDS = 32;
 export const TIGHT_BYTES = 4000;
 /** Three values of this length are more than one message holds. */
@@ -80,7 +80,7 @@ export interface World {
   readonly valueLength: number;
   /** Most are left out, so that one does not hide what another does. */
   readonly events: readonly EventName[];
-  /** Of all steps. */
+  /** Which share of the steps are events. */
   readonly eventShare: number;
 }
 
