@@ -54,6 +54,8 @@ export interface Insight {
   readonly standing?: () => Standing;
   /** Whether it waits for an answer to a request of that life. */
   readonly awaits?: (request: Pick<RequestMessage, "incarnation" | "request">) => boolean;
+  /** Up to which request of which life of a peer it takes no heed. */
+  readonly ignoredOf?: (peer: string) => Pick<RequestMessage, "incarnation" | "request"> | undefined;
   /** The members that it knows, and which keys it takes to be theirs. */
   readonly members?: () => Pick<Membership, "configuration" | "ownersOf">;
   /** By what it is bound as a voter on the next members. */

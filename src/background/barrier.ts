@@ -228,7 +228,7 @@ function readStanding(body: Json): Standing | null {
   return isTime && isCount(lastRequest) ? { nowMs, sinceMs, lastRequest } : null;
 }
 
-function readOver(body: Json): readonly Over[] | null {
+export function readOver(body: Json): readonly Over[] | null {
   if (!Array.isArray(body)) return null;
   const over: Over[] = [];
   for (const entry of body as readonly Json[]) {

@@ -64,6 +64,8 @@ export interface Rpc {
    * nobody waits for an answer any more.
    */
   ignoreUpTo(peer: string, incarnation: number, request: number): void;
+  /** The latest that `ignoreUpTo` was told of the peer. */
+  ignoredOf(peer: string): { readonly incarnation: number; readonly request: number } | undefined;
   /** A reply that did not come over the network: this node's own. */
   deliver(from: string, reply: ReplyMessage): void;
   /** Drops all that is pending; what arrives from now on is ignored. */
@@ -257,6 +259,7 @@ export function createRpc(options: RpcOptions): Rpc {
         (incarnation === last.incarnation && request > last.request);
       if (isLater) ignored.set(peer, { incarnation, request });
     },
+    ignoredOf: (peer) => ignored.get(peer),
     deliver: (from, reply) => take(from, inThisLife(reply)),
     stop() {
       isStopped = true;

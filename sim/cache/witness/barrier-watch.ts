@@ -2,7 +2,7 @@
  * A node forgets records early when it has passed a barrier: all members have been told to take no heed of what is still on its way.
  * One that was not told takes a late write, and the deleted value is back.
  */
-import { isBarrier } from "../../../src/background/barrier.ts";
+import { isBarrier, readOver } from "../../../src/background/barrier.ts";
 import type { RequestMessage } from "../../../src/wire/messages.ts";
 import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
 
@@ -20,6 +20,24 @@ export function noteBarrier(
   if (last?.incarnation === incarnation && last.request > request) return;
   if (last !== undefined && last.incarnation > incarnation) return;
   barriers.set(link, { incarnation, request, isTold: body !== null });
+}
+
+/** The node that runs a barrier is a replica too: it must not take what it tells others to drop. Returns what is wrong, if anything. */
+export function exemptsItself({ nodes }: ClusterView, peer: string, heard: RequestMessage): string | null {
+  if (heard.type !== "policy" || !isBarrier(heard)) return null;
+  const runner = nodes.get(peer);
+  if (runner?.isUp !== true) return null;
+  if (ask(runner, ({ standing }) => standing?.())?.incarnation !== heard.incarnation) return null;
+  const taken = readOver(heard.body)?.find(({ node, incarnation, request }) => {
+    // Its own requests do not come over the network.
+    if (node === peer) return false;
+    const last = ask(runner, ({ ignoredOf }) => ignoredOf?.(node));
+    if (last === null) return true;
+    return last.incarnation === incarnation ? last.request < request : last.incarnation < incarnation;
+  });
+  return taken === undefined
+    ? null
+    : `${peer} tells others that request ${taken.request} of ${taken.node} is over, and would still take it itself`;
 }
 
 /** The node has passed a barrier. Returns what is wrong, if anything. */

@@ -24,9 +24,11 @@ export function votesTooEarly({ nodes, confirmed }: ClusterView, key: string): s
   for (const { id, isUp, insights, emptied } of nodes.values()) {
     if (!isUp || emptied === undefined || atUs >= emptied.atUs) continue;
     const vote = ask({ insights }, ({ voteOn }) => voteOn?.(key));
-    // A new member need not have everything: others have taken over what it owns.
-    if (vote === null || vote.epoch !== emptied.epoch || !isOutdated(vote, record)) continue;
-    const owners = vote.owners.nodes;
+    if (vote === null || !isOutdated(vote, record)) continue;
+    const { nodes: asked, groups } = vote.owners;
+    // A new owner need not have everything: others have taken over what it owns. While members change, the old owners count.
+    if (vote.epoch - emptied.epoch >= groups.length) continue;
+    const owners = (groups[0] ?? []).map((place) => asked[place] as string);
     if (!owners.includes(id) || owners.length === 1) continue;
     if (owners.every((owner) => owner === id || holds(owner))) {
       return `${id} had lost its memory, and votes on "${key}" without ${formatVersion(record.version)}, which the others hold`;

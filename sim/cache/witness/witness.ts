@@ -17,7 +17,7 @@ import { createAnswerWatch } from "./answered-requests.ts";
 import { namesAnother, notingAuthors } from "./authors.ts";
 import { createBacking } from "./backing.ts";
 import { createBallotWatch } from "./ballot-watch.ts";
-import { noteBarrier, passedTooEarly } from "./barrier-watch.ts";
+import { exemptsItself, noteBarrier, passedTooEarly } from "./barrier-watch.ts";
 import { buriedTooEarly } from "./burials.ts";
 import { ask, type SeenNode, viewOf } from "./cluster-view.ts";
 import { createVoteWatch, decidedTwice, votesUninformed } from "./decisions.ts";
@@ -236,7 +236,7 @@ export function createWitness(machine: MachineEnv, plan: Plan, options: WitnessO
       heard(peer, request) {
         answered.heard(peer, request);
         noteBarrier(view, self, peer, request);
-        tell(lookAtBallot(peer, request) ?? votesUninformed(self));
+        tell(lookAtBallot(peer, request) ?? votesUninformed(self) ?? exemptsItself(view, peer, request));
       },
       answers: (peer, reply) => tell(answered.answers(peer, reply)),
       ignored: (peer, request) => tell(ignoredTooEarly(view, self, peer, request)),

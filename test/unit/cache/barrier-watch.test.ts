@@ -1,6 +1,6 @@
 import { createSystemClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
-import { noteBarrier, passedTooEarly } from "../../../sim/cache/witness/barrier-watch.ts";
+import { exemptsItself, noteBarrier, passedTooEarly } from "../../../sim/cache/witness/barrier-watch.ts";
 import { createView, type SeenNode } from "../../../sim/cache/witness/cluster-view.ts";
 import type { Json } from "../../../src/wire/messages.ts";
 
@@ -43,4 +43,21 @@ test("a barrier is passed only when the others were told what is over, after the
 test("a question that comes late, or from an earlier life, changes nothing", () => {
   expect(problemAfter([2, OVER], [1, null])).toBeNull();
   expect(problemAfter([2, OVER], [9, null, LIFE - 1])).toBeNull();
+});
+
+test.each([
+  { name: "nothing", ignored: undefined, isExempt: true },
+  { name: "earlier requests", ignored: { incarnation: LIFE, request: 6 }, isExempt: true },
+  { name: "an earlier life", ignored: { incarnation: LIFE - 1, request: 9 }, isExempt: true },
+  { name: "the same requests", ignored: { incarnation: LIFE, request: 7 }, isExempt: false },
+  { name: "a later life", ignored: { incarnation: LIFE + 1, request: 1 }, isExempt: false },
+])("a node tells others which requests are over, and itself drops $name", ({ ignored, isExempt }) => {
+  const runner = node("a");
+  runner.insights.push({ ignoredOf: (peer) => (peer === "b" ? ignored : undefined) });
+  const view = { ...createView(), nodes: new Map([["a", runner]]) };
+  const body = [...OVER, ["b", LIFE, 7]];
+  const request = { kind: "barrier", key: "", record: null, incarnation: LIFE, request: 2, body };
+  expect(exemptsItself(view, "a", { type: "policy", ...request })).toBe(
+    isExempt ? "a tells others that request 7 of b is over, and would still take it itself" : null,
+  );
 });

@@ -101,6 +101,22 @@ test.each([
   expect(votesTooEarly(view, "k") !== null).toBe(isTooEarly);
 });
 
+test.each([
+  { name: "an old owner", old: [0, 1, 2], isTooEarly: true },
+  { name: "a new owner", old: [0, 1, 3], isTooEarly: false },
+])("while members change, $name that lost its memory votes without a record", ({ old, isTooEarly }) => {
+  const owners = { nodes: ["n1", "n2", "n3", "n4"], groups: [old, [1, 2, 3]] };
+  const voteOn = () => ({ epoch: 2, owners, record: null, forgotten: 0 });
+  const emptied = { ...owner("n3", null, 20), insights: [{ voteOn }] };
+  const nodes = [owner("n1", RECORD), owner("n2", RECORD), emptied, owner("n4", null)];
+  const view = {
+    ...createView(),
+    nodes: new Map(nodes.map((node) => [node.id, node])),
+    confirmed: new Map([["k", { record: RECORD, atUs: 10 }]]),
+  };
+  expect(votesTooEarly(view, "k") !== null).toBe(isTooEarly);
+});
+
 test("a node is not ready before it can have found a majority", () => {
   const view = { nodes: new Map([["n1", owner("n1", null)]]), endedUs: new Map([["n2", 50]]) };
   const members = ["n1", "n2", "n3"];
