@@ -14,7 +14,7 @@ import type { PlannedChange } from "./membership/conductor.ts";
 import { type Configuration, type MemberChange, membersAfter } from "./membership/configuration.ts";
 import { IndeterminateError, InvalidArgumentError, StoppedError } from "./errors.ts";
 import { createSnapshots, type Exported, type Imported } from "./operations/snapshots.ts";
-import { tagKeyOf } from "./operations/key-names.ts";
+import { tagKeyOf } from "./local/key-names.ts";
 import type { KeyedOperations, KeyedParts, OperationOptions } from "./operations/keyed-operations.ts";
 import {
   createKeyListing,

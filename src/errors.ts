@@ -2,6 +2,7 @@
  * The errors of the cache. Each has a stable `code` for programs, and a message for people that says what
  * happened, where, and what to do next.
  */
+import { keyText } from "./local/key-names.ts";
 
 export type CacheErrorCode =
   | "invalid-options"
@@ -137,7 +138,10 @@ export class LoadError extends CacheError {
 /** The caller gave up. Other callers that wait for the same load continue. */
 export class AbortedError extends CacheError {
   constructor(key: string) {
-    super("aborted", `the call for "${key}" was aborted by its signal; a load that others wait for goes on`);
+    super(
+      "aborted",
+      `the call for ${keyText(key)} was aborted by its signal; a load that others wait for goes on`,
+    );
   }
 }
 

@@ -27,7 +27,7 @@ import {
 import type { ClusterCache } from "../../src/cluster/member.ts";
 import { createValues } from "../../src/local/serializer.ts";
 import { majorityOf } from "../../src/membership/placement.ts";
-import { prefixOf } from "../../src/operations/key-names.ts";
+import { prefixOf } from "../../src/local/key-names.ts";
 import { createAuditTail } from "./audit-tail.ts";
 import { gaugesOf, leftoversOf } from "./cache-accounts.ts";
 import { describeFrame } from "./cache-frames.ts";

@@ -8,7 +8,7 @@
  */
 import { sizeOf } from "../hooks.ts";
 import type { CacheRecord } from "../local/record.ts";
-import { isGenerationKey } from "../operations/key-names.ts";
+import { isGenerationKey } from "../local/key-names.ts";
 import { Barrier } from "./barrier.ts";
 import type { BackgroundKit } from "./background.ts";
 import type { Settled } from "./settled-records.ts";

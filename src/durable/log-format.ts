@@ -16,6 +16,7 @@ import { type FrameWriter, frameWriter } from "../wire/frame-writer.ts";
 import { readConfiguration, readVotes, writeConfiguration, writeVotes } from "../wire/membership-codec.ts";
 import type { KnownIncarnation } from "../wire/messages.ts";
 import { WireError } from "../wire/wire-error.ts";
+import { keyText } from "../local/key-names.ts";
 
 /** The latest that can be read. Written where something was promised: then records may name changes. */
 const LOG_VERSION = 6;
@@ -187,7 +188,7 @@ function requireNoUnnamedRevision(reader: FrameReader, version: number): void {
   if (revision === 0 || incarnation === 0) return;
   throw new InvalidArgumentError(
     "invalid-options",
-    `option disk: its log has version ${version}, and the touched or loaded value of "${key}" in a form that this release cannot ` +
+    `option disk: its log has version ${version}, and the touched or loaded value of ${keyText(key)} in a form that this release cannot ` +
       "place among other writes; start the release that wrote it until such values have expired, or take the disk " +
       'away and start the node with start: "rejoin", one node at a time',
   );

@@ -17,7 +17,7 @@ import { nodesOf } from "../membership/configuration.ts";
 import type { Incarnations } from "../membership/incarnations.ts";
 import type { Membership } from "../membership/membership.ts";
 import { isLockKey } from "../locks/lock-record.ts";
-import { namedKeyOf } from "../operations/key-names.ts";
+import { namedKeyOf } from "../local/key-names.ts";
 import type { Operations } from "../operations/operations.ts";
 import type { Questions } from "../operations/questions.ts";
 import { pause } from "../timers.ts";

@@ -4,7 +4,7 @@ import type { RecordLog } from "../durable/record-log.ts";
 import type { Hooks } from "../hooks.ts";
 import { type Arrival, createArrival } from "../membership/arrival.ts";
 import { majorityOf } from "../membership/placement.ts";
-import { isGenerationKey } from "../operations/key-names.ts";
+import { isGenerationKey } from "../local/key-names.ts";
 import type { ResolvedOptions } from "../resolve-options.ts";
 import type { Policy } from "../policies/policy.ts";
 import type { Rpc } from "../transport/rpc.ts";

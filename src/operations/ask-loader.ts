@@ -6,6 +6,7 @@ import type { Limits } from "../options.ts";
 import { recordedTtlMs } from "../ttl/forever.ts";
 import type { LoadWaits } from "./load-waits.ts";
 import type { LoadRequest } from "./load-request.ts";
+import { keyText } from "../local/key-names.ts";
 
 /** What a loader gave. */
 export interface Given {
@@ -38,10 +39,10 @@ export function createAskLoader(
       value = await waits.run(load, () => operations.aside(loadMs, async () => loader(key)));
     } catch (error) {
       if (error instanceof EffectTimeoutError) {
-        throw new LoadError(`the loader of "${key}" took longer than ${loadMs} ms (loadMs)`, error);
+        throw new LoadError(`the loader of ${keyText(key)} took longer than ${loadMs} ms (loadMs)`, error);
       }
       if (error instanceof EffectInterruptedError) throw new StoppedError();
-      throw new LoadError(`the loader of "${key}" failed: ${messageOf(error)}`, error);
+      throw new LoadError(`the loader of ${keyText(key)} failed: ${messageOf(error)}`, error);
     } finally {
       waits.ended(load);
     }
@@ -49,7 +50,10 @@ export function createAskLoader(
     try {
       return { json: values.encode(value), ttlMs: ttlOf(request, value) };
     } catch (error) {
-      throw new LoadError(`the loader of "${key}" gave what cannot be kept: ${messageOf(error)}`, error);
+      throw new LoadError(
+        `the loader of ${keyText(key)} gave what cannot be kept: ${messageOf(error)}`,
+        error,
+      );
     }
   };
 }

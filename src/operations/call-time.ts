@@ -5,6 +5,7 @@
  */
 import type { Clock } from "@phyxius/clock";
 import { IndeterminateError, UnavailableError } from "../errors.ts";
+import { keyText } from "../local/key-names.ts";
 
 export interface CallTimeParts {
   readonly clock: Clock;
@@ -46,7 +47,7 @@ export class CallTime<Deadline extends number | undefined> {
     const { deadlineMs, silent, needed } = this;
     if (deadlineMs !== undefined && deadlineMs > 0 && this.passedMs() >= deadlineMs) {
       return new UnavailableError(
-        `"${key}" was not asked for: the call was over after ${deadlineMs} ms; ask for fewer keys, or give it longer`,
+        `${keyText(key)} was not asked for: the call was over after ${deadlineMs} ms; ask for fewer keys, or give it longer`,
       );
     }
     if (silent.size === 0 || typeof key !== "string") return null;
@@ -54,7 +55,7 @@ export class CallTime<Deadline extends number | undefined> {
     if (owners.filter((owner) => !silent.has(owner)).length >= needed) return null;
     const names = owners.filter((owner) => silent.has(owner)).join(", ");
     return new UnavailableError(
-      `"${key}" was not asked for: ${names} kept silent when other keys of the call were; try again later`,
+      `${keyText(key)} was not asked for: ${names} kept silent when other keys of the call were; try again later`,
     );
   }
 

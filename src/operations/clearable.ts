@@ -21,7 +21,7 @@ import {
   type OperationOptions,
 } from "./keyed-operations.ts";
 import { withGeneration } from "./generation-versions.ts";
-import { generationKeyOf, prefixOf } from "./key-names.ts";
+import { generationKeyOf, prefixOf } from "../local/key-names.ts";
 import { requireLoad } from "./load-one.ts";
 import type { LoadOptions } from "./load-options.ts";
 import type { Loader } from "./load-request.ts";

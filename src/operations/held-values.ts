@@ -5,7 +5,7 @@ import type { CacheRecord } from "../local/record.ts";
 import { isLockKey } from "../locks/lock-record.ts";
 import type { CacheNode } from "../node/cache-node.ts";
 import type { Generations, NamedGeneration } from "./generations.ts";
-import { generationKeyOf, namedKeyOf, tagKeyOf } from "./key-names.ts";
+import { generationKeyOf, namedKeyOf, tagKeyOf } from "../local/key-names.ts";
 
 export type Lookup = (group: string) => Promise<NamedGeneration>;
 

@@ -3,7 +3,7 @@ import { requireDeadline, requireKey } from "../arguments.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { requireOptions } from "../names.ts";
 import { recordedTtlMs } from "../ttl/forever.ts";
-import { RESERVED } from "./key-names.ts";
+import { RESERVED } from "../local/key-names.ts";
 import type { Written } from "./client-operations.ts";
 import type { CountEnd, KeyedParts, OperationOptions } from "./keyed-operations.ts";
 import type { Hit } from "./results.ts";

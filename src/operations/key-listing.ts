@@ -15,7 +15,7 @@ import type { CacheNode } from "../node/cache-node.ts";
 import { isCount, isObject } from "../policies/policy-bodies.ts";
 import type { Generations } from "./generations.ts";
 import { createLookup, heldValues } from "./held-values.ts";
-import { generationKeyOf, prefixOf } from "./key-names.ts";
+import { generationKeyOf, prefixOf } from "../local/key-names.ts";
 import type { OperationOptions } from "./keyed-operations.ts";
 
 export interface ListOptions extends OperationOptions {

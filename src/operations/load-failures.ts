@@ -2,7 +2,7 @@
 import type { Clock } from "@phyxius/clock";
 import { LoadError } from "../errors.ts";
 import { SIZES } from "../sizes.ts";
-import { lastingKeyOf } from "./key-names.ts";
+import { lastingKeyOf } from "../local/key-names.ts";
 
 export interface LoadFailures {
   /** @param keepMs for how long anybody may ask for it */

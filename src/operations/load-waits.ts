@@ -10,6 +10,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { InvalidArgumentError } from "../errors.ts";
 import type { Hooks } from "../hooks.ts";
+import { keyText } from "../local/key-names.ts";
 
 /** Loads by number. */
 export interface LoadWaits {
@@ -78,6 +79,6 @@ function ignore(): void {}
 export function refuseCircle(key: string): InvalidArgumentError {
   return new InvalidArgumentError(
     "invalid-loader",
-    `a loader asked for "${key}", whose load waits for that same loader; let it ask the source, or use get`,
+    `a loader asked for ${keyText(key)}, whose load waits for that same loader; let it ask the source, or use get`,
   );
 }

@@ -34,6 +34,7 @@ import { createLoadWaits, type LoadWaits, refuseCircle } from "./load-waits.ts";
 import { endOf, type Loaded } from "./results.ts";
 import { decodeStored } from "../local/stored-value.ts";
 import { compareMaybeVersions } from "../local/version.ts";
+import { keyText } from "../local/key-names.ts";
 
 export interface Loading {
   load<T>(request: LoadRequest): Promise<Loaded<T>>;
@@ -191,7 +192,7 @@ export function createLoading(node: CacheNode, client: ClientOperations, options
       if (error instanceof EffectInterruptedError) throw new StoppedError();
       if (!(error instanceof EffectTimeoutError)) throw error;
       throw new UnavailableError(
-        `"${key}" was not loaded within ${deadlineMs} ms; the load goes on, so ask again`,
+        `${keyText(key)} was not loaded within ${deadlineMs} ms; the load goes on, so ask again`,
       );
     } finally {
       endWaiting();

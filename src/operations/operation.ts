@@ -3,6 +3,7 @@ import { CacheError, IndeterminateError, PolicyError, UnavailableError } from ".
 import type { Backoff } from "./backoff.ts";
 import type { QuorumCall } from "../replication/quorum-call.ts";
 import type { Version } from "../local/version.ts";
+import { keyText } from "../local/key-names.ts";
 
 export type OperationKind = "get" | "set" | "delete" | "touch" | "compareAndSet" | "update" | "load";
 
@@ -60,10 +61,10 @@ export function explainEnd(operation: Omit<Operation, "context">, error: unknown
         `silent: ${names(answers.silent)})${hint}`;
   return mayHaveHappened
     ? new IndeterminateError(
-        `${kind} of "${key}" was not confirmed ${when}${who}; it may have happened, so read before you rely on it`,
+        `${kind} of ${keyText(key)} was not confirmed ${when}${who}; it may have happened, so read before you rely on it`,
         answers,
       )
-    : new UnavailableError(`${kind} of "${key}" did not end ${when}${who}; try again later`, answers);
+    : new UnavailableError(`${kind} of ${keyText(key)} did not end ${when}${who}; try again later`, answers);
 }
 
 /** Whether an operation failed with what a policy should never throw. */
@@ -77,7 +78,7 @@ export function isPolicyBug(error: unknown): boolean {
 
 function explainBug({ kind, key, mayHaveHappened }: Omit<Operation, "context">, error: unknown): CacheError {
   const thrown = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-  const text = `${kind} of "${key}": the policy threw "${thrown}", which is a bug in it`;
+  const text = `${kind} of ${keyText(key)}: the policy threw "${thrown}", which is a bug in it`;
   return mayHaveHappened
     ? new IndeterminateError(`${text}; it may have happened, so read before you rely on it`, null, error)
     : new PolicyError(text, error);

@@ -1,7 +1,7 @@
 /** Reads of one key: from a near copy, from what this node knows alone, or from the owners. */
 import { NotSupportedError } from "../errors.ts";
 import type { KeyCalls } from "./key-calls.ts";
-import { RESERVED } from "./key-names.ts";
+import { RESERVED } from "../local/key-names.ts";
 import type { KeyedOperations, KeyedParts, OperationOptions } from "./keyed-operations.ts";
 import { endOf, type Hit, type Lookup } from "./results.ts";
 import type { Entry } from "./updates.ts";

@@ -19,7 +19,7 @@ import type { CacheNode } from "../node/cache-node.ts";
 import type { ClientOperations } from "./client-operations.ts";
 import type { Generations, NamedGeneration } from "./generations.ts";
 import { createLookup, heldValues, type Lookup, NO_GROUP, tagsNow } from "./held-values.ts";
-import { generationKeyOf, prefixOf } from "./key-names.ts";
+import { generationKeyOf, prefixOf } from "../local/key-names.ts";
 import { eachOf, requireCacheError } from "./many.ts";
 
 export interface Snapshots {

@@ -9,7 +9,7 @@
 import { formatVersion } from "../local/version.ts";
 import { encodeStored, type Tags } from "../local/stored-value.ts";
 import type { Generations } from "./generations.ts";
-import { tagKeyOf } from "./key-names.ts";
+import { tagKeyOf } from "../local/key-names.ts";
 
 /** The present generation of each tag. Throws as `Generations.now` does. */
 export async function generationsOf(

@@ -20,6 +20,7 @@ import type { WriteEvents } from "./client-operations.ts";
 import type { KeyCalls } from "./key-calls.ts";
 import type { KeyedOperations, KeyedParts, OperationOptions } from "./keyed-operations.ts";
 import { isDeleted } from "./tags.ts";
+import { keyText } from "../local/key-names.ts";
 
 /** What a key holds. */
 export interface Entry<T = unknown> {
@@ -199,13 +200,13 @@ export function createUpdates(
 
 function add(key: string, value: unknown, by: number): number {
   if (typeof value !== "number") {
-    throw new InvalidArgumentError("invalid-value", `"${key}" is no number but ${describe(value)}`);
+    throw new InvalidArgumentError("invalid-value", `${keyText(key)} is no number but ${describe(value)}`);
   }
   const sum = value + by;
   // Beyond that, numbers leave some out, and what is added gets lost.
   if (Math.abs(sum) <= Number.MAX_SAFE_INTEGER) return sum;
   throw new InvalidArgumentError(
     "invalid-value",
-    `"${key}" would be ${sum}, which cannot be counted exactly`,
+    `${keyText(key)} would be ${sum}, which cannot be counted exactly`,
   );
 }

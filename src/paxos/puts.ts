@@ -7,6 +7,7 @@ import type { Hooks } from "../hooks.ts";
 import type { CacheRecord } from "../local/record.ts";
 import type { Operation } from "../operations/operation.ts";
 import type { Register } from "./register.ts";
+import { keyText } from "../local/key-names.ts";
 
 /**
  * Resolves when it is decided on.
@@ -125,7 +126,7 @@ export function createPuts({ change }: Pick<Register, "change">, hooks: Pick<Hoo
 
 function lostSight(key: string): IndeterminateError {
   return new IndeterminateError(
-    `"${key}" was to be written together with what others wrote at the same time, and that was not confirmed; it may have ` +
+    `${keyText(key)} was to be written together with what others wrote at the same time, and that was not confirmed; it may have ` +
       "happened, so read before you rely on it",
     null,
   );

@@ -19,6 +19,7 @@ import type { Proposer, Told } from "./proposer.ts";
 import { isShortOfRoom, requireRoom } from "./room.ts";
 import { createTurns } from "./turns.ts";
 import { isVoteFor } from "./votes.ts";
+import { keyText } from "../local/key-names.ts";
 
 /** What is to be there instead, if anything, and what the client is told then. */
 export interface Change<Result> {
@@ -185,7 +186,7 @@ function ended(record: CacheRecord, { startedMs, number }: Operation): CacheReco
 
 function lostSight({ key }: Operation): IndeterminateError {
   return new IndeterminateError(
-    `so many nodes have changed "${key}" meanwhile that nobody knows whether this change was among theirs; ` +
+    `so many nodes have changed ${keyText(key)} meanwhile that nobody knows whether this change was among theirs; ` +
       "read before you rely on it",
     null,
   );

@@ -44,6 +44,7 @@ import type { Json, PolicyReply, PolicyRequest } from "../wire/messages.ts";
 import { replyTo } from "./policy-bodies.ts";
 import type { Found, Policy, PolicyKit, PolicyNode, PolicyPromise } from "./policy.ts";
 import { OWNERS_REACH } from "./reach.ts";
+import { keyText } from "../local/key-names.ts";
 
 /** What holds as long as nobody leads a key without the word of the leader before. */
 const WHILE_HANDED_OVER: readonly PolicyPromise[] = ["linearizable", "acknowledged-writes-survive"];
@@ -173,7 +174,7 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     const { answer, from, record: held } = await ask(operation, kind, record, expected);
     if (answer.outcome === "done" || answer.outcome === "differs") return { ...answer, held };
     throw new StoreFullError(
-      `${from}, the primary of "${key}", has no room for it; drop keys, or raise recordsMax or bytesMax`,
+      `${from}, the primary of ${keyText(key)}, has no room for it; drop keys, or raise recordsMax or bytesMax`,
     );
   }
 

@@ -19,6 +19,7 @@ import { wallNotSetBack } from "../ttl/wall-watch.ts";
 import type { ReadReply, ReadRequest, ReplyMessage, StoreReply, StoreRequest } from "../wire/messages.ts";
 import type { Found, PolicyKit, PolicyNode } from "./policy.ts";
 import { fullError, noRoomError, requireFit } from "./room.ts";
+import { keyText } from "../local/key-names.ts";
 
 interface Newest {
   readonly record: CacheRecord;
@@ -318,14 +319,14 @@ function refusal(operation: Operation, quorumCall: QuorumCall): CacheError {
   const isAhead = quorumCall.replies.some((reply) => reply?.type === "store-reply" && reply.isAhead === true);
   if (!isAhead) return fullError(operation, quorumCall);
   const problem =
-    `owners of "${operation.key}" refused a stamp that is ahead of their clocks; set this node's clock right, or raise ` +
+    `owners of ${keyText(operation.key)} refused a stamp that is ahead of their clocks; set this node's clock right, or raise ` +
     "clockSkewMs. Some may have kept the write";
   return new IndeterminateError(problem, quorumCall.answers());
 }
 
 function clockBehind({ key }: Operation, quorumCall: QuorumCall): IndeterminateError {
   const problem =
-    `"${key}" has a newer record, with a stamp ahead of this node's clock; set the clock right, or raise ` +
+    `${keyText(key)} has a newer record, with a stamp ahead of this node's clock; set the clock right, or raise ` +
     "clockSkewMs. The write may have happened before that record";
   return new IndeterminateError(problem, quorumCall.answers());
 }

@@ -3,6 +3,7 @@ import { type CacheError, IndeterminateError, StoreFullError, UnavailableError }
 import type { Store } from "../local/store.ts";
 import type { Operation } from "../operations/operation.ts";
 import type { QuorumCall } from "../replication/quorum-call.ts";
+import { keyText } from "../local/key-names.ts";
 
 /** Refuses a value that is larger than all the room: it would evict every other one, and then itself. */
 export function requireFit(
@@ -12,19 +13,21 @@ export function requireFit(
 ): void {
   const { key, mayHaveHappened } = operation;
   if (mayHaveHappened || fits({ key, value })) return;
-  throw new StoreFullError(`the value for "${key}" is larger than all the room for values (limits.bytesMax)`);
+  throw new StoreFullError(
+    `the value for ${keyText(key)} is larger than all the room for values (limits.bytesMax)`,
+  );
 }
 
 /** Nothing was sent yet. */
 export function noRoomError({ key }: Pick<Operation, "key">): StoreFullError {
   return new StoreFullError(
-    `too many owners of "${key}" have no room for it; drop keys, or raise recordsMax or bytesMax`,
+    `too many owners of ${keyText(key)} have no room for it; drop keys, or raise recordsMax or bytesMax`,
   );
 }
 
 /** Too many have refused the record itself. */
 export function fullError({ key, mayHaveHappened }: Operation, quorumCall: QuorumCall): CacheError {
-  const problem = `too many owners of "${key}" have no room for it; drop keys, raise recordsMax or bytesMax, or make room on their disks`;
+  const problem = `too many owners of ${keyText(key)} have no room for it; drop keys, raise recordsMax or bytesMax, or make room on their disks`;
   return mayHaveHappened
     ? new IndeterminateError(`${problem}. Some may have kept the write`, quorumCall.answers())
     : new UnavailableError(problem, quorumCall.answers());

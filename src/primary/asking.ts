@@ -11,6 +11,7 @@ import type { Operation } from "../operations/operation.ts";
 import type { PolicyKit } from "../policies/policy.ts";
 import { type Answer, type AskKind, readAnswer } from "./messages.ts";
 import { leadersAmong } from "./rights.ts";
+import { keyText } from "../local/key-names.ts";
 
 /** No life has this number, so nobody carries out a write that is for it. The answer tells the right one. */
 const UNKNOWN_LIFE = 0;
@@ -82,7 +83,7 @@ export function createAsking(kit: PolicyKit): AskPrimary {
       const [reply] = quorumCall.replies;
       const answer = reply?.type === "policy-reply" ? readAnswer(reply) : null;
       if (answer === null || reply?.type !== "policy-reply") {
-        const problem = `${primary} answered for "${key}" what no primary says`;
+        const problem = `${primary} answered for ${keyText(key)} what no primary says`;
         throw operation.mayHaveHappened
           ? new IndeterminateError(problem, quorumCall.answers())
           : new UnavailableError(problem, quorumCall.answers());
@@ -93,7 +94,7 @@ export function createAsking(kit: PolicyKit): AskPrimary {
       }
       if (answer.outcome === "unknown") {
         throw new IndeterminateError(
-          `${primary} has restarted, or another node has taken "${key}" over, and nobody knows whether the ` +
+          `${primary} has restarted, or another node has taken ${keyText(key)} over, and nobody knows whether the ` +
             `${operation.kind} has happened; read before you rely on it`,
           quorumCall.answers(),
         );

@@ -21,6 +21,7 @@ import { counterAt, epochOf, nextEpoch } from "./epochs.ts";
 import { createRights, leadersAmong } from "./rights.ts";
 import { Takeover, type TakeoverEnd } from "./takeover.ts";
 import { createTicker } from "./ticker.ts";
+import { keyText } from "../local/key-names.ts";
 
 export interface Leadership {
   /** Null when this node does not lead the key. */
@@ -221,7 +222,8 @@ export function createLeadership(host: LeadershipHost): Leadership {
       const { heard } = state;
       const mayLead = kit.failStop.holds(
         epochOf(lead.counter) >= heard,
-        () => `this node leads "${key}" in epoch ${epochOf(lead.counter)}, and has heard of epoch ${heard}`,
+        () =>
+          `this node leads ${keyText(key)} in epoch ${epochOf(lead.counter)}, and has heard of epoch ${heard}`,
       );
       if (!mayLead) return null;
       lead.isWriting = true;

@@ -19,7 +19,7 @@ import { toldOtherMembers } from "../../../sim/cache/witness/told-members.ts";
 import { createWriteOrder } from "../../../sim/cache/witness/write-order.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 import { lockKeyOf, writeLock } from "../../../src/locks/lock-record.ts";
-import { generationKeyOf, prefixOf } from "../../../src/operations/key-names.ts";
+import { generationKeyOf, prefixOf } from "../../../src/local/key-names.ts";
 import type { Owners } from "../../../src/membership/placement.ts";
 import type { NodeInfo } from "../../../src/state.ts";
 import type { RequestMessage } from "../../../src/wire/messages.ts";

@@ -74,7 +74,7 @@ describe("a loader that waits for itself fails at once", () => {
     const { end, tookMs } = await timed(work(start()));
     expect(end).toMatchObject({
       code: "load-failed",
-      message: expect.stringMatching(/a loader asked for ".*[ab]", whose load waits/),
+      message: expect.stringMatching(/a loader asked for "[ab]"( in the namespace "\w+")?, whose load waits/),
     });
     expect(tookMs).toBeLessThan(500);
   });

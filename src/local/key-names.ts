@@ -1,5 +1,5 @@
 /** What keys look like that programs do not give: those of namespaces, and those whose versions are generations. */
-import { isLockKey } from "../locks/lock-record.ts";
+import { isLockKey, lockKeyOf } from "../locks/lock-record.ts";
 
 /** These keys begin with it, and no other. */
 export const RESERVED = "\u0000";
@@ -43,6 +43,20 @@ export function namedKeyOf(full: string): NamedKey | null {
   if (end < 0 || full.startsWith(GENERATION, 1)) return null;
   const [namespace = "", generation = ""] = full.slice(1, end).split(GENERATION);
   return { key: full.slice(end + 1), namespace, generation };
+}
+
+/** A key as errors name it: `"a"`, `"a" in the namespace "users"`, `the lock "a"`, `the tag "a"` or `the namespace "users"`. */
+export function keyText(full: string): string {
+  if (isLockKey(full)) return `the lock "${full.slice(lockKeyOf("").length)}"`;
+  const named = namedKeyOf(full);
+  if (named === null) {
+    const tagPrefix = tagKeyOf("");
+    return full.startsWith(tagPrefix)
+      ? `the tag "${full.slice(tagPrefix.length)}"`
+      : `the namespace "${full.slice(RESERVED.length, -GENERATION.length)}"`;
+  }
+  const { key, namespace } = named;
+  return namespace === undefined ? `"${key}"` : `"${key}" in the namespace "${namespace}"`;
 }
 
 /** The same for all generations of a namespace. */
