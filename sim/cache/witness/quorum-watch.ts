@@ -116,7 +116,8 @@ export function watchOwners(
       sent() {},
       answered(from, reply) {
         const question = questions.get(reply.request);
-        if (question === undefined || question.answers.has(from)) return;
+        // A node answers itself late when it has just caught up. It does not listen for that.
+        if (question === undefined || from === self || question.answers.has(from)) return;
         question.answers.set(from, reply);
         if (clock.now().monoMs < question.untilMs) answered = question;
       },
