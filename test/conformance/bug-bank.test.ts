@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { bugs, invariants } from "../../scenarios/bugs/index.ts";
+import type { Bug } from "../../sim/cache/bugs/bug.ts";
 import { hunt } from "../../sim/cache/bugs/hunt.ts";
 import { loadedBugScenario } from "../support/bug-scenario.ts";
 
@@ -16,6 +17,18 @@ test.each(hunted)("$id $name is found, and nothing without it", async (bug) => {
   });
   expect(detection?.broken.filter((name) => bug.expected.includes(name))).not.toEqual([]);
   expect(falseAlarms).toEqual([]);
+});
+
+test("what breaks without a defect too is a false alarm, and does not show the defect", async () => {
+  const [bug] = bugs as [Bug];
+  const { detection, falseAlarms } = await hunt({
+    bug: { ...bug, sound: bug.planted },
+    scenario: loadedBugScenario(bug),
+    invariants,
+    seeds: { first: 1, last: 2 },
+  });
+  expect(falseAlarms).not.toEqual([]);
+  expect(detection).toBeNull();
 });
 
 describe("the bank", () => {

@@ -143,4 +143,9 @@ async function main(): Promise<void> {
 }
 
 if (values.help) print(HELP);
-else await main();
+else {
+  await main().catch((error: Error) => {
+    process.stderr.write(`${error.message}\n`);
+    process.exitCode = 2;
+  });
+}

@@ -108,7 +108,7 @@ export function renderBugsSummary(reports: readonly BugReport[], isComplete: boo
   const countBugs = (holds: (tally: BugTally) => boolean): number =>
     bugs.filter((bug) => reports.every((report) => report.bug !== bug || holds(tallyHunts(report)))).length;
   const found = countBugs(isFound);
-  const quick = countBugs(({ seeds }) => seeds.median <= QUICK_SEEDS);
+  const quick = countBugs((tally) => isFound(tally) && tally.seeds.median <= QUICK_SEEDS);
   const soundRuns = tallies.reduce((sum, tally) => sum + tally.soundRuns, 0);
   const alarms = tallies.reduce((sum, { falseAlarms }) => sum + falseAlarms.length, 0);
   const text =

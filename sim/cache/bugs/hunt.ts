@@ -68,11 +68,13 @@ export async function hunt(options: HuntOptions): Promise<Hunt> {
     if (isStopped()) return { seeds, seedsRun, elapsedMs, detection: null, falseAlarms, isComplete: false };
     const startedMs = performance.now();
     const plan = planOfBug(options, learner?.seedFor(seed) ?? seed);
-    const { broken, behaviour } = await judge(plan, bug.planted, options);
+    const { broken: withDefect, behaviour } = await judge(plan, bug.planted, options);
     if (behaviour !== null) learner?.learn(seed, behaviour);
     elapsedMs += performance.now() - startedMs;
     const { broken: alarms } = await judge(plan, bug.sound, options);
     if (alarms.length > 0) falseAlarms.push(detectionOf(plan, alarms));
+    // What breaks without the defect too does not show it.
+    const broken = withDefect.filter((invariant) => !alarms.includes(invariant));
     if (broken.length === 0) continue;
     const detection = detectionOf(plan, broken);
     return { seeds, seedsRun: seedsRun + 1, elapsedMs, detection, falseAlarms, isComplete: true };

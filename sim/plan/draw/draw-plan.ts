@@ -14,6 +14,7 @@ import { lastingMembers, membersAtFirst, membersAtLast, movesMachines } from "..
 import { CLIENTS_MAX, type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../contract/plan.ts";
 import { suitsOwners } from "../../contract/policy-text.ts";
 import { drawStrategy, GUIDED } from "../strategy.ts";
+import { partsOf } from "../vary/varied-seed.ts";
 import { drawVaried } from "../vary/vary-plan.ts";
 import { minorityOf, type Scenario } from "../scenario/scenario.ts";
 import { stepNamesOf, type System } from "../../contract/system.ts";
@@ -47,17 +48,23 @@ export type DrawnSystem = Pick<
  * with each other, because it removes those that exceed it.
  */
 export function drawPlan(scenario: Scenario, choice: PlanChoice): Plan {
-  const drawFirst = (seed: number): Plan => drawOne(scenario, { ...choice, seed });
-  const { seed } = choice;
-  return scenario.strategy === GUIDED ? drawVaried(scenario, seed, drawFirst) : drawFirst(seed);
+  if (scenario.strategy !== GUIDED) return drawIn(worldOf(scenario, choice), choice, choice.seed);
+  const first = { ...choice, seed: partsOf(choice.seed).first };
+  return drawVaried(worldOf(scenario, first), choice.seed, (world, seed) => drawIn(world, first, seed));
 }
 
-function drawOne(given: Scenario, { seed, system, policy, invariants }: PlanChoice): Plan {
-  const draw = createDraw(seed);
+function worldOf(given: Scenario, { seed, system, policy }: PlanChoice): Scenario {
+  if (given.worlds !== "small") return given;
   const { replication: usual } = given.cluster;
   const suits = (drawn: number): boolean => suitsOwners(policy, system.policies ?? [], { usual, drawn });
-  const scenario =
-    given.worlds === "small" ? smallWorldOf(given, system.smallWorld, draw.at("world"), suits) : given;
+  return smallWorldOf(given, system.smallWorld, createDraw(seed).at("world"), suits);
+}
+
+/** @param actionSeed draws the operations and the faults. The seed of the choice draws everything else */
+function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Plan {
+  const { seed, system, policy, invariants } = choice;
+  const draw = createDraw(seed);
+  const actions = createDraw(actionSeed);
   const { cluster, network, disk, workload, phases, budget, releases } = scenario;
   const { hooks, workload: asks, protocols = {} } = system;
   const isRelative = cluster.ttlMode === "relative";
@@ -80,7 +87,7 @@ function drawOne(given: Scenario, { seed, system, policy, invariants }: PlanChoi
     machine: hosts[i % served] as string,
   }));
   const stretch = drawTraceExcerpt(scenario, draw.at("trace"));
-  const operations = drawOperations(scenario, draw, rounds, stretch, asks);
+  const operations = drawOperations(scenario, actions, rounds, stretch, asks);
   const keys = asks.isKeyed ? (stretch?.keys ?? workload.keys) : workload.keys.slice(0, 1);
   const audit = drawAudit(asks.audit === null ? [] : keys, asks.audit ?? "", {
     machines: lastMembers,
@@ -91,7 +98,7 @@ function drawOne(given: Scenario, { seed, system, policy, invariants }: PlanChoi
   });
   const { protocol } = workload;
   const isSpoken = protocol !== undefined && Object.hasOwn(protocols, protocol);
-  const swarm = drawSwarm(scenario, draw.at("swarm"));
+  const swarm = drawSwarm(scenario, actions.at("swarm"));
   const detours = drawDetours(scenario, Object.keys(hooks?.detours ?? {}), draw.at("detour"));
   const strategy = drawStrategy(scenario.strategy, seed);
   const crashpoints = Object.keys(hooks?.crashpoints ?? {});
@@ -125,7 +132,7 @@ function drawOne(given: Scenario, { seed, system, policy, invariants }: PlanChoi
     ...(isSpoken && { protocol }),
     deadlineMs: workload.deadlineMs,
     operations: [...operations, ...audit.operations],
-    faults: drawFaults(scenario, { draw, rounds, swarm, crashpoints, steps, isGuarded }),
+    faults: drawFaults(scenario, { draw: actions, rounds, swarm, crashpoints, steps, isGuarded }),
     ...((isGuarded || forgetsMuch) && { forgettingMax: budget.forgetting }),
     ...(changes.length > 0 && { changes }),
     ...(swarm !== null && { swarm: Object.fromEntries(swarm) }),

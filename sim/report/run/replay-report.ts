@@ -7,6 +7,7 @@ import type { Replay } from "../../trace/replay.ts";
 import { renderViolation } from "./certificate.ts";
 import { alignedLines } from "../text/columns.ts";
 import { eventsAround, LOG_EVENTS_MAX, mostTelling, renderEvents } from "./event-log.ts";
+import { faultTimes } from "./fault-times.ts";
 import type { Page } from "../text/page.ts";
 import { renderPlan } from "./plan-summary.ts";
 import { count, counted, exactSpan } from "../text/units.ts";
@@ -51,6 +52,7 @@ export function renderReplay(
       ["left", "left"],
     ),
     ...handSetLines(outcome.choices, page),
+    ...waitedLines(replay, page),
     "",
     ...(plainDigest === digest ? [] : [style.bad(notTheSame(plainDigest, digest)), ""]),
     violations.length === 0
@@ -72,6 +74,16 @@ function handSetLines({ appliedCount, notApplied }: HandSetChoices, { style, wid
   const hidden = notApplied.length - shown.length;
   const names = hidden === 0 ? shown : [...shown, `and ${count(hidden)} more`];
   return [style.notable(`${text}; not applied:`), ...indented(wrapList(names, width - 2), "  ")];
+}
+
+/** A plan lists the faults that wait for a step, whether that step comes or not. */
+function waitedLines({ outcome, events }: Replay, { style, width }: Page): string[] {
+  const waiting = outcome.plan.faults.filter(({ when }) => when !== undefined);
+  const inVain = waiting.filter((fault) => faultTimes(fault, events) === null);
+  if (inVain.length === 0) return [];
+  const text = `${count(inVain.length)} of ${counted(waiting.length, "fault")} with a step did not happen:`;
+  const names = inVain.map(({ kind, startMs }) => `${kind} from ${exactSpan(startMs)}`);
+  return [style.faint(text), ...indented(wrapList(names, width - 2), "  ")];
 }
 
 function notTheSame(plainDigest: string, digest: string): string {

@@ -302,6 +302,15 @@ describe("a replay", () => {
     expect(lines("none").join("\n")).not.toContain("Event log");
   });
 
+  test("names the faults that waited for their step in vain", async () => {
+    const when = { machine: "n1", sends: ["never"], number: 1, lastsMs: 10 };
+    const faults: Plan["faults"] = [{ kind: "pause", machine: "n1", startMs: 100, endMs: 300, when }];
+    const replayed = await replay({ ...toyPlan(), faults }, options);
+    expect(
+      renderReplay(replayed, replayed.outcome.digest, () => null, "none", plainPage).join("\n"),
+    ).toContain("1 of 1 fault with a step did not happen:\n  pause from 100 ms\n");
+  });
+
   test("says when recording changed the run", async () => {
     const replayed = await replay(toyPlan(), options);
     expect(renderReplay(replayed, "other", () => "as meant", "none", plainPage).join("\n")).toContain(
