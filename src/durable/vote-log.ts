@@ -7,6 +7,7 @@
  */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { hashText } from "../hash.ts";
+import type { Hooks } from "../hooks.ts";
 import type { CacheRecord } from "../local/record.ts";
 import { formatVersion, type Version } from "../local/version.ts";
 import { after } from "../timers.ts";
@@ -49,10 +50,20 @@ export class Votes {
 }
 
 /** @param votes for records that the node holds, from earlier lives */
-export function createVoteLog(log: Pick<RecordLog, "writeVotes">, clock: Clock, votes: Votes): VoteLog {
+export function createVoteLog(
+  log: Pick<RecordLog, "writeVotes">,
+  clock: Clock,
+  votes: Votes,
+  hooks?: Pick<Hooks, "holds">,
+): VoteLog {
   const timers = inBackground(clock);
   let signs: number[] = [];
+  /** When the first of them was given, by monotonic time. */
+  let sinceMs = 0;
   let timer: TimerHandle | null = null;
+  hooks?.holds?.("votes that are not noted for long", () =>
+    clock.now().monoMs - sinceMs > 2 * PAUSE_MS ? signs.length : 0,
+  );
 
   function stop(): void {
     timer?.cancel();
@@ -71,6 +82,7 @@ export function createVoteLog(log: Pick<RecordLog, "writeVotes">, clock: Clock, 
     add(record) {
       if (votes.has(record)) return;
       votes.add(record);
+      if (signs.length === 0) sinceMs = clock.now().monoMs;
       signs.push(signOf(record));
       if (signs.length === VOTES_MAX) write();
       else timer ??= after(timers, PAUSE_MS, write);

@@ -207,7 +207,7 @@ export function createNode(
   });
   const hints = parts.createHints(limits.hintsMax);
   const promises = createPromiseLog(log, recovered?.promised);
-  const votes = recovered === null ? null : createVoteLog(recovered.log, clock, recovered.votes);
+  const votes = recovered === null ? null : createVoteLog(recovered.log, clock, recovered.votes, hooks);
   const kit = createKit({
     cache: options,
     resolved,

@@ -9,6 +9,8 @@ const BLANK_BYTES = 40;
 
 export class MemoryDisk implements Disk {
   problem: DiskProblem | null = null;
+  /** How often something was appended, or took the place of the file. */
+  changeCount = 0;
   private file: { bytes: Uint8Array; safeLength: number };
   private readonly syncTime: () => Promise<void>;
 
@@ -24,6 +26,7 @@ export class MemoryDisk implements Disk {
 
   async append(bytes: Uint8Array): Promise<void> {
     if (this.problem !== "sync-failed") this.refuse();
+    this.changeCount++;
     this.file.bytes = Buffer.concat([this.file.bytes, bytes]);
   }
 
@@ -37,6 +40,7 @@ export class MemoryDisk implements Disk {
 
   async replace(parts: Iterable<Uint8Array>): Promise<void> {
     this.refuse();
+    this.changeCount++;
     const bytes = Buffer.concat([...parts]);
     this.file = { bytes, safeLength: bytes.length };
   }

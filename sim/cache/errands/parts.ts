@@ -9,10 +9,12 @@ import type { Pick } from "./drawn-messages.ts";
 import { checkFirstClusters } from "./first-clusters.ts";
 import { checkFrames, checkLengths } from "./frames.ts";
 import { checkHints } from "./kept-hints.ts";
+import { checkLives } from "./known-lives.ts";
 import { checkHedging, checkLearning, checkPeers } from "./known-peers.ts";
 import { checkSilence } from "./long-silences.ts";
 import { checkMovingEnds, checkSameEnds } from "./moving-ends.ts";
 import { checkOwnNetwork } from "./own-network.ts";
+import { checkSnapshots } from "./own-snapshots.ts";
 import { checkStore } from "./own-store.ts";
 import { checkRefusingDisk } from "./refusing-disks.ts";
 import { checkSharedFolder } from "./shared-folder.ts";
@@ -38,11 +40,13 @@ export const CHECKS: readonly Check[] = [
   checkSilence,
   checkRefusingDisk,
   checkSharedFolder,
+  checkSnapshots,
   checkStore,
   checkStore,
   checkMovingEnds,
   checkSameEnds,
   checkPeers,
+  checkLives,
   checkLearning,
   checkHedging,
   checkLinks,

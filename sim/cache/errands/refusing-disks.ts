@@ -64,8 +64,15 @@ export async function checkRefusingDisk(pick: Pick): Promise<string | null> {
     }
     await pass(pick(RETRY_MS_MAX));
   }
+  // Another node may have the disk when this one has stopped.
+  const isStopped = pick(3) === 0;
+  if (isStopped) log.close();
+  await pass(0);
   disk.problem = null;
+  const { changeCount } = disk;
   for (let time = 0; time < STEPS; time++) await pass(RETRY_MS_MAX);
+  if (isStopped)
+    return disk.changeCount === changeCount ? null : "a journal was closed, and written afterwards";
   log.close();
   const { records, life: told } = await readLog(disk, createLogFormat());
   if (told?.promised !== promised) {

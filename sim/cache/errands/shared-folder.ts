@@ -36,10 +36,11 @@ export async function checkSharedFolder(pick: Pick): Promise<string | null> {
   const written: number[] = [];
   let holder: Process | null = null;
 
-  let isFull = false;
+  /** The most that one write finds room for. The disk may be nearly full at first. */
+  let roomBytes = pick(2) === 0 ? BYTES_MAX : Infinity;
 
-  function takeRoom(): void {
-    if (isFull) throw new Error("the disk is full");
+  function takeRoom(bytes: number): void {
+    if (bytes > roomBytes) throw new Error("the disk is full");
   }
 
   function start(refusal: string | null): Process {
@@ -78,8 +79,9 @@ export async function checkSharedFolder(pick: Pick): Promise<string | null> {
     else await Promise.all([next.disk.append(Uint8Array.of(step)), next.disk.sync()]);
   }
   if (holder === null) return null;
+  roomBytes = Infinity;
   await holder.disk.replace([Uint8Array.from(written)]);
-  isFull = true;
+  roomBytes = 0;
   const { error } = await endOf(holder.disk.appendFirst?.(new Uint8Array(FIRST_BYTES)) ?? Promise.resolve());
   return error === null ? null : `a full disk had kept no room for the start of a node: ${messageOf(error)}`;
 }

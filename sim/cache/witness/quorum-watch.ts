@@ -43,6 +43,8 @@ export function watchOwners(
   const kept = new Map<string, CacheRecord>();
   /** The read for which an answer has just come. */
   let answered: Question | null = null;
+  /** Who has just answered a read too late: what it tells may have been deleted and forgotten since. */
+  let tooLate: string | null = null;
 
   function note(records: Map<string, CacheRecord>, owner: string, record: CacheRecord): void {
     const name = `${owner} ${record.key}`;
@@ -53,6 +55,12 @@ export function watchOwners(
 
   function has(records: Map<string, CacheRecord>, owner: string, { key, version }: CacheRecord): boolean {
     return compareMaybeVersions(records.get(`${owner} ${key}`)?.version ?? null, version) >= 0;
+  }
+
+  /** Called when the node acts. */
+  function refuseTooLate(): void {
+    if (tooLate !== null)
+      tell(`${self} acted on an answer of ${tooLate} to a read that was over too long ago`);
   }
 
   /** Whoever has told of something older than another owner was given the newest. */
@@ -103,6 +111,7 @@ export function watchOwners(
       return call;
     },
     handOver(to, record) {
+      refuseTooLate();
       note(given, to, record);
       return kit.handOver(to, record);
     },
@@ -119,13 +128,17 @@ export function watchOwners(
         // A node answers itself late when it has just caught up. It does not listen for that.
         if (question === undefined || from === self || question.answers.has(from)) return;
         question.answers.set(from, reply);
-        if (clock.now().monoMs < question.untilMs) answered = question;
+        const { monoMs } = clock.now();
+        if (monoMs < question.untilMs) answered = question;
+        if (monoMs > question.untilMs && reply.type === "read-reply") tooLate = from;
       },
       handled() {
         if (answered !== null) lookAtRead(answered);
         answered = null;
+        tooLate = null;
       },
       forgotten(request) {
+        refuseTooLate();
         const question = questions.get(request);
         questions.delete(request);
         if (question !== undefined) void policyGoesOn().then(() => lookAtWrite(question));

@@ -2,14 +2,16 @@
 import { ms } from "@phyxius/clock";
 import type { Draw } from "../../../kernel/draw.ts";
 import { must } from "../errand.ts";
-import { getAll } from "./all-keys.ts";
+import { getAll, setAll } from "./all-keys.ts";
 import { unready } from "./at-rest.ts";
 import { hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts";
-import { eventually, type Session } from "./session.ts";
+import { drawNode, eventually, type Session } from "./session.ts";
 import { STALE_MS } from "./world.ts";
 
 /** Within this time, a node without a journal stops waiting for nodes that are down. */
 const GIVEN_UP_MS = 2600;
+/** Journals have noted by then which records their nodes have voted for. */
+const NOTED_MS = 1200;
 
 export async function restart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock } = session;
@@ -55,6 +57,21 @@ export async function powerLoss(session: Session): Promise<string | null> {
   must(problem === null, `all nodes have read their journals, and ${problem}`);
   await recoverFromCrash(session);
   return "all lose power";
+}
+
+/** All nodes come back to full disks. Reads go on, of whatever was written a while before. */
+export async function fullRestart(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock } = session;
+  if (hasPrimary(session) || !mayRestart(session) || world.room === "tight") return null;
+  await recover(session);
+  await setAll(session, drawNode(session, draw), Infinity);
+  await clock.sleep(ms(NOTED_MS));
+  await powerLoss(session);
+  session.trail.push("all lose power, and their disks are full");
+  for (const node of world.nodes) cluster.spoilDisk(node, "disk-full");
+  await getAll(session, drawNode(session, draw.at("reader")));
+  for (const node of world.nodes) cluster.spoilDisk(node, null);
+  return "all have room again";
 }
 
 /**

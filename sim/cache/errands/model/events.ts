@@ -3,7 +3,7 @@ import { ms } from "@phyxius/clock";
 import type { Draw } from "../../../kernel/draw.ts";
 import { absence, cut, fullDisk, lateWrites } from "./absences.ts";
 import { getAll, getSome, listAll, setAll } from "./all-keys.ts";
-import { forget, loseJournal, powerLoss, restart } from "./crashes.ts";
+import { forget, fullRestart, loseJournal, powerLoss, restart } from "./crashes.ts";
 import { fill } from "./fill.ts";
 import { halfWrites } from "./half-writes.ts";
 import { lose, move } from "./members.ts";
@@ -82,10 +82,11 @@ const EVENT: Readonly<Record<EventName, Event>> = {
   lateWrites,
   fullDisk,
   halfWrites,
+  fullRestart,
 };
 
 /** Keys change in these. */
-const WRITING: ReadonlySet<EventName> = new Set(["move", "lose", "fill"]);
+const WRITING: ReadonlySet<EventName> = new Set(["move", "lose", "fill", "fullRestart"]);
 
 /** Resolves with the event of the world that has happened, or with null if none can. */
 async function happen(session: Session, draw: Draw): Promise<EventName | null> {

@@ -21,11 +21,12 @@ export const EVENTS = [
   "lateWrites",
   "fullDisk",
   "halfWrites",
+  "fullRestart",
 ] as const;
 export type EventName = (typeof EVENTS)[number];
 /** These need a node that is no member. */
 const WITH_SPARE: ReadonlySet<EventName> = new Set(["move", "lose", "absence", "lateWrites", "clear"]);
-const WITH_JOURNAL: ReadonlySet<EventName> = new Set(["powerLoss", "loseJournal", "fullDisk"]);
+const WITH_JOURNAL: ReadonlySet<EventName> = new Set(["powerLoss", "loseJournal", "fullDisk", "fullRestart"]);
 
 /** The first node follows changes, and stays a member. */
 export const NODES = ["a", "b", "c", "d", "e", "f"] as const;
