@@ -101,8 +101,8 @@ export function createKeyListing(node: CacheNode, generations: Generations, dead
   }
 
   async function pageHere({ namespace, from, count, ageMs }: Question): Promise<KeyPage> {
-    // It may not have heard of the first page, and still have the list of somebody who looked before.
-    const isOlder = listed !== null && listed.madeMs < clock.now().monoMs - ageMs;
+    // It may not have heard of the first page, and still have the list of somebody who looked before, if only a moment.
+    const isOlder = listed !== null && listed.madeMs <= clock.now().monoMs - ageMs;
     if (from === 0 || listed?.namespace !== namespace || isOlder) listed = await listHere(namespace);
     const { hashes, keys } = listed;
     const first = placeOf(hashes, from);

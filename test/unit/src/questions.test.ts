@@ -195,6 +195,17 @@ describe("the keys of the cluster", () => {
       expect(last.keys).toContain(late);
     });
 
+    test("though the clock has not moved since the listing before", async () => {
+      await start({});
+      await list({});
+      cluster.network.cut(["n1"], ["n2", "n3"]);
+      await cluster.node("n2").set(late, 1);
+      cluster.network.heal();
+      const { next } = await without("n3", () => list({ count: 5 }));
+      const last = await without("n2", () => list({ from: next ?? 0 }));
+      expect(last.keys).toContain(late);
+    });
+
     test("though an earlier listing goes on at the same place", async () => {
       await start({});
       const earlier = await cluster.await(list({ count: 2 }));
