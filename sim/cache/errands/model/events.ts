@@ -6,7 +6,8 @@ import { getAll, getSome, listAll, setAll } from "./all-keys.ts";
 import { forget, fullRestart, loseJournal, powerLoss, restart } from "./crashes.ts";
 import { fill } from "./fill.ts";
 import { halfWrites } from "./half-writes.ts";
-import { lose, move } from "./members.ts";
+import { listAgain } from "./listings.ts";
+import { lose, move, rivals } from "./members.ts";
 import { TTLS_MS } from "./operations.ts";
 import { outage } from "./outage.ts";
 import { hasPrimary } from "./recovery.ts";
@@ -83,6 +84,8 @@ const EVENT: Readonly<Record<EventName, Event>> = {
   fullDisk,
   halfWrites,
   fullRestart,
+  listAgain,
+  rivals,
 };
 
 /** Keys change in these. */

@@ -1,6 +1,8 @@
 /** Members of a cluster that is compared with a model come and go. */
 import { ms } from "@phyxius/clock";
+import { ConflictingChangeError } from "../../../../src/index.ts";
 import type { Draw } from "../../../kernel/draw.ts";
+import { endOf, must } from "../errand.ts";
 import { useKeys } from "./operations.ts";
 import { cutOff, hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts";
 import { PATIENCE_MS, type Session, sparesOf } from "./session.ts";
@@ -55,6 +57,34 @@ export async function move(session: Session, draw: Draw): Promise<string | null>
   await changeMembers(session, draw, { add, drain }, fault);
   await recover(session);
   return `${add[0] ?? "nobody"} joins and ${drain[0] ?? "nobody"} leaves`;
+}
+
+/** Two operators ask different nodes for different changes at once. One may be refused, and what is confirmed is made. */
+export async function rivals(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, trail } = session;
+  await recover(session);
+  const members = cluster.members();
+  const [spare] = sparesOf(session);
+  if (spare === undefined || members.length <= world.replication) return null;
+  const leaving = draw.pick("drain", [...members.slice(1), members.at(-1) as string]);
+  const staying = members.filter((node) => node !== leaving);
+
+  async function isMade(change: Change, name: string): Promise<boolean> {
+    const cache = cluster.cacheOf(draw.pick(name, staying));
+    const { error } = await endOf(cache.changeMembers(change, { deadlineMs: PATIENCE_MS }));
+    if (error instanceof ConflictingChangeError) return false;
+    if (error !== null) throw error;
+    const now = cache.members().members.map(({ id }) => id);
+    const isRight = change.add === undefined ? !now.includes(leaving) : now.includes(spare as string);
+    must(isRight, `${cache.self} confirmed ${JSON.stringify(change)}, and its members are ${now.join(", ")}`);
+    return true;
+  }
+
+  trail.push(`one operator adds ${spare}, and another one drains ${leaving}`);
+  const made = await Promise.all([isMade({ add: [spare] }, "adds"), isMade({ drain: [leaving] }, "drains")]);
+  must(made.includes(true), "two changes of members were both refused for each other");
+  await recover(session);
+  return `the members are ${cluster.members().join(", ")}`;
 }
 
 /** A member is lost for good, and removed. A new machine then gets its name, and may become a member later. */

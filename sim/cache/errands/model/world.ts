@@ -22,10 +22,19 @@ export const EVENTS = [
   "fullDisk",
   "halfWrites",
   "fullRestart",
+  "listAgain",
+  "rivals",
 ] as const;
 export type EventName = (typeof EVENTS)[number];
 /** These need a node that is no member. */
-const WITH_SPARE: ReadonlySet<EventName> = new Set(["move", "lose", "absence", "lateWrites", "clear"]);
+const WITH_SPARE: ReadonlySet<EventName> = new Set([
+  "move",
+  "lose",
+  "absence",
+  "lateWrites",
+  "clear",
+  "rivals",
+]);
 const WITH_JOURNAL: ReadonlySet<EventName> = new Set(["powerLoss", "loseJournal", "fullDisk", "fullRestart"]);
 
 /** The first node follows changes, and stays a member. */
