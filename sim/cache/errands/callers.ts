@@ -2,7 +2,7 @@
 import { getEventListeners } from "node:events";
 import { type Clock, ms } from "@phyxius/clock";
 import { AbortedError } from "../../../src/index.ts";
-import { endOf, type Errand, ERRANDS, hasEnded, must, SPARE_MS } from "./errand.ts";
+import { createPick, endOf, type Errand, ERRANDS, hasEnded, must, SPARE_MS } from "./errand.ts";
 import { load } from "./ways-to-load.ts";
 
 /** How long a load takes at most, and those that somebody waits for before giving up. */
@@ -42,11 +42,12 @@ export const CALLERS: readonly ((errand: Errand) => Promise<void>)[] = [
     };
     const options = { signal, ...left() };
     const quick = endOf(part.getOrLoad(`quick ${id}`, () => id, options));
-    const waiting = [
-      endOf(part.getOrLoad(slow, source.load, options)),
-      endOf(part.lookupOrLoad(slow, source.load, options)),
-      endOf(part.getOrLoadMany([`one ${id}`, `two ${id}`], loadMany, options)),
+    const calls: readonly (() => Promise<unknown>)[] = [
+      () => part.getOrLoad(slow, source.load, options),
+      () => part.lookupOrLoad(slow, source.load, options),
+      () => part.getOrLoadMany([`one ${id}`, `two ${id}`], loadMany, options),
     ];
+    const waiting = calls.slice(0, 1 + createPick(id)(calls.length)).map((call) => endOf(call()));
     const other = endOf(part.getOrLoad(slow, source.load, left()));
     await Promise.race([quick, clock.sleep(ms(SOON_MS))]);
     request.abort();

@@ -8,7 +8,6 @@ import {
   StoppedError,
 } from "../../../src/index.ts";
 import { choiceOf, createPick, endOf, type Errand, must } from "./errand.ts";
-import { shifted } from "./slow-nodes.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -23,15 +22,13 @@ const NAME = "part";
 const NAME_BYTES = NAME.length + 2;
 const NAME_LENGTH_MAX = 128;
 const TAGS_MAX = 16;
-const CALLS_PER_TURN = 100;
 const POLICIES = ["abd", "paxos", "quorum"] as const;
 
 export async function useOwnCache({ clock, id }: Errand): Promise<void> {
   const pick = createPick(id);
-  let turns = 0;
   const own = createCache({
     transport: createInMemoryNetwork({ nodes: ["own"] }).join("own"),
-    clock: { ...shifted(clock, { wallMs: 0, monoMs: 0 }), giveWay: async () => void turns++ },
+    clock,
     policy: choiceOf(POLICIES, { id }),
     random: () => pick(PARTS) / PARTS,
     defaultTtlMs: HOUR_MS,
@@ -40,7 +37,6 @@ export async function useOwnCache({ clock, id }: Errand): Promise<void> {
   });
   try {
     await requireJitter(own);
-    await requireTurns(own, () => turns);
     await requireLimits(own, LIMITS.keyBytesMax);
     const part = own.namespace(NAME);
     await requireLimits(part, LIMITS.keyBytesMax - NAME_BYTES);
@@ -79,16 +75,6 @@ async function requireJitter(own: Cache): Promise<void> {
   for (const [ttlMs, all] of leftOf) {
     const apartMs = all.length === 1 ? APART_MS : Math.max(...all) - Math.min(...all);
     must(apartMs >= APART_MS, `values for ${ttlMs} ms end within ${apartMs} ms, with a jitter of ${JITTER}`);
-  }
-}
-
-/** A program that uses a cache without a pause lets timers and sockets have their turn, again and again. */
-async function requireTurns(own: Cache, turns: () => number): Promise<void> {
-  const calls = { set: () => own.set("busy", 1), get: () => own.get("busy") };
-  for (const [name, call] of Object.entries(calls)) {
-    const before = turns();
-    for (let count = 0; count < CALLS_PER_TURN; count++) await call();
-    must(turns() > before, `${CALLS_PER_TURN} calls of ${name} in a row left timers no turn`);
   }
 }
 

@@ -3,6 +3,7 @@ import type { Clock } from "@phyxius/clock";
 import { Histogram } from "../../../src/observe/histogram.ts";
 import { createPendingCalls } from "../../../src/transport/pending-calls.ts";
 import { checkAgreement } from "./agreed-members.ts";
+import { checkTurns } from "./busy-programs.ts";
 import { checkCallingNodes } from "./calling-nodes.ts";
 import { checkLinks } from "./carried-messages.ts";
 import type { Pick } from "./drawn-messages.ts";
@@ -47,6 +48,7 @@ export const CHECKS: readonly Check[] = [
   checkSameEnds,
   checkPeers,
   checkLives,
+  checkTurns,
   checkLearning,
   checkHedging,
   checkLinks,

@@ -58,6 +58,17 @@ export function votesUninformed(self: SeenNode): string | null {
   return `${self.id} had lost its memory, and would vote on the next members without a word from ${unheard.join(", ")}`;
 }
 
+/**
+ * The node has just caught up. If it has heard of a vote for the next members, its former life may have gone on with those, and
+ * confirmed writes that the present members need not hold.
+ */
+export function caughtUpUndecided(self: SeenNode): string | null {
+  const ballot = ask(self, (insight) => insight.memberVotes?.().accepted?.ballot);
+  return ballot === null
+    ? null
+    : `${self.id} takes itself for caught up while the members of ${textOf(ballot)} are undecided`;
+}
+
 type Ballot = Votes["promised"];
 
 function textOf(ballot: Ballot): string {

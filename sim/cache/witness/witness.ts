@@ -20,7 +20,7 @@ import { createBallotWatch } from "./ballot-watch.ts";
 import { exemptsItself, noteBarrier, passedTooEarly } from "./barrier-watch.ts";
 import { buriedTooEarly } from "./burials.ts";
 import { ask, type SeenNode, viewOf } from "./cluster-view.ts";
-import { createVoteWatch, decidedTwice, votesUninformed } from "./decisions.ts";
+import { caughtUpUndecided, createVoteWatch, decidedTwice, votesUninformed } from "./decisions.ts";
 import { createForgettingWatch, forgottenTooEarly, watchForgottenCounter } from "./forgetting.ts";
 import { ignoredTooEarly } from "./ignored-requests.ts";
 import { revisedTwice } from "./versions.ts";
@@ -123,6 +123,9 @@ export function createWitness(machine: MachineEnv, plan: Plan, options: WitnessO
     drift: clockDriftPpmMax(plan.faults) / MILLION,
   };
 
+  /** Whether the node has given up on what it may have forgotten. */
+  let beginsWithout = false;
+
   const standing = () => ask(self, (insight) => insight.standing?.());
 
   function tell(contradiction: string | null): void {
@@ -192,6 +195,8 @@ export function createWitness(machine: MachineEnv, plan: Plan, options: WitnessO
       look(event.key);
     },
     reached(probe) {
+      beginsWithout ||= probe === "began-blank" || probe === "began-anew";
+      if (probe === "caught-up" && !beginsWithout) tell(caughtUpUndecided(self));
       if (probe === "forgotten-early") tell(passedTooEarly(view, self));
     },
     ready: (members) => tell(readyTooEarly(view, id, members, begunUs)),

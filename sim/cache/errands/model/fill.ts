@@ -12,6 +12,8 @@ import { TIGHT_BYTES, TIGHT_RECORDS } from "./world.ts";
 
 /** A client fills the cluster in less time than this. */
 const SHORT_MS = 1500;
+/** A node may store a load before it has heard that room is short. */
+const UNASKED_MAX = 1;
 
 /** Whether the write has certainly not happened. @throws what has another reason than room */
 function isRefusal({ world }: Session, error: unknown): boolean {
@@ -21,18 +23,50 @@ function isRefusal({ world }: Session, error: unknown): boolean {
   throw error;
 }
 
+/** Resolves with whether the key was stored. */
+type Filler = (session: Session, part: KeyedOperations, key: string, ttlMs: number) => Promise<boolean>;
+
+const FILLERS: readonly Filler[] = [
+  async function bySet(session, part, key, ttlMs) {
+    const { error } = await endOf(part.set(key, 0, ttlMs));
+    if (error !== null && isRefusal(session, error))
+      must((await part.get(key)) === undefined, `"${key}" was refused, and then found`);
+    return error === null;
+  },
+  async function byLoad(_session, part, key, ttlMs) {
+    const found = await part.lookupOrLoad(key, () => 0, { ttlMs });
+    return found.status === "loaded" && found.isStored;
+  },
+];
+
+/** Where all members hold the same keys, one client that waits for each answer hardly touches their reserve. */
+function requireReserve({ world, cluster }: Session, countBefore: number): void {
+  if (cluster.members().length > world.replication) return;
+  const count = mostRecords({ cluster });
+  const countMax = Math.max(countBefore, TIGHT_RECORDS) + UNASKED_MAX;
+  must(count <= countMax, `a node has room for ${TIGHT_RECORDS} records, and was given ${count}`);
+}
+
+function mostRecords({ cluster }: Pick<Session, "cluster">): number {
+  return Math.max(...cluster.members().map((node) => cluster.cacheOf(node).getStateSnapshot().records.size));
+}
+
 /** Resolves with the keys that were stored, and last with the one that was not. */
-async function fillUp(session: Session, part: KeyedOperations, ttlMs: number): Promise<readonly string[]> {
+async function fillUp(
+  session: Session,
+  part: KeyedOperations,
+  ttlMs: number,
+  filler: Filler,
+): Promise<readonly string[]> {
   const { cluster } = session;
+  const countBefore = mostRecords(session);
   const keys: string[] = [];
   for (;;) {
     must(keys.length <= TIGHT_RECORDS * cluster.members().length, `${keys.length} keys found room`);
     const key = newName(session, "filler");
     keys.push(key);
-    const { error } = await endOf(part.set(key, 0, ttlMs));
-    if (error === null) continue;
-    if (isRefusal(session, error))
-      must((await part.get(key)) === undefined, `"${key}" was refused, and then found`);
+    if (await filler(session, part, key, ttlMs)) continue;
+    requireReserve(session, countBefore);
     return keys;
   }
 }
@@ -60,7 +94,12 @@ export async function fill(session: Session, draw: Draw): Promise<string> {
   if (draw.uniform("bytes") < 0.5) return grow(session, part);
   const ends = draw.pick("end", ["are deleted", "expire"] as const);
   session.trail.push(`${cache.self} fills the cluster with keys that ${ends}`);
-  const keys = await fillUp(session, part, ends === "expire" ? SHORT_MS : LASTING_MS);
+  const keys = await fillUp(
+    session,
+    part,
+    ends === "expire" ? SHORT_MS : LASTING_MS,
+    draw.pick("by", FILLERS),
+  );
   await part.delete(keys.at(-1) as string);
   for (const key of world.keys) {
     const [{ value: before }, read] = await timed(session, () => part.read(key));
