@@ -98,7 +98,7 @@ export async function* readSnapshot(
 
 type Content = Readonly<Record<string, unknown>>;
 
-function lineOf(content: object): string {
+export function lineOf(content: object): string {
   const text = JSON.stringify(content);
   return `${checksumText(text)} ${text}\n`;
 }

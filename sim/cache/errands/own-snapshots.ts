@@ -5,6 +5,7 @@
 import type { Clock } from "@phyxius/clock";
 import { type Cache, DiskError, InvalidArgumentError, openCache } from "../../../src/index.ts";
 import { createSnapshotFiles } from "../../../src/durable/snapshot-file.ts";
+import { lineOf } from "../../../src/durable/snapshot-format.ts";
 import { NO_HOOKS } from "../../../src/hooks.ts";
 import type { Computer } from "../../../src/durable/computer.ts";
 import type { CacheSetup } from "../../../src/setup.ts";
@@ -42,7 +43,20 @@ export async function checkSnapshots(pick: Pick, clock: Clock): Promise<string |
     const problem = await importFrom(files, possible, clock, pick);
     if (problem !== null) return `an export was ${end}, the power failed, and then ${problem}`;
   }
-  return null;
+  return refuseLater(files, clock);
+}
+
+/** A later release may mean something else by the same lines. */
+async function refuseLater(files: FileTree, clock: Clock): Promise<string | null> {
+  const computer = computerOf(files);
+  const [head = "", ...lines] = (await computer.readFile(FILE, "utf8")).split("\n");
+  const { version, ...others } = JSON.parse(head.slice(head.indexOf("{"))) as { version: number };
+  await computer.writeFile(FILE, lineOf({ ...others, version: version + 1 }) + lines.join("\n"));
+  const cache = await open(clock, computer);
+  const { error } = await endOf(cache.importFrom(FILE));
+  await cache.stop();
+  const isRefused = error instanceof InvalidArgumentError && error.message.includes(`version ${version + 1}`);
+  return isRefused ? null : `the import of a later release's file ended with ${String(error)}`;
 }
 
 /** @param pick draws a mishap; null for none */

@@ -7,6 +7,7 @@ import { checkTurns } from "./busy-programs.ts";
 import { checkCallingNodes } from "./calling-nodes.ts";
 import { checkLinks } from "./carried-messages.ts";
 import type { Pick } from "./drawn-messages.ts";
+import { checkFaultyPolicy } from "./faulty-policies.ts";
 import { checkFirstClusters } from "./first-clusters.ts";
 import { checkFrames, checkLengths } from "./frames.ts";
 import { checkHints } from "./kept-hints.ts";
@@ -49,6 +50,7 @@ export const CHECKS: readonly Check[] = [
   checkPeers,
   checkLives,
   checkTurns,
+  checkFaultyPolicy,
   checkLearning,
   checkHedging,
   checkLinks,

@@ -11,6 +11,8 @@ import { endOf } from "./errand.ts";
 const FOLDER = "/data/journal";
 const STEPS = 7;
 const BYTES_MAX = 100;
+/** A sync takes longer than opening a folder. */
+const SYNC_TURNS = 100;
 /** More than is left in the last block of a file. */
 const FIRST_BYTES = 600;
 /** A file that is whole may be refused for these reasons. */
@@ -19,6 +21,10 @@ const NOT_NOW = ["EACCES", "EPERM", "EROFS", "EBUSY", "EMFILE", "ENFILE"];
 interface Process {
   readonly computer: SimulatedComputer;
   readonly disk: FileDisk;
+}
+
+async function sync(): Promise<void> {
+  for (let turn = 0; turn < SYNC_TURNS; turn++) await Promise.resolve();
 }
 
 function refusing(computer: Computer, code: string): Computer {
@@ -44,7 +50,7 @@ export async function checkSharedFolder(pick: Pick): Promise<string | null> {
   }
 
   function start(refusal: string | null): Process {
-    const computer = createSimulatedComputer({ files, sync: async () => {}, takeRoom });
+    const computer = createSimulatedComputer({ files, sync, takeRoom });
     const disk = createDiskOn(refusal === null ? computer : refusing(computer, refusal), FOLDER, 1 + pick(4));
     return { computer, disk };
   }
@@ -79,6 +85,18 @@ export async function checkSharedFolder(pick: Pick): Promise<string | null> {
     else await Promise.all([next.disk.append(Uint8Array.of(step)), next.disk.sync()]);
   }
   if (holder === null) return null;
+  if (pick(2) === 0) {
+    // The program starts its node again, and has not closed the disk, which is still at work.
+    const { computer, disk: former } = holder;
+    written.push(0);
+    const writing = Promise.all([former.append(Uint8Array.of(0)), former.sync()]);
+    holder = { computer, disk: createDiskOn(computer, FOLDER, 1 + pick(4)) };
+    const { value: found, error } = await endOf(holder.disk.read(0, BYTES_MAX));
+    await writing;
+    if (found?.join() !== written.join()) {
+      return `a process opened its folder again, and read ${found?.length ?? String(error)} of ${written.length} bytes`;
+    }
+  }
   roomBytes = Infinity;
   await holder.disk.replace([Uint8Array.from(written)]);
   roomBytes = 0;

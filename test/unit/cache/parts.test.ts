@@ -5,7 +5,7 @@ import { CHECKS } from "../../../sim/cache/errands/parts.ts";
 
 const RUNS = Array.from({ length: 500 }, (_, run) => `c${run % 7}#${run}`);
 /** These start whole nodes, which takes longer. */
-const WITH_NODES = new Set(["checkSnapshots", "checkTurns"]);
+const WITH_NODES = new Set(["checkSnapshots", "checkTurns", "checkFaultyPolicy"]);
 
 test.each([...new Set(CHECKS)].map((check) => [check.name, check] as const))(
   "%s finds nothing wrong",

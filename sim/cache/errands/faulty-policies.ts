@@ -1,0 +1,42 @@
+/** A policy throws whenever one of three nodes is asked. That node counts it and goes on, and the others answer clients. */
+import type { Clock } from "@phyxius/clock";
+import { type Cache, createCache, createInMemoryNetwork, type Policy } from "../../../src/index.ts";
+import { abd } from "../../../src/policies/abd.ts";
+import type { Pick } from "./drawn-messages.ts";
+
+const NODES = ["n1", "n2", "n3"];
+const FAULTY = "n2";
+/** Programs may throw anything. */
+const THROWN: readonly unknown[] = [new TypeError("a mistake"), "a mistake", null];
+
+function throwing(thrown: unknown): Policy {
+  return {
+    ...abd,
+    create: (kit) => ({
+      ...abd.create(kit),
+      answer() {
+        throw thrown;
+      },
+    }),
+  };
+}
+
+/** Returns what is wrong, or null. */
+export async function checkFaultyPolicy(pick: Pick, clock: Clock): Promise<string | null> {
+  const network = createInMemoryNetwork({ nodes: NODES, clock });
+  const faulty = throwing(THROWN[pick(THROWN.length)]);
+  const caches = NODES.map((node) => {
+    const policy = node === FAULTY ? faulty : abd;
+    return createCache({ transport: network.join(node), clock, policy, start: "new", random: () => 0.5 });
+  });
+  const [writer, asked, reader] = caches as [Cache, Cache, Cache];
+  try {
+    await writer.set("k", "v");
+    const value = await reader.get("k");
+    if (value !== "v") return `the policy of one node threw, and others found ${String(value)}`;
+    const { policyErrors = 0 } = asked.getStats();
+    return policyErrors > 0 ? null : "a policy threw, and its node did not count that";
+  } finally {
+    await Promise.all(caches.map((cache) => cache.stop()));
+  }
+}
