@@ -13,6 +13,7 @@ import {
   scoreText,
   survivorText,
 } from "./score.ts";
+import { jobs } from "./rows.ts";
 import { type HuntStep, runMutant } from "./steps.ts";
 
 const HELP = `npm run mutants -- [FLAGS]
@@ -61,14 +62,21 @@ async function survey(): Promise<readonly HuntStep[]> {
   if (existsSync(SURVEY)) return JSON.parse(readFileSync(SURVEY, "utf8")) as HuntStep[];
   const steps: HuntStep[] = [];
   print("looking which scenarios reach which code: ten minutes of processor time, or more");
-  const broken = await runMutant(null, { type: "survey" }, (step) => steps.push(step));
-  const wrong = steps.find(({ foundBy }) => foundBy !== null);
-  if (broken !== null) throw new Error(`the cache without a mutant ${broken}`);
-  if (wrong !== undefined) {
-    throw new Error(
-      `the cache without a mutant breaks ${wrong.foundBy} in ${placeOf(wrong)}: repair that first`,
-    );
+  const left = new Set(jobs.map(({ scenario }) => scenario.name)).values();
+  async function work(): Promise<void> {
+    for (const name of left) {
+      const broken = await runMutant(null, { type: "survey", scenarios: [name] }, (step) => {
+        steps.push(step);
+        if (step.foundBy !== null) print(`without a mutant, ${step.foundBy} breaks in ${placeOf(step)}`);
+      });
+      if (broken !== null) throw new Error(`${name}: the cache without a mutant ${broken}`);
+    }
   }
+  await Promise.all(Array.from({ length: whole("workers") }, work));
+  if (steps.some(({ foundBy }) => foundBy !== null)) {
+    throw new Error("the cache without a mutant breaks a promise: repair that first");
+  }
+  steps.sort((a, b) => a.row - b.row || a.seed - b.seed);
   writeFileSync(SURVEY, JSON.stringify(steps));
   return steps;
 }

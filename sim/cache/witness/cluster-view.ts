@@ -44,6 +44,8 @@ export interface ClusterView {
   >;
   /** By key: a lock as its owners keep it, and when the first of them did. */
   readonly locks: Map<string, { readonly text: string; readonly atUs: number }>;
+  /** Each text of a lock that any owner has held, with its key. */
+  readonly heldLocks: Set<string>;
 }
 
 /** The view before any node has begun. */
@@ -58,6 +60,7 @@ export const createView = (): ClusterView => ({
   firstHeld: new Map(),
   barriers: new Map(),
   locks: new Map(),
+  heldLocks: new Set(),
 });
 
 /** The view of the run in which the machine begins a life. */

@@ -151,7 +151,10 @@ export function createWitness(machine: MachineEnv, plan: Plan, options: WitnessO
 
   function noteLock(record: CacheRecord): void {
     const { key, value } = record;
-    if (value === null || !isLockKey(key) || view.locks.get(key)?.text === value) return;
+    if (value === null || !isLockKey(key)) return;
+    // An owner that was away may store what others have replaced long ago.
+    if (view.heldLocks.has(`${value} ${key}`)) return;
+    view.heldLocks.add(`${value} ${key}`);
     view.locks.set(key, { text: value, atUs: machine.trueUs() });
     tell(endsTooSoon(record, options.nowMs()));
   }
