@@ -2,7 +2,7 @@
 import { getEventListeners } from "node:events";
 import { type Clock, ms } from "@phyxius/clock";
 import { AbortedError } from "../../../src/index.ts";
-import { createPick, endOf, type Errand, ERRANDS, hasEnded, must, SPARE_MS } from "./errand.ts";
+import { endOf, type Errand, ERRANDS, hasEnded, must, SPARE_MS } from "./errand.ts";
 import { load } from "./ways-to-load.ts";
 
 /** How long a load takes at most, and those that somebody waits for before giving up. */
@@ -42,16 +42,21 @@ export const CALLERS: readonly ((errand: Errand) => Promise<void>)[] = [
     };
     const options = { signal, ...left() };
     const quick = endOf(part.getOrLoad(`quick ${id}`, () => id, options));
-    const calls: readonly (() => Promise<unknown>)[] = [
-      () => part.getOrLoad(slow, source.load, options),
-      () => part.lookupOrLoad(slow, source.load, options),
-      () => part.getOrLoadMany([`one ${id}`, `two ${id}`], loadMany, options),
+    const waiting = [
+      endOf(part.getOrLoad(slow, source.load, options)),
+      endOf(part.lookupOrLoad(slow, source.load, options)),
+      endOf(part.getOrLoadMany([`one ${id}`, `two ${id}`], loadMany, options)),
     ];
-    const waiting = calls.slice(0, 1 + createPick(id)(calls.length)).map((call) => endOf(call()));
+    // Of the calls of this request, only one is left.
+    const small = new AbortController();
+    const smallOptions = { signal: small.signal, ...left() };
+    const first = endOf(part.getOrLoad(`quick ${id}`, () => id, smallOptions));
+    const last = endOf(part.getOrLoad(slow, source.load, smallOptions));
     const other = endOf(part.getOrLoad(slow, source.load, left()));
-    await Promise.race([quick, clock.sleep(ms(SOON_MS))]);
+    await Promise.race([Promise.all([quick, first]), clock.sleep(ms(SOON_MS))]);
     request.abort();
-    const areOver = await hasEnded(clock, Promise.all([quick, ...waiting]));
+    small.abort();
+    const areOver = await hasEnded(clock, Promise.all([quick, first, last, ...waiting]));
     must(areOver, "of several calls with one signal, some went on waiting after it had been raised");
     let isAsked = false;
     const late = endOf(part.getOrLoad(`late ${id}`, () => void (isAsked = true), options));
