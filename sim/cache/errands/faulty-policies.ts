@@ -25,9 +25,17 @@ function throwing(thrown: unknown): Policy {
 export async function checkFaultyPolicy(pick: Pick, clock: Clock): Promise<string | null> {
   const network = createInMemoryNetwork({ nodes: NODES, clock });
   const faulty = throwing(THROWN[pick(THROWN.length)]);
+  const logged: string[] = [];
   const caches = NODES.map((node) => {
     const policy = node === FAULTY ? faulty : abd;
-    return createCache({ transport: network.join(node), clock, policy, start: "new", random: () => 0.5 });
+    return createCache({
+      onEvent: ({ type }) => void logged.push(type),
+      transport: network.join(node),
+      clock,
+      policy,
+      start: "new",
+      random: () => 0.5,
+    });
   });
   const [writer, asked, reader] = caches as [Cache, Cache, Cache];
   try {
@@ -35,7 +43,9 @@ export async function checkFaultyPolicy(pick: Pick, clock: Clock): Promise<strin
     const value = await reader.get("k");
     if (value !== "v") return `the policy of one node threw, and others found ${String(value)}`;
     const { policyErrors = 0 } = asked.getStats();
-    return policyErrors > 0 ? null : "a policy threw, and its node did not count that";
+    const { length } = logged.filter((type) => type === "cache.policy.error");
+    if (policyErrors > 0 && length === policyErrors) return null;
+    return `a policy threw, and its node counted ${policyErrors} errors and logged ${length}`;
   } finally {
     await Promise.all(caches.map((cache) => cache.stop()));
   }
