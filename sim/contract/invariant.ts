@@ -137,7 +137,7 @@ export interface RunRecord {
    */
   readonly longJourneys: readonly TimeSpan[];
   /**
-   * How many messages machines have sent since the settle phase ended, by the system's name for their kind. Left out if
+   * How many messages have arrived since the settle phase ended, by the system's name for their kind. Left out if
    * nobody has counted them.
    */
   readonly sentWhenSettled?: ReadonlyMap<string | null, number> | undefined;

@@ -298,7 +298,7 @@ export function createNode(
     }),
     awaits: ({ incarnation: life, request }) =>
       life === rpc.incarnation && rpc.unansweredUpTo(request) > rpc.unansweredUpTo(request - 1),
-    ignoredOf: rpc.ignoredOf,
+    ignoredOf: (peer) => rpc.ignoredOf(peer),
     members: () => membership,
     memberVotes: () => state.deref().membership.votes,
     earlyVoteAfter: () =>

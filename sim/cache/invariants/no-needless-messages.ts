@@ -29,6 +29,8 @@ export const noNeedlessMessages: Invariant = {
     if (plan.thresholds !== undefined || plan.timing !== undefined) return [];
     const { get, set, help = 0, asked = Number.POSITIVE_INFINITY } = roundTrips;
     const settleUs = Math.round(plan.phases.settleMs * 1000);
+    // Requests count when they arrive, so those that earlier operations have sent must not be under way any more.
+    if (run.longJourneys.some(({ fromUs, untilUs }) => fromUs < settleUs && untilUs >= settleUs)) return [];
     const reads = run.history.filter(({ returnUs }) => returnUs >= settleUs);
     if (reads.some(({ kind, result }) => kind !== "get" || result !== "ok")) return [];
     /** By key, when its last reader had an answer. */

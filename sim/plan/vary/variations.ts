@@ -6,9 +6,9 @@ import type { Draw } from "../../kernel/draw.ts";
 export interface Source {
   readonly draw: Draw;
   /** A plan with the same cluster and clients, and with other operations and faults. */
-  other(): Plan;
+  readonly other: () => Plan;
   /** The same with more clients. */
-  crowded(): Plan;
+  readonly crowded: () => Plan;
 }
 
 type Varied = Partial<Pick<Plan, "clients" | "operations" | "faults">>;

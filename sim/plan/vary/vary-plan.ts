@@ -2,7 +2,7 @@ import type { Plan } from "../../contract/plan.ts";
 import { createDraw } from "../../kernel/draw.ts";
 import { withinLimits } from "../draw/draw-plan-faults.ts";
 import type { Scenario } from "../scenario/scenario.ts";
-import { VARIATIONS } from "./variations.ts";
+import { type Source, VARIATIONS } from "./variations.ts";
 import { FIRST_COUNT, partsOf } from "./varied-seed.ts";
 
 /**
@@ -24,13 +24,17 @@ export function drawVaried(
     draw = draw.at(number);
     const otherSeed = draw.int("other", 0, FIRST_COUNT - 1);
     const clients = world.workload.clients + place + 1;
-    const varied = draw.pick("kind", Object.values(VARIATIONS))(plan, {
+    plan = vary(plan, world, {
       draw,
       other: () => drawIn(world, otherSeed),
       crowded: () => drawIn({ ...world, workload: { ...world.workload, clients } }, otherSeed),
     });
-    const faults = (varied.faults ?? plan.faults).toSorted((a, b) => a.startMs - b.startMs);
-    plan = { ...plan, ...varied, faults: withinLimits(faults, world, plan.forgettingMax !== undefined) };
   }
   return { ...plan, seed };
+}
+
+function vary(plan: Plan, world: Scenario, source: Source): Plan {
+  const varied = source.draw.pick("kind", Object.values(VARIATIONS))(plan, source);
+  const faults = (varied.faults ?? plan.faults).toSorted((a, b) => a.startMs - b.startMs);
+  return { ...plan, ...varied, faults: withinLimits(faults, world, plan.forgettingMax !== undefined) };
 }
