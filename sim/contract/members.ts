@@ -22,7 +22,7 @@ export interface KnownMembers {
 }
 
 /** A change as a plan or a scenario contains it. */
-export type Moves = Omit<NonNullable<Plan["changes"]>[number], "atMs" | "meanwhile">;
+export type Moves = Omit<NonNullable<Plan["changes"]>[number], "atMs" | "meanwhile" | "when">;
 
 interface Members {
   readonly cluster: Pick<Plan["cluster"], "machines" | "spares">;

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { FaultyCluster } from "../world/faults/fault-kind.ts";
 import { faultSchema } from "../world/faults/index.ts";
+import { changeWhenSchema } from "../world/faults/when.ts";
 import { latencySchema } from "../world/network/latency.ts";
 import { networkSchema } from "../world/network/network-settings.ts";
 import { releaseName } from "../world/machines/release.ts";
@@ -63,6 +64,8 @@ export const planChangeSchema = z.strictObject({
   atMs: millis,
   /** Another operator makes it, who does not wait until the changes before are complete. */
   meanwhile: z.boolean().optional(),
+  /** The operator waits for a step of the protocol, from the time on at which it would have begun. */
+  when: changeWhenSchema.optional(),
   /** The machine that the operator asks first. Default: the first one that is up. */
   asks: name.optional(),
   /** The operator asks once, and gives up after that time. Then the change is made all the same, or not at all. */

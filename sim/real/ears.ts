@@ -8,17 +8,19 @@ import type { Ear } from "./carry.ts";
 import type { FromInside } from "./program/link.ts";
 
 /**
- * Hears the messages for which a fault waits. Undefined if none waits for one of this machine.
+ * Hears the messages for which a fault or a change waits. Undefined if none waits for one of this machine.
  *
  * @param stepped called when the machine has sent or received a message
  */
 export function earsOf(
   machine: string,
-  { faults }: Plan,
+  { faults, changes = [] }: Plan,
   { inside }: Programs,
   stepped: (verb: StepVerb, name: string) => void,
 ): (() => Ear) | undefined {
-  const isAwaited = faults.some(({ when }) => when?.machine === machine && when.reaches === undefined);
+  const isAwaited = [...faults.filter(({ when }) => when?.machine === machine), ...changes].some(
+    ({ when }) => when !== undefined && when.reaches === undefined,
+  );
   if (!isAwaited || inside === undefined) return undefined;
   const reader = (verb: StepVerb): ((bytes: Uint8Array) => void) => {
     const read = inside.messages();

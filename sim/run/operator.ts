@@ -3,6 +3,10 @@ import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
 import { changeOf, type MembersChange } from "../contract/members.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { SystemNode } from "../contract/system.ts";
+import { stepOf } from "../world/faults/when.ts";
+import type { Moments } from "../world/moments.ts";
+
+type PlanChange = NonNullable<Plan["changes"]>[number];
 
 /** How long the operator waits for an answer before it asks another machine. */
 const PATIENCE_MS = 3000;
@@ -23,26 +27,66 @@ export interface OperatedMachines {
  *
  * Some operators ask only once, and give up after a while (`givesUpMs`). What they have begun is the system's business then.
  */
-export function startOperator(kernel: Kernel, plan: Plan, machines: OperatedMachines): void {
+export function startOperator(
+  kernel: Kernel,
+  plan: Plan,
+  moments: Moments,
+  machines: OperatedMachines,
+): void {
   const changes = plan.changes ?? [];
   const order = plan.cluster.machines;
+  const healUs = Math.round(plan.phases.healMs * 1000);
   let begun = 0;
   let completed = 0;
 
-  /** Begins the next change, and those that do not wait for it. */
-  function goOn(): void {
-    do begin(begun++);
-    while (changes[begun]?.meanwhile === true);
+  /**
+   * Begins the next change, and those that do not wait for its end.
+   *
+   * @param lateUs how much later than planned, because the change before has waited for a step
+   */
+  function goOn(lateUs = 0): void {
+    const planned = changes[begun++];
+    if (planned === undefined) return;
+    const atUs = Math.min(Math.round(planned.atMs * 1000) + lateUs, Math.max(healUs, kernel.nowUs));
+    const begin = (waitedUs: number): void => {
+      make(planned, atUs + waitedUs);
+      if (changes[begun]?.meanwhile === true) goOn(lateUs + waitedUs);
+    };
+    if (planned.when === undefined) begin(0);
+    else waitForStep(planned, planned.when, atUs, () => begin(kernel.nowUs - atUs));
   }
 
-  function begin(index: number): void {
-    const planned = changes[index];
-    if (planned === undefined) return;
+  /** Calls `begin` at the step, or when it has not come in time. Later changes may need this one. */
+  function waitForStep(
+    planned: PlanChange,
+    when: NonNullable<PlanChange["when"]>,
+    atUs: number,
+    begin: () => void,
+  ): void {
+    const step = stepOf(when);
+    const cause = backgroundCause(`${labelOf(planned)}/wait`);
+    if (step === null) throw new RangeError(`${labelOf(planned)} waits for no step, or for several`);
+    const at = (us: number, work: () => void) =>
+      kernel.schedule(Math.max(us, kernel.nowUs), cause.hash, WORLD_LANE, cause, work);
+    at(atUs, () => {
+      const limit = at(Math.min(kernel.nowUs + Math.round(when.withinMs * 1000), healUs), () => {
+        moments.giveUp(planned);
+        begin();
+      });
+      moments.wait(planned, step, () => {
+        kernel.cancel(limit);
+        at(kernel.nowUs, begin);
+        return true;
+      });
+    });
+  }
+
+  function make(planned: PlanChange, fromUs: number): void {
     const change = changeOf(planned);
     const { asks, givesUpMs } = planned;
     const inTurn =
       asks === undefined ? order : [...order.slice(order.indexOf(asks)), ...order].slice(0, order.length);
-    const label = `change/${nameOf(change)}@${planned.atMs}`;
+    const label = labelOf(planned);
     let attempt = 0;
 
     function schedule(atUs: number): void {
@@ -81,10 +125,14 @@ export function startOperator(kernel: Kernel, plan: Plan, machines: OperatedMach
       });
     }
 
-    schedule(Math.round(planned.atMs * 1000));
+    schedule(fromUs);
   }
 
   goOn();
+}
+
+function labelOf(planned: PlanChange): string {
+  return `change/${nameOf(changeOf(planned))}@${planned.atMs}`;
 }
 
 /** For example "add s1, remove n2". */

@@ -217,6 +217,7 @@ async function runAlone(plan: Plan, options: RunOptions): Promise<Outcome> {
     startOperator(
       kernel,
       plan,
+      world.moments,
       movesMachines(plan)
         ? { node: () => mover, enter: (_machine, work) => work() }
         : {

@@ -11,7 +11,7 @@ export async function removeFaults(attempts: Attempts): Promise<void> {
     return waiting;
   });
   await attempts.attempt(withChanges(attempts.plan, inTurn));
-  for (const simpler of [patient, askingTheFirst]) {
+  for (const simpler of [patient, askingTheFirst, timed]) {
     await attempts.attempt(withChanges(attempts.plan, (attempts.plan.changes ?? []).map(simpler)));
   }
   if (detours !== undefined) {
@@ -35,6 +35,11 @@ function patient(given: PlanChange): PlanChange {
 
 function askingTheFirst(given: PlanChange): PlanChange {
   const { asks: _, ...change } = given;
+  return change;
+}
+
+function timed(given: PlanChange): PlanChange {
+  const { when: _, ...change } = given;
   return change;
 }
 

@@ -1,4 +1,4 @@
-/** Steps of the protocol that faults wait for. `sim/world/faults/when.ts` has the fields that name one. */
+/** Steps of the protocol that faults and changes of members wait for. `sim/world/faults/when.ts` has the fields that name one. */
 
 export const STEP_VERBS = ["sends", "receives", "reaches"] as const;
 
@@ -9,7 +9,8 @@ export const STEP_VERBS = ["sends", "receives", "reaches"] as const;
 export type StepVerb = (typeof STEP_VERBS)[number];
 
 export interface Step {
-  readonly machine: string;
+  /** Undefined: the steps of all machines count. */
+  readonly machine: string | undefined;
   readonly verb: StepVerb;
   /** Each of them counts. */
   readonly names: readonly string[];
@@ -47,7 +48,7 @@ export class Moments {
   note(machine: string, verb: StepVerb, name: string): void {
     for (const [owner, each] of this.waiting) {
       const { step, begin } = each;
-      if (step.machine !== machine || step.verb !== verb || !step.names.includes(name)) continue;
+      if ((step.machine ?? machine) !== machine || step.verb !== verb || !step.names.includes(name)) continue;
       if (--each.timesLeft > 0) continue;
       if (begin()) this.waiting.delete(owner);
     }

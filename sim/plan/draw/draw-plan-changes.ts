@@ -1,4 +1,5 @@
 import type { Draw } from "../../kernel/draw.ts";
+import { drawStep, type StepNames } from "../../world/faults/when.ts";
 import { type Range, wholeMicros } from "../../world/quantities/quantity-text.ts";
 import { fewestMembers } from "../../contract/members.ts";
 import type { Plan } from "../../contract/plan.ts";
@@ -17,19 +18,22 @@ type PlanChange = NonNullable<Plan["changes"]>[number];
 export function drawChanges(
   { changes, cluster, phases }: Scenario,
   rounds: readonly Round[],
+  steps: StepNames,
   draw: Draw,
 ): NonNullable<Plan["changes"]> {
   const bursts = rounds.filter(({ isBurst }) => isBurst);
   const drawn: PlanChange[] = [];
   let lastMs = 0;
-  for (const [index, { at, meanwhile, givesUp, ...change }] of changes.entries()) {
+  for (const [index, { at, meanwhile, when, givesUp, ...change }] of changes.entries()) {
     const own = draw.at(index);
     const afterMs = meanwhile === undefined ? 0 : own.between("meanwhile", meanwhile.min, meanwhile.max);
     const atMs = meanwhile === undefined ? drawAtMs(at, bursts, own) : lastMs + afterMs;
     lastMs = Math.max(lastMs, wholeMicros(Math.min(atMs, phases.safetyMs)));
+    const awaited = when === undefined ? null : drawStep(when, steps, own.at("when"));
     const repeated: PlanChange = {
       atMs: lastMs,
       ...(meanwhile !== undefined && { meanwhile: true }),
+      ...(awaited !== null && { when: { ...awaited.step, withinMs: wholeMicros(awaited.waitsMs) } }),
       asks: own.pick("asks", cluster.machines),
       ...structuredClone(change),
     };

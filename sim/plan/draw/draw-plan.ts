@@ -76,7 +76,8 @@ function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Pla
   const endMs = wholeMicros(auditedMs + quietMs);
 
   const rounds = drawRounds(scenario, draw.at("round"));
-  const changes = drawChanges(scenario, rounds, draw.at("change"));
+  const steps = stepNamesOf([system]);
+  const changes = drawChanges(scenario, rounds, steps, draw.at("change"));
   const members = asks.machines ?? membersAtFirst(scenario);
   const lastMembers = asks.machines ?? membersAtLast({ cluster, changes });
   const wanted = workload.isOnSpares === true ? (asks.machines ?? cluster.machines) : members;
@@ -102,7 +103,6 @@ function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Pla
   const detours = drawDetours(scenario, Object.keys(hooks?.detours ?? {}), draw.at("detour"));
   const strategy = drawStrategy(scenario.strategy, seed);
   const crashpoints = Object.keys(hooks?.crashpoints ?? {});
-  const steps = stepNamesOf([system]);
   const hasAwaited = scenario.faults.some(({ when }) => when !== undefined);
   const isGuarded = system.tellsRecovery === true && hasAwaited;
   const forgetsMuch = budget.forgetting > minorityOf(cluster.replication);

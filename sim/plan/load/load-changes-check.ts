@@ -1,3 +1,5 @@
+import type { StepNames } from "../../world/faults/when.ts";
+import { checkOneStep, checkSteps } from "./load-when-check.ts";
 import { durationText } from "../../world/quantities/quantity-text.ts";
 import { checkName, problem } from "./load-names.ts";
 import type { ContentProblem, Path } from "./load-problem.ts";
@@ -6,7 +8,7 @@ import type { Plan } from "../../contract/plan.ts";
 import { minorityOf, type Scenario } from "../scenario/scenario.ts";
 
 /** Finds problems in the changes of members of a plan. */
-export function checkChanges(plan: Plan): ContentProblem[] {
+export function checkChanges(plan: Plan, steps: StepNames | undefined): ContentProblem[] {
   const { changes = [], phases } = plan;
   const late = changes.flatMap(({ atMs }, index): ContentProblem[] => {
     if (atMs <= phases.healMs) return [];
@@ -15,11 +17,20 @@ export function checkChanges(plan: Plan): ContentProblem[] {
   });
   const moves = checkMoves(plan.cluster, changes);
   const asked = checkAsked(plan.cluster, changes);
-  return [...late, ...asked, ...(moves.length > 0 ? moves : checkGivenUp(plan))];
+  const awaited = changes.flatMap(({ when }, index) => {
+    if (when === undefined) return [];
+    const path = ["changes", index, "when"];
+    const found = checkSteps(path, when, steps);
+    return found.length > 0 ? found : checkOneStep(path, when, "change");
+  });
+  return [...late, ...asked, ...awaited, ...(moves.length > 0 ? moves : checkGivenUp(plan))];
 }
 
 /** The same for a scenario. */
-export function checkScenarioChanges({ cluster, changes, phases }: Scenario): ContentProblem[] {
+export function checkScenarioChanges(
+  { cluster, changes, phases }: Scenario,
+  steps: StepNames | undefined,
+): ContentProblem[] {
   const late = changes.flatMap(({ at, meanwhile }, index): ContentProblem[] => {
     if (meanwhile !== undefined && index === 0) {
       return [problem(["changes", index, "meanwhile"], "there is no change before: say `at` instead")];
@@ -28,7 +39,10 @@ export function checkScenarioChanges({ cluster, changes, phases }: Scenario): Co
     const message = `expected a time within the safety phase (${durationText(phases.safetyMs)}), got ${durationText(at.max)}`;
     return [problem(["changes", index, "at"], message)];
   });
-  return [...late, ...checkAsked(cluster, changes), ...checkMoves(cluster, changes)];
+  const awaited = changes.flatMap(({ when }, index) =>
+    when === undefined ? [] : checkSteps(["changes", index, "when"], when, steps),
+  );
+  return [...late, ...checkAsked(cluster, changes), ...awaited, ...checkMoves(cluster, changes)];
 }
 
 function checkAsked({ machines }: Plan["cluster"], changes: readonly Moves[]): ContentProblem[] {

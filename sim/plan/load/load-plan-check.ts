@@ -38,7 +38,7 @@ export function checkPlan(plan: Plan, known: KnownNames): ContentProblem[] {
     ...checkCluster(plan),
     ...checkTtlMode(plan.cluster),
     ...checkTransport(plan),
-    ...checkChanges(plan),
+    ...checkChanges(plan, known.steps),
     ...checkPhases(plan),
     ...checkZones(plan.cluster),
     ...checkNetwork(plan.network, plan.cluster, checkPlanLatency),

@@ -1,11 +1,18 @@
 import { faultKind } from "../../world/faults/index.ts";
 import { STEP_VERBS } from "../../world/moments.ts";
-import { ANY_STEP, type StepNames, stepOf, type When, type WhenSpec } from "../../world/faults/when.ts";
+import {
+  ANY_STEP,
+  type Awaited,
+  type StepNames,
+  stepOf,
+  type When,
+  type WhenSpec,
+} from "../../world/faults/when.ts";
 import { durationText, type Range, wholeMicros } from "../../world/quantities/quantity-text.ts";
 import { checkName, problem } from "./load-names.ts";
 import type { ContentProblem, Path } from "./load-problem.ts";
 
-/** Finds problems of faults that wait for a step of the protocol. Such a fault must not wait in vain. */
+/** Finds problems of faults and changes that wait for a step of the protocol. They must not wait in vain. */
 
 const WHAT = { sends: "messages", receives: "messages", reaches: "probes and states" } as const;
 
@@ -32,11 +39,13 @@ export function checkWhen(
     const message = `expected whole microseconds (at most three decimals), got ${when.lastsMs}`;
     found.push(problem([...here, "lastsMs"], message));
   }
-  if (found.length === 0 && stepOf(when) === null) {
-    const given = STEP_VERBS.filter((verb) => when[verb] !== undefined).join(" and ");
-    found.push(problem(here, `has ${given}: a fault waits for one step, so keep one`));
-  }
-  return found;
+  return found.length > 0 ? found : checkOneStep(here, when, "fault");
+}
+
+export function checkOneStep(path: Path, when: Awaited, what: "fault" | "change"): ContentProblem[] {
+  if (stepOf(when) !== null) return [];
+  const given = STEP_VERBS.filter((verb) => when[verb] !== undefined).join(" and ");
+  return [problem(path, `has ${given}: a ${what} waits for one step, so keep one`)];
 }
 
 /** @param windowMs the time in which the fault may happen */
@@ -65,7 +74,11 @@ function checkKind(path: Path, kind: string): ContentProblem[] {
   return [{ path, at: "key", message }];
 }
 
-function checkSteps(path: Path, when: When | WhenSpec, known: StepNames | undefined): ContentProblem[] {
+export function checkSteps(
+  path: Path,
+  when: Awaited | WhenSpec,
+  known: StepNames | undefined,
+): ContentProblem[] {
   if (STEP_VERBS.every((verb) => when[verb] === undefined)) {
     return [
       problem(path, `names no step: expected ${STEP_VERBS.join(", ")}, such as sends: ${exampleOf(known)}`),

@@ -53,7 +53,7 @@ export function checkScenario(scenario: Scenario, given: Omit<KnownNames, "syste
     ...checkWorkload(scenario),
     ...checkPhases(scenario),
     ...checkBudget(scenario),
-    ...checkScenarioChanges(scenario),
+    ...checkScenarioChanges(scenario, known.steps),
     ...scenario.faults.flatMap((spec, index) => [
       ...checkFault(scenario, spec, index),
       ...checkHookNames(["faults", index], spec, known),

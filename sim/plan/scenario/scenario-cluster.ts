@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { nameSchema } from "../../contract/plan.ts";
+import { whenSpecSchema } from "../../world/faults/when.ts";
 import { releaseName } from "../../world/machines/release.ts";
 import { countBetween, durationRange, share } from "../../world/quantities/quantity.ts";
 import { nameList, namesFrom, wrongCount } from "./scenario-names.ts";
@@ -123,6 +124,7 @@ export const scenarioChange = z
         "In place of `at`: how long after the change before it is begun, by another operator, who does not wait until " +
           "that one is complete.",
       ),
+    when: whenSpecSchema.optional(),
     asks: machineName.optional().describe("The machine that the operator asks first. Default: any."),
     givesUp: z
       .strictObject({

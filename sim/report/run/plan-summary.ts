@@ -4,7 +4,7 @@ import { nameOf } from "../../run/operator.ts";
 import { CALLS, isQuiet, type Plan } from "../../contract/plan.ts";
 import { runName } from "../../contract/subject.ts";
 import type { Fault } from "../../world/faults/index.ts";
-import { stepOf, type When } from "../../world/faults/when.ts";
+import { type Awaited, stepOf } from "../../world/faults/when.ts";
 import { bytesText } from "../../world/quantities/byte-quantity.ts";
 import type { LatencyModel } from "../../world/network/latency.ts";
 import type { Page } from "../text/page.ts";
@@ -114,11 +114,12 @@ function faultLines(faults: readonly Fault[]): string[] {
 
 /** "at 2 s: add s1, remove n2", a line each, in the order in which they are made. */
 export function changesText(changes: NonNullable<Plan["changes"]>): string[] {
-  return changes.map(({ atMs, meanwhile, asks, givesUpMs, ...change }) => {
-    const when = `${meanwhile === true ? "meanwhile, " : ""}at ${exactSpan(atMs)}`;
+  return changes.map(({ atMs, meanwhile, when, asks, givesUpMs, ...change }) => {
+    const start = `${meanwhile === true ? "meanwhile, " : ""}at ${exactSpan(atMs)}`;
+    const step = when === undefined ? "" : `${whenText(when)}, or else after ${exactSpan(when.withinMs)}`;
     const how = asks === undefined ? "" : `, through ${asks}`;
     const end = givesUpMs === undefined ? "" : `, given up after ${exactSpan(givesUpMs)}`;
-    return visible(`${when}${how}: ${nameOf(changeOf(change))}${end}`);
+    return visible(`${start}${step}${how}: ${nameOf(changeOf(change))}${end}`);
   });
 }
 
@@ -142,7 +143,7 @@ function quantityText(name: string, value: number): string {
 /** A fault without its times: "partition halves: n1 n2 | n3", "crash machine n3". */
 export function faultText(fault: { readonly kind: string }): string {
   const { kind, startMs: _start, endMs: _end, when, ...rest } = fault as Fault & Record<string, unknown>;
-  const condition = when === undefined ? "" : whenText(when);
+  const condition = when === undefined ? "" : `${whenText(when)}, for ${exactSpan(when.lastsMs)}`;
   if (kind === "partition") {
     return visible(partitionText(fault as Extract<Fault, { kind: "partition" }>) + condition);
   }
@@ -155,13 +156,13 @@ export function faultText(fault: { readonly kind: string }): string {
 
 const HAS = { sends: "sent", receives: "received", reaches: "reached" } as const;
 
-/** ", once n2 has sent store-reply 3 times, for 400 ms" */
-function whenText(when: When): string {
+/** ", once n2 has sent store-reply 3 times" */
+function whenText(when: Awaited): string {
   const step = stepOf(when);
   if (step === null) return "";
-  const { machine, verb, names: words, number } = step;
+  const { machine = "any machine", verb, names: words, number } = step;
   const times = number === 1 ? "" : ` ${number} times`;
-  return `, once ${machine} has ${HAS[verb]} ${words.join(" or ")}${times}, for ${exactSpan(when.lastsMs)}`;
+  return `, once ${machine} has ${HAS[verb]} ${words.join(" or ")}${times}`;
 }
 
 /** Of what a fault lists, the machine and its times: "n2 100 to 250.5". */

@@ -29,8 +29,16 @@ export const whenSchema = z.strictObject({
 
 export type When = z.infer<typeof whenSchema>;
 
+/** The field of a change of members. It waits for a step of any machine, and begins all the same if none comes. */
+export const changeWhenSchema = whenSchema
+  .omit({ machine: true, lastsMs: true })
+  .extend({ withinMs: whenSchema.shape.lastsMs });
+
+/** What a fault or a change waits for. */
+export type Awaited = Pick<When, StepVerb | "number"> & { readonly machine?: string };
+
 /** Returns null if the fields name no step, or several. */
-export function stepOf(when: When): Step | null {
+export function stepOf(when: Awaited): Step | null {
   const { machine, number } = when;
   const [step, ...others] = STEP_VERBS.flatMap((verb): Step[] => {
     const names = when[verb];
@@ -66,19 +74,20 @@ export const whenSpecSchema = z
     ),
     number: countRangeBetween(1, NUMBER_MAX)
       .prefault("1..5")
-      .describe("At which time it happens, counted from when the fault begins to wait."),
-    within: durationRange.prefault(WITHIN_USUAL).describe("How long the fault waits for the step."),
+      .describe("At which time it happens, counted from the beginning of the wait."),
+    within: durationRange.prefault(WITHIN_USUAL).describe("How long it waits for the step."),
   })
   .meta({
     id: "when",
     description:
-      "The fault begins right after a step of the protocol, such as { sends: store-reply }. It does not happen if " +
-      "the step doesn't. The step is that of the machine that the fault affects, or of one of them.",
+      "It begins right after a step of the protocol, such as { sends: store-reply }. A fault waits for a step of a " +
+      "machine that it affects, and does not happen without. A change of members waits for a step of any machine, " +
+      "and begins all the same if none comes.",
   });
 
 export type WhenSpec = z.infer<typeof whenSpecSchema>;
 
-/** A step, and how long a fault waits for it. */
+/** A step, and how long a fault or a change waits for it. */
 export interface DrawnStep {
   readonly step: Pick<When, StepVerb | "number">;
   readonly waitsMs: number;

@@ -5,9 +5,15 @@ import { renderProblem } from "../../../sim/plan/load/load-problem.ts";
 import { loadScenario } from "../../../sim/plan/load/load-scenario.ts";
 import { membersAtFirst, membersAtLast } from "../../../sim/contract/members.ts";
 import type { Plan } from "../../../sim/contract/plan.ts";
+import type { TraceEvent } from "../../../sim/kernel/trace-sink.ts";
+import { changesText } from "../../../sim/report/run/plan-summary.ts";
 import { replayCache } from "../../support/cache-plan.ts";
-import { known } from "./known-names.ts";
+import { known as names } from "./known-names.ts";
 import { plainCache } from "../../support/plain-cache.ts";
+
+const messages = ["pull", "vote"];
+const known = { ...names, steps: { sends: messages, receives: messages, reaches: [] } };
+const system = { ...plainCache, messages };
 
 const HEAD = "name: x\nstory: y\ncluster: { machines: 4, spares: 2, replication: 3 }\n";
 
@@ -18,7 +24,11 @@ function load(text: string) {
 function planOf(text: string): Plan {
   const loaded = load(text);
   if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
-  return drawPlan(loaded.value, { seed: 3, system: plainCache, policy: "abd", invariants: ["linearizable"] });
+  return drawPlan(loaded.value, { seed: 3, system, policy: "abd", invariants: ["linearizable"] });
+}
+
+function callTimes(events: readonly TraceEvent[]): number[] {
+  return events.filter(({ kind }) => kind === "operator.call").map(({ timeUs }) => timeUs);
 }
 
 describe("changes of members", () => {
@@ -52,6 +62,45 @@ describe("changes of members", () => {
     const calls = events.filter(({ kind }) => kind.startsWith("operator."));
     expect(calls.slice(0, 2).map(({ kind }) => kind)).toEqual(["operator.call", "operator.call"]);
     expect(calls.filter(({ data }) => (data as { isDone?: boolean }).isDone)).toHaveLength(2);
+  });
+
+  test("may wait for a step of any machine, and so may those that are made meanwhile", async () => {
+    const plan = planOf(
+      "changes:\n  - { add: [s1], at: 2s }\n" +
+        "  - { add: [s2], meanwhile: 0ms, when: { sends: pull, number: 1, within: 2s } }\n" +
+        "  - { drain: [n4], meanwhile: 5ms }\n",
+    );
+    expect(plan.changes?.[1]?.when).toEqual({ sends: ["pull"], number: 1, withinMs: 2000 });
+    expect(changesText(plan.changes ?? [])[1]).toContain("once any machine has sent pull, or else after 2000 ms");
+
+    const { events } = await replayCache(plan);
+    const pull = events.find(
+      ({ kind, timeUs, data }) =>
+        kind === "net.send" && timeUs > 2_000_000 && JSON.stringify(data).includes('"pull"'),
+    );
+    const atUs = pull?.timeUs ?? Number.NaN;
+    expect(callTimes(events).slice(0, 3)).toEqual([2_000_000, atUs, atUs + 5000]);
+  });
+
+  test("begin without their step when it does not come in time, and within the safety phase", async () => {
+    const when = "when: { sends: vote, within: 2s }";
+    for (const [at, expectedUs] of [
+      ["1s", 3_000_000],
+      ["9s", 10_000_000],
+    ] as const) {
+      const { events } = await replayCache(planOf(`changes: [{ add: [s1], at: ${at}, ${when} }]\n`));
+      expect(callTimes(events)).toEqual([expectedUs]);
+    }
+  });
+
+  test("cannot wait for a step that the system does not have, or for two", () => {
+    const loaded = load("changes: [{ add: [s1], when: { sends: pul } }]\n");
+    expect(loaded.ok ? "" : loaded.problems.map(renderProblem).join()).toMatch(/"pul".*"pull"/s);
+    const when = { sends: ["pull"], receives: ["pull"], number: 1, withinMs: 5 };
+    const plan = { ...planOf(""), changes: [{ atMs: 0, add: ["s1"], when }] };
+    expect(checkPlan(plan, { ...known, systems: ["cache"] }).map(({ message }) => message)).toEqual([
+      "has sends and receives: a change waits for one step, so keep one",
+    ]);
   });
 
   test("may be given up, if enough members stay even so", async () => {
