@@ -33,8 +33,8 @@ export interface Witness {
   takesOver(peer: string, goesOn?: boolean): () => void;
   /** Told when a node takes no heed of what a peer asks, since it has heard that nobody waits for an answer. */
   ignored(peer: string, request: RequestMessage): void;
-  /** Told of each request that arrives, before anything else. */
-  heard?(peer: string, request: RequestMessage): void;
+  /** Told of each request that arrives, before anything else. @param epoch that in which the peer has sent it */
+  heard?(peer: string, request: RequestMessage, epoch: number): void;
   /** Told of each answer that the node sends. */
   answers?(peer: string, reply: ReplyMessage): void;
   /** Told when a read asks only some of the owners at first. */

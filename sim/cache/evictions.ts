@@ -74,7 +74,7 @@ export function createEvictionWatch(
       confirmed: (record) => witness?.confirmed(record),
       compares: (peer) => witness?.compares(peer) ?? (() => {}),
       takesOver: (peer, goesOn) => witness?.takesOver(peer, goesOn) ?? (() => {}),
-      heard: (peer, request) => witness?.heard?.(peer, request),
+      heard: (...told) => witness?.heard?.(...told),
       answers: (peer, reply) => witness?.answers?.(peer, reply),
       ignored: (peer, request) => witness?.ignored(peer, request),
       spared: (asked, others) => witness?.spared(asked, others),

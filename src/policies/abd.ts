@@ -269,15 +269,20 @@ function createAbd(kit: PolicyKit): PolicyNode {
     const record = store.get(key);
     const isFull = store.isFull(record);
     const wantsRecord = wants === "record";
+    const held = record?.version ?? null;
+    // A load that found nothing follows what was forgotten then. The next write must come after it, whatever was stored meanwhile.
+    const forgotten = held !== null && wantsRecord ? null : forgottenVersion(store, self, incarnation);
+    const version = compareMaybeVersions(forgotten, held) > 0 ? forgotten : held;
+    // A writer learns from the record that there is no room for a larger one. A message has only one version, which is the record's.
+    const isSent = record !== undefined && version !== null && (wantsRecord || isFull);
     return {
       type: "read-reply",
       incarnation,
       request,
       requester,
       known: incarnations.restarted,
-      version: record === undefined ? forgottenVersion(store, self, incarnation) : record.version,
-      // Who wants to write learns from the record that there is no room for a larger one.
-      record: record !== undefined && (wantsRecord || isFull) ? record : null,
+      version,
+      record: !isSent ? null : version === held ? record : { ...record, version },
       isFull: isFull && (wantsRecord || record === undefined),
     };
   }

@@ -248,14 +248,13 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
       hooks.sometimes("stamp-ahead");
       kit.countStampAhead();
     }
-    const isNew = store.get(record.key) === undefined;
     const isStored = !isAhead && hasRoomFor(record) && store.apply(record);
     hooks.crashpoint(from === self ? "after-own-store" : "before-confirm");
     if (!catchUp.mayVote(record.key)) {
       hooks.sometimes("no-vote");
       return null;
     }
-    const newer = isStored ? newerThan(record, isNew) : null;
+    const newer = isStored ? newerThan(record) : null;
     return {
       type: "store-reply",
       incarnation,
@@ -269,13 +268,13 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   }
 
   /**
-   * What this node holds instead of a record. Or what it may have forgotten of a new key: a load that has found nothing follows
-   * that, and would come after a write with a lower stamp.
+   * What this node holds instead of a record. Or what it may have forgotten: a load that has found nothing follows that, whatever was
+   * stored meanwhile, and would come after a write with a lower stamp.
    */
-  function newerThan({ key, version }: CacheRecord, isNew: boolean): Version | null {
+  function newerThan({ key, version }: CacheRecord): Version | null {
     const held = store.get(key)?.version ?? null;
     if (compareMaybeVersions(held, version) > 0) return held;
-    const forgotten = isNew && version.revision === undefined ? store.forgotten() : 0;
+    const forgotten = version.revision === undefined ? store.forgotten() : 0;
     // After the clocks were set back, what was forgotten before may be ahead of them for long.
     if (forgotten < version.counter || !stamps.observe(forgotten)) return null;
     return forgottenVersion(store, self, incarnation);

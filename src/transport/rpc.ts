@@ -113,7 +113,7 @@ export function createRpc(options: RpcOptions): Rpc {
       return;
     }
     const { epoch } = codec;
-    if (witness !== undefined && !isReply(message)) witness.heard?.(from, message);
+    if (witness !== undefined && !isReply(message)) witness.heard?.(from, message, epoch);
     // Before anything else: an answer must not be given, nor counted, in ignorance of a life it comes from.
     if (!incarnations.hear(from, message.incarnation)) {
       refuseFormerLife(from, message);

@@ -40,7 +40,7 @@ export interface ReadRequest extends Request {
 
 export interface ReadReply extends Reply {
   readonly type: "read-reply";
-  /** Where nothing is held, a version as high as any that the replica has forgotten, or null. */
+  /** Where nothing is held, a version as high as any that the replica has forgotten, or null. A writer is told the higher of the two. */
   readonly version: Version | null;
   /** When the record was wanted. With `abd` also when the replica has no room for a larger one. */
   readonly record: CacheRecord | null;

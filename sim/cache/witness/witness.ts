@@ -2,8 +2,7 @@
  * Compares what the nodes of a run know. It finds mistakes that show in no node alone, and that a client notices only if it asks
  * certain nodes at a certain moment.
  */
-import { type CacheEvent, type CacheRecord, DEFAULT_TIMING, edgeOf } from "../../../src/index.ts";
-import { isLockKey } from "../../../src/locks/lock-record.ts";
+import { type CacheEvent, edgeOf } from "../../../src/index.ts";
 import { compareVersions } from "../../../src/local/version.ts";
 import { majorityOf } from "../../../src/membership/placement.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
@@ -13,27 +12,20 @@ import { contradictionNote } from "../../contract/system-note.ts";
 import { clockDriftPpmMax } from "../../plan/clock-band.ts";
 import type { MachineEnv, NetworkPort } from "../../world/machines/machine-env.ts";
 import { evicts, NEAR_STALE_MS, refuses, refusesLonger } from "../cache-settings.ts";
-import { createAnswerWatch } from "./answered-requests.ts";
-import { namesAnother, notingAuthors } from "./authors.ts";
+import { notingAuthors } from "./authors.ts";
 import { createBacking } from "./backing.ts";
-import { createBallotWatch } from "./ballot-watch.ts";
-import { exemptsItself, noteBarrier, passedTooEarly } from "./barrier-watch.ts";
-import { buriedTooEarly } from "./burials.ts";
+import { passedTooEarly } from "./barrier-watch.ts";
 import { ask, type SeenNode, viewOf } from "./cluster-view.ts";
-import { caughtUpUndecided, createVoteWatch, decidedTwice, votesUninformed } from "./decisions.ts";
-import { createForgettingWatch, forgottenTooEarly, watchForgottenCounter } from "./forgetting.ts";
-import { ignoredTooEarly } from "./ignored-requests.ts";
-import { revisedTwice } from "./versions.ts";
+import { caughtUpUndecided, createVoteWatch, decidedTwice } from "./decisions.ts";
 import { removedTooEarly } from "./early-removal.ts";
-import { endsTooSoon } from "./lasting-records.ts";
-import { createComparisonWatch, createTurnWatch } from "./comparisons.ts";
 import { keepingPromises } from "./kept-promises.ts";
 import { lastLivesOf, votesTooEarly } from "./lost-memory.ts";
 import { missedRead, missedWrite, tooFarAhead } from "./missed-write.ts";
-import { sparedTheNearest } from "./nearest-owners.ts";
 import { placementOf } from "./placement-watch.ts";
 import { readyTooEarly } from "./readiness.ts";
 import { createRhythmWatch } from "./rhythm.ts";
+import { recordHooks } from "./record-hooks.ts";
+import { requestHooks } from "./request-hooks.ts";
 import { createRefusalWatch } from "./refusals.ts";
 import { beginsAnother } from "./second-cluster.ts";
 import { type Change, createWriteOrder, type Times } from "./write-order.ts";
@@ -109,14 +101,8 @@ export function createWitness(machine: MachineEnv, plan: Plan, options: WitnessO
 
   // Who is full does not take everything, and nobody says that a list was cut short by chance.
   const takesAll = !refuses(plan) && !evicts(plan) && plan.detours?.["short-lists"] === undefined;
-  const comparisons = takesAll ? createComparisonWatch(view, self) : null;
-
-  const forgetting = createForgettingWatch(view, self);
-  const answered = createAnswerWatch(id);
-  const lookAtBallot = createBallotWatch();
   const lookAtVotes = createVoteWatch(self);
   const lookAtRhythm = createRhythmWatch(self, plan);
-  const turns = createTurnWatch(self, plan.timing?.["repairMs"] ?? DEFAULT_TIMING.repairMs);
 
   const limits = {
     staleMsMax: NEAR_STALE_MS,
@@ -147,16 +133,6 @@ export function createWitness(machine: MachineEnv, plan: Plan, options: WitnessO
         (holders === null ? null : forgottenWatch(view, key)),
     );
     if (takesAll && writers >= majorityOf(replication)) tell(votesTooEarly(view, key));
-  }
-
-  function noteLock(record: CacheRecord): void {
-    const { key, value } = record;
-    if (value === null || !isLockKey(key)) return;
-    // An owner that was away may store what others have replaced long ago.
-    if (view.heldLocks.has(`${value} ${key}`)) return;
-    view.heldLocks.add(`${value} ${key}`);
-    view.locks.set(key, { text: value, atUs: machine.trueUs() });
-    tell(endsTooSoon(record, options.nowMs()));
   }
 
   return {
@@ -215,41 +191,8 @@ export function createWitness(machine: MachineEnv, plan: Plan, options: WitnessO
         self.insights.push(insight);
         if (insight.members !== undefined) lookAtMembers();
       },
-      changed(before, after) {
-        refusals?.changed();
-        if (after !== undefined) {
-          order.held(after);
-          tell(namesAnother(view, after));
-          tell(revisedTwice(view, after));
-          tell(buriedTooEarly(view, self, after));
-          noteLock(after);
-          if (!isLockKey(after.key)) tell(endsTooSoon(after, options.nowMs()));
-          tell(forgetting.holds(after));
-        } else if (before !== undefined) {
-          comparisons?.dropped(before.key);
-          tell(forgottenTooEarly(view, self, before));
-          forgetting.forgot(before);
-        }
-      },
-      compares(peer) {
-        tell(turns.began(peer));
-        const done = comparisons?.began(peer);
-        return (isNamed) => tell(done?.(isNamed) ?? null);
-      },
-      takesOver(peer, goesOn) {
-        const hasAll = comparisons?.beganToTakeOver(peer, goesOn);
-        const knowsAll = watchForgottenCounter(view, self, peer);
-        return () => tell(hasAll?.() ?? knowsAll());
-      },
-      heard(peer, request) {
-        answered.heard(peer, request);
-        noteBarrier(view, self, peer, request);
-        tell(lookAtBallot(peer, request) ?? votesUninformed(self) ?? exemptsItself(view, peer, request));
-      },
-      answers: (peer, reply) => tell(answered.answers(peer, reply)),
-      ignored: (peer, request) => tell(ignoredTooEarly(view, self, peer, request)),
-      spared: (asked, others) => tell(sparedTheNearest(self, asked, others)),
-      asksInVain: (peer, type) => tell(`${id} sent a "${type}" to ${peer}, and nobody waited for the answer`),
+      ...recordHooks({ machine, plan, view, self, order, refusals, takesAll, nowMs: options.nowMs, tell }),
+      ...requestHooks(view, self, plan, tell),
       confirmed(record) {
         const { key, version } = record;
         const last = view.confirmed.get(key);

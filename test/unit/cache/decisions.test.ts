@@ -1,7 +1,12 @@
 import { createSystemClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import type { SeenNode } from "../../../sim/cache/witness/cluster-view.ts";
-import { createVoteWatch, decidedTwice, votesUninformed } from "../../../sim/cache/witness/decisions.ts";
+import {
+  caughtUpUndecided,
+  createVoteWatch,
+  decidedTwice,
+  votesUninformed,
+} from "../../../sim/cache/witness/decisions.ts";
 import { NO_VOTES, type Votes } from "../../../src/membership/agreement.ts";
 import type { Configuration } from "../../../src/membership/configuration.ts";
 import type { Insight } from "../../../src/witness.ts";
@@ -61,4 +66,14 @@ test("a voter on members keeps what it has promised and voted for, until they ar
   held = configuration(2, "a", "b");
   votes = NO_VOTES;
   expect(look()).toBeNull();
+});
+
+test("a node has not caught up while it knows of a vote for the next members", () => {
+  const ballot = { counter: 2, node: "b", incarnation: 1 };
+  const judge = (votes: Votes) =>
+    caughtUpUndecided(node("a", configuration(1, "a", "b"), { memberVotes: () => votes }));
+  expect(judge({ promised: ballot, accepted: null })).toBeNull();
+  expect(judge({ promised: ballot, accepted: { ballot, configuration: configuration(2, "a") } })).toBe(
+    "a takes itself for caught up while the members of 2.b@1 are undecided",
+  );
 });

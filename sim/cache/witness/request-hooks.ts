@@ -1,0 +1,42 @@
+/** The hooks of a witness that follow what a node is asked, and whom it asks. */
+import type { Witness } from "../../../src/witness.ts";
+import type { Plan } from "../../contract/plan.ts";
+import { createAnswerWatch } from "./answered-requests.ts";
+import { createBallotWatch } from "./ballot-watch.ts";
+import { exemptsItself, noteBarrier } from "./barrier-watch.ts";
+import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
+import { votesUninformed } from "./decisions.ts";
+import { ignoredTooEarly } from "./ignored-requests.ts";
+import { oversized } from "./message-sizes.ts";
+import { sparedTheNearest } from "./nearest-owners.ts";
+import { createOutdatedVoteWatch } from "./outdated-votes.ts";
+
+export function requestHooks(
+  view: ClusterView,
+  self: SeenNode,
+  plan: Plan,
+  tell: (contradiction: string | null) => void,
+): Pick<Witness, "heard" | "answers" | "ignored" | "spared" | "asksInVain"> {
+  const { id } = self;
+  const answered = createAnswerWatch(id);
+  const lookAtBallot = createBallotWatch();
+  const votes = createOutdatedVoteWatch(id);
+  const epochNow = (): number => ask(self, ({ members }) => members?.().configuration.epoch) ?? 0;
+  return {
+    heard(peer, request, epoch) {
+      votes.heard(peer, request, epoch);
+      tell(oversized(peer, request, plan));
+      answered.heard(peer, request);
+      noteBarrier(view, self, peer, request);
+      tell(lookAtBallot(peer, request) ?? votesUninformed(self) ?? exemptsItself(view, peer, request));
+    },
+    answers(peer, reply) {
+      tell(
+        answered.answers(peer, reply) ?? votes.answers(peer, reply, epochNow()) ?? oversized(id, reply, plan),
+      );
+    },
+    ignored: (peer, request) => tell(ignoredTooEarly(view, self, peer, request)),
+    spared: (asked, others) => tell(sparedTheNearest(self, asked, others)),
+    asksInVain: (peer, type) => tell(`${id} sent a "${type}" to ${peer}, and nobody waited for the answer`),
+  };
+}
