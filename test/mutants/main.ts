@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { parseArgs } from "node:util";
 import { createDraw } from "../../sim/kernel/draw.ts";
 import { createComparison } from "./differing.ts";
+import { readFlags } from "./flags.ts";
 import type { Mutant } from "./instrument.ts";
 import {
   type FileCounts,
@@ -33,7 +33,7 @@ The sources stay as they are.
 Stop it at any time with Ctrl-C. The same command goes on with the results in the file. With more
 --seconds it tries again what was not found.`;
 
-const { values } = parseArgs({
+const { values } = readFlags({
   options: {
     sample: { type: "string", default: "100" },
     seed: { type: "string", default: "1" },

@@ -1,8 +1,9 @@
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { basename } from "node:path";
-import { parseArgs, promisify } from "node:util";
+import { promisify } from "node:util";
 import { createComparison } from "./differing.ts";
+import { readFlags } from "./flags.ts";
 import { type HuntStep, runSteps } from "./steps.ts";
 
 const HELP = `npm run patches -- FILE... [FLAGS]
@@ -18,7 +19,7 @@ changed. If no promise is broken, the runs are compared with those of the cache 
   --seconds N  processor time for each patch (300)
   --workers N  how many to hunt at the same time (1)`;
 
-const { values, positionals: patches } = parseArgs({
+const { values, positionals: patches } = readFlags({
   allowPositionals: true,
   options: {
     compare: { type: "boolean", default: false },
