@@ -8,11 +8,12 @@ import { clearMeanwhile, deleteMeanwhile } from "./deleted-meanwhile.ts";
 import { createPick, type Errand } from "./errand.ts";
 import { answerLate } from "./late-answers.ts";
 import { askWithoutOne, countAtOnce } from "./many-at-once.ts";
+import { missLate, writeWhileLoading } from "./overtaken-loads.ts";
 import { tryAllCalls } from "./policy-limits.ts";
 import { followQuietly } from "./quiet-followers.ts";
 import { loseWrites, returnAlone, returnFromLoad } from "./returned-nodes.ts";
 import { endWithValue } from "./shortest-copies.ts";
-import { writeAhead } from "./writers-ahead.ts";
+import { writeAhead, writeBurst } from "./writers-ahead.ts";
 
 const ERRANDS_THERE = [
   answerLate,
@@ -51,6 +52,10 @@ const ALL = [
   tryAllCalls,
   tryAllCalls,
   writeAhead,
+  writeBurst,
+  writeWhileLoading,
+  writeWhileLoading,
+  missLate,
   askTheDying,
 ];
 

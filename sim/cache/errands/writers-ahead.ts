@@ -1,6 +1,6 @@
 /** A node writes whose wall clock is far ahead. The write may fail, and its error must say whether it may have happened. */
 import { messageOf } from "../../../src/errors.ts";
-import { IndeterminateError } from "../../../src/index.ts";
+import { DEFAULT_TIMING, IndeterminateError } from "../../../src/index.ts";
 import { createPick, endOf, type Errand, failKnown, FOREVER_MS, must } from "./errand.ts";
 import { withOwnCluster } from "./own-cluster.ts";
 import { aheadOf } from "./slow-nodes.ts";
@@ -16,6 +16,11 @@ export async function writeAhead(errand: Errand): Promise<void> {
   const clockOf = (node: string) => (node === "a" ? aheadOf(clock, byMs) : clock);
   await withOwnCluster(errand, { policy, clockOf }, async ({ caches }) => {
     const { error } = await endOf(caches[0].set("key", "ahead", FOREVER_MS));
+    const isTooFar = policy === "quorum" && byMs > DEFAULT_TIMING.stampAheadMs;
+    must(
+      isTooFar === (error !== null),
+      `under ${policy}, a write ${byMs} ms ahead ended with ${String(error)}`,
+    );
     if (error instanceof IndeterminateError) return;
     if (error !== null) failKnown(error);
     for (const cache of caches) {
@@ -26,5 +31,17 @@ export async function writeAhead(errand: Errand): Promise<void> {
         `a write ${byMs} ms ahead ${end}, and ${cache.self} found ${String(found)}`,
       );
     }
+  });
+}
+
+/** More writes than the time by which a timestamp may be ahead has milliseconds. */
+const BURST = DEFAULT_TIMING.stampAheadMs + 20;
+
+/** However many writes a node makes in one millisecond, none of them is ahead, and the last one stays. */
+export async function writeBurst(errand: Errand): Promise<void> {
+  await withOwnCluster(errand, { policy: "quorum" }, async ({ caches: [cache, other] }) => {
+    for (let count = 1; count <= BURST; count++) await cache.set("key", count, FOREVER_MS);
+    const found = await other.get<number>("key");
+    must(found === BURST, `the last of ${BURST} writes was confirmed, and a read found number ${found}`);
   });
 }

@@ -4,12 +4,12 @@ import type { Plan } from "../../contract/plan.ts";
 import { createAnswerWatch } from "./answered-requests.ts";
 import { createBallotWatch } from "./ballot-watch.ts";
 import { exemptsItself, noteBarrier } from "./barrier-watch.ts";
-import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
+import type { ClusterView, SeenNode } from "./cluster-view.ts";
 import { votesUninformed } from "./decisions.ts";
+import { createGivenVoteWatch } from "./given-votes.ts";
 import { ignoredTooEarly } from "./ignored-requests.ts";
 import { oversized } from "./message-sizes.ts";
 import { sparedTheNearest } from "./nearest-owners.ts";
-import { createOutdatedVoteWatch } from "./outdated-votes.ts";
 
 export function requestHooks(
   view: ClusterView,
@@ -20,8 +20,7 @@ export function requestHooks(
   const { id } = self;
   const answered = createAnswerWatch(id);
   const lookAtBallot = createBallotWatch();
-  const votes = createOutdatedVoteWatch(id);
-  const epochNow = (): number => ask(self, ({ members }) => members?.().configuration.epoch) ?? 0;
+  const votes = createGivenVoteWatch(self);
   return {
     heard(peer, request, epoch) {
       votes.heard(peer, request, epoch);
@@ -31,9 +30,7 @@ export function requestHooks(
       tell(lookAtBallot(peer, request) ?? votesUninformed(self) ?? exemptsItself(view, peer, request));
     },
     answers(peer, reply) {
-      tell(
-        answered.answers(peer, reply) ?? votes.answers(peer, reply, epochNow()) ?? oversized(id, reply, plan),
-      );
+      tell(answered.answers(peer, reply) ?? votes.answers(peer, reply) ?? oversized(id, reply, plan));
     },
     ignored: (peer, request) => tell(ignoredTooEarly(view, self, peer, request)),
     spared: (asked, others) => tell(sparedTheNearest(self, asked, others)),

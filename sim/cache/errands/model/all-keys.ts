@@ -3,7 +3,8 @@ import { type Cache, IndeterminateError } from "../../../../src/index.ts";
 import type { Draw } from "../../../kernel/draw.ts";
 import { failKnown, must } from "../errand.ts";
 import { disagreeing } from "./at-rest.ts";
-import { awaitCopies, newValue, type Trouble } from "./operations.ts";
+import type { Trouble } from "./key-call.ts";
+import { awaitCopies, newValue } from "./operations.ts";
 import { drawNode, partOf, requireFound, requireSafe, type Session, timed } from "./session.ts";
 
 const SHORT = { deadlineMs: 25 };
@@ -99,6 +100,8 @@ export async function listAll(session: Session, draw: Draw): Promise<void> {
       const page = await cache.listKeys({ ...options, from });
       keys.push(...page.keys);
       from = page.next;
+      // Nodes remember one list, and somebody else may want another one meanwhile.
+      if (draw.at(keys.length).uniform("other") < 0.3) await cache.listKeys({ namespace: "unused" });
     }
     return keys;
   });

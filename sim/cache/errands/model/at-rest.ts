@@ -79,6 +79,12 @@ export function busy({ world, cluster }: Session): string | null {
   });
 }
 
+/** The loads of a node are over, also those that nobody waits for. */
+export function loading({ cluster }: Session, node: string): string | null {
+  const loads = cluster.holdingsOf(node).find(({ name }) => name === "keys that are being loaded");
+  return loads?.level === 0 ? null : `${node} still loads`;
+}
+
 /** Each owner holds each value, though nobody reads it. */
 export function unrepaired(session: Session): string | null {
   const { world, cluster, model } = session;

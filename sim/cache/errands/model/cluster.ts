@@ -1,15 +1,18 @@
 /** The nodes of a drawn world, in one program. They share its clock, which the program can move for all of them at once. */
 import { type Clock, ms } from "@phyxius/clock";
 import { type Cache, createInMemoryNetwork, messageTypeOf } from "../../../../src/index.ts";
+import { createSnapshotFiles } from "../../../../src/durable/snapshot-file.ts";
 import { NO_HOOKS } from "../../../../src/hooks.ts";
 import type { CacheSetup } from "../../../../src/setup.ts";
 import type { InMemoryNetwork } from "../../../../src/transport/in-memory-transport.ts";
 import type { Transport } from "../../../../src/transport/transport.ts";
 import type { Gauge } from "../../../contract/accounts.ts";
+import { FileTree } from "../../../world/disks/file-tree.ts";
 import { createHoldings, type Holdings } from "../../holdings.ts";
+import { computerOf } from "../../simulated-computer.ts";
 import { type DiskProblem, MemoryDisk } from "../memory-disk.ts";
 import { type Shift, shifted } from "../slow-nodes.ts";
-import { setupOf, sizesOf, type World } from "./world.ts";
+import { BACKING_MS, setupOf, sizesOf, type World } from "./world.ts";
 
 /** After how many milliseconds each copy of a message leaves. No copy does if it is lost. */
 export type Weather = (from: string, to: string, type: string) => readonly number[];
@@ -31,6 +34,8 @@ export interface Cluster {
   restart(node: string, disk: "kept" | "lost"): Promise<void>;
   /** What the node holds only while something is under way. */
   holdingsOf(node: string): readonly Gauge[];
+  /** Starts a node that is a cluster of its own, and reads the same files. */
+  openAlone(): Promise<Cache>;
   stop(): Promise<void>;
 }
 
@@ -54,6 +59,14 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
   const network = createInMemoryNetwork({ nodes, clock, latencyMs: ms(world.latencyMs) });
   const running = new Map<string, Running>();
   const stopping: Promise<void>[] = [];
+  const alone: Cache[] = [];
+  const hooks = {
+    ...NO_HOOKS,
+    sizes: sizesOf(world),
+    files: createSnapshotFiles(computerOf(new FileTree(() => 0))),
+  };
+  const random = (): number => pick(PARTS) / PARTS;
+  const told = (how: CacheSetup["start"]): CacheSetup => (world.isStartTold ? { start: how } : {});
   const runningOf = (node: string): Running => running.get(node) as Running;
 
   function connect(node: string): Transport {
@@ -63,7 +76,8 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
       send(to, frame) {
         const type = messageTypeOf(frame) ?? "";
         if (world.losesInvalidations && type === "invalidate") return;
-        for (const delayMs of cluster.weather?.(node, to, type) ?? [0]) {
+        const usualMs = world.backsLate && type === "watch-reply" ? BACKING_MS : 0;
+        for (const delayMs of cluster.weather?.(node, to, type) ?? [usualMs]) {
           if (delayMs === 0) transport.send(to, frame);
           else void clock.sleep(ms(delayMs)).then(() => transport.send(to, frame));
         }
@@ -87,8 +101,8 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
       ...(disk !== null && { durability: "journal", disk }),
       transport,
       clock: shifted(clock, cluster.shift),
-      random: () => pick(PARTS) / PARTS,
-      hooks: { ...NO_HOOKS, sizes: sizesOf(world), holds: holdings.add },
+      random,
+      hooks: { ...hooks, holds: holdings.add },
     });
     running.set(node, { cache, disk, holdings });
   }
@@ -109,15 +123,22 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
         .members.map(({ id }) => id),
     restart(node, disk) {
       const journal = disk === "kept" ? runningOf(node).disk?.afterCrash(pick) : undefined;
-      return start(node, journal === undefined ? { start: "rejoin" } : {}, journal);
+      return start(node, journal === undefined ? told("rejoin") : {}, journal);
     },
     holdingsOf: (node) => runningOf(node).holdings.gauges(nodes.length),
+    async openAlone() {
+      const { policy, limits } = setupOf({ ...world, room: "ample" });
+      const cache = await open({ policy, limits, clock: shifted(clock, cluster.shift), random, hooks });
+      alone.push(cache);
+      return cache;
+    },
     async stop() {
-      await Promise.all([...stopping, ...[...running.values()].map(({ cache }) => cache.stop())]);
+      const caches = [...alone, ...[...running.values()].map(({ cache }) => cache)];
+      await Promise.all([...stopping, ...caches.map((cache) => cache.stop())]);
     },
   };
   await Promise.all(
-    nodes.map((node, place) => start(node, { start: "new", incarnation: world.lives[place] })),
+    nodes.map((node, place) => start(node, { ...told("new"), incarnation: world.lives[place] })),
   );
   return cluster;
 }

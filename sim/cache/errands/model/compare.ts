@@ -20,7 +20,7 @@ import { crowd, passLock, timeLeft } from "./one-key.ts";
 import { getCutOff, TTLS_MS, useKeys } from "./operations.ts";
 import { race } from "./race.ts";
 import { recover } from "./recovery.ts";
-import { drawNode, eventually, type Session } from "./session.ts";
+import { drawNode, eventually, partOf, type Session } from "./session.ts";
 import { drawWorld, type EventName, SLEEP_MS_MAX, STALE_MS, worldText } from "./world.ts";
 
 export const STEPS = 32;
@@ -83,6 +83,7 @@ export async function compareWithModel({ policy, clock, id, open = openCache }: 
     clock,
     namespaces: new Map(),
     happened: new Set(),
+    versions: new Map(),
     cutOff: null,
     sleptMs: 0,
     lastNumber: 0,
@@ -139,6 +140,17 @@ async function takeStep(session: Session, draw: Draw): Promise<readonly string[]
   return [];
 }
 
+/** Changes all keys, and then one key more often than a node with small sizes remembers. */
+async function changeMuch(session: Session, cache: Cache): Promise<readonly string[]> {
+  const { changesTold = 0 } = session.world.sizes;
+  const again = () => partOf(session, cache).set("often", 0, LAST_TTL_MS);
+  // Followers hear of the first change at once, and then rest for a moment.
+  await again();
+  const changed = await setAll(session, cache, LAST_TTL_MS);
+  for (let count = 0; count < 2 * changesTold; count++) await again();
+  return changed;
+}
+
 async function comeToRest(session: Session, draw: Draw, followers: Followers): Promise<void> {
   const { cluster } = session;
   session.trail.push("rest");
@@ -146,7 +158,7 @@ async function comeToRest(session: Session, draw: Draw, followers: Followers): P
   await eventually(session, () => unhealthy(session) ?? unrepaired(session));
   for (const node of cluster.members()) await getAll(session, cluster.cacheOf(node));
   await followers.begin();
-  const changed = await setAll(session, drawNode(session, draw), LAST_TTL_MS);
+  const changed = await changeMuch(session, drawNode(session, draw));
   await eventually(session, () => {
     const untold = followers.untold(changed);
     return untold === undefined ? null : `"${untold}" had changed, and a follower did not hear of it`;

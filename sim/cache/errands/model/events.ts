@@ -3,15 +3,18 @@ import { ms } from "@phyxius/clock";
 import type { Draw } from "../../../kernel/draw.ts";
 import { absence, cut, fullDisk, lateWrites } from "./absences.ts";
 import { getAll, getSome, listAll, setAll } from "./all-keys.ts";
+import { backup } from "./backup.ts";
 import { forget, fullRestart, loseJournal, powerLoss, restart } from "./crashes.ts";
 import { fill } from "./fill.ts";
 import { halfWrites } from "./half-writes.ts";
 import { listAgain } from "./listings.ts";
-import { lose, move, rivals } from "./members.ts";
+import { loseOne } from "./lost-message.ts";
+import { lose, move, newcomerForgets, rivals } from "./members.ts";
 import { TTLS_MS } from "./operations.ts";
 import { outage } from "./outage.ts";
 import { hasPrimary } from "./recovery.ts";
 import { drawNode, type Session, sparesOf, TAGS } from "./session.ts";
+import { twoForget } from "./two-forget.ts";
 import { type EventName, SLEEP_MS_MAX, STALE_MS } from "./world.ts";
 
 /** Resolves with what has happened, or with null if that cannot happen now. */
@@ -86,10 +89,14 @@ const EVENT: Readonly<Record<EventName, Event>> = {
   fullRestart,
   listAgain,
   rivals,
+  twoForget,
+  backup,
+  newcomerForgets,
+  loseOne,
 };
 
 /** Keys change in these. */
-const WRITING: ReadonlySet<EventName> = new Set(["move", "lose", "fill", "fullRestart"]);
+const WRITING: ReadonlySet<EventName> = new Set(["move", "lose", "fill", "fullRestart", "newcomerForgets"]);
 
 /** Resolves with the event of the world that has happened, or with null if none can. */
 async function happen(session: Session, draw: Draw): Promise<EventName | null> {

@@ -5,7 +5,8 @@ import type { Draw } from "../../../kernel/draw.ts";
 import { endOf, must } from "../errand.ts";
 import { useKeys } from "./operations.ts";
 import { cutOff, hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts";
-import { PATIENCE_MS, type Session, sparesOf } from "./session.ts";
+import { eventually, PATIENCE_MS, type Session, sparesOf } from "./session.ts";
+import { TIMING } from "./world.ts";
 
 type Change = Readonly<Partial<Record<"add" | "drain" | "remove", readonly string[]>>>;
 
@@ -100,5 +101,31 @@ export async function lose(session: Session, draw: Draw): Promise<string | null>
   await changeMembers(session, draw, { add, remove: [node] });
   await cluster.restart(node, "lost");
   await recoverFromCrash(session);
+  // If it joined before it knows that it is no member, it would count as one more that has lost its memory.
+  const isDone = (): boolean => cluster.cacheOf(node).getStateSnapshot().catchUp.isDone;
+  await eventually(session, () => (isDone() ? null : `${node} has not found out that it is no member`));
   return `${add[0] ?? "nobody"} takes the place of ${node}`;
+}
+
+/** A new member restarts empty, and at first reaches only a node that has missed its arrival. That one's word is not enough. */
+export async function newcomerForgets(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock, trail } = session;
+  const [newcomer] = sparesOf(session);
+  const isPossible = world.replication >= 3 && world.room !== "tight" && mayRestart(session);
+  if (newcomer === undefined || !isPossible || hasPrimary(session)) return null;
+  await recover(session);
+  const outdated = draw.pick("outdated", cluster.members().slice(1));
+  await cutOff(session, outdated);
+  await changeMembers(session, draw, { add: [newcomer] });
+  trail.push(`${newcomer} joins without ${outdated}, restarts empty, and reaches only ${outdated}`);
+  const pair = [newcomer, outdated];
+  cluster.weather = (from, to) => (pair.includes(from) === pair.includes(to) ? [0] : []);
+  cluster.network.heal();
+  await cluster.restart(newcomer, "lost");
+  await clock.sleep(ms(TIMING.repairMs));
+  const { isDone } = cluster.cacheOf(newcomer).getStateSnapshot().catchUp;
+  must(!isDone, `${newcomer} had lost its memory, and takes itself for caught up with ${outdated} alone`);
+  cluster.weather = null;
+  await recover(session);
+  return "all hear each other again";
 }

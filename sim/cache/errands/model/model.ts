@@ -4,8 +4,11 @@
  */
 
 export interface Entry {
-  readonly value: string;
+  /** Undefined if a loader has found that there is none. */
+  readonly value: string | undefined;
   readonly tags: readonly string[];
+  /** For how long after its end loads still return it. */
+  readonly staleMs: number;
   /** Until then every read finds it. */
   readonly sureUntilMs: number;
   /** From then on none does. */
@@ -20,11 +23,17 @@ export interface Span {
 
 export type Presence = "present" | "absent" | "either";
 
+type More = Partial<Pick<Entry, "tags" | "staleMs">>;
+
 export interface Model {
   entryOf(key: string): Entry | undefined;
   /** What an operation in that time may find. */
   presenceOf(key: string, span: Span): Presence;
-  write(key: string, value: string, ttlMs: number, span: Span, tags?: readonly string[]): void;
+  /** The same for a load, which also finds stale values, and that there is no value. */
+  keptOf(key: string, span: Span): Presence;
+  write(key: string, value: string | undefined, ttlMs: number, span: Span, more?: More): void;
+  /** An update has replaced the value, and kept everything else. */
+  replace(key: string, value: string): void;
   /** A touch has found the value. */
   extend(key: string, ttlMs: number, span: Span): void;
   delete(isMeant: (key: string, entry: Entry) => boolean): void;
@@ -35,23 +44,30 @@ export interface Model {
 /** @param earlyMs by how much a value with this time to live may end early */
 export function createModel(earlyMs: (ttlMs: number) => number): Model {
   const entries = new Map<string, Entry>();
-  const endsOf = (ttlMs: number, { fromMs, untilMs }: Span) => ({
-    sureUntilMs: ttlMs === Infinity ? Infinity : fromMs + ttlMs - earlyMs(ttlMs),
-    goneFromMs: untilMs + ttlMs + ROUNDED_MS,
+  /** @param lifeMs with the time in which the value is stale */
+  const endsOf = (lifeMs: number, staleMs: number, { fromMs, untilMs }: Span) => ({
+    sureUntilMs: lifeMs === Infinity ? Infinity : fromMs + lifeMs - staleMs - earlyMs(lifeMs),
+    goneFromMs: untilMs + lifeMs - staleMs + ROUNDED_MS,
   });
   return {
     entryOf: (key) => entries.get(key),
-    presenceOf(key, { fromMs, untilMs }) {
+    presenceOf(key, span) {
       const entry = entries.get(key);
-      if (entry === undefined || fromMs >= entry.goneFromMs) return "absent";
-      return untilMs < entry.sureUntilMs - ROUNDED_MS ? "present" : "either";
+      return entry?.value === undefined ? "absent" : presenceIn(entry, span, 0);
     },
-    write(key, value, ttlMs, span, tags = []) {
-      entries.set(key, { value, tags, ...endsOf(ttlMs, span) });
+    keptOf(key, span) {
+      const entry = entries.get(key);
+      return entry === undefined ? "absent" : presenceIn(entry, span, entry.staleMs);
+    },
+    write(key, value, ttlMs, span, { tags = [], staleMs = 0 } = {}) {
+      entries.set(key, { value, tags, staleMs, ...endsOf(ttlMs + staleMs, staleMs, span) });
+    },
+    replace(key, value) {
+      entries.set(key, { ...(entries.get(key) as Entry), value });
     },
     extend(key, ttlMs, span) {
       const entry = entries.get(key) as Entry;
-      const { sureUntilMs, goneFromMs } = endsOf(ttlMs, span);
+      const { sureUntilMs, goneFromMs } = endsOf(ttlMs, entry.staleMs, span);
       entries.set(key, {
         ...entry,
         sureUntilMs: Math.max(sureUntilMs, entry.sureUntilMs),
@@ -65,6 +81,11 @@ export function createModel(earlyMs: (ttlMs: number) => number): Model {
       for (const [key, entry] of entries) entries.set(key, { ...entry, goneFromMs: entry.goneFromMs + byMs });
     },
   };
+}
+
+function presenceIn(entry: Entry, { fromMs, untilMs }: Span, laterMs: number): Presence {
+  if (fromMs >= entry.goneFromMs + laterMs) return "absent";
+  return untilMs < entry.sureUntilMs + laterMs - ROUNDED_MS ? "present" : "either";
 }
 
 /** Clocks tell whole milliseconds. */

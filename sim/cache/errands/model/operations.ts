@@ -1,48 +1,12 @@
 /** What clients do to single keys of a cluster that is compared with a model. Each operation checks its answer, and tells the model. */
 import { ms } from "@phyxius/clock";
-import {
-  type Cache,
-  IndeterminateError,
-  type KeyedOperations,
-  UnavailableError,
-} from "../../../../src/index.ts";
+import { type Cache, IndeterminateError, UnavailableError } from "../../../../src/index.ts";
 import type { Draw } from "../../../kernel/draw.ts";
 import { endOf, must } from "../errand.ts";
-import { lookUpOrLoad } from "../ways-to-load.ts";
-import { countRecords } from "./at-rest.ts";
-import type { Span } from "./model.ts";
-import {
-  drawNode,
-  type Limit,
-  newName,
-  partOf,
-  requireFound,
-  requireSafe,
-  type Session,
-  TAGS,
-  timed,
-  valueText,
-} from "./session.ts";
-
-/** How a key is used while calls may fail. */
-export interface Trouble {
-  readonly limit: Limit;
-  /** Told that the key may have changed in a way that the model does not know. */
-  readonly doubt: (key: string) => void;
-}
-
-interface Call {
-  readonly session: Session;
-  readonly draw: Draw;
-  readonly cache: Cache;
-  readonly part: KeyedOperations;
-  readonly key: string;
-  /** What to write, which nobody else does. */
-  readonly value: string;
-  readonly ttlMs: number;
-  /** Null if every call must succeed. */
-  readonly trouble: Trouble | null;
-}
+import { ask, type Call, overwrite, readVersion, remove, set, type Trouble } from "./key-call.ts";
+import { getOrLoad, loadAnew } from "./loads.ts";
+import { drawNode, newName, partOf, requireFound, type Session, timed, valueText } from "./session.ts";
+import { BACKING_MS, DEFAULT_TTL_MS } from "./world.ts";
 
 /** Resolves with whether the key has another value now, or none any more. */
 type KeyOperation = (call: Call) => Promise<boolean>;
@@ -52,20 +16,6 @@ export const LASTING_MS = 60_000;
 const CUT_OFF_MS = 50;
 /** No node has this name. */
 const NO_VERSION = "1.nobody@1";
-
-function ask<Result>(
-  { session, trouble }: Call,
-  call: (limit: Limit) => Promise<Result>,
-): Promise<[Result, Span]> {
-  const limit = trouble?.limit ?? {};
-  return timed(session, () => call(limit), limit);
-}
-
-/** The answers so far do not say what the key holds. */
-function overwrite(call: Call): Promise<boolean> {
-  call.trouble?.doubt(call.key);
-  return set(call);
-}
 
 async function get(call: Call): Promise<boolean> {
   const { session, cache, part, key } = call;
@@ -78,24 +28,6 @@ async function peek({ session, cache, part, key }: Call): Promise<boolean> {
   const [hit, span] = await timed(session, async () => part.peek(key));
   if (hit !== undefined) requireFound(session, key, hit.value, span, `a peek at ${cache.self}`);
   return false;
-}
-
-/** Resolves with the version of the value. */
-async function readVersion(call: Call): Promise<string | null> {
-  const { session, cache, part, key } = call;
-  const [{ value, version }, span] = await ask(call, (limit) => part.read(key, limit));
-  requireFound(session, key, value, span, `a read at ${cache.self}`);
-  must((version === null) === (value === undefined), `a read gave ${valueText(value)} in version ${version}`);
-  return version;
-}
-
-async function set(call: Call): Promise<boolean> {
-  const { session, draw, part, key, value, ttlMs } = call;
-  const tags = TAGS.filter((tag) => session.world.events.includes("deleteTag") && draw.uniform(tag) < 0.5);
-  const [, span] = await ask(call, (limit) => part.set(key, value, ttlMs, { tags, ...limit }));
-  requireSafe(session, value);
-  session.model.write(key, value, ttlMs, span, tags);
-  return true;
 }
 
 async function compareAndSet(call: Call): Promise<boolean> {
@@ -115,23 +47,17 @@ async function compareAndSet(call: Call): Promise<boolean> {
   return swap.isSet;
 }
 
-async function remove(call: Call): Promise<boolean> {
-  const { session, part, key } = call;
-  const [, span] = await ask(call, (limit) => part.delete(key, limit));
-  const wasThere = session.model.presenceOf(key, span) === "present";
-  session.model.delete((other) => other === key);
-  return wasThere;
-}
-
 async function touch(call: Call): Promise<boolean> {
   const { session, cache, part, key, ttlMs } = call;
   const [isFound, span] = await ask(call, (limit) => part.touch(key, ttlMs, limit));
-  const presence = session.model.presenceOf(key, span);
+  const { model } = session;
+  // A touch extends a stale value too.
+  const presence = model.entryOf(key)?.value === undefined ? "absent" : model.keptOf(key, span);
   if (presence === "either") return overwrite(call);
   // A touch still finds a value whose tag was deleted.
   const isRight = isFound === (presence === "present") || (isFound && session.happened.has("deleteTag"));
   must(isRight, `"${key}" was ${presence}, and a touch at ${cache.self} said ${isFound}`);
-  if (presence === "present") session.model.extend(key, ttlMs, span);
+  if (presence === "present") model.extend(key, ttlMs, span);
   return false;
 }
 
@@ -147,42 +73,15 @@ async function remaining(call: Call): Promise<boolean> {
   return false;
 }
 
-function suspectsAnybody(cache: Cache): boolean {
-  return cache.getStateSnapshot().nodes.some(({ isSuspected }) => isSuspected);
-}
-
-async function getOrLoad(call: Call): Promise<boolean> {
-  const { session, draw, cache, part, key, value, ttlMs, trouble } = call;
-  const options = { ttlMs, waitForOthersMs: draw.pick("wait", [0, 100]), whenUnavailable: "fail" } as const;
-  const way = draw.int("way", 0, 1);
-  const [wasSuspicious, heldBefore] = [suspectsAnybody(cache), countRecords(session, key)];
-  // A load goes on when its caller has given up.
-  trouble?.doubt(key);
-  const [loaded, span] = await ask(call, (limit) =>
-    lookUpOrLoad(way, part, key, () => value, { ...options, ...limit }),
-  );
-  const found = loaded.status === "negative" ? undefined : loaded.value;
-  must(found !== undefined, `a load of "${key}" at ${cache.self} gave nothing`);
-  requireFound(session, key, found === value ? undefined : found, span, `a load at ${cache.self}`);
-  if (found !== value) return false;
-  // Where the old value had not ended for all owners, either may stay.
-  if (trouble !== null || session.model.presenceOf(key, span) === "either") return overwrite(call);
-  if (loaded.status === "loaded" && !loaded.isStored) {
-    // A node does not wait for owners that it suspects. And an owner that forgets what the load has met cannot order the two.
-    const isExcused = wasSuspicious || suspectsAnybody(cache) || countRecords(session, key) < heldBefore;
-    must(isExcused, `a load of "${key}" at ${cache.self} was not stored`);
-    return overwrite(call);
-  }
-  session.model.write(key, value, ttlMs, span);
-  return true;
-}
-
 async function update(call: Call): Promise<boolean> {
-  const { session, draw, cache, part, key, value, ttlMs } = call;
-  const isPlain = !session.world.events.includes("deleteTag");
-  if (session.world.policy !== "paxos" || !isPlain) return set(call);
+  const { session, draw, cache, part, key } = call;
+  const { world, model } = session;
+  if (world.policy !== "paxos") return set(call);
+  const way = draw.pick("update", ["replaces", "replaces", "keeps the time", "deletes"] as const);
+  const value = way === "deletes" ? undefined : call.value;
+  const ttlMs = way === "keeps the time" ? undefined : call.ttlMs;
   let found: unknown;
-  const change = (present: unknown): string => {
+  const change = (present: unknown): string | undefined => {
     found = present;
     return value;
   };
@@ -193,8 +92,11 @@ async function update(call: Call): Promise<boolean> {
   );
   requireFound(session, key, found, span, `an update at ${cache.self}`);
   must(written === value, `an update wrote ${valueText(value)}, and returned ${valueText(written)}`);
-  session.model.write(key, value, ttlMs, span);
-  return true;
+  const tags = found === undefined ? [] : (model.entryOf(key)?.tags ?? []);
+  if (value === undefined) model.delete((other) => other === key);
+  else if (ttlMs === undefined && found !== undefined) model.replace(key, value);
+  else model.write(key, value, ttlMs ?? DEFAULT_TTL_MS, span, { tags });
+  return value !== undefined || found !== undefined;
 }
 
 const OPERATIONS: Readonly<Record<string, KeyOperation>> = {
@@ -206,9 +108,10 @@ const OPERATIONS: Readonly<Record<string, KeyOperation>> = {
   touch,
   remaining,
   getOrLoad,
+  loadAnew,
   update,
 };
-const NAMES = ["get", "set", "set", ...Object.keys(OPERATIONS)];
+const NAMES = ["get", "set", "set", "loadAnew", ...Object.keys(OPERATIONS)];
 
 /** Owners confirm a near copy after the read that has made it. */
 export async function awaitCopies({ clock, world }: Session): Promise<void> {
@@ -251,9 +154,14 @@ export async function useKey(
   try {
     const hasChanged = await (OPERATIONS[name] as KeyOperation)(call);
     if (hasChanged && readsAround) await get(call);
+    if (!readsAround && trouble === null) await readVersion(call);
     if (hasChanged && isWatched && trouble === null) {
       const isNewer = (await readVersion(watching)) !== null || name === "delete";
       if (isNewer) await get(watching);
+      if (isNewer && session.world.backsLate) {
+        await session.clock.sleep(ms(BACKING_MS));
+        await Promise.all([get(call), get(watching)]);
+      }
     }
     return hasChanged;
   } catch (error) {

@@ -49,6 +49,8 @@ const SPREAD_MS = 90;
 const HURRY_MS = 25;
 /** Longer than all loads together. */
 const WAIT_MS = 450;
+/** Where room is short, owners would forget a deletion within this time if they did not wait for the load. */
+const LONG_LOAD_MS = 500;
 /** The time of a value may begin so long before its loader is called. */
 const BEFORE_LOADER_MS = 15;
 
@@ -102,9 +104,11 @@ export function judgeRace({
 export async function race(session: Session, draw: Draw): Promise<void> {
   const { world, clock, trail } = session;
   const key = newName(session, "race");
-  const [ttlMs, loadMs] = [draw.pick("ttl", [40, 600, 600]), draw.pick("load", [10, 70, 70])];
+  const ttlMs = draw.pick("ttl", [40, 600, 600]);
   const isHealthy = session.cutOff === null && unhealthy(session) === null;
   const waits = draw.uniform("waits") < 0.4 && isHealthy;
+  const isLong = world.room === "short" && !waits && draw.uniform("long") < 0.5;
+  const loadMs = isLong ? LONG_LOAD_MS : draw.pick("load", [10, 70, 70]);
   const kinds = Array.from({ length: draw.int("actors", 2, 5) }, (_, place) => {
     return draw.at(place).pick("kind", place === 0 ? KINDS.slice(0, KINDS.indexOf("set")) : KINDS);
   });

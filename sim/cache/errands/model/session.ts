@@ -18,6 +18,8 @@ export interface Session {
   readonly namespaces: Map<Cache, KeyedOperations>;
   /** The kinds of events that have happened. */
   readonly happened: Set<EventName>;
+  /** By key and version, the value that was read. A version identifies a write. */
+  readonly versions: Map<string, unknown>;
   /** The node that reaches no other. */
   cutOff: string | null;
   sleptMs: number;

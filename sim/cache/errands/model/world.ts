@@ -24,6 +24,10 @@ export const EVENTS = [
   "fullRestart",
   "listAgain",
   "rivals",
+  "twoForget",
+  "backup",
+  "newcomerForgets",
+  "loseOne",
 ] as const;
 export type EventName = (typeof EVENTS)[number];
 /** These need a node that is no member. */
@@ -34,12 +38,16 @@ const WITH_SPARE: ReadonlySet<EventName> = new Set([
   "lateWrites",
   "clear",
   "rivals",
+  "twoForget",
+  "newcomerForgets",
 ]);
 const WITH_JOURNAL: ReadonlySet<EventName> = new Set(["powerLoss", "loseJournal", "fullDisk", "fullRestart"]);
 
 /** The first node follows changes, and stays a member. */
 export const NODES = ["a", "b", "c", "d", "e", "f"] as const;
 
+export const DEFAULT_TTL_MS = 900;
+export const BACKING_MS = 25;
 export const STALE_MS = 120;
 /** With small sizes, owners forget a node with near copies that is silent for so long. */
 export const SILENCE_MS = 300;
@@ -82,6 +90,10 @@ export interface World {
   readonly hasNear: boolean;
   /** Nodes then find out by themselves that a near copy is outdated. */
   readonly losesInvalidations: boolean;
+  /** Owners confirm near copies late, so that something can come in between. */
+  readonly backsLate: boolean;
+  /** Whether nodes are told that they are new, or have forgotten something. Otherwise they find that out. */
+  readonly isStartTold: boolean;
   readonly followerCount: number;
   readonly room: Room;
   readonly sizes: Readonly<Record<string, number>>;
@@ -96,7 +108,7 @@ export interface World {
 
 export function drawWorld(policy: string, draw: Draw): World {
   const isSo = (name: string, share = 0.5): boolean => draw.uniform(name) < share;
-  const memberCount = draw.pick("members", [1, 2, 3, 3, 3, 3, 4, 4, 5]);
+  const memberCount = draw.pick("members", [1, 2, 3, 3, 3, 3, 4, 4, 5, 5]);
   const isLong = isSo("long", 0.07);
   const keyCount = isLong ? 8 : draw.pick("keys", [1, 3, 8]);
   const hasJournal = !isLong && isSo("journal", 0.4);
@@ -124,6 +136,8 @@ export function drawWorld(policy: string, draw: Draw): World {
     isHedged: (policy === "abd" || policy === "quorum") && isSo("hedged", 0.25),
     hasNear: isSo("near"),
     losesInvalidations: isSo("near") && isSo("invalidations"),
+    backsLate: isSo("near") && isSo("backing", 0.3),
+    isStartTold: hasJournal || isSo("told"),
     followerCount: draw.pick("followers", [1, 1, 1, 2]),
     room,
     sizes: isLong || isSo("usual", 0.125) ? {} : drawSizes(draw, keyCount),
@@ -138,7 +152,13 @@ export function drawWorld(policy: string, draw: Draw): World {
 function drawSizes(draw: Draw, keyCount: number): World["sizes"] {
   const small = Object.entries(SMALL_SIZES).filter(([name]) => draw.uniform(`small ${name}`) < 0.5);
   const sizes = Object.fromEntries(small.map(([name, { min, max }]) => [name, draw.int(name, min, max)]));
-  return { ...sizes, watcherSilenceMs: SILENCE_MS, changesTold: CHANGES_PER_KEY * keyCount };
+  const snapshotBytesPerPart = draw.int("snapshot", 10, 200);
+  return {
+    ...sizes,
+    snapshotBytesPerPart,
+    watcherSilenceMs: SILENCE_MS,
+    changesTold: CHANGES_PER_KEY * keyCount,
+  };
 }
 
 export function sizesOf({ sizes, room }: World): World["sizes"] {
@@ -152,6 +172,7 @@ export function setupOf(world: World): CacheSetup {
     members: world.nodes.slice(0, world.memberCount),
     replication: world.replication,
     ttlMode: world.isRelative ? "relative" : "absolute",
+    defaultTtlMs: DEFAULT_TTL_MS,
     timing: world.room === "ample" ? TIMING : { ...TIMING, graceMs: LONG_GRACE_MS },
     limits: {
       keyBytesMax: 64,
@@ -174,6 +195,8 @@ export function worldText(world: World): string {
     ...(world.isHedged ? ["hedged reads"] : []),
     ...(world.hasNear ? ["near copies"] : []),
     ...(world.losesInvalidations ? ["lost invalidations"] : []),
+    ...(world.backsLate ? ["late confirmations of copies"] : []),
+    ...(world.isStartTold ? [] : ["nodes that find out whether they are new"]),
     ...(world.room === "ample" ? [] : [`${world.room} room`]),
     ...(world.namespace === undefined ? [] : ["a namespace"]),
     ...(world.valueLength === 0 ? [] : ["long values"]),
