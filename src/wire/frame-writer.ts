@@ -22,6 +22,9 @@ export interface FrameWriter {
 }
 
 const SLAB_BYTES = 8192;
+/** From this length on, Node copies a text faster than a loop does. */
+const LONG_TEXT = 256;
+const WIDE_CHARACTER = /[\u0100-\uffff]/;
 const VARINT_BYTES_MAX = 8;
 const encoder = new TextEncoder();
 
@@ -63,6 +66,7 @@ class SlabWriter implements FrameWriter {
    */
   text(value: string): void {
     const { length } = value;
+    if (length >= LONG_TEXT) return this.longText(value);
     this.reserve(VARINT_BYTES_MAX + length);
     const before = this.position;
     this.varint(length * 2);
@@ -78,6 +82,14 @@ class SlabWriter implements FrameWriter {
       slab[position++] = unit;
     }
     this.position = position;
+  }
+
+  private longText(value: string): void {
+    if (WIDE_CHARACTER.test(value)) return this.utf8(value);
+    this.varint(value.length * 2);
+    this.reserve(value.length);
+    const { buffer, byteOffset } = this.slab;
+    this.position += Buffer.from(buffer, byteOffset + this.position, value.length).write(value, "latin1");
   }
 
   copy(bytes: Uint8Array): void {
