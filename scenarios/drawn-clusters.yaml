@@ -14,7 +14,7 @@ story: >
   Programs draw small clusters of their own, use them and disturb them. Every answer must be that of a model. While
   a majority of the owners works, every operation must succeed.
 
-weight: 50
+weight: 80
 
 cluster: { machines: 1, replication: 1 }
 

@@ -90,7 +90,9 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds): Sched
 
   function weightOf({ weight, newPerSecond }: Share): number {
     if (newPerSecond === null || !(meanNewPerSecond > 0)) return weight;
-    return weight * Math.min(NOVELTY_MAX, Math.max(NOVELTY_MIN, newPerSecond / meanNewPerSecond));
+    // Whoever gave a scenario more weight may know of something that transitions do not show.
+    const least = weight > 1 ? 1 : NOVELTY_MIN;
+    return weight * Math.min(NOVELTY_MAX, Math.max(least, newPerSecond / meanNewPerSecond));
   }
 
   /** Where its clock will be after one more run. So jobs of greater weight begin. */

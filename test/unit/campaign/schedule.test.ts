@@ -57,6 +57,11 @@ test("a job gets as much more time as its scenario has weight", () => {
   expect(other / one).toBeLessThan(4.5);
 });
 
+test("a job keeps its weight though it shows nothing new", () => {
+  const [one = 0, other = 0] = shareOut([fertile, { ...finished, weight: 8 }], 600_000);
+  expect(other).toBeGreaterThan(3 * one);
+});
+
 test("every job has had a run before any of them has had many", () => {
   const slow: Toy = { ...finished, msPerSeed: 300 };
   const times = shareOut(

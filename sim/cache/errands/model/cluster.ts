@@ -53,6 +53,11 @@ interface Running {
 }
 
 const PARTS = 1000;
+/** A copy is confirmed late, and withdrawn later still. */
+const LATE_BACKING_MS: Readonly<Record<string, number>> = {
+  "watch-reply": BACKING_MS,
+  invalidate: 2 * BACKING_MS,
+};
 
 export async function startCluster(world: World, { clock, pick, open }: ClusterOptions): Promise<Cluster> {
   const { nodes, syncMs } = world;
@@ -73,10 +78,12 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
     const transport = network.join(node);
     return {
       ...transport,
+      // This network knows how often a node has started, and a real one does not.
+      ...(!world.isStartTold && { starts: undefined }),
       send(to, frame) {
         const type = messageTypeOf(frame) ?? "";
         if (world.losesInvalidations && type === "invalidate") return;
-        const usualMs = world.backsLate && type === "watch-reply" ? BACKING_MS : 0;
+        const usualMs = world.backsLate ? (LATE_BACKING_MS[type] ?? 0) : 0;
         for (const delayMs of cluster.weather?.(node, to, type) ?? [usualMs]) {
           if (delayMs === 0) transport.send(to, frame);
           else void clock.sleep(ms(delayMs)).then(() => transport.send(to, frame));

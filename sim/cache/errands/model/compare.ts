@@ -112,6 +112,12 @@ function earlyMs({ world: { isRelative, latencyMs }, sleptMs }: Session, ttlMs: 
 async function takeSteps(session: Session, draws: Draw, followers: Followers): Promise<void> {
   const { world, clock, happened } = session;
   const steps = world.valueLength === 0 ? STEPS : LONG_STEPS;
+  // Calls wait for a cluster that starts. A follower would hear only later that everything may have changed.
+  if (!world.isStartTold) {
+    await useKeys(session, draws.at(0));
+    await recover(session);
+    if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  }
   for (let step = 1; step <= steps; step++) {
     await followers.begin();
     const changed = await takeStep(session, draws.at(step));

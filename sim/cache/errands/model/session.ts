@@ -75,7 +75,9 @@ export function sparesOf({ world, cluster }: Session): readonly string[] {
 
 /** A member that reaches the others. */
 export function drawNode(session: Session, draw: Draw): Cache {
-  return session.cluster.cacheOf(draw.pick("node", reachable(session)));
+  const [nodes, { favourite }] = [reachable(session), session.world];
+  const isFavoured = favourite !== null && nodes.includes(favourite) && draw.uniform("favoured") < 0.8;
+  return session.cluster.cacheOf(isFavoured ? favourite : draw.pick("node", nodes));
 }
 
 /** Where the keys are. */

@@ -94,6 +94,8 @@ export interface World {
   readonly backsLate: boolean;
   /** Whether nodes are told that they are new, or have forgotten something. Otherwise they find that out. */
   readonly isStartTold: boolean;
+  /** The node that clients use most, so that what it remembers of a key meets the next call. */
+  readonly favourite: string | null;
   readonly followerCount: number;
   readonly room: Room;
   readonly sizes: Readonly<Record<string, number>>;
@@ -116,6 +118,8 @@ export function drawWorld(policy: string, draw: Draw): World {
   const room = isLong ? "ample" : draw.pick<Room>("room", ["ample", "ample", "short", "short", "tight"]);
   const share = draw.pick("events", [0.25, 0.5]);
   const events = EVENTS.filter((name) => {
+    // With a spare, a single member is hardly ever alone.
+    if (memberCount === 1 && WITH_SPARE.has(name) && isSo("alone")) return false;
     if (name === "fill") return room === "tight";
     // What was cleared takes up room for as long as it would have lived.
     if (name === "clear" && room === "tight") return false;
@@ -138,6 +142,7 @@ export function drawWorld(policy: string, draw: Draw): World {
     losesInvalidations: isSo("near") && isSo("invalidations"),
     backsLate: isSo("near") && isSo("backing", 0.3),
     isStartTold: hasJournal || isSo("told"),
+    favourite: isSo("favourite", 0.4) ? draw.pick("favourite node", nodes) : null,
     followerCount: draw.pick("followers", [1, 1, 1, 2]),
     room,
     sizes: isLong || isSo("usual", 0.125) ? {} : drawSizes(draw, keyCount),
