@@ -6,6 +6,7 @@ import { disagreeing } from "./at-rest.ts";
 import type { Trouble } from "./key-call.ts";
 import { awaitCopies, newValue } from "./operations.ts";
 import { drawNode, partOf, requireFound, requireSafe, type Session, timed } from "./session.ts";
+import { skewMsOf } from "./world.ts";
 
 const SHORT = { deadlineMs: 25 };
 
@@ -94,6 +95,8 @@ export async function listAll(session: Session, draw: Draw): Promise<void> {
   // A node that has missed a change lists what it holds.
   const isRepaired = session.cutOff === null && disagreeing(session) === null;
   session.trail.push(`listKeys at ${cache.self}`);
+  const count = (): Promise<number> => cache.countKeys({ namespace: world.namespace });
+  const countBefore = isRepaired ? await count() : 0;
   const [listed, span] = await timed(session, async () => {
     const keys: string[] = [];
     for (let from: number | null = 0; from !== null;) {
@@ -112,4 +115,10 @@ export async function listAll(session: Session, draw: Draw): Promise<void> {
   if (!isRepaired) return;
   const gone = world.keys.find((key) => model.presenceOf(key, span) === "absent" && listed.includes(key));
   must(gone === undefined, `"${gone}" had no value, and was on a page of ${cache.self}`);
+  // Where owners disagree on the time, a value may have ended for the one that counts it, and not for one that lists it.
+  if (world.isRelative || skewMsOf(world) > 0) return;
+  // Values may end meanwhile.
+  const [{ size }, countAfter] = [new Set(listed), await count()];
+  const counted = `${cache.self} counted ${countBefore} keys, listed ${size}, and counted ${countAfter}`;
+  must(countBefore >= size && size >= countAfter, counted);
 }

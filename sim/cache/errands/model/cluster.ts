@@ -11,7 +11,7 @@ import { FileTree } from "../../../world/disks/file-tree.ts";
 import { createHoldings, type Holdings } from "../../holdings.ts";
 import { computerOf } from "../../simulated-computer.ts";
 import { type DiskProblem, MemoryDisk } from "../memory-disk.ts";
-import { type Shift, shifted } from "../slow-nodes.ts";
+import { aheadOf, type Shift, shifted } from "../slow-nodes.ts";
 import { BACKING_MS, setupOf, sizesOf, type World } from "./world.ts";
 
 /** After how many milliseconds each copy of a message leaves. No copy does if it is lost. */
@@ -107,7 +107,7 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
       ...own,
       ...(disk !== null && { durability: "journal", disk }),
       transport,
-      clock: shifted(clock, cluster.shift),
+      clock: aheadOf(shifted(clock, cluster.shift), world.aheadsMs[nodes.indexOf(node)] ?? 0),
       random,
       hooks: { ...hooks, holds: holdings.add },
     });
@@ -134,8 +134,15 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
     },
     holdingsOf: (node) => runningOf(node).holdings.gauges(nodes.length),
     async openAlone() {
-      const { policy, limits } = setupOf({ ...world, room: "ample" });
-      const cache = await open({ policy, limits, clock: shifted(clock, cluster.shift), random, hooks });
+      const { policy, limits, clockSkewMs } = setupOf({ ...world, room: "ample" });
+      const cache = await open({
+        policy,
+        limits,
+        clockSkewMs,
+        clock: shifted(clock, cluster.shift),
+        random,
+        hooks,
+      });
       alone.push(cache);
       return cache;
     },

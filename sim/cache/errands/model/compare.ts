@@ -21,7 +21,7 @@ import { getCutOff, TTLS_MS, useKeys } from "./operations.ts";
 import { race } from "./race.ts";
 import { recover } from "./recovery.ts";
 import { drawNode, eventually, partOf, type Session } from "./session.ts";
-import { drawWorld, type EventName, SLEEP_MS_MAX, STALE_MS, worldText } from "./world.ts";
+import { drawWorld, type EventName, skewMsOf, SLEEP_MS_MAX, STALE_MS, worldText } from "./world.ts";
 
 export const STEPS = 32;
 /** With long values, each step takes much time. */
@@ -86,6 +86,7 @@ export async function compareWithModel({ policy, clock, id, open = openCache }: 
     versions: new Map(),
     cutOff: null,
     sleptMs: 0,
+    setBackMs: 0,
     lastNumber: 0,
     lastToken: 0,
     trail: [],
@@ -104,9 +105,12 @@ export async function compareWithModel({ policy, clock, id, open = openCache }: 
 }
 
 /** Each transfer takes its time and four thousandths of the time since the last message off a relative time to live, and a record may move often. */
-function earlyMs({ world: { isRelative, latencyMs }, sleptMs }: Session, ttlMs: number): number {
+function earlyMs({ world, sleptMs }: Session, ttlMs: number): number {
+  const { isRelative, latencyMs } = world;
   const transfers = 10;
-  return isRelative ? transfers * (latencyMs + 1 + 0.004 * (ttlMs + Math.min(sleptMs, SLEEP_MS_MAX))) : 0;
+  return isRelative
+    ? transfers * (latencyMs + 1 + 0.004 * (ttlMs + Math.min(sleptMs, SLEEP_MS_MAX)))
+    : 2 * skewMsOf(world);
 }
 
 async function takeSteps(session: Session, draws: Draw, followers: Followers): Promise<void> {

@@ -63,6 +63,9 @@ export async function powerLoss(session: Session): Promise<string | null> {
 export async function fullRestart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock } = session;
   if (hasPrimary(session) || !mayRestart(session) || world.room === "tight") return null;
+  // Under `paxos`, a read must write if an owner has only a copy. Nothing here writes generations anew.
+  const hasGenerations = session.happened.has("clear") || session.happened.has("deleteTag");
+  if (world.policy === "paxos" && hasGenerations) return null;
   await recover(session);
   await setAll(session, drawNode(session, draw), Infinity);
   await clock.sleep(ms(NOTED_MS));

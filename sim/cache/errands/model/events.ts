@@ -5,6 +5,7 @@ import { absence, cut, fullDisk, lateWrites } from "./absences.ts";
 import { getAll, getSome, listAll, setAll } from "./all-keys.ts";
 import { backup } from "./backup.ts";
 import { forget, fullRestart, loseJournal, powerLoss, restart } from "./crashes.ts";
+import { runOut } from "./deadlines.ts";
 import { fill } from "./fill.ts";
 import { halfWrites } from "./half-writes.ts";
 import { listAgain } from "./listings.ts";
@@ -30,12 +31,17 @@ async function sleep(session: Session, draw: Draw): Promise<string> {
   return `all sleep for ${sleptMs} ms`;
 }
 
+/** Of all steps together. Nodes keep ended records so much longer. */
+const SET_BACK_MS_MAX = 2500;
+
 async function setBack(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, model, happened } = session;
   // Under `quorum`, a node that has not looked at its clock between two steps knows only their sum.
   const isUncounted = cluster.shift.wallMs !== cluster.shift.monoMs;
-  if (happened.has("setBack") || (world.policy === "quorum" && isUncounted)) return null;
-  const byMs = draw.pick("by", [100, 2500, 2500]);
+  if (world.policy === "quorum" && (isUncounted || happened.has("setBack"))) return null;
+  const byMs = draw.pick("by", [100, 1200, 1200, SET_BACK_MS_MAX]);
+  if (session.setBackMs + byMs > SET_BACK_MS_MAX) return null;
+  session.setBackMs += byMs;
   cluster.shift.wallMs -= byMs;
   if (!world.isRelative) model.delay(byMs);
   return `all wall clocks are set back by ${byMs} ms`;
@@ -93,6 +99,7 @@ const EVENT: Readonly<Record<EventName, Event>> = {
   backup,
   newcomerForgets,
   loseOne,
+  runOut,
 };
 
 /** Keys change in these. */

@@ -8,7 +8,7 @@ import { recover } from "./recovery.ts";
 import { drawNode, eventually, newName, partOf, type Session, timed } from "./session.ts";
 import { TIMING } from "./world.ts";
 
-const OF_OPERATIONS = /^(read|store|policy)(-reply)?$/;
+export const OF_OPERATIONS = /^(read|store|policy)(-reply)?$/;
 /** No operation takes more, with those for its namespace. */
 const ROUND_TRIPS_MAX = 6;
 const SPARE_MS = 3;

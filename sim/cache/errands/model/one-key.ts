@@ -1,12 +1,15 @@
 /** Several clients of a cluster that is compared with a model meet at one key, which no other step uses. */
+import { ms } from "@phyxius/clock";
+import type { KeyedOperations } from "../../../../src/index.ts";
 import type { Draw } from "../../../kernel/draw.ts";
-import { must } from "../errand.ts";
+import { failKnown, must } from "../errand.ts";
 import { unhealthy } from "./at-rest.ts";
 import { hasPrimary } from "./recovery.ts";
 import { drawNode, newName, partOf, type Session } from "./session.ts";
 
 /** Longer than these steps take. */
 export const KEPT_MS = 3000;
+const READERS = 8;
 /** Their sums are exact. */
 const STEPS = [1, -3, 0.5, -0.25, 1e12];
 
@@ -21,6 +24,19 @@ export async function passLock(session: Session, draw: Draw): Promise<void> {
   session.lastToken = token;
   must((await other.lock("lock")) === undefined, `${other.self} got the lock that ${holder.self} held`);
   await lock?.release();
+}
+
+/** Reads overlap, and may share their questions. Those that have time get an answer, though others give up. */
+async function readTogether(session: Session, draw: Draw, part: KeyedOperations, key: string): Promise<void> {
+  const { clock, world } = session;
+  if (world.latencyMs === 0) return;
+  const reads = Array.from({ length: READERS }, async (_, place) => {
+    await clock.sleep(ms(draw.at(place).int("after", 0, 4 * world.latencyMs)));
+    const deadlineMs = draw.at(place).int("deadline", -3, 4 * world.latencyMs);
+    if (deadlineMs > 0) await part.read(key, { deadlineMs }).catch(failKnown);
+    else must((await part.read(key)).value !== undefined, `one of several reads did not find "${key}"`);
+  });
+  await Promise.all(reads);
 }
 
 /** Many calls go through one node at once. All must succeed, one compare-and-set wins, and the node counts each call. */
@@ -41,6 +57,7 @@ export async function crowd(session: Session, draw: Draw): Promise<void> {
     else must(await part.touch(key, KEPT_MS), `a touch did not find "${key}"`);
   });
   await Promise.all(calls);
+  await readTogether(session, draw.at("reads"), part, key);
   await part.delete(key);
   const steps = policy === "paxos" ? callers.map((place) => draw.at(place).pick("by", STEPS)) : [];
   await Promise.all(steps.map((by) => part.increment(key, by, KEPT_MS)));

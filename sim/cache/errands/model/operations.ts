@@ -170,10 +170,20 @@ export async function useKey(
   }
 }
 
-/** Some keys get an operation each, at the same time. Resolves with those that have changed. */
+/** Some keys get one operation each or several, at the same time. Resolves with those that have changed. */
 export async function useKeys(session: Session, draw: Draw): Promise<readonly string[]> {
   const keys = draw.shuffle("keys", session.world.keys).slice(0, draw.pick("count", [1, 3, 8]));
-  const changed = await Promise.all(keys.map((key) => useKey(session, draw.at(key), key, null)));
+  // Near copies need time between two calls.
+  const times = session.world.hasNear ? 1 : draw.pick("times", [1, 3]);
+  const changed = await Promise.all(
+    keys.map(async (key) => {
+      let hasChanged = false;
+      for (let time = 1; time <= times; time++) {
+        hasChanged = (await useKey(session, draw.at(key).at(time), key, null)) || hasChanged;
+      }
+      return hasChanged;
+    }),
+  );
   return keys.filter((_key, place) => changed[place]);
 }
 

@@ -7,6 +7,7 @@ import { load } from "../ways-to-load.ts";
 import { unhealthy } from "./at-rest.ts";
 import type { Span } from "./model.ts";
 import { drawNode, newName, nowMs, partOf, type Session, timed } from "./session.ts";
+import { skewMsOf } from "./world.ts";
 
 /** A call of the loader, a write, or a call that returned a value. */
 export interface Act extends Span {
@@ -21,6 +22,8 @@ export interface Act extends Span {
 
 export interface Race {
   readonly ttlMs: number;
+  /** By how much a value may end early because clocks differ. */
+  readonly earlyMs?: number;
   /** Whether nodes wait for the loads of others, and find their values afterwards. */
   readonly isOnce: boolean;
   readonly hasNear: boolean;
@@ -57,6 +60,7 @@ const BEFORE_LOADER_MS = 15;
 /** Returns what is wrong, or null. */
 export function judgeRace({
   ttlMs,
+  earlyMs = 0,
   isOnce,
   hasNear,
   isHealthy,
@@ -86,7 +90,7 @@ export function judgeRace({
     if (writes.some(({ fromMs }) => fromMs <= second.fromMs)) continue;
     const first = loads.slice(0, place).find(({ node, fromMs, untilMs }) => {
       if (!isHealthy && untilMs <= second.fromMs) return false;
-      return (isOnce || node === second.node) && second.fromMs < fromMs + ttlMs - BEFORE_LOADER_MS;
+      return (isOnce || node === second.node) && second.fromMs < fromMs + ttlMs - earlyMs - BEFORE_LOADER_MS;
     });
     if (first === undefined) continue;
     // What another load has stored meanwhile may have replaced a deletion, even if it has ended already.
@@ -120,6 +124,7 @@ export async function race(session: Session, draw: Draw): Promise<void> {
   };
   const seen: Race = {
     ttlMs,
+    earlyMs: 2 * skewMsOf(world),
     isOnce: waits && ttlMs > loadMs + SPREAD_MS,
     hasNear: world.hasNear,
     isHealthy,

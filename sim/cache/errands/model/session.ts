@@ -23,6 +23,7 @@ export interface Session {
   /** The node that reaches no other. */
   cutOff: string | null;
   sleptMs: number;
+  setBackMs: number;
   /** Numbers values and keys that nobody has used before. */
   lastNumber: number;
   /** That of the last holder of the lock. */

@@ -28,6 +28,7 @@ export const EVENTS = [
   "backup",
   "newcomerForgets",
   "loseOne",
+  "runOut",
 ] as const;
 export type EventName = (typeof EVENTS)[number];
 /** These need a node that is no member. */
@@ -48,6 +49,7 @@ export const NODES = ["a", "b", "c", "d", "e", "f"] as const;
 
 export const DEFAULT_TTL_MS = 900;
 export const BACKING_MS = 25;
+const SKEW_MS = 10;
 export const STALE_MS = 120;
 /** With small sizes, owners forget a node with near copies that is silent for so long. */
 export const SILENCE_MS = 300;
@@ -86,6 +88,8 @@ export interface World {
   /** How long a sync of a journal takes. Null without journals. */
   readonly syncMs: number | null;
   readonly isRelative: boolean;
+  /** By how much the wall clock of each node is ahead. */
+  readonly aheadsMs: readonly number[];
   readonly isHedged: boolean;
   readonly hasNear: boolean;
   /** Nodes then find out by themselves that a near copy is outdated. */
@@ -137,6 +141,7 @@ export function drawWorld(policy: string, draw: Draw): World {
     latencyMs: draw.int("latency", 0, 2),
     syncMs: hasJournal ? draw.int("sync", 0, 3) : null,
     isRelative: !hasJournal && isSo("relative", 0.3),
+    aheadsMs: nodes.map((node) => (isSo("skew", 0.3) ? draw.pick(`ahead ${node}`, [0, SKEW_MS]) : 0)),
     isHedged: (policy === "abd" || policy === "quorum") && isSo("hedged", 0.25),
     hasNear: isSo("near"),
     losesInvalidations: isSo("near") && isSo("invalidations"),
@@ -166,6 +171,10 @@ function drawSizes(draw: Draw, keyCount: number): World["sizes"] {
   };
 }
 
+export function skewMsOf({ aheadsMs }: World): number {
+  return Math.max(...aheadsMs);
+}
+
 export function sizesOf({ sizes, room }: World): World["sizes"] {
   return room === "short" ? { ...sizes, shortPercent: ALWAYS_SHORT_PERCENT } : sizes;
 }
@@ -177,6 +186,7 @@ export function setupOf(world: World): CacheSetup {
     members: world.nodes.slice(0, world.memberCount),
     replication: world.replication,
     ttlMode: world.isRelative ? "relative" : "absolute",
+    clockSkewMs: skewMsOf(world),
     defaultTtlMs: DEFAULT_TTL_MS,
     timing: world.room === "ample" ? TIMING : { ...TIMING, graceMs: LONG_GRACE_MS },
     limits: {
@@ -197,6 +207,7 @@ export function worldText(world: World): string {
     `latency ${world.latencyMs} ms`,
     ...(world.syncMs === null ? [] : [`journals that sync in ${world.syncMs} ms`]),
     ...(world.isRelative ? ["relative times"] : []),
+    ...(skewMsOf(world) === 0 ? [] : [`clocks ahead by ${world.aheadsMs.join("/")} ms`]),
     ...(world.isHedged ? ["hedged reads"] : []),
     ...(world.hasNear ? ["near copies"] : []),
     ...(world.losesInvalidations ? ["lost invalidations"] : []),
