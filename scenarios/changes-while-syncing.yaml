@@ -37,7 +37,7 @@ changes:
   - { add: [s2], drain: [n2], at: 1s, when: { receives: [store, policy], number: 1..4, within: 300ms } }
 
 faults:
-  - { kind: slow-disk, factor: 20..200, count: 2..6, between: 900ms..2s, lasts: 200ms..800ms }
+  - { kind: slow-disk, factor: 20..200, count: 0..8, between: 900ms..2s, lasts: 200ms..800ms }
   - { kind: slow-link, factor: 10..100, count: 0..3, between: 1s..1600ms, lasts: 50ms..400ms }
 
 phases: { safety: 2500ms, settle: 5s, audit: 1200ms }

@@ -23,6 +23,8 @@ export interface JsonSchema {
   readonly propertyNames?: JsonSchema;
   readonly anyOf?: readonly JsonSchema[];
   readonly oneOf?: readonly JsonSchema[];
+  readonly allOf?: readonly { readonly $ref?: string }[];
+  readonly definitions?: Readonly<Record<string, JsonSchema>>;
 }
 
 export interface Trial {
@@ -38,7 +40,8 @@ export function trials(root: JsonSchema): Generator<Trial> {
   const seen = new Set<string>();
   return of(root, "", (value) => value);
 
-  function* of(schema: JsonSchema, path: string, place: (value: unknown) => unknown): Generator<Trial> {
+  function* of(given: JsonSchema, path: string, place: (value: unknown) => unknown): Generator<Trial> {
+    const schema = root.definitions?.[given.allOf?.[0]?.$ref?.split("/").at(-1) ?? ""] ?? given;
     const text = JSON.stringify(schema, (name, part: unknown) => (NOTES.has(name) ? undefined : part));
     const isKnown = seen.has(text);
     const usual = [sampleOf(schema), ...namedBy(schema)];

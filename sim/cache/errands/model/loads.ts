@@ -45,7 +45,7 @@ export async function getOrLoad(call: Call): Promise<boolean> {
   );
   const what = `a load of "${key}" at ${cache.self}`;
   const isStale = loaded.status === "stale";
-  if (isStale || calls === 0) requireKept(call, loaded as Loaded<string>, answered);
+  if (isStale || calls === 0) requireKept(call, loaded, answered);
   else {
     must(model.keptOf(key, answered) !== "present", `${what} asked the source for what the cache had`);
     const found = loaded.status === "loaded" ? loaded.value : undefined;

@@ -118,8 +118,8 @@ export async function newcomerForgets(session: Session, draw: Draw): Promise<str
   await cutOff(session, outdated);
   await changeMembers(session, draw, { add: [newcomer] });
   trail.push(`${newcomer} joins without ${outdated}, restarts empty, and reaches only ${outdated}`);
-  const pair = [newcomer, outdated];
-  cluster.weather = (from, to) => (pair.includes(from) === pair.includes(to) ? [0] : []);
+  const pair = new Set([newcomer, outdated]);
+  cluster.weather = (from, to) => (pair.has(from) === pair.has(to) ? [0] : []);
   cluster.network.heal();
   await cluster.restart(newcomer, "lost");
   await clock.sleep(ms(TIMING.repairMs));
