@@ -71,7 +71,9 @@ describe("changes of members", () => {
         "  - { drain: [n4], meanwhile: 5ms }\n",
     );
     expect(plan.changes?.[1]?.when).toEqual({ sends: ["pull"], number: 1, withinMs: 2000 });
-    expect(changesText(plan.changes ?? [])[1]).toContain("once any machine has sent pull, or else after 2000 ms");
+    expect(changesText(plan.changes ?? [])[1]).toContain(
+      "once any machine has sent pull, or else after 2000 ms",
+    );
 
     const { events } = await replayCache(plan);
     const pull = events.find(
