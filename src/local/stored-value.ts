@@ -37,8 +37,8 @@ export function isValue(text: string | null): text is string {
 }
 
 /** Whether it is to be loaded anew by now: a get finds nothing then. */
-export function isStale({ value, expireAtMs }: CacheRecord, nowMs: number): boolean {
-  return value !== null && !isPlain(value) && nowMs >= expireAtMs - decodeStored(value).staleMs;
+export function isStale({ value }: CacheRecord, remainingMs: number): boolean {
+  return value !== null && !isPlain(value) && remainingMs <= decodeStored(value).staleMs;
 }
 
 export function encodeStored({ json, staleMs, tags }: StoredValue): string {

@@ -136,7 +136,7 @@ export function createClientOperations(
       missed(operation);
       return { status: "negative" };
     }
-    if (staleMs > 0 && expireAtMs !== undefined && ttl.nowMs() >= expireAtMs - staleMs) {
+    if (staleMs > 0 && expireAtMs !== undefined && ttl.remainingMs({ expireAtMs }) <= staleMs) {
       if (!acceptStale) {
         missed(operation);
         return { status: "miss" };

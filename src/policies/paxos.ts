@@ -147,7 +147,7 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
 
   function updated<Result>(operation: PendingOperation, change: ChangeValue<Result>): Decide<Result> {
     return (held, { counter }) => {
-      const there = isLive(held) && !isStale(held, ttl.nowMs()) ? held : null;
+      const there = isLive(held) && !isStale(held, ttl.remainingMs(held)) ? held : null;
       const leftMs = there === null ? 0 : ttl.remainingMs(there);
       const version = there === null ? null : lastChange(there);
       const { value, ttlMs, keepsEnd, result } = change(there?.value ?? null, counter, leftMs, version);
@@ -172,7 +172,7 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
     const there = isLive(held) ? held : null;
     const found = there === null ? null : formatVersion(lastChange(there));
     // Whoever has looked found nothing if the value is stale.
-    const isNothing = there === null || isStale(there, ttl.nowMs());
+    const isNothing = there === null || isStale(there, ttl.remainingMs(there));
     if (found === expected || (expected === null && isNothing)) {
       return { next: next(), result: { isSet: true, version: formatVersion(version), value: null } };
     }

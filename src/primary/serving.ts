@@ -208,7 +208,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     // A touch that came while the value was loaded has left the one that was met.
     if (kind === "fill" && isMet && expected !== null && counterIn(expected) >= touched) return null;
     // Whoever has looked found nothing if the value is stale.
-    const isNothing = kind === "swap" && isFound && isStale(held, ttl.nowMs());
+    const isNothing = kind === "swap" && isFound && isStale(held, ttl.remainingMs(held));
     if (isNothing && expected === null) return null;
     return { outcome: "differs", version: isNothing ? null : version };
   }
