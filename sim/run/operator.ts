@@ -25,6 +25,8 @@ export interface OperatedMachines {
  * change that is made `meanwhile` does not wait for them. The operator asks one machine after the other until
  * one reports success. So if a change is still open at the end of a run, the system was unable to make it.
  *
+ * With `when`, the operator first waits for a step of the protocol.
+ *
  * Some operators ask only once, and give up after a while (`givesUpMs`). What they have begun is the system's business then.
  */
 export function startOperator(

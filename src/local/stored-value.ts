@@ -36,7 +36,7 @@ export function isValue(text: string | null): text is string {
   return text !== null && (isPlain(text) || decodeStored(text).json !== null);
 }
 
-/** Whether it is to be loaded anew by now: a get finds nothing then. */
+/** Whether a get finds nothing, and a load refreshes it. @param remainingMs as the node's `TtlClock` tells it */
 export function isStale({ value }: CacheRecord, remainingMs: number): boolean {
   return value !== null && !isPlain(value) && remainingMs <= decodeStored(value).staleMs;
 }
