@@ -12,8 +12,10 @@ const STALES_MS = [0, 0, 400, 60_000, 60_000];
 const BRIEF_TTLS_MS = [20, 20, 150];
 const NOTHING_SHARE = 0.25;
 
-function suspectsAnybody(cache: Cache): boolean {
-  return cache.getStateSnapshot().nodes.some(({ isSuspected }) => isSuspected);
+/** A load waits neither for owners that its node suspects, nor for that node to catch up. */
+function mayGiveUp(cache: Cache): boolean {
+  const { nodes, catchUp } = cache.getStateSnapshot();
+  return !catchUp.isDone || nodes.some(({ isSuspected }) => isSuspected);
 }
 
 /** Checks the answer of a load that has found something in the cache. */
@@ -35,7 +37,7 @@ export async function getOrLoad(call: Call): Promise<boolean> {
   const negativeTtlMs = draw.pick("negative", [150, 60_000]);
   const waitForOthersMs = draw.pick("wait", [0, 100]);
   const options = { ttlMs, staleMs, negativeTtlMs, tags, waitForOthersMs, whenUnavailable: "fail" } as const;
-  const [wasSuspicious, heldBefore] = [suspectsAnybody(cache), countRecords(session, key)];
+  const [wasImpatient, heldBefore] = [mayGiveUp(cache), countRecords(session, key)];
   let calls = 0;
   const loader = (): string | undefined => (calls++, value);
   // A load goes on when its caller has given up.
@@ -58,8 +60,8 @@ export async function getOrLoad(call: Call): Promise<boolean> {
   const span = { ...answered, untilMs: nowMs(session) };
   // Where the old value had not ended for all owners, either may stay.
   if (model.keptOf(key, span) === "either") return overwrite(call);
-  // A node does not wait for owners that it suspects. And an owner that forgets what the load has met cannot order the two.
-  const isExcused = wasSuspicious || suspectsAnybody(cache) || countRecords(session, key) < heldBefore;
+  // An owner that forgets what the load has met cannot order the two.
+  const isExcused = wasImpatient || mayGiveUp(cache) || countRecords(session, key) < heldBefore;
   const isStored = loaded.status === "loaded" ? loaded.isStored : !isExcused;
   must(isStored || isExcused, `${what} was not stored`);
   if (!isStored) return overwrite(call);
