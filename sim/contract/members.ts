@@ -98,3 +98,10 @@ export function withMembers(plan: Plan, latest: KnownMembers | null): Plan {
   const remove = first.filter((machine) => !latest.members.includes(machine));
   return { ...plan, changes: [{ atMs: 0, add, remove }] };
 }
+
+/** For example "add s1, remove n2". */
+export function nameOf(change: MembersChange): string {
+  return (["add", "drain", "remove"] as const)
+    .flatMap((verb) => (change[verb].length === 0 ? [] : [`${verb} ${change[verb].join(" ")}`]))
+    .join(", ");
+}

@@ -1,24 +1,9 @@
 import { backgroundCause } from "../kernel/cause.ts";
 import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
-import { changeOf, type MembersChange } from "../contract/members.ts";
 import type { Plan } from "../contract/plan.ts";
-import type { SystemNode } from "../contract/system.ts";
 import { stepOf } from "../world/faults/when.ts";
 import type { Moments } from "../world/moments.ts";
-
-type PlanChange = NonNullable<Plan["changes"]>[number];
-
-/** How long the operator waits for an answer before it asks another machine. */
-const PATIENCE_MS = 3000;
-/** How long the operator waits after a failure before it asks the next machine. */
-const RETRY_MS = 250;
-
-/** What the operator needs from the machines. */
-export interface OperatedMachines {
-  /** Whom to ask on a machine, or null while the machine is down. */
-  node(machine: string): Pick<SystemNode, "administer" | "members"> | null;
-  enter(machine: string, work: () => void): void;
-}
+import { labelOf, makeChange, type OperatedMachines, type PlanChange } from "./make-change.ts";
 
 /**
  * Makes the changes of a plan one after the other, each at its time or when those before are complete. Only a
@@ -36,7 +21,7 @@ export function startOperator(
   machines: OperatedMachines,
 ): void {
   const changes = plan.changes ?? [];
-  const order = plan.cluster.machines;
+  const operated = { kernel, order: plan.cluster.machines, machines };
   const healUs = Math.round(plan.phases.healMs * 1000);
   let begun = 0;
   let completed = 0;
@@ -51,7 +36,9 @@ export function startOperator(
     if (planned === undefined) return;
     const atUs = Math.min(Math.round(planned.atMs * 1000) + lateUs, Math.max(healUs, kernel.nowUs));
     const begin = (waitedUs: number): void => {
-      make(planned, atUs + waitedUs);
+      makeChange(operated, planned, atUs + waitedUs, () => {
+        if (++completed === begun) goOn();
+      });
       if (changes[begun]?.meanwhile === true) goOn(lateUs + waitedUs);
     };
     if (planned.when === undefined) begin(0);
@@ -83,63 +70,5 @@ export function startOperator(
     });
   }
 
-  function make(planned: PlanChange, fromUs: number): void {
-    const change = changeOf(planned);
-    const { asks, givesUpMs } = planned;
-    const inTurn =
-      asks === undefined ? order : [...order.slice(order.indexOf(asks)), ...order].slice(0, order.length);
-    const label = labelOf(planned);
-    let attempt = 0;
-
-    function schedule(atUs: number): void {
-      const cause = backgroundCause(`${label}/${++attempt}`);
-      kernel.schedule(Math.max(atUs, kernel.nowUs), cause.hash, WORLD_LANE, cause, ask);
-    }
-
-    function ask(): void {
-      const up = inTurn.filter((machine) => machines.node(machine) !== null);
-      const machine = up[(attempt - 1) % Math.max(1, up.length)];
-      const node = machine === undefined ? null : machines.node(machine);
-      if (machine === undefined || node?.administer === undefined) {
-        schedule(kernel.nowUs + RETRY_MS * 1000);
-        return;
-      }
-      const isLast = givesUpMs !== undefined && node.members !== undefined;
-      let isOver = false;
-      const over = (isDone: boolean, problem: string | null): void => {
-        if (isOver) return;
-        isOver = true;
-        kernel.cancel(givesUp);
-        if (kernel.isTracing) kernel.trace("operator.return", machine, { ...change, isDone, problem });
-        if (!isDone && !isLast) schedule(kernel.nowUs + RETRY_MS * 1000);
-        else if (++completed === begun) goOn();
-      };
-      const { cause } = kernel;
-      const givesUp = kernel.schedule(kernel.nowUs + PATIENCE_MS * 1000, 0, WORLD_LANE, cause, () =>
-        over(false, "no answer"),
-      );
-      if (kernel.isTracing) kernel.trace("operator.call", machine, change);
-      machines.enter(machine, () => {
-        node.administer?.(isLast ? { ...change, withinMs: givesUpMs } : change).then(
-          (problem) => over(problem === null, problem),
-          (error: unknown) => over(false, `threw: ${String(error)}`),
-        );
-      });
-    }
-
-    schedule(fromUs);
-  }
-
   goOn();
-}
-
-function labelOf(planned: PlanChange): string {
-  return `change/${nameOf(changeOf(planned))}@${planned.atMs}`;
-}
-
-/** For example "add s1, remove n2". */
-export function nameOf(change: MembersChange): string {
-  return (["add", "drain", "remove"] as const)
-    .flatMap((verb) => (change[verb].length === 0 ? [] : [`${verb} ${change[verb].join(" ")}`]))
-    .join(", ");
 }

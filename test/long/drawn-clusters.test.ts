@@ -94,6 +94,18 @@ test.each<[string, string, Open, RegExp]>([
     (setup) => openCache({ ...setup, limits: { ...setup.limits, bytesMax: 1e9 } }),
     /had no bytes left, and took a larger value/,
   ],
+  [
+    "takes more records than its limit",
+    "abd",
+    (setup) => {
+      const { recordsMax } = setup.limits ?? {};
+      return openCache({
+        ...setup,
+        limits: { ...setup.limits, ...(recordsMax && { recordsMax: recordsMax + 4 }) },
+      });
+    },
+    /has room for 32 records, and was given 3\d/,
+  ],
 ])("a cache that %s is noticed, and the message says in which cluster", async (_, policy, open, expected) => {
   const problem = await firstProblem(policy, CLUSTERS_MAX, open);
   expect(problem).toMatch(expected);

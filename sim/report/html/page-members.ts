@@ -1,6 +1,5 @@
 import type { TraceEvent } from "../../kernel/trace-sink.ts";
-import { changeOf, type MembersChange } from "../../contract/members.ts";
-import { nameOf } from "../../run/operator.ts";
+import { changeOf, nameOf, type MembersChange } from "../../contract/members.ts";
 import type { Plan } from "../../contract/plan.ts";
 import type { PageAbsence, PageChange } from "../page/payload.ts";
 

@@ -1,8 +1,7 @@
 import type { TraceEvent } from "../../kernel/trace-sink.ts";
 import type { Operation } from "../../contract/history.ts";
 import type { Violation } from "../../contract/invariant.ts";
-import { changeOf } from "../../contract/members.ts";
-import { nameOf } from "../../run/operator.ts";
+import { changeOf, nameOf } from "../../contract/members.ts";
 import type { Plan } from "../../contract/plan.ts";
 import { planText } from "../../plan/plan-text.ts";
 import type { Replay } from "../../trace/replay.ts";

@@ -1,5 +1,4 @@
-import { changeOf } from "../../contract/members.ts";
-import { nameOf } from "../../run/operator.ts";
+import { changeOf, nameOf } from "../../contract/members.ts";
 import type { Plan } from "../../contract/plan.ts";
 import type { PlanPart } from "../../explain/necessary-parts.ts";
 import { plannedText } from "./certificate.ts";

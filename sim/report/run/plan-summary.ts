@@ -1,6 +1,5 @@
 import { clocksBeyondSkew } from "../../plan/clock-band.ts";
-import { changeOf, membersAtFirst } from "../../contract/members.ts";
-import { nameOf } from "../../run/operator.ts";
+import { changeOf, nameOf, membersAtFirst } from "../../contract/members.ts";
 import { CALLS, isQuiet, type Plan } from "../../contract/plan.ts";
 import { runName } from "../../contract/subject.ts";
 import type { Fault } from "../../world/faults/index.ts";
