@@ -114,16 +114,32 @@ export function createConductor(options: ConductorOptions): Conductor {
     return { counter: lastBallot, node: self, incarnation };
   }
 
-  /** Returns when this node is in a newer configuration: this one, or another that was decided instead. */
-  async function agree(context: RunContext, { epoch, members }: Configuration, own: Configuration) {
+  /**
+   * Returns when this node is in a newer configuration: this one, or another that was decided instead.
+   * @param isNew nobody has voted for it yet, so it can still wait
+   */
+  async function agree(
+    context: RunContext,
+    { epoch, members }: Configuration,
+    own: Configuration,
+    isNew = false,
+  ) {
     const voters = members.map(({ id }) => id);
     const majority = (): number => majorityOf(voters.length);
+    const knownLives = host.incarnations.restarted;
+    let mayWait = isNew;
     while (membership.epoch === epoch) {
       const ballot = nextBallot();
       const request = { type: "vote", epoch, ballot } as const;
       const asked = await ask(context, voters, majority, { ...head(), ...request, configuration: null });
       if (asked.end === "complete") {
         const configuration = mustPropose(votesOf(asked.quorumCall), own);
+        // The voters may have told of restarts that this node had missed.
+        if (mayWait && configuration === own && host.incarnations.restarted !== knownLives) {
+          await untilWhole(context, epoch);
+          if (membership.epoch !== epoch) return;
+        }
+        mayWait = false;
         const put = await ask(context, voters, majority, { ...head(), ...request, configuration });
         if (put.end === "complete") {
           hooks.crashpoint("after-decision");
@@ -250,7 +266,7 @@ export function createConductor(options: ConductorOptions): Conductor {
         await untilWhole(context, current.epoch);
         if (membership.epoch !== current.epoch) continue;
         own = jointOf(current, to);
-        await agree(context, current, own);
+        await agree(context, current, own, true);
       } else break;
     }
     requireMembers(to);
