@@ -6,7 +6,7 @@ import { endOf, must } from "../errand.ts";
 import { ask, type Call, overwrite, readVersion, remove, set, type Trouble } from "./key-call.ts";
 import { getOrLoad, loadAnew } from "./loads.ts";
 import { drawNode, newName, partOf, requireFound, type Session, timed, valueText } from "./session.ts";
-import { BACKING_MS, DEFAULT_TTL_MS } from "./world.ts";
+import { BACKING_MS, CALLS_PER_KEY, DEFAULT_TTL_MS } from "./world.ts";
 
 /** Resolves with whether the key has another value now, or none any more. */
 type KeyOperation = (call: Call) => Promise<boolean>;
@@ -174,7 +174,7 @@ export async function useKey(
 export async function useKeys(session: Session, draw: Draw): Promise<readonly string[]> {
   const keys = draw.shuffle("keys", session.world.keys).slice(0, draw.pick("count", [1, 3, 8]));
   // Near copies need time between two calls.
-  const times = session.world.hasNear ? 1 : draw.pick("times", [1, 3]);
+  const times = session.world.hasNear ? 1 : draw.pick("times", [1, CALLS_PER_KEY]);
   const changed = await Promise.all(
     keys.map(async (key) => {
       let hasChanged = false;

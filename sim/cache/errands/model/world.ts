@@ -70,8 +70,10 @@ export const TIGHT_RECORDS = 32;
 export const TIGHT_BYTES = 4000;
 /** Three values of this length are more than one message holds. */
 const LONG_VALUE = 250_000;
-/** No step changes a record so often. If a node remembered fewer changes, followers could be told that they have missed some. */
-const CHANGES_PER_KEY = 3;
+/** A step makes at most so many calls for one key. */
+export const CALLS_PER_KEY = 3;
+/** A call may delete a value and load it anew. If a node remembered fewer changes, followers could be told that they have missed some. */
+const CHANGES_PER_KEY = 2 * CALLS_PER_KEY;
 
 /** With `short`, nodes always find that room is short. With `tight`, a client can fill them. */
 export type Room = "ample" | "short" | "tight";
