@@ -10,10 +10,12 @@
 import { IndeterminateError } from "../errors.ts";
 import type { CacheRecord } from "../local/record.ts";
 import type { Version } from "../local/version.ts";
+import { majorityOf } from "../membership/placement.ts";
 import type { Operation } from "../operations/operation.ts";
 import type { PolicyKit } from "../policies/policy.ts";
 import { requireFit } from "../policies/room.ts";
 import { sameChanges, touchOf } from "./changes.ts";
+import type { Next } from "./own-records.ts";
 import type { PaxosParts } from "./parts.ts";
 import type { Proposer, Told } from "./proposer.ts";
 import { isShortOfRoom, requireRoom } from "./room.ts";
@@ -63,10 +65,25 @@ export function createRegister(
   lowest: (key: string) => number,
   { attemptIn, changesWith, createOwnRecords }: PaxosParts,
 ): Register {
-  const { clock, hooks, membership, store, ttl } = kit;
+  const { clock, hooks, incarnations, membership, state, store, ttl } = kit;
   const turns = createTurns(hooks);
   const own = createOwnRecords(clock, lowest, (key) => store.get(key), hooks);
   membership.onMove(() => own.clear());
+  let knownLives = incarnations.restarted;
+
+  /**
+   * If most owners restart empty, they forget who has come since, and refuse nothing. So this node prepares a ballot when it has
+   * heard of a restart, or would not have heard of that.
+   */
+  function guessAt(key: string): Next | null {
+    if (knownLives !== incarnations.restarted) own.clear();
+    knownLives = incarnations.restarted;
+    const guess = own.take(key);
+    if (guess === null) return null;
+    const { nodes } = state.deref();
+    const silent = membership.ownersOf(key).filter((owner) => nodes.get(owner)?.isSuspected === true);
+    return silent.length > membership.replication - majorityOf(membership.replication) ? null : guess;
+  }
 
   /** Its time is over by this node's clock; others may still take it for live. */
   function isOver(record: CacheRecord): boolean {
@@ -85,7 +102,7 @@ export function createRegister(
     const { key, number } = operation;
     await turns.take(operation);
     const attempts: Attempt<Result>[] = [];
-    let guess = own.take(key);
+    let guess = guessAt(key);
     const meanwhile: { found: { readonly result: Result } | null } = { found: null };
     const isSettled = lookAgain && (async () => (meanwhile.found = await lookAgain()) !== null);
     for (let round = 0; ; round++) {

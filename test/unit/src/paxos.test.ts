@@ -145,6 +145,7 @@ test("an attempt that may still win is buried before the client hears that there
     clock,
     hooks: NO_HOOKS,
     ttl: createAbsoluteTtlClock(clock),
+    incarnations: { restarted: [] },
     membership: { onMove() {} },
     store: { get() {} },
   };
