@@ -82,7 +82,7 @@ async function grow(session: Session, part: KeyedOperations): Promise<string> {
   isRefusal(session, error);
   await write(1);
   await part.delete(key);
-  await eventually(session, () => disagreeing(session));
+  await eventually(session, () => disagreeing(session) ?? crowded(session));
   return "a value took all the room for a moment";
 }
 

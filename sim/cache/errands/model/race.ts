@@ -4,9 +4,9 @@ import { AbortedError, type Cache, type LoadOptions, UnavailableError } from "..
 import type { Draw } from "../../../kernel/draw.ts";
 import { endOf, must } from "../errand.ts";
 import { load } from "../ways-to-load.ts";
-import { unhealthy } from "./at-rest.ts";
+import { loading, unhealthy } from "./at-rest.ts";
 import type { Span } from "./model.ts";
-import { drawNode, newName, nowMs, partOf, type Session, timed } from "./session.ts";
+import { drawNode, eventually, newName, nowMs, partOf, type Session, timed } from "./session.ts";
 import { skewMsOf } from "./world.ts";
 
 /** A call of the loader, a write, or a call that returned a value. */
@@ -193,4 +193,6 @@ export async function race(session: Session, draw: Draw): Promise<void> {
     problem === null,
     `${problem}; loads take ${loadMs} ms, values live for ${ttlMs} ms${waits ? ", and nodes wait for each other" : ""}`,
   );
+  // A load goes on when its callers have given up, and would store its value amid the next step.
+  for (const node of world.nodes) await eventually(session, () => loading(session, node));
 }
