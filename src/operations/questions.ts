@@ -3,7 +3,8 @@
  *
  * A question is sent once, so whoever answers hears it at most once. Nodes of an earlier release keep silent.
  */
-import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
+import { inBackground } from "@phyxius/clock";
+import { EffectInterruptedError, EffectTimeoutError, type RunContext } from "@phyxius/effect";
 import { requireDeadline, requireKey } from "../arguments.ts";
 import {
   ConnectionResetError,
@@ -17,6 +18,7 @@ import { requireOptions } from "../names.ts";
 import type { Limits } from "../options.ts";
 import type { PolicyKit } from "../policies/policy.ts";
 import { isObject, replyTo } from "../policies/policy-bodies.ts";
+import { pause } from "../timers.ts";
 import type { Json, PolicyReply, PolicyRequest } from "../wire/messages.ts";
 import type { OperationOptions } from "./keyed-operations.ts";
 import type { Operations } from "./operations.ts";
@@ -40,7 +42,11 @@ export interface Questions {
   answer(from: string, request: PolicyRequest): PolicyReply | null;
 }
 
+type Work = (context: RunContext) => Promise<Json>;
+
 const KIND = "question";
+/** A node that is behind learns the configuration within two round trips, unless a message is lost. */
+const ATTEMPTS_AT_ONCE = 3;
 
 export function isQuestion({ kind }: PolicyRequest): boolean {
   return kind === KIND;
@@ -111,18 +117,20 @@ export function createQuestions(
     node: string,
     topic: string,
     body: Json,
-    within: (work: () => Promise<Json>) => Promise<Json>,
+    within: (work: Work) => Promise<Json>,
   ): Promise<Json> {
     let request = 0;
     const endUnderWay = underWay.begin(clock.now().monoMs);
     try {
-      return await within(async () => {
-        for (;;) {
+      return await within(async (context) => {
+        for (let attempt = 1; ; attempt++) {
           request = rpc.nextRequest();
           const message = { incarnation, request, kind: KIND, key: topic, record: null, body };
           const reply = await rpc.ask(node, { type: "policy", ...message });
           // Otherwise it has told of another configuration, and will answer in that one.
           if (reply.type === "policy-reply") return answerIn(node, topic, reply.body);
+          // A node that is behind may take a while to learn that one.
+          if (attempt >= ATTEMPTS_AT_ONCE) await pause(inBackground(clock), context, timing.retryMs);
         }
       });
     } finally {
@@ -139,7 +147,7 @@ export function createQuestions(
       requireKey(topic, limits);
       requireBody(body);
       requireNode(node);
-      const within = (work: () => Promise<Json>): Promise<Json> => limit(deadlineMs, work);
+      const within = (work: Work): Promise<Json> => limit(deadlineMs, work);
       try {
         if (node !== self) return await askPeer(node, topic, body, within);
         return await within(() => askHere(topic, body));
