@@ -89,6 +89,25 @@ test.each<[string, string, Open, RegExp]>([
     /an increment by \d+ was unavailable, and the sum of all is/,
   ],
   [
+    "asks its peers without end",
+    "abd",
+    async (setup) => {
+      const cache = await openCache(setup);
+      const [peer] = setup.transport?.peers ?? [];
+      cache.onAsk("again", () => null);
+      const nowMs = () => setup.clock?.now().monoMs;
+      async function askWhileTimeStands(): Promise<void> {
+        for (const sinceMs = nowMs(); nowMs() === sinceMs;) await cache.ask(peer as string, "again", null);
+      }
+      const followChanges: Cache["followChanges"] = (...args) => {
+        askWhileTimeStands().catch(() => {});
+        return cache.followChanges(...args);
+      };
+      return { ...cache, followChanges };
+    },
+    /sent 50000 messages at one moment/,
+  ],
+  [
     "has no limit of bytes",
     "abd",
     (setup) => openCache({ ...setup, limits: { ...setup.limits, bytesMax: 1e9 } }),

@@ -23,6 +23,8 @@ export interface Cluster {
   readonly shift: Shift;
   /** Null while each message leaves at once. */
   weather: Weather | null;
+  /** Says which message was sent without end while no time passed. From then on, none arrives. */
+  flood: string | null;
   cacheOf(node: string): Cache;
   /** Gives the disk of a node a problem, or takes that away. */
   spoilDisk(node: string, problem: DiskProblem | null): void;
@@ -53,6 +55,8 @@ interface Running {
 }
 
 const PARTS = 1000;
+/** Without latency, nodes that answer each other for ever would keep the run from ending. */
+const AT_ONCE_MAX = 50_000;
 /** A copy is confirmed late, and withdrawn later still. */
 const LATE_BACKING_MS: Readonly<Record<string, number>> = {
   "watch-reply": BACKING_MS,
@@ -74,6 +78,16 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
   const told = (how: CacheSetup["start"]): CacheSetup => (world.isStartTold ? { start: how } : {});
   const runningOf = (node: string): Running => running.get(node) as Running;
 
+  const moment = { atMs: 0, sent: 0 };
+
+  function count(from: string, to: string, type: string): void {
+    const { monoMs } = clock.now();
+    moment.sent = monoMs === moment.atMs ? moment.sent + 1 : 1;
+    moment.atMs = monoMs;
+    if (moment.sent >= AT_ONCE_MAX)
+      cluster.flood ??= `nodes sent ${AT_ONCE_MAX} messages at one moment, and last a "${type}" from ${from} to ${to}`;
+  }
+
   function connect(node: string): Transport {
     const transport = network.join(node);
     return {
@@ -82,6 +96,8 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
       ...(!world.isStartTold && { starts: undefined }),
       send(to, frame) {
         const type = messageTypeOf(frame) ?? "";
+        count(node, to, type);
+        if (cluster.flood !== null) return;
         if (world.losesInvalidations && type === "invalidate") return;
         const usualMs = world.backsLate ? (LATE_BACKING_MS[type] ?? 0) : 0;
         for (const delayMs of cluster.weather?.(node, to, type) ?? [usualMs]) {
@@ -118,6 +134,7 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
     network,
     shift: { wallMs: 0, monoMs: 0 },
     weather: null,
+    flood: null,
     cacheOf: (node) => runningOf(node).cache,
     spoilDisk(node, problem) {
       const { disk } = runningOf(node);

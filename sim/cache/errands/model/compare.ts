@@ -97,7 +97,7 @@ export async function compareWithModel({ policy, clock, id, open = openCache }: 
     await comeToRest(session, draw.at("rest"), followers);
   } catch (error) {
     const where = `in a cluster of ${worldText(world)}, after: ${session.trail.slice(-SHOWN).join("; ")}`;
-    throw new Error(`${messageOf(error)}, ${where}`, { cause: error });
+    throw new Error(`${cluster.flood ?? messageOf(error)}, ${where}`, { cause: error });
   } finally {
     followers.end();
     await cluster.stop();
@@ -175,6 +175,6 @@ async function comeToRest(session: Session, draw: Draw, followers: Followers): P
   });
   followers.end();
   await eventually(session, () => leftOver(session) ?? busy(session));
-  const problem = unread(session);
+  const problem = cluster.flood ?? unread(session);
   must(problem === null, problem ?? "");
 }
