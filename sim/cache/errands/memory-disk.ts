@@ -9,6 +9,8 @@ const BLANK_BYTES = 40;
 
 export class MemoryDisk implements Disk {
   problem: DiskProblem | null = null;
+  /** It has room for more entries, and not for a second file. */
+  isCramped = false;
   /** How often something was appended, or took the place of the file. */
   changeCount = 0;
   private file: { bytes: Uint8Array; safeLength: number };
@@ -40,6 +42,7 @@ export class MemoryDisk implements Disk {
 
   async replace(parts: Iterable<Uint8Array>): Promise<void> {
     this.refuse();
+    if (this.isCramped) throw new DiskError("disk-full", "a disk without room for a second file");
     this.changeCount++;
     const bytes = Buffer.concat([...parts]);
     this.file = { bytes, safeLength: bytes.length };

@@ -3,6 +3,7 @@
  * have told it lately that nothing was replaced of which it has not heard.
  */
 import { type Message, messageTypeOf, withoutStamp } from "../../../src/index.ts";
+import type { Version } from "../../../src/local/version.ts";
 import type { MachineEnv, NetworkPort } from "../../world/machines/machine-env.ts";
 import { tracedFrames } from "../cache-frames.ts";
 
@@ -60,7 +61,12 @@ interface Watch {
   readonly backed: Map<string, Told>;
 }
 
-export function createBacking({ clock }: MachineEnv, limits: BackingLimits): Backing {
+/** @param onWatch told when the node asks an owner to back a copy */
+export function createBacking(
+  { clock }: MachineEnv,
+  limits: BackingLimits,
+  onWatch: (key: string, version: Version) => void,
+): Backing {
   const { replication, holders, staleMsMax } = limits;
   const needed = replication - holders + 1;
   /** The node gives up a round of questions when the next one begins. */
@@ -76,6 +82,7 @@ export function createBacking({ clock }: MachineEnv, limits: BackingLimits): Bac
     if (message.type === "renew" && !renewedMs.has(message.request)) renewedMs.set(message.request, monoMs);
     if (message.type !== "watch") return;
     const { request, key } = message;
+    onWatch(key, message.version);
     const watch = watched.get(request) ?? { request, atMs: monoMs, asked: new Set(), backed: new Map() };
     watch.asked.add(to);
     watched.set(request, watch);

@@ -10,6 +10,7 @@ import {
   type Version,
 } from "../../../src/local/version.ts";
 import { readAnswer } from "../../../src/paxos/messages.ts";
+import { nextBallot } from "../../../src/paxos/promises.ts";
 import { readWriteVersion } from "../../../src/policies/policy-bodies.ts";
 import type { PolicyKit } from "../../../src/policies/policy.ts";
 import type { DataRequest, PolicyReply, PolicyRequest, ReplyMessage } from "../../../src/wire/messages.ts";
@@ -76,6 +77,16 @@ export function watchOwner(
     if (compareMaybeVersions(openPromises.get(key) ?? null, ballot) < 0) openPromises.set(key, ballot);
   }
 
+  /** Whoever has proposed what is held may go on with its next ballot, and asks nobody first. */
+  function prepared({ key, body }: PolicyRequest, reply: PolicyReply, held: Version): void {
+    const ballot = readWriteVersion(body);
+    if (ballot === null || readAnswer(reply)?.outcome !== "holds") return;
+    if (compareVersions(ballot, nextBallot(held)) >= 0) return;
+    tell(
+      `${self} promised ${formatVersion(ballot)} of "${key}", below the ballot that follows ${formatVersion(held)}`,
+    );
+  }
+
   /** A ballot is used for one value. Of an evicted one, only the version is left. */
   function asked({ key, version, value }: CacheRecord): void {
     if (value === null) return;
@@ -90,7 +101,8 @@ export function watchOwner(
     answer(from, request, give) {
       if (request.type !== "policy") return give();
       const { kind, key, record } = request;
-      const isNew = store.get(key) === undefined;
+      const held = store.get(key);
+      const isNew = held === undefined;
       if (kind === "accept" && record !== null) asked(record);
       open.set(nameOf(from, request), request);
       const reply = give();
@@ -99,6 +111,7 @@ export function watchOwner(
       if (isVote && record.version.counter <= wordOn(key).forgotten) {
         tell(`${self} voted for ${formatVersion(record.version)} of "${key}", which it had called forgotten`);
       }
+      if (kind === "prepare" && !isNew) prepared(request, reply, held.version);
       said(request, reply);
       return reply;
     },

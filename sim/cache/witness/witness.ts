@@ -30,6 +30,7 @@ import { createRefusalWatch } from "./refusals.ts";
 import { beginsAnother } from "./second-cluster.ts";
 import { type Change, createWriteOrder, type Times } from "./write-order.ts";
 import { forgottenWatch } from "./forgotten-watch.ts";
+import { copiesOutdated } from "./outdated-copy.ts";
 import { outlivedLease } from "./outlived-lease.ts";
 import { toldOtherMembers } from "./told-members.ts";
 
@@ -83,7 +84,11 @@ export function createWitness(machine: MachineEnv, plan: Plan, options: WitnessO
   const { readers, writers, holders, isKept, removeAfterMs } = options;
   const { replication } = plan.cluster;
   const backing =
-    holders === null ? null : createBacking(machine, { replication, holders, staleMsMax: NEAR_STALE_MS });
+    holders === null
+      ? null
+      : createBacking(machine, { replication, holders, staleMsMax: NEAR_STALE_MS }, (key, version) =>
+          tell(copiesOutdated(self, key, version)),
+        );
   const view = viewOf(plan, machine);
   const begunUs = machine.trueUs();
   const lastLives = lastLivesOf(plan, machine);

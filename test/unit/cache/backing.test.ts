@@ -17,7 +17,7 @@ let backing: ReturnType<typeof createBacking>;
 beforeEach(() => {
   monoMs = 1000;
   clock = { ...createSystemClock(), now: () => ({ monoMs, wallMs: monoMs }) as never };
-  backing = createBacking({ clock } as MachineEnv, { replication: 3, holders: 2, staleMsMax: 200 });
+  backing = createBacking({ clock } as MachineEnv, { replication: 3, holders: 2, staleMsMax: 200 }, () => {});
   network = backing.listenTo({
     self: "n9",
     peers: [],

@@ -50,6 +50,17 @@ describe("an owner", () => {
     ).toEqual([]);
   });
 
+  test("promises nothing below the next ballot of whoever proposed what it holds", () => {
+    const told: string[] = [];
+    const kit = { self: "n3", membership: { epoch: 1 }, store: { get: () => record(5) } };
+    const watch = watchOwner(kit as unknown as PolicyKit, (contradiction) => void told.push(contradiction));
+    watch.answer("n2", prepare(5), () => reply({ outcome: "refuses", counter: 6 }));
+    watch.answer("n2", prepare(6), () => holds(record(5)));
+    expect(told).toEqual([]);
+    watch.answer("n2", prepare(5), () => holds(record(5)));
+    expect(told).toEqual(['n3 promised 5.n2@1 of "k", below the ballot that follows 5.n1@1']);
+  });
+
   test("keeps its promises when members change", () => {
     const toldAfter = (promisedUpTo: number, ...said: readonly (readonly [PolicyRequest, PolicyReply])[]) => {
       const told: string[] = [];

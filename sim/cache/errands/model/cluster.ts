@@ -1,6 +1,7 @@
 /** The nodes of a drawn world, in one program. They share its clock, which the program can move for all of them at once. */
 import { type Clock, ms } from "@phyxius/clock";
 import { type Cache, createInMemoryNetwork, messageTypeOf } from "../../../../src/index.ts";
+import { isDiskFull } from "../../../../src/durable/disk.ts";
 import { createSnapshotFiles } from "../../../../src/durable/snapshot-file.ts";
 import { NO_HOOKS } from "../../../../src/hooks.ts";
 import type { CacheSetup } from "../../../../src/setup.ts";
@@ -32,8 +33,11 @@ export interface Cluster {
   isSafe(node: string, text: string): boolean;
   /** As the first node knows them. */
   members(): readonly string[];
-  /** The node crashes, and comes back with nothing but its journal, if it has one and that is kept. */
-  restart(node: string, disk: "kept" | "lost"): Promise<void>;
+  /**
+   * The node crashes, and comes back with nothing but its journal, if it has one and that is kept. A cramped disk has no room for a
+   * second journal, unless the node refuses to start without that.
+   */
+  restart(node: string, disk: "kept" | "cramped" | "lost"): Promise<void>;
   /** What the node holds only while something is under way. */
   holdingsOf(node: string): readonly Gauge[];
   /** Starts a node that is a cluster of its own, and reads the same files. */
@@ -113,8 +117,14 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
     return new MemoryDisk(bytes, syncMs === 0 ? undefined : () => clock.sleep(ms(syncMs)));
   }
 
-  async function start(node: string, own: CacheSetup, journal?: Uint8Array): Promise<void> {
+  async function start(
+    node: string,
+    own: CacheSetup,
+    journal?: Uint8Array,
+    isCramped = false,
+  ): Promise<void> {
     const [holdings, disk, transport] = [createHoldings(), diskWith(journal), connect(node)];
+    if (disk !== null) disk.isCramped = isCramped;
     const former = running.get(node);
     // The network has forgotten it already, so nobody hears what it says last.
     if (former !== undefined) stopping.push(former.cache.stop());
@@ -146,8 +156,12 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
         .cache.members()
         .members.map(({ id }) => id),
     restart(node, disk) {
-      const journal = disk === "kept" ? runningOf(node).disk?.afterCrash(pick) : undefined;
-      return start(node, journal === undefined ? told("rejoin") : {}, journal);
+      const journal = disk === "lost" ? undefined : runningOf(node).disk?.afterCrash(pick);
+      if (disk !== "cramped") return start(node, journal === undefined ? told("rejoin") : {}, journal);
+      return start(node, {}, journal, true).catch((error: unknown) => {
+        if (!isDiskFull(error)) throw error;
+        return start(node, {}, journal);
+      });
     },
     holdingsOf: (node) => runningOf(node).holdings.gauges(nodes.length),
     async openAlone() {

@@ -59,6 +59,21 @@ export async function powerLoss(session: Session): Promise<string | null> {
   return "all lose power";
 }
 
+/** All nodes come back to disks on which they can only go on with their old journals. What they add there must outlast a crash. */
+export async function crampedRestart(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock } = session;
+  if (!mayRestart(session)) return null;
+  await recover(session);
+  session.trail.push("all lose power, and have no room for a second journal");
+  await Promise.all(world.nodes.map((node) => cluster.restart(node, "cramped")));
+  await recoverFromCrash(session);
+  await setAll(session, drawNode(session, draw), Infinity);
+  await powerLoss(session);
+  if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  await getAll(session, drawNode(session, draw.at("reader")));
+  return "all lose power, and have room again";
+}
+
 /** All nodes come back to full disks. Reads go on, of whatever was written a while before. */
 export async function fullRestart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock } = session;

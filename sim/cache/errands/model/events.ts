@@ -2,19 +2,19 @@
 import { ms } from "@phyxius/clock";
 import type { Draw } from "../../../kernel/draw.ts";
 import { absence, cut, fullDisk, lateWrites } from "./absences.ts";
-import { getAll, getSome, listAll, setAll } from "./all-keys.ts";
+import { getAll, listAll } from "./all-keys.ts";
 import { backup } from "./backup.ts";
-import { forget, fullRestart, loseJournal, powerLoss, restart } from "./crashes.ts";
+import { clear, loseClearing } from "./clearings.ts";
+import { crampedRestart, forget, fullRestart, loseJournal, powerLoss, restart } from "./crashes.ts";
 import { runOut } from "./deadlines.ts";
 import { fill } from "./fill.ts";
 import { halfWrites } from "./half-writes.ts";
 import { listAgain } from "./listings.ts";
 import { loseOne } from "./lost-message.ts";
 import { lose, move, newcomerForgets, rivals } from "./members.ts";
-import { TTLS_MS } from "./operations.ts";
+import { oneFull } from "./one-full.ts";
 import { outage } from "./outage.ts";
-import { hasPrimary } from "./recovery.ts";
-import { drawNode, type Session, sparesOf, TAGS } from "./session.ts";
+import { drawNode, type Session, TAGS } from "./session.ts";
 import { twoForget } from "./two-forget.ts";
 import { type EventName, SLEEP_MS_MAX, STALE_MS } from "./world.ts";
 
@@ -45,25 +45,6 @@ async function setBack(session: Session, draw: Draw): Promise<string | null> {
   cluster.shift.wallMs -= byMs;
   if (!world.isRelative) model.delay(byMs);
   return `all wall clocks are set back by ${byMs} ms`;
-}
-
-/** Another node has just read the namespace. Its reads may be stale for a moment, but its writes must not go to what was cleared. */
-async function clear(session: Session, draw: Draw): Promise<string | null> {
-  const { world, cluster, clock, model } = session;
-  if (world.namespace === undefined) return null;
-  const cache = drawNode(session, draw);
-  // An owner of the generation hears of the clearing at once, and a node that is no member is none.
-  const other = cluster.cacheOf(
-    draw.pick("other", [drawNode(session, draw.at("other")).self, ...sparesOf(session)]),
-  );
-  await getAll(session, other);
-  await cache.namespace(world.namespace).clear();
-  model.delete(() => true);
-  if (draw.uniform("writes") < 0.6) await setAll(session, other, draw.pick("ttl", TTLS_MS));
-  if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
-  if (!hasPrimary(session)) await getSome(session, draw, other);
-  await getAll(session, cache);
-  return `${cache.self} clears the namespace`;
 }
 
 async function deleteTag(session: Session, draw: Draw): Promise<string> {
@@ -100,10 +81,20 @@ const EVENT: Readonly<Record<EventName, Event>> = {
   newcomerForgets,
   loseOne,
   runOut,
+  oneFull,
+  loseClearing,
+  crampedRestart,
 };
 
 /** Keys change in these. */
-const WRITING: ReadonlySet<EventName> = new Set(["move", "lose", "fill", "fullRestart", "newcomerForgets"]);
+const WRITING: ReadonlySet<EventName> = new Set([
+  "move",
+  "lose",
+  "fill",
+  "fullRestart",
+  "newcomerForgets",
+  "crampedRestart",
+]);
 
 /** Resolves with the event of the world that has happened, or with null if none can. */
 async function happen(session: Session, draw: Draw): Promise<EventName | null> {

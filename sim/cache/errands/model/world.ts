@@ -29,6 +29,9 @@ export const EVENTS = [
   "newcomerForgets",
   "loseOne",
   "runOut",
+  "oneFull",
+  "loseClearing",
+  "crampedRestart",
 ] as const;
 export type EventName = (typeof EVENTS)[number];
 /** These need a node that is no member. */
@@ -42,7 +45,14 @@ const WITH_SPARE: ReadonlySet<EventName> = new Set([
   "twoForget",
   "newcomerForgets",
 ]);
-const WITH_JOURNAL: ReadonlySet<EventName> = new Set(["powerLoss", "loseJournal", "fullDisk", "fullRestart"]);
+const CLEARING: ReadonlySet<EventName> = new Set(["clear", "loseClearing"]);
+const WITH_JOURNAL: ReadonlySet<EventName> = new Set([
+  "powerLoss",
+  "loseJournal",
+  "fullDisk",
+  "fullRestart",
+  "crampedRestart",
+]);
 
 /** The first node follows changes, and stays a member. */
 export const NODES = ["a", "b", "c", "d", "e", "f"] as const;
@@ -126,12 +136,15 @@ export function drawWorld(policy: string, draw: Draw): World {
   const events = EVENTS.filter((name) => {
     // With a spare, a single member is hardly ever alone.
     if (memberCount === 1 && WITH_SPARE.has(name) && isSo("alone")) return false;
-    if (name === "fill") return room === "tight";
+    if (name === "fill" || name === "oneFull") return room === "tight";
     // What was cleared takes up room for as long as it would have lived.
-    if (name === "clear" && room === "tight") return false;
+    if (name === "loseClearing" && policy !== "async-primary") return false;
+    if (CLEARING.has(name) && room === "tight") return false;
     if (WITH_JOURNAL.has(name)) return hasJournal && isSo(name);
     return isSo(`event ${name}`, name === "outage" ? 0.6 : share);
   });
+  // Names decide which nodes own keys, and the generation of the namespace.
+  const firstKey = draw.int("first key", 10, 90);
   const hasSpare = events.some((name) => WITH_SPARE.has(name));
   const nodes = NODES.slice(0, memberCount + (hasSpare ? 1 : 0));
   return {
@@ -153,8 +166,11 @@ export function drawWorld(policy: string, draw: Draw): World {
     followerCount: draw.pick("followers", [1, 1, 1, 2]),
     room,
     sizes: isLong || isSo("usual", 0.125) ? {} : drawSizes(draw, keyCount),
-    keys: Array.from({ length: keyCount }, (_, number) => `key ${number}`),
-    namespace: events.includes("clear") || isSo("namespace", 0.25) ? "part" : undefined,
+    keys: Array.from({ length: keyCount }, (_, place) => `key ${firstKey + place}`),
+    namespace:
+      events.some((name) => CLEARING.has(name)) || isSo("namespace", 0.25)
+        ? `part ${draw.int("part", 1, 9)}`
+        : undefined,
     valueLength: isLong ? LONG_VALUE : 0,
     events,
     eventShare: draw.pick("event share", [0.2, 0.6]),
