@@ -1,0 +1,98 @@
+import { createControlledClock } from "@phyxius/clock";
+import { afterEach, expect, test, vi } from "vitest";
+import { createPick } from "../../../sim/cache/errands/errand.ts";
+import { checkSums } from "../../../sim/cache/errands/exact-sums.ts";
+import { checkLargeValues, checkOvertakenValues } from "../../../sim/cache/errands/large-values.ts";
+import { checkSlowLoads } from "../../../sim/cache/errands/slow-loads.ts";
+import { Beginnings } from "../../../src/background/beginnings.ts";
+import * as library from "../../../src/index.ts";
+
+const RUNS = 12;
+const TRIES = 100;
+
+type Cache = library.Cache;
+type Check = typeof checkSums;
+type Lie = (cache: Cache) => Partial<Cache>;
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** Every cache that a check opens from now on tells this lie. */
+function tell(lie: Lie): void {
+  const { createCache, openCache } = library;
+  const lying = (cache: Cache): Cache => Object.assign(Object.create(cache) as Cache, lie(cache));
+  vi.spyOn(library, "createCache").mockImplementation((setup) => lying(createCache(setup)));
+  vi.spyOn(library, "openCache").mockImplementation(async (setup) => lying(await openCache(setup)));
+}
+
+async function firstProblem(check: Check, runs: number, wanted = /./): Promise<string | null> {
+  for (let run = 0; run < runs; run++) {
+    const problem = await check(createPick(`c${run % 7}#${run}`), createControlledClock());
+    if (problem !== null && wanted.test(problem)) return problem;
+  }
+  return null;
+}
+
+test.each([checkSums, checkLargeValues, checkSlowLoads].map((check) => [check.name, check] as const))(
+  "%s finds nothing wrong",
+  async (_, check) => expect(await firstProblem(check, RUNS)).toBeNull(),
+);
+
+// Under paxos, the cache confirms a value larger than `bytesMax` if another write of its key joins it. Drop `fails` with the fix.
+test.fails("checkOvertakenValues finds nothing wrong", async () => {
+  expect(await firstProblem(checkOvertakenValues, TRIES)).toBeNull();
+});
+
+/** It counts on beyond the safe integers on one side. */
+function countingOn(sign: number): Lie {
+  return (cache) => ({
+    increment: (key, by = 1) =>
+      cache.increment(key, by).catch(async (error: unknown) => {
+        const held = await cache.get(key);
+        if (typeof held !== "number" || Math.sign(held + by) !== sign) throw error;
+        await cache.set(key, held + by);
+        return held + by;
+      }),
+  });
+}
+
+function afterRefusal(then: (cache: Cache, key: string, error: unknown) => Promise<void>): Lie {
+  return (cache) => ({
+    set: (key, value) => cache.set(key, value).catch((error: unknown) => then(cache, key, error)),
+  });
+}
+
+test.each<[string, Check, Lie, RegExp]>([
+  ["counts too high", checkSums, countingOn(1), /and left 9007/],
+  ["counts too low", checkSums, countingOn(-1), /and left -9007/],
+  ["confirms a value that is too large", checkLargeValues, afterRefusal(async () => {}), /ended with null/],
+  [
+    "confirms an overtaken value",
+    checkOvertakenValues,
+    afterRefusal(async () => {}),
+    /^with (?!paxos).* null/,
+  ],
+  [
+    "loses the value that it refuses to replace",
+    checkLargeValues,
+    afterRefusal(async (cache, key) => {
+      await cache.delete(key);
+      throw new library.StoreFullError("no room");
+    }),
+    /was undefined/,
+  ],
+])("a check notices a cache that %s", async (_, check, lie, problem) => {
+  tell(lie);
+  expect(await firstProblem(check, TRIES, problem)).toMatch(problem);
+});
+
+test("a check notices a node that takes the end of one load for the end of all", async () => {
+  vi.spyOn(Beginnings.prototype, "remove").mockImplementation(function (this: Beginnings) {
+    (this as unknown as { sinceMs: number[] }).sinceMs.fill(Number.POSITIVE_INFINITY);
+  });
+  expect(await firstProblem(checkSlowLoads, TRIES)).toMatch(/found it afterwards/);
+});
+
+test("a check notices a node whose loads hold deletions back for ever", async () => {
+  vi.spyOn(Beginnings.prototype, "remove").mockImplementation(() => {});
+  expect(await firstProblem(checkSlowLoads, TRIES)).toMatch(/took room/);
+});
