@@ -1,0 +1,73 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { checkCrampedComparison, checkCrampedHandover } from "../../../sim/cache/errands/cramped-replicas.ts";
+import type { Pick } from "../../../sim/cache/errands/drawn-messages.ts";
+import { createPick } from "../../../sim/cache/errands/errand.ts";
+import { checkChangedZones, checkPlannedMembers } from "../../../sim/cache/errands/planned-members.ts";
+import { checkSilentNodes } from "../../../sim/cache/errands/silent-nodes.ts";
+import { PullSession } from "../../../src/background/pull.ts";
+import { TreeSession } from "../../../src/background/tree-session.ts";
+import * as configuration from "../../../src/membership/configuration.ts";
+import { createIncarnations, type Incarnations } from "../../../src/membership/incarnations.ts";
+
+type Check = (pick: Pick) => string | null | Promise<string | null>;
+
+const RUNS = Array.from({ length: 20 }, (_, run) => `c${run % 7}#${run}`);
+const CHECKS: readonly Check[] = [
+  checkPlannedMembers,
+  checkChangedZones,
+  checkSilentNodes,
+  checkCrampedComparison,
+  checkCrampedHandover,
+];
+
+async function firstProblem(check: Check): Promise<string | null> {
+  for (const id of RUNS) {
+    const problem = await check(createPick(id));
+    if (problem !== null) return problem;
+  }
+  return null;
+}
+
+afterEach(() => void vi.restoreAllMocks());
+
+test.each(CHECKS.map((check) => [check.name, check] as const))("%s finds nothing wrong", async (_, check) => {
+  expect(await firstProblem(check)).toBeNull();
+});
+
+test("members that keep their old zones are noticed", async () => {
+  const { membersAfter } = configuration;
+  vi.spyOn(configuration, "membersAfter").mockImplementation((before, ...rest) =>
+    membersAfter(before, ...rest).map(
+      (member) => before.members.find(({ id }) => id === member.id) ?? member,
+    ),
+  );
+  expect(await firstProblem(checkPlannedMembers)).toMatch(/led to/);
+  expect(await firstProblem(checkChangedZones)).toMatch(/has the members/);
+});
+
+test("a node that does not take its declarations back is noticed", async () => {
+  const any = createIncarnations({ deref: () => ({ incarnations: new Map() }) } as never, new Set());
+  const all: Incarnations = Object.getPrototypeOf(any);
+  vi.spyOn(all, "declareOver").mockImplementation(function (this: Incarnations, node, end) {
+    this.learn(node, end);
+  });
+  expect(await firstProblem(checkSilentNodes)).toMatch(/did not take its word back/);
+});
+
+test("a comparison that ends at a record without room is noticed", async () => {
+  const send = Reflect.get(TreeSession.prototype, "send");
+  vi.spyOn(TreeSession.prototype, "send").mockImplementation(function (this: TreeSession) {
+    if (Reflect.get(this, "isWhole") === true) send.call(this);
+    else this.end();
+  });
+  expect(await firstProblem(checkCrampedComparison)).toMatch(/which had room/);
+});
+
+test("a pull that counts records without room is noticed", async () => {
+  const send = Reflect.get(PullSession.prototype, "send");
+  vi.spyOn(PullSession.prototype, "send").mockImplementation(function (this: PullSession) {
+    this.isWhole = true;
+    send.call(this);
+  });
+  expect(await firstProblem(checkCrampedHandover)).toMatch(/and lacked/);
+});
