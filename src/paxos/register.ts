@@ -146,8 +146,10 @@ export function createRegister(
         proposed = { ...same, version: ballot, ...(changes && { changes }) };
       }
       const endOf = keepsEnd && ttl.isRestated && record !== null ? record.version : null;
+      const backMs = ttl.setBackMs();
       if (await proposer.accept(operation, proposed, undefined, endOf)) {
-        if (!isShortOfRoom(operation)) own.put(proposed);
+        // If the clock was set back meanwhile, the record ends earlier than it says here.
+        if (!isShortOfRoom(operation) && ttl.setBackMs() === backMs) own.put(proposed);
         hooks.crashpoint("before-acknowledge");
         return result;
       }

@@ -31,6 +31,7 @@ import { createSharedReads } from "../paxos/shared-reads.ts";
 import type { PendingOperation } from "../operations/operations.ts";
 import type { ChangeValue, Found, Policy, PolicyKit, PolicyNode, PolicySwap } from "./policy.ts";
 import { OWNERS_REACH } from "./reach.ts";
+import { requireFit } from "./room.ts";
 
 export const paxos: Policy = {
   name: "paxos",
@@ -182,7 +183,11 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
 
   return {
     get,
-    set: (operation, value, ttlMs) => put(operation, () => ending(operation, value, ttlMs)),
+    set(operation, value, ttlMs) {
+      // Of writes that are joined, the register sees only the last.
+      requireFit(kit.store, operation, value);
+      return put(operation, () => ending(operation, value, ttlMs));
+    },
     // Also where there is nothing: what is being loaded must not come after it.
     delete: (operation) => put(operation, () => ({ value: null, expireAtMs: operation.startedMs })),
     fill(operation, value, ttlMs, seen) {

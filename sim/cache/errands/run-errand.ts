@@ -27,6 +27,7 @@ import { lock } from "./locked-work.ts";
 import { misuse } from "./misuse.ts";
 import { compareWithModel, suitsModel } from "./model/compare.ts";
 import { checkOptions } from "./options.ts";
+import { checkEdge } from "./edges/edges.ts";
 import { checkParts } from "./parts.ts";
 import { ask } from "./peer-programs.ts";
 import { checkJournals } from "./own-journals.ts";
@@ -40,6 +41,8 @@ import { watch } from "./watched-events.ts";
 
 /** To start nodes takes longer than most errands do. */
 const JOURNALS_EVERY = 12;
+/** The same for a promise at an edge, which takes whole nodes. */
+const EDGES_EVERY = 6;
 /** Whoever has so much time gets an answer where nothing goes wrong. */
 const PATIENT_MS = 3000;
 /** How often such a client loads. */
@@ -113,7 +116,8 @@ export async function runErrand(
     (await misuse(cache, createPick(id))) ??
     checkOptions(clock, createPick(id)) ??
     (await checkParts(clock, createPick(`${id} `))) ??
-    (pick(JOURNALS_EVERY) === 0 ? await checkJournals(clock, pick) : null);
+    (pick(JOURNALS_EVERY) === 0 ? await checkJournals(clock, pick) : null) ??
+    (pick(EDGES_EVERY) === 0 ? await checkEdge(pick) : null);
   must(problem === null, problem ?? "");
   try {
     await loadWhenCutOff(errand);

@@ -1,9 +1,12 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { checkCrampedComparison, checkCrampedHandover } from "../../../sim/cache/errands/cramped-replicas.ts";
+import {
+  checkCrampedComparison,
+  checkCrampedHandover,
+} from "../../../sim/cache/errands/edges/cramped-replicas.ts";
 import type { Pick } from "../../../sim/cache/errands/drawn-messages.ts";
 import { createPick } from "../../../sim/cache/errands/errand.ts";
-import { checkChangedZones, checkPlannedMembers } from "../../../sim/cache/errands/planned-members.ts";
-import { checkSilentNodes } from "../../../sim/cache/errands/silent-nodes.ts";
+import { checkChangedZones, checkPlannedMembers } from "../../../sim/cache/errands/edges/planned-members.ts";
+import { checkSilentNodes } from "../../../sim/cache/errands/edges/silent-nodes.ts";
 import { PullSession } from "../../../src/background/pull.ts";
 import { TreeSession } from "../../../src/background/tree-session.ts";
 import * as configuration from "../../../src/membership/configuration.ts";

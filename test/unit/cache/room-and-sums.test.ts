@@ -1,9 +1,9 @@
 import { createControlledClock } from "@phyxius/clock";
 import { afterEach, expect, test, vi } from "vitest";
 import { createPick } from "../../../sim/cache/errands/errand.ts";
-import { checkSums } from "../../../sim/cache/errands/exact-sums.ts";
-import { checkLargeValues, checkOvertakenValues } from "../../../sim/cache/errands/large-values.ts";
-import { checkSlowLoads } from "../../../sim/cache/errands/slow-loads.ts";
+import { checkSums } from "../../../sim/cache/errands/edges/exact-sums.ts";
+import { checkLargeValues, checkOvertakenValues } from "../../../sim/cache/errands/edges/large-values.ts";
+import { checkSlowLoads } from "../../../sim/cache/errands/edges/slow-loads.ts";
 import { Beginnings } from "../../../src/background/beginnings.ts";
 import * as library from "../../../src/index.ts";
 
@@ -37,8 +37,7 @@ test.each([checkSums, checkLargeValues, checkSlowLoads].map((check) => [check.na
   async (_, check) => expect(await firstProblem(check, RUNS)).toBeNull(),
 );
 
-// Under paxos, the cache confirms a value larger than `bytesMax` if another write of its key joins it. Drop `fails` with the fix.
-test.fails("checkOvertakenValues finds nothing wrong", async () => {
+test("checkOvertakenValues finds nothing wrong", async () => {
   expect(await firstProblem(checkOvertakenValues, TRIES)).toBeNull();
 });
 

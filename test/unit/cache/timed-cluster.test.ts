@@ -4,9 +4,13 @@ import {
   checkHalfClearing,
   checkListedTags,
   checkTagAfterRead,
-} from "../../../sim/cache/errands/ended-generations.ts";
+} from "../../../sim/cache/errands/edges/ended-generations.ts";
 import { createPick } from "../../../sim/cache/errands/errand.ts";
-import { checkLongLoads, checkPauses, checkWaitingWrites } from "../../../sim/cache/errands/exact-times.ts";
+import {
+  checkLongLoads,
+  checkPauses,
+  checkWaitingWrites,
+} from "../../../sim/cache/errands/edges/exact-times.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 

@@ -1,9 +1,9 @@
 /** `increment` counts exactly up to the last safe integer on either side. It refuses any other sum, and then nothing changes. */
 import type { Clock } from "@phyxius/clock";
-import { InvalidArgumentError, type KeyedOperations } from "../../../src/index.ts";
-import type { Pick } from "./drawn-messages.ts";
-import { type End, endOf, ERRANDS, FOREVER_MS } from "./errand.ts";
-import { withOwnCluster } from "./own-cluster.ts";
+import { InvalidArgumentError, type KeyedOperations } from "../../../../src/index.ts";
+import type { Pick } from "../drawn-messages.ts";
+import { type End, endOf, ERRANDS, FOREVER_MS } from "../errand.ts";
+import { withOwnCluster } from "../own-cluster.ts";
 
 const KEY = "count";
 const ROUNDS = 3;

@@ -1,9 +1,9 @@
 /** Times that the docs promise, from both sides: when a value ends, when a load is too long, and when a pause is over. */
-import { type Cache, type KeyedOperations, LoadError } from "../../../src/index.ts";
-import type { Pick } from "./drawn-messages.ts";
-import { endOf, ERRANDS, must } from "./errand.ts";
+import { type Cache, type KeyedOperations, LoadError } from "../../../../src/index.ts";
+import type { Pick } from "../drawn-messages.ts";
+import { endOf, ERRANDS, must } from "../errand.ts";
 import { inTimedCluster, oneOf, POLICIES } from "./timed-cluster.ts";
-import { load, lookUpOrLoad } from "./ways-to-load.ts";
+import { load, lookUpOrLoad } from "../ways-to-load.ts";
 
 const KEY = "value";
 const LIFE_MS = 400;

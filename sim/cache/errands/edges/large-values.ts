@@ -11,11 +11,11 @@ import {
   openCache,
   policies,
   StoreFullError,
-} from "../../../src/index.ts";
-import type { Pick } from "./drawn-messages.ts";
-import { endOf, FOREVER_MS } from "./errand.ts";
-import { MemoryDisk } from "./memory-disk.ts";
-import { lookUpOrLoad } from "./ways-to-load.ts";
+} from "../../../../src/index.ts";
+import type { Pick } from "../drawn-messages.ts";
+import { endOf, FOREVER_MS } from "../errand.ts";
+import { MemoryDisk } from "../memory-disk.ts";
+import { lookUpOrLoad } from "../ways-to-load.ts";
 
 const POLICIES = ["abd", "quorum", "async-primary", "paxos", "paxos"];
 /** All have the same size. The first two get values. */
@@ -114,7 +114,7 @@ async function tryWrites(
     const [value, [way, write]] = [sized(bytes, "x"), anyWay()];
     // A change of the same size comes first. The large one may wait behind it, unless it could get ahead.
     const isSecond = held.has(key) && pick(3) > 0;
-    const first = isSecond ? endOf(store(key, sized(heldBytes, String(time)), WRITES.set)) : null;
+    const first = isSecond ? endOf(store(key, sized(heldBytes, String(time)), WRITES["set"])) : null;
     if (way === "compareAndSet" || way === "setMany" || pick(2) === 0) await first;
     const what = `"${key}" with ${bytes} bytes, where bytesMax is ${bytesMax},`;
     if (!held.has(key) && pick(3) === 0) {

@@ -1,8 +1,8 @@
 /** Nodes that start with an empty memory while others keep silent: when they go on without them, and what happens when those return. */
 import { type ControlledClock, createControlledClock } from "@phyxius/clock";
-import { NO_HOOKS } from "../../../src/hooks.ts";
-import { type Cache, createCache, createInMemoryNetwork } from "../../../src/index.ts";
-import type { Pick } from "./drawn-messages.ts";
+import { NO_HOOKS } from "../../../../src/hooks.ts";
+import { type Cache, createCache, createInMemoryNetwork } from "../../../../src/index.ts";
+import type { Pick } from "../drawn-messages.ts";
 
 const POLICIES = ["abd", "paxos", "quorum", "async-primary"] as const;
 const NODES = ["n1", "n2", "n3"];

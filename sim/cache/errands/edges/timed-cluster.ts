@@ -3,17 +3,17 @@
  * simulation no time, and no machine stands still, so a check knows exactly when something must be over.
  */
 import { type Clock, createControlledClock, ms } from "@phyxius/clock";
-import { type Cache, createInMemoryNetwork, openCache } from "../../../src/index.ts";
-import type { CacheSetup } from "../../../src/setup.ts";
-import type { InMemoryNetwork } from "../../../src/transport/in-memory-transport.ts";
-import type { Transport } from "../../../src/transport/transport.ts";
-import type { Pick } from "./drawn-messages.ts";
-import { MemoryDisk } from "./memory-disk.ts";
-import { type Shift, shifted } from "./slow-nodes.ts";
+import { type Cache, createInMemoryNetwork, openCache } from "../../../../src/index.ts";
+import type { CacheSetup } from "../../../../src/setup.ts";
+import type { InMemoryNetwork } from "../../../../src/transport/in-memory-transport.ts";
+import type { Transport } from "../../../../src/transport/transport.ts";
+import type { Pick } from "../drawn-messages.ts";
+import { MemoryDisk } from "../memory-disk.ts";
+import { type Shift, shifted } from "../slow-nodes.ts";
 
 export const POLICIES: readonly string[] = ["abd", "quorum", "paxos", "async-primary"];
 const NODES = ["a", "b", "c"];
-const START_MS = 1_800_000_000_000;
+export const START_MS = 1_800_000_000_000;
 /** If nobody looks at the clock or sends anything for so many turns of the promise queue, all wait for a timer. */
 const QUIET_TURNS = 100;
 const LONGEST_MS = 30_000;

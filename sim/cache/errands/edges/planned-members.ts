@@ -1,15 +1,15 @@
 /** Which changes of members an operator may ask for, and who the members and the owners of keys are afterwards. */
 import { createControlledClock } from "@phyxius/clock";
-import { InvalidArgumentError } from "../../../src/errors.ts";
-import { type Cache, createCache, createInMemoryNetwork, createPlacement } from "../../../src/index.ts";
+import { InvalidArgumentError } from "../../../../src/errors.ts";
+import { type Cache, createCache, createInMemoryNetwork, createPlacement } from "../../../../src/index.ts";
 import {
   firstConfiguration,
   haveSameMembers,
   type Member,
   type MemberChange,
   membersAfter,
-} from "../../../src/membership/configuration.ts";
-import type { Pick } from "./drawn-messages.ts";
+} from "../../../../src/membership/configuration.ts";
+import type { Pick } from "../drawn-messages.ts";
 import { timeUntil } from "./silent-nodes.ts";
 
 const NODES = ["n1", "n2", "n3", "n4"];

@@ -1,13 +1,18 @@
 /** Tags and namespaces whose deletion comes at a bad moment, reaches one owner only, or is known to owners who are away. */
-import { type Cache, createPlacement, type KeyedOperations, UnavailableError } from "../../../src/index.ts";
-import { generationKeyOf } from "../../../src/local/key-names.ts";
-import type { Transport } from "../../../src/transport/transport.ts";
-import { createCodec } from "../../../src/wire/codec.ts";
-import type { Pick } from "./drawn-messages.ts";
-import { endOf, ERRANDS, must } from "./errand.ts";
-import { hearsLate, saysLate } from "./slow-nodes.ts";
+import {
+  type Cache,
+  createPlacement,
+  type KeyedOperations,
+  UnavailableError,
+} from "../../../../src/index.ts";
+import { generationKeyOf } from "../../../../src/local/key-names.ts";
+import type { Transport } from "../../../../src/transport/transport.ts";
+import { createCodec } from "../../../../src/wire/codec.ts";
+import type { Pick } from "../drawn-messages.ts";
+import { endOf, ERRANDS, must } from "../errand.ts";
+import { hearsLate, saysLate } from "../slow-nodes.ts";
 import { inTimedCluster, oneOf, POLICIES, type TimedOptions } from "./timed-cluster.ts";
-import { load } from "./ways-to-load.ts";
+import { load } from "../ways-to-load.ts";
 
 const NODES = ["a", "b", "c", "d"];
 const KEY = "value";

@@ -3,11 +3,11 @@
  * other loads begin and end meanwhile. When all loads are over, they must forget it soon.
  */
 import { type Clock, createControlledClock, ms } from "@phyxius/clock";
-import type { Cache, KeyedOperations, LoadOptions } from "../../../src/index.ts";
-import type { Pick } from "./drawn-messages.ts";
-import { endOf, ERRANDS } from "./errand.ts";
-import { type OwnCluster, withOwnCluster } from "./own-cluster.ts";
-import { load } from "./ways-to-load.ts";
+import type { Cache, KeyedOperations, LoadOptions } from "../../../../src/index.ts";
+import type { Pick } from "../drawn-messages.ts";
+import { endOf, ERRANDS } from "../errand.ts";
+import { type OwnCluster, withOwnCluster } from "../own-cluster.ts";
+import { load } from "../ways-to-load.ts";
 
 const POLICIES = ["abd", "quorum", "paxos", "async-primary"];
 const KEY = "slow";
