@@ -1,7 +1,7 @@
 /** What must become true of a cluster that is left alone. Each function returns what is not true yet, or null. */
 import { type CacheRecord, createPlacement, formatVersion } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/local/key-names.ts";
-import { nowMs, reachable, type Session, valueText } from "./session.ts";
+import { nowMs, reachable, type Session, sparesOf, valueText } from "./session.ts";
 import { TIGHT_RECORDS } from "./world.ts";
 
 function firstProblem(names: readonly string[], problemOf: (name: string) => string | null): string | null {
@@ -35,6 +35,14 @@ export function unready({ cluster }: Session): string | null {
   return firstProblem(cluster.members(), (node) => {
     const { catchUp, membership } = cluster.cacheOf(node).getStateSnapshot();
     return catchUp.isDone && membership.configuration.previous === null ? null : `${node} has not caught up`;
+  });
+}
+
+/** Other nodes know that they are no members. If one joined before, it would count as one more that has lost its memory. */
+export function unsettled(session: Session): string | null {
+  return firstProblem(sparesOf(session), (node) => {
+    const { isDone } = session.cluster.cacheOf(node).getStateSnapshot().catchUp;
+    return isDone ? null : `${node} has not found out that it is no member`;
   });
 }
 

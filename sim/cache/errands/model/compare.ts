@@ -11,7 +11,7 @@ import { mixString } from "../../../kernel/mix.ts";
 import { MODEL_DEADLINE_MS } from "../../../plan/scenario/scenario-workload.ts";
 import { createPick, type Errand, must } from "../errand.ts";
 import { getAll, listAll, setAll } from "./all-keys.ts";
-import { busy, leftOver, unhealthy, unread, unrepaired } from "./at-rest.ts";
+import { busy, leftOver, unhealthy, unread, unrepaired, unsettled } from "./at-rest.ts";
 import { startCluster } from "./cluster.ts";
 import { disturb } from "./events.ts";
 import { createFollowers, type Followers } from "./following.ts";
@@ -120,6 +120,7 @@ async function takeSteps(session: Session, draws: Draw, followers: Followers): P
   if (!world.isStartTold) {
     await useKeys(session, draws.at(0));
     await recover(session);
+    await eventually(session, () => unsettled(session));
     if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
   }
   for (let step = 1; step <= steps; step++) {

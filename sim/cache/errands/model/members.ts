@@ -3,6 +3,7 @@ import { ms } from "@phyxius/clock";
 import { ConflictingChangeError } from "../../../../src/index.ts";
 import type { Draw } from "../../../kernel/draw.ts";
 import { endOf, must } from "../errand.ts";
+import { unsettled } from "./at-rest.ts";
 import { useKeys } from "./operations.ts";
 import { cutOff, hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts";
 import { eventually, PATIENCE_MS, type Session, sparesOf } from "./session.ts";
@@ -101,9 +102,7 @@ export async function lose(session: Session, draw: Draw): Promise<string | null>
   await changeMembers(session, draw, { add, remove: [node] });
   await cluster.restart(node, "lost");
   await recoverFromCrash(session);
-  // If it joined before it knows that it is no member, it would count as one more that has lost its memory.
-  const isDone = (): boolean => cluster.cacheOf(node).getStateSnapshot().catchUp.isDone;
-  await eventually(session, () => (isDone() ? null : `${node} has not found out that it is no member`));
+  await eventually(session, () => unsettled(session));
   return `${add[0] ?? "nobody"} takes the place of ${node}`;
 }
 
