@@ -11,10 +11,12 @@ const SHARE_MIN = 0.25;
 /** In larger clusters the sample says too little. */
 const JUDGED_MAX = 9;
 
+type Known = Pick<Membership, "configuration" | "ownersOf">;
+
 /** Compares how the nodes of one run place keys. */
 export interface PlacementWatch {
   /** Told which members a node knows. Returns what is wrong with them or with the owners that it finds, if anything. */
-  readonly judge: (node: string, known: Pick<Membership, "configuration" | "ownersOf">) => string | null;
+  readonly judge: (node: string, known: Known) => string | null;
 }
 
 interface Placed {
@@ -69,10 +71,22 @@ export function createPlacementWatch(
     return null;
   }
 
+  /** While members change, the owners of before are still asked, also by a node that starts then. */
+  function leftOut(node: string, membership: Known): string | null {
+    const { epoch, previous } = membership.configuration;
+    const before = placed.get(`${epoch - 1} ${previous?.map(({ id }) => id).join()}`);
+    for (const [index, key] of SAMPLE.slice(0, COMPARED).entries()) {
+      const owner = before?.owners[index]?.find((old) => !membership.ownersOf(key).includes(old));
+      if (owner !== undefined)
+        return `members change in epoch ${epoch}, and ${node} no longer asks ${owner} for "${key}"`;
+    }
+    return null;
+  }
+
   return {
     judge(node, membership) {
       const { epoch, members, previous } = membership.configuration;
-      if (previous !== null) return null;
+      if (previous !== null) return leftOut(node, membership);
       const ids = members.map(({ id }) => id);
       const name = `${epoch} ${ids.join()}`;
       const known = placed.get(name);

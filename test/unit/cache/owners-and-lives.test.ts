@@ -42,6 +42,18 @@ test("the owners that the cache finds are right for any members", () => {
   ).toBeNull();
 });
 
+test("a node that asks only the new owners while members change is noticed", () => {
+  const { judge } = createPlacementWatch(3, new Map());
+  const [before, after] = [known(["n1", "n2", "n3"]), known(["n1", "n2", "n3", "n4"], 2)];
+  const configuration = { ...after.configuration, previous: before.configuration.members };
+  const joint = createConfiguredPlacement(configuration, 3);
+  expect(judge("n1", before)).toBeNull();
+  expect(judge("n1", { configuration, ownersOf: (key) => joint.quorumsOf(key).nodes })).toBeNull();
+  expect(judge("n2", { ...after, configuration })).toMatch(
+    /^members change in epoch 2, and n2 no longer asks n[123] /,
+  );
+});
+
 test("wrong owners are noticed", () => {
   const four = ["n1", "n2", "n3", "n4"];
   const { judge } = createPlacementWatch(3, new Map());

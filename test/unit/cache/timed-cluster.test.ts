@@ -11,6 +11,7 @@ import {
   checkPauses,
   checkWaitingWrites,
 } from "../../../sim/cache/errands/edges/exact-times.ts";
+import { checkLateAnswers, checkSlowExport } from "../../../sim/cache/errands/edges/late-generations.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 
@@ -31,6 +32,16 @@ function lieWith(lie: Lie): void {
 afterEach(() => void vi.restoreAllMocks());
 
 const LIES: readonly (readonly [check: Check, lie: Lie, problem: string])[] = [
+  [
+    checkLateAnswers,
+    (cache) => ({ namespace: (name) => ({ ...cache.namespace(name), get: async <T>() => "old" as T }) }),
+    "later read old",
+  ],
+  [
+    checkSlowExport,
+    (cache) => ({ remainingMs: async (key) => ((await cache.remainingMs(key)) ?? 0) + 1 }),
+    "after an export and an import",
+  ],
   [
     checkWaitingWrites,
     (cache) => ({ set: (key, value, ttlMs = 0, options) => cache.set(key, value, 2 * ttlMs, options) }),

@@ -6,6 +6,7 @@ import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "./ended-g
 import { checkSums } from "./exact-sums.ts";
 import { checkLongLoads, checkPauses, checkWaitingWrites } from "./exact-times.ts";
 import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
+import { checkLateAnswers, checkSlowExport } from "./late-generations.ts";
 import { checkChangedZones, checkPlannedMembers } from "./planned-members.ts";
 import { checkSilentNodes } from "./silent-nodes.ts";
 import { checkSlowLoads } from "./slow-loads.ts";
@@ -30,6 +31,8 @@ const CHECKS: readonly ((pick: Pick, clock: Clock) => string | null | Promise<st
   checkSilentNodes,
   checkCrampedComparison,
   checkCrampedHandover,
+  checkLateAnswers,
+  checkSlowExport,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */
