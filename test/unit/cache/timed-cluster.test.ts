@@ -12,6 +12,7 @@ import {
   checkWaitingWrites,
 } from "../../../sim/cache/errands/edges/exact-times.ts";
 import { checkLateAnswers, checkSlowExport } from "../../../sim/cache/errands/edges/late-generations.ts";
+import { checkFollowedRestart } from "../../../sim/cache/errands/edges/followed-restarts.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 
@@ -32,6 +33,7 @@ function lieWith(lie: Lie): void {
 afterEach(() => void vi.restoreAllMocks());
 
 const LIES: readonly (readonly [check: Check, lie: Lie, problem: string])[] = [
+  [checkFollowedRestart, () => ({ followChanges: async () => () => {} }), "a follower heard nothing"],
   [
     checkLateAnswers,
     (cache) => ({ namespace: (name) => ({ ...cache.namespace(name), get: async <T>() => "old" as T }) }),

@@ -5,6 +5,7 @@ import { checkCrampedComparison, checkCrampedHandover } from "./cramped-replicas
 import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "./ended-generations.ts";
 import { checkSums } from "./exact-sums.ts";
 import { checkLongLoads, checkPauses, checkWaitingWrites } from "./exact-times.ts";
+import { checkFollowedRestart } from "./followed-restarts.ts";
 import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
 import { checkLateAnswers, checkSlowExport } from "./late-generations.ts";
 import { checkChangedZones, checkPlannedMembers } from "./planned-members.ts";
@@ -33,6 +34,7 @@ const CHECKS: readonly ((pick: Pick, clock: Clock) => string | null | Promise<st
   checkCrampedHandover,
   checkLateAnswers,
   checkSlowExport,
+  checkFollowedRestart,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */

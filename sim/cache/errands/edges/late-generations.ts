@@ -12,8 +12,8 @@ import { inTimedCluster, oneOf, POLICIES } from "./timed-cluster.ts";
 
 const KEY = "value";
 const LIFE_MS = 60_000;
-const DELAYS_MS = [0, 10, 40];
-const READS = 6;
+const DELAYS_MS = [0, 0, 10, 40, 40];
+const CALLS = 8;
 const LOOK_MS = 10;
 const LOOKS = 10;
 
@@ -29,7 +29,7 @@ function delaying(delayMs: () => number): (transport: Transport, clock: Clock) =
   });
 }
 
-/** Reads from before a clearing end in any order, while their node writes the key anew. Returns what is wrong, or null. */
+/** Writes from before a clearing end in any order, while their node writes the key anew. Returns what is wrong, or null. */
 export function checkLateAnswers(pick: Pick): Promise<string | null> {
   let isSlow = false;
   const options = {
@@ -43,21 +43,21 @@ export function checkLateAnswers(pick: Pick): Promise<string | null> {
     const part = client.namespace(name);
     await part.set(KEY, "old", LIFE_MS);
     isSlow = true;
-    const reads = [];
-    for (let read = 0; read < READS; read++) {
-      reads.push(endOf(part.read("another key")));
+    const calls = [];
+    for (let call = 0; call < CALLS; call++) {
+      calls.push(endOf(part.set("another key", call)));
       await pass(1);
     }
     isSlow = false;
     await other.namespace(name).clear();
-    await pass(pick(2) * LOOK_MS);
+    await pass(LOOK_MS);
     await part.set(KEY, "new", LIFE_MS);
     for (let look = 0; look < LOOKS; look++) {
       const found = await part.get(KEY);
       must(found === "new", `a node wrote a key after a clearing, and later read ${String(found)}`);
       await pass(LOOK_MS);
     }
-    for (const { error } of await Promise.all(reads)) if (error !== null) throw error;
+    for (const { error } of await Promise.all(calls)) if (error !== null) throw error;
   });
 }
 
