@@ -72,8 +72,8 @@ export function createRegister(
   let knownLives = incarnations.restarted;
 
   /**
-   * If most owners restart empty, they forget who has come since, and refuse nothing. So this node prepares a ballot when it has
-   * heard of a restart, or would not have heard of that.
+   * If most owners restart empty, they forget later changes, and accept an outdated guess. So this node prepares a ballot when it
+   * has heard of a restart, or suspects most owners and may have missed one.
    */
   function guessAt(key: string): Next | null {
     if (knownLives !== incarnations.restarted) own.clear();

@@ -184,7 +184,7 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   return {
     get,
     set(operation, value, ttlMs) {
-      // Of writes that are joined, the register sees only the last.
+      // `put` joins writes that wait, and the register sees only the last one.
       requireFit(kit.store, operation, value);
       return put(operation, () => ending(operation, value, ttlMs));
     },

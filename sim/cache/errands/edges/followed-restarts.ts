@@ -3,7 +3,7 @@ import { createControlledClock } from "@phyxius/clock";
 import { type Cache, createInMemoryNetwork, openCache } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf } from "../errand.ts";
-import { timeUntil } from "./silent-nodes.ts";
+import { timeUntil } from "./time-until.ts";
 import { oneOf, POLICIES, START_MS } from "./timed-cluster.ts";
 
 const NODES = ["a", "b", "c"];

@@ -10,12 +10,12 @@ import {
   membersAfter,
 } from "../../../../src/membership/configuration.ts";
 import type { Pick } from "../drawn-messages.ts";
-import { timeUntil } from "./silent-nodes.ts";
+import { timeUntil } from "./time-until.ts";
+import { POLICIES } from "./timed-cluster.ts";
 
 const NODES = ["n1", "n2", "n3", "n4"];
 const STRANGER = "n9";
 const ZONES = [null, "east", "west", "north"];
-const POLICIES = ["abd", "paxos", "quorum", "async-primary"] as const;
 const KEYS = ["one", "two", "three", "four", "five", "six"];
 const CHANGES = 40;
 const CHANGE_MS = 5000;

@@ -1,31 +1,16 @@
 /** Nodes that start with an empty memory while others keep silent: when they go on without them, and what happens when those return. */
-import { type ControlledClock, createControlledClock } from "@phyxius/clock";
+import { createControlledClock } from "@phyxius/clock";
 import { NO_HOOKS } from "../../../../src/hooks.ts";
 import { type Cache, createCache, createInMemoryNetwork } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
+import { POLICIES, START_MS } from "./timed-cluster.ts";
+import { STEP_MS, timeUntil } from "./time-until.ts";
 
-const POLICIES = ["abd", "paxos", "quorum", "async-primary"] as const;
 const NODES = ["n1", "n2", "n3"];
-const STEP_MS = 50;
-const TURNS_PER_STEP = 60;
 /** The docs say "half a second", and "3 s" after a restart. Nodes notice the end of a wait when they next ask. */
 const FIRST = { fromMs: 450, untilMs: 900 };
 const RESTARTED = { fromMs: 3000, untilMs: 4000 };
 const RETURN_MS = 4000;
-
-/** Lets time pass on a clock of the check's own until something is true. Returns how long that took, or Infinity. */
-export async function timeUntil(
-  clock: ControlledClock,
-  limitMs: number,
-  isTrue: () => boolean,
-): Promise<number> {
-  for (let passedMs = 0; passedMs <= limitMs; passedMs += STEP_MS) {
-    for (let turn = 0; turn < TURNS_PER_STEP; turn++) await Promise.resolve();
-    if (isTrue()) return passedMs;
-    clock.advanceBy(STEP_MS);
-  }
-  return Infinity;
-}
 
 const votes = (cache: Cache): boolean => cache.getStateSnapshot().catchUp.isDone;
 const holds = (cache: Cache): boolean =>
@@ -34,7 +19,7 @@ const lifeOf = (cache: Cache): number => cache.getStateSnapshot().incarnations.g
 
 /** Returns what is wrong, or null. */
 export async function checkSilentNodes(pick: Pick): Promise<string | null> {
-  const clock = createControlledClock({ initialTime: 1_800_000_000_000 });
+  const clock = createControlledClock({ initialTime: START_MS });
   const network = createInMemoryNetwork({ nodes: NODES });
   const policy = POLICIES[pick(POLICIES.length)];
   const left = [...NODES];

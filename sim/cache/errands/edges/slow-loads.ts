@@ -8,8 +8,8 @@ import type { Pick } from "../drawn-messages.ts";
 import { endOf, ERRANDS } from "../errand.ts";
 import { type OwnCluster, withOwnCluster } from "../own-cluster.ts";
 import { load } from "../ways-to-load.ts";
+import { POLICIES, START_MS } from "./timed-cluster.ts";
 
-const POLICIES = ["abd", "quorum", "paxos", "async-primary"];
 const KEY = "slow";
 const LIFE_MS = 60_000;
 const STEP_MS = 10;
@@ -31,7 +31,7 @@ const ROOMS = [
 
 /** Returns what is wrong, or null. It has a clock of its own, and so takes none of its caller's time. */
 export async function checkSlowLoads(pick: Pick): Promise<string | null> {
-  const clock = createControlledClock({ initialTime: 1_800_000_000_000 });
+  const clock = createControlledClock({ initialTime: START_MS });
   const policy = POLICIES[pick(POLICIES.length)];
   const room = ROOMS[pick(ROOMS.length)] as (typeof ROOMS)[number];
   const options = { policy, ...room, timing: { expiryMs: ROUND_MS, retryMs: 2 * STEP_MS } };
