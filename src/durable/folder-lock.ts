@@ -100,17 +100,26 @@ async function claim(
     }
     // What it was to follow may have been taken away since: then somebody has come after that one already.
     if ((await ownersOf(computer, folder))[0] === number) {
-      for (const owner of before) await clearAway(computer, folder, join(folder, `owner-${owner}`));
+      // What stays does no harm, and this process has the folder all the same.
+      for (const owner of before) await clearAway(computer, folder, at, owner).catch(() => {});
       return;
     }
-    await computer.rm(link);
+    // That one may have cleared it away.
+    await computer.rm(link, { force: true });
   }
 }
 
-/** What a process that was killed has left. */
-async function clearAway(computer: Computer, folder: string, link: string): Promise<void> {
+/** What a process that was killed has left. One that only came too late with its link still needs its socket. */
+async function clearAway(
+  computer: Computer,
+  folder: string,
+  at: (name: string) => string,
+  owner: number,
+): Promise<void> {
+  const link = join(folder, `owner-${owner}`);
   const socket = await computer.readlink(link).catch(() => null);
-  if (socket !== null && SOCKET.test(socket)) await computer.rm(join(folder, socket), { force: true });
+  if (socket !== null && SOCKET.test(socket) && !(await answers(computer, at(socket))))
+    await computer.rm(join(folder, socket), { force: true });
   await computer.rm(link, { force: true });
 }
 

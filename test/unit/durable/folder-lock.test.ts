@@ -1,0 +1,42 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { COMPUTER, type Computer } from "../../../src/durable/computer.ts";
+import { type FolderLock, FolderInUseError, lockFolder } from "../../../src/durable/folder-lock.ts";
+
+/** Each call of the result is another process that asks for one new folder. */
+function newFolder(): (own?: Partial<Computer>) => Promise<FolderLock> {
+  const folder = mkdtempSync(join(tmpdir(), "folder-lock-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return (own) => lockFolder({ ...COMPUTER, holders: new Map(), ...own }, folder, async () => {});
+}
+
+test("a process whose link came too late, and was cleared away, keeps others out when its turn comes", async () => {
+  const lock = newFolder();
+  const visit = async (): Promise<void> => (await lock()).release();
+  const late = { symlink: true, rm: true };
+  const slow = await lock({
+    async symlink(...args) {
+      if (late.symlink) await visit().then(visit);
+      late.symlink = false;
+      return COMPUTER.symlink(...args);
+    },
+    async rm(...args) {
+      if (late.rm) await visit();
+      late.rm = false;
+      return COMPUTER.rm(...args);
+    },
+  });
+  expect(late).toEqual({ symlink: false, rm: false });
+  await expect(lock()).rejects.toThrow(FolderInUseError);
+  await slow.release();
+});
+
+test("a process that cannot clear away an old link keeps others out", async () => {
+  const lock = newFolder();
+  await (await lock()).release();
+  const held = await lock({ rm: () => Promise.reject(new Error("EPERM")) });
+  await expect(lock()).rejects.toThrow(FolderInUseError);
+  await held.release();
+});
