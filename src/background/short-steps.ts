@@ -4,6 +4,8 @@ import type { Clock } from "@phyxius/clock";
 const STEP_MS = 2;
 /** Rounds take no larger share of the time than one in so many. */
 const SHARE = 20;
+/** If a step took longer than this, the process stood still in it. That is no work to rest from. */
+const WORK_MS_MAX = 50;
 
 /**
  * Keeps work on many records from being noticed: its steps are short, and after a round of them it rests, the longer the
@@ -33,7 +35,7 @@ export function createShortSteps(clock: Clock, restMsMax: number): ShortSteps {
     },
     isLong: () => nowMs() - stepMs >= STEP_MS,
     end() {
-      spentMs += nowMs() - stepMs;
+      spentMs += Math.min(WORK_MS_MAX, nowMs() - stepMs);
     },
     rest() {
       restsUntilMs = nowMs() + Math.min(restMsMax, SHARE * spentMs);

@@ -59,4 +59,14 @@ describe("work on many records", () => {
     clock.advanceBy(1);
     expect(steps.mayBegin()).toBe(true);
   });
+
+  test("rests for only a second after the process stood still in a step", () => {
+    const steps = createShortSteps(clock, 225_000);
+    steps.begin();
+    clock.advanceBy(3000);
+    steps.end();
+    steps.rest();
+    clock.advanceBy(1000);
+    expect(steps.mayBegin()).toBe(true);
+  });
 });
