@@ -41,6 +41,7 @@ async function write(
 ): Promise<void> {
   let made: string | null = null;
   let file: OpenFile | null = null;
+  let outcome = "the snapshot was not written, and what was there is as it was";
   try {
     const target = await targetOf(computer, path);
     const name = target + suffix;
@@ -54,14 +55,14 @@ async function write(
     file = null;
     await computer.rename(name, target);
     made = null;
+    outcome = "the snapshot was written, but a power cut may bring back what was there; export it again";
     await syncFolder(computer, dirname(target));
   } catch (error) {
     await file?.close().catch(() => {});
     if (made !== null) await computer.rm(made, { force: true }).catch(() => {});
     if (errorCode(error) === "" || error instanceof CacheError) throw error;
     const code = isNoRoom(error) ? "disk-full" : "disk-failed";
-    const problem = `${path}: the snapshot was not written, and what was there is as it was: ${messageOf(error)}`;
-    throw new DiskError(code, problem, { cause: error });
+    throw new DiskError(code, `${path}: ${outcome}: ${messageOf(error)}`, { cause: error });
   }
 }
 
