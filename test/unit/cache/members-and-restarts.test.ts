@@ -3,39 +3,17 @@ import {
   checkCrampedComparison,
   checkCrampedHandover,
 } from "../../../sim/cache/errands/edges/cramped-replicas.ts";
-import type { Pick } from "../../../sim/cache/errands/drawn-messages.ts";
-import { createPick } from "../../../sim/cache/errands/errand.ts";
 import { checkChangedZones, checkPlannedMembers } from "../../../sim/cache/errands/edges/planned-members.ts";
 import { checkSilentNodes } from "../../../sim/cache/errands/edges/silent-nodes.ts";
 import { PullSession } from "../../../src/background/pull.ts";
 import { TreeSession } from "../../../src/background/tree-session.ts";
 import * as configuration from "../../../src/membership/configuration.ts";
 import { createIncarnations, type Incarnations } from "../../../src/membership/incarnations.ts";
+import { firstProblem } from "../../support/edges.ts";
 
-type Check = (pick: Pick) => string | null | Promise<string | null>;
-
-const RUNS = Array.from({ length: 20 }, (_, run) => `c${run % 7}#${run}`);
-const CHECKS: readonly Check[] = [
-  checkPlannedMembers,
-  checkChangedZones,
-  checkSilentNodes,
-  checkCrampedComparison,
-  checkCrampedHandover,
-];
-
-async function firstProblem(check: Check): Promise<string | null> {
-  for (const id of RUNS) {
-    const problem = await check(createPick(id));
-    if (problem !== null) return problem;
-  }
-  return null;
-}
+const DRAWS = 20;
 
 afterEach(() => void vi.restoreAllMocks());
-
-test.each(CHECKS.map((check) => [check.name, check] as const))("%s finds nothing wrong", async (_, check) => {
-  expect(await firstProblem(check)).toBeNull();
-});
 
 test("members that keep their old zones are noticed", async () => {
   const { membersAfter } = configuration;
@@ -44,8 +22,8 @@ test("members that keep their old zones are noticed", async () => {
       (member) => before.members.find(({ id }) => id === member.id) ?? member,
     ),
   );
-  expect(await firstProblem(checkPlannedMembers)).toMatch(/led to/);
-  expect(await firstProblem(checkChangedZones)).toMatch(/has the members/);
+  expect(await firstProblem(checkPlannedMembers, DRAWS)).toMatch(/led to/);
+  expect(await firstProblem(checkChangedZones, DRAWS)).toMatch(/has the members/);
 });
 
 test("a node that does not take its declarations back is noticed", async () => {
@@ -54,7 +32,7 @@ test("a node that does not take its declarations back is noticed", async () => {
   vi.spyOn(all, "declareOver").mockImplementation(function (this: Incarnations, node, end) {
     this.learn(node, end);
   });
-  expect(await firstProblem(checkSilentNodes)).toMatch(/did not take its word back/);
+  expect(await firstProblem(checkSilentNodes, DRAWS)).toMatch(/did not take its word back/);
 });
 
 test("a comparison that ends at a record without room is noticed", async () => {
@@ -63,7 +41,7 @@ test("a comparison that ends at a record without room is noticed", async () => {
     if (Reflect.get(this, "isWhole") === true) send.call(this);
     else this.end();
   });
-  expect(await firstProblem(checkCrampedComparison)).toMatch(/which had room/);
+  expect(await firstProblem(checkCrampedComparison, DRAWS)).toMatch(/which had room/);
 });
 
 test("a pull that counts records without room is noticed", async () => {
@@ -72,5 +50,5 @@ test("a pull that counts records without room is noticed", async () => {
     this.isWhole = true;
     send.call(this);
   });
-  expect(await firstProblem(checkCrampedHandover)).toMatch(/and lacked/);
+  expect(await firstProblem(checkCrampedHandover, DRAWS)).toMatch(/and lacked/);
 });

@@ -1,17 +1,14 @@
-import { createControlledClock } from "@phyxius/clock";
 import { afterEach, expect, test, vi } from "vitest";
-import { createPick } from "../../../sim/cache/errands/errand.ts";
 import { checkSums } from "../../../sim/cache/errands/edges/exact-sums.ts";
 import { checkLargeValues, checkOvertakenValues } from "../../../sim/cache/errands/edges/large-values.ts";
 import { checkSlowLoads } from "../../../sim/cache/errands/edges/slow-loads.ts";
 import { Beginnings } from "../../../src/background/beginnings.ts";
 import * as library from "../../../src/index.ts";
+import { type EdgeCheck, firstProblem } from "../../support/edges.ts";
 
-const RUNS = 12;
 const TRIES = 100;
 
 type Cache = library.Cache;
-type Check = typeof checkSums;
 type Lie = (cache: Cache) => Partial<Cache>;
 
 afterEach(() => void vi.restoreAllMocks());
@@ -23,23 +20,6 @@ function tell(lie: Lie): void {
   vi.spyOn(library, "createCache").mockImplementation((setup) => lying(createCache(setup)));
   vi.spyOn(library, "openCache").mockImplementation(async (setup) => lying(await openCache(setup)));
 }
-
-async function firstProblem(check: Check, runs: number, wanted = /./): Promise<string | null> {
-  for (let run = 0; run < runs; run++) {
-    const problem = await check(createPick(`c${run % 7}#${run}`), createControlledClock());
-    if (problem !== null && wanted.test(problem)) return problem;
-  }
-  return null;
-}
-
-test.each([checkSums, checkLargeValues, checkSlowLoads].map((check) => [check.name, check] as const))(
-  "%s finds nothing wrong",
-  async (_, check) => expect(await firstProblem(check, RUNS)).toBeNull(),
-);
-
-test("checkOvertakenValues finds nothing wrong", async () => {
-  expect(await firstProblem(checkOvertakenValues, TRIES)).toBeNull();
-});
 
 /** It counts on beyond the safe integers on one side. */
 function countingOn(sign: number): Lie {
@@ -60,7 +40,7 @@ function afterRefusal(then: (cache: Cache, key: string, error: unknown) => Promi
   });
 }
 
-test.each<[string, Check, Lie, RegExp]>([
+test.each<[string, EdgeCheck, Lie, RegExp]>([
   ["counts too high", checkSums, countingOn(1), /and left 9007/],
   ["counts too low", checkSums, countingOn(-1), /and left -9007/],
   ["confirms a value that is too large", checkLargeValues, afterRefusal(async () => {}), /ended with null/],

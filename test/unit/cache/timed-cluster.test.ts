@@ -1,11 +1,9 @@
 import { afterEach, expect, test, vi } from "vitest";
-import type { Pick } from "../../../sim/cache/errands/drawn-messages.ts";
 import {
   checkHalfClearing,
   checkListedTags,
   checkTagAfterRead,
 } from "../../../sim/cache/errands/edges/ended-generations.ts";
-import { createPick } from "../../../sim/cache/errands/errand.ts";
 import {
   checkLongLoads,
   checkPauses,
@@ -13,14 +11,37 @@ import {
 } from "../../../sim/cache/errands/edges/exact-times.ts";
 import { checkLateAnswers, checkSlowExport } from "../../../sim/cache/errands/edges/late-generations.ts";
 import { checkFollowedRestart } from "../../../sim/cache/errands/edges/followed-restarts.ts";
+import { checkDroppedCopies, checkSplitOwners } from "../../../sim/cache/errands/edges/backed-copies.ts";
+import {
+  checkAwaitedVote,
+  checkRareWrite,
+  checkSilentOfFive,
+} from "../../../sim/cache/errands/edges/empty-voters.ts";
+import { checkForgottenKeys } from "../../../sim/cache/errands/edges/forgotten-keys.ts";
+import {
+  checkBusyBarriers,
+  checkRefusedRecords,
+  checkSlowRounds,
+} from "../../../sim/cache/errands/edges/made-room.ts";
+import {
+  checkOvertakenChange,
+  checkOvertakenRead,
+} from "../../../sim/cache/errands/edges/overtaken-members.ts";
+import { checkCosts, checkHedgedReads } from "../../../sim/cache/errands/edges/round-trips.ts";
+import {
+  checkLostConfirmation,
+  checkRenewedMeanwhile,
+} from "../../../sim/cache/errands/edges/unheard-answers.ts";
+import { checkUnluckyJournal } from "../../../sim/cache/errands/edges/unlucky-journals.ts";
+import { checkSharedTrips, checkTurns } from "../../../sim/cache/errands/edges/waiting-calls.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
+import { type EdgeCheck, firstProblem } from "../../support/edges.ts";
 
-type Check = (pick: Pick) => Promise<string | null>;
 /** What a cache has in the place of its own methods. */
 type Lie = (cache: Cache) => Partial<Cache>;
 
-const RUNS = Array.from({ length: 12 }, (_, run) => `c${run % 7}#${run}`);
+const DRAWS = 12;
 const { openCache } = product;
 
 function lieWith(lie: Lie): void {
@@ -32,7 +53,13 @@ function lieWith(lie: Lie): void {
 
 afterEach(() => void vi.restoreAllMocks());
 
-const LIES: readonly (readonly [check: Check, lie: Lie, problem: string])[] = [
+const findsAlways =
+  (value: unknown): Lie =>
+  () => ({ get: async <T>() => value as T });
+const readsTwice: Lie = (cache) => ({ get: (key) => cache.get(key).then(() => cache.get(key)) });
+const keepsDeleted: Lie = () => ({ delete: async () => {} });
+
+const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] = [
   [checkFollowedRestart, () => ({ followChanges: async () => () => {} }), "a follower heard nothing"],
   [
     checkLateAnswers,
@@ -74,19 +101,49 @@ const LIES: readonly (readonly [check: Check, lie: Lie, problem: string])[] = [
     "it read old",
   ],
   [checkListedTags, () => ({ listKeys: async () => ({ keys: [], next: null }) }), "listed or counted"],
+  [checkDroppedCopies, () => ({ peek: () => undefined }), "was wrong about"],
+  [checkSplitOwners, () => ({ peek: () => undefined }), "kept no near copy"],
+  [checkAwaitedVote, () => ({ get: () => new Promise(() => {}) }), "did not answer the call"],
+  [checkRareWrite, findsAlways("old"), "a restart undid a write"],
+  [
+    checkSilentOfFive,
+    (cache) => ({
+      getStateSnapshot() {
+        const state = cache.getStateSnapshot();
+        return { ...state, catchUp: { ...state.catchUp, isDone: true } };
+      },
+    }),
+    "did not wait for them",
+  ],
+  [checkForgottenKeys, findsAlways(1), "too few remembered it"],
+  [checkBusyBarriers, keepsDeleted, "took room"],
+  [checkRefusedRecords, keepsDeleted, "took room"],
+  [checkSlowRounds, keepsDeleted, "took room"],
+  [checkOvertakenRead, findsAlways("new"), "a read returned what only"],
+  [
+    checkOvertakenChange,
+    (cache) => ({
+      changeMembers: (change) =>
+        cache.changeMembers(change).then((members) => (change.drain ? members : new Promise(() => {}))),
+    }),
+    "waited for those",
+  ],
+  [checkCosts, readsTwice, "round trips"],
+  [checkHedgedReads, readsTwice, "asked after"],
+  [
+    checkSharedTrips,
+    (cache) => ({ delete: async (key) => void (await cache.increment(key)) }),
+    "round trips",
+  ],
+  [checkTurns, (cache) => ({ set: (key) => cache.set(key, 1000) }), "ended with null"],
+  [checkLostConfirmation, findsAlways(200), "and left 200"],
+  [checkRenewedMeanwhile, findsAlways(undefined), "always had a value"],
+  [checkUnluckyJournal, () => ({ set: async () => {} }), "lost its confirmed value"],
 ];
 
 for (const [check, lie, problem] of LIES) {
-  test(`${check.name} finds nothing wrong`, async () => {
-    const problems: (string | null)[] = [];
-    for (const id of RUNS) problems.push(await check(createPick(id)));
-    expect(problems.filter((found) => found !== null)).toEqual([]);
-  });
-
   test(`${check.name} notices a cache that lies`, async () => {
     lieWith(lie);
-    let found: string | null = null;
-    for (const id of RUNS) found ??= await check(createPick(id));
-    expect(found).toContain(problem);
+    expect(await firstProblem(check, DRAWS)).toContain(problem);
   });
 }

@@ -1,43 +1,79 @@
 /** Promises that show only at an edge: at a limit, or at one exact moment. Each check opens what it needs, and draws its inputs. */
 import { type Clock, createControlledClock } from "@phyxius/clock";
 import type { Pick } from "../drawn-messages.ts";
+import { checkDroppedCopies, checkSplitOwners } from "./backed-copies.ts";
 import { checkCrampedComparison, checkCrampedHandover } from "./cramped-replicas.ts";
+import { checkAwaitedVote, checkRareWrite, checkSilentOfFive } from "./empty-voters.ts";
 import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "./ended-generations.ts";
 import { checkSums } from "./exact-sums.ts";
 import { checkLongLoads, checkPauses, checkWaitingWrites } from "./exact-times.ts";
+import { checkFolderRace } from "./folder-races.ts";
 import { checkFollowedRestart } from "./followed-restarts.ts";
+import { checkForgottenKeys } from "./forgotten-keys.ts";
 import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
 import { checkLateAnswers, checkSlowExport } from "./late-generations.ts";
+import { checkBusyBarriers, checkRefusedRecords, checkShortSteps, checkSlowRounds } from "./made-room.ts";
+import { checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
+import { START_MS } from "./own-time.ts";
 import { checkChangedZones, checkPlannedMembers } from "./planned-members.ts";
+import { checkRepeatedRequests } from "./repeated-requests.ts";
+import { checkCosts, checkHedgedReads } from "./round-trips.ts";
 import { checkSilentNodes } from "./silent-nodes.ts";
 import { checkSlowLoads } from "./slow-loads.ts";
-import { oneOf, START_MS } from "./timed-cluster.ts";
+import { oneOf } from "./timed-cluster.ts";
+import { checkLostConfirmation, checkRenewedMeanwhile } from "./unheard-answers.ts";
+import { checkUnluckyExport } from "./unlucky-exports.ts";
+import { checkUnluckyJournal } from "./unlucky-journals.ts";
+import { checkSharedTrips, checkTurns } from "./waiting-calls.ts";
 
 /** Those with several stories are there twice. */
-const CHECKS: readonly ((pick: Pick, clock: Clock) => string | null | Promise<string | null>)[] = [
-  checkSums,
-  checkLargeValues,
-  checkLargeValues,
-  checkOvertakenValues,
-  checkSlowLoads,
-  checkWaitingWrites,
-  checkLongLoads,
-  checkPauses,
-  checkTagAfterRead,
-  checkHalfClearing,
-  checkListedTags,
-  checkPlannedMembers,
-  checkChangedZones,
-  checkSilentNodes,
-  checkSilentNodes,
-  checkCrampedComparison,
-  checkCrampedHandover,
-  checkLateAnswers,
-  checkSlowExport,
-  checkFollowedRestart,
-];
+export const EDGE_CHECKS: readonly ((pick: Pick, clock: Clock) => string | null | Promise<string | null>)[] =
+  [
+    checkSums,
+    checkLargeValues,
+    checkLargeValues,
+    checkOvertakenValues,
+    checkSlowLoads,
+    checkWaitingWrites,
+    checkLongLoads,
+    checkPauses,
+    checkTagAfterRead,
+    checkHalfClearing,
+    checkListedTags,
+    checkPlannedMembers,
+    checkChangedZones,
+    checkSilentNodes,
+    checkSilentNodes,
+    checkCrampedComparison,
+    checkCrampedHandover,
+    checkLateAnswers,
+    checkSlowExport,
+    checkFollowedRestart,
+    checkUnluckyJournal,
+    checkUnluckyExport,
+    checkFolderRace,
+    checkForgottenKeys,
+    checkCosts,
+    checkHedgedReads,
+    checkTurns,
+    checkSharedTrips,
+    checkLostConfirmation,
+    checkRenewedMeanwhile,
+    checkDroppedCopies,
+    checkSplitOwners,
+    checkSlowRounds,
+    checkShortSteps,
+    checkRefusedRecords,
+    checkBusyBarriers,
+    checkOvertakenRead,
+    checkOvertakenChange,
+    checkRareWrite,
+    checkAwaitedVote,
+    checkSilentOfFive,
+    checkRepeatedRequests,
+  ];
 
 /** Tries one of them. Returns what is wrong, or null. */
 export async function checkEdge(pick: Pick): Promise<string | null> {
-  return oneOf(pick, CHECKS)(pick, createControlledClock({ initialTime: START_MS }));
+  return oneOf(pick, EDGE_CHECKS)(pick, createControlledClock({ initialTime: START_MS }));
 }

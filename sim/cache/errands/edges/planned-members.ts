@@ -1,7 +1,6 @@
 /** Which changes of members an operator may ask for, and who the members and the owners of keys are afterwards. */
-import { createControlledClock } from "@phyxius/clock";
 import { InvalidArgumentError } from "../../../../src/errors.ts";
-import { type Cache, createCache, createInMemoryNetwork, createPlacement } from "../../../../src/index.ts";
+import { type Cache, createPlacement } from "../../../../src/index.ts";
 import {
   firstConfiguration,
   haveSameMembers,
@@ -10,8 +9,8 @@ import {
   membersAfter,
 } from "../../../../src/membership/configuration.ts";
 import type { Pick } from "../drawn-messages.ts";
-import { timeUntil } from "./time-until.ts";
-import { POLICIES } from "./timed-cluster.ts";
+import { holds } from "./node-states.ts";
+import { inTimedCluster, oneOf, POLICIES } from "./timed-cluster.ts";
 
 const NODES = ["n1", "n2", "n3", "n4"];
 const STRANGER = "n9";
@@ -99,9 +98,7 @@ function misplaced(caches: readonly Cache[], members: readonly Member[], replica
   );
   if (wrong !== undefined) return `${wrong.self} has the members ${textOf(wrong.members().members)}`;
   for (const key of KEYS) {
-    const holds = (cache: Cache): boolean =>
-      [...cache.getStateSnapshot().records.values()].some(({ value }) => value?.includes(key));
-    const holders = caches.filter(holds).map(({ self }) => self);
+    const holders = caches.filter((cache) => holds(cache, key)).map(({ self }) => self);
     const isSpread = countZones(holders) === Math.min(replication, countZones(nodes));
     if (!isSpread || holders.join() !== placement.ownersOf(key).toSorted().join())
       return `"${key}" is held by [${holders.join(", ")}]`;
@@ -111,39 +108,16 @@ function misplaced(caches: readonly Cache[], members: readonly Member[], replica
 
 /** A running cluster hears that members are in other zones by now. Returns what is wrong, or null. */
 export async function checkChangedZones(pick: Pick): Promise<string | null> {
-  const clock = createControlledClock();
-  const network = createInMemoryNetwork({ nodes: NODES });
   const [policy, replication] = [POLICIES[pick(POLICIES.length)], 1 + pick(3)];
   const members = NODES.map((id) => zoned(pick, id));
   const next = members.map((member) => (pick(2) === 0 ? member : zoned(pick, member.id)));
   const add = next.filter(({ zone }, place) => zone !== members[place]?.zone);
   if (add.length === 0) return null;
-  const options = {
-    clock,
-    policy,
-    replication,
-    members,
-    start: "new",
-    random: () => pick(1000) / 1000,
-  } as const;
-  const caches = NODES.map((node) => createCache({ ...options, transport: network.join(node) }));
-  const any = (): Cache => caches[pick(caches.length)] as Cache;
-  let problem: string | null = "the change did not end";
-
-  async function change(): Promise<null> {
-    await Promise.all(KEYS.map((key) => any().set(key, key, 60_000)));
-    await any().changeMembers({ add });
-    return null;
-  }
-
-  try {
-    void change()
-      .catch(String)
-      .then((end) => (problem = end));
-    const wrong = (): string | null => problem ?? misplaced(caches, next, replication);
-    if ((await timeUntil(clock, CHANGE_MS, () => wrong() === null)) < Infinity) return null;
-    return `under ${policy} with ${replication} copies, ${textOf(members)} became ${textOf(next)}, and ${wrong()}`;
-  } finally {
-    await Promise.all(caches.map((cache) => cache.stop()));
-  }
+  return inTimedCluster(pick, { nodes: NODES, policy, replication, members }, async ({ caches, until }) => {
+    await Promise.all(KEYS.map((key) => oneOf(pick, caches).set(key, key, 60_000)));
+    await oneOf(pick, caches).changeMembers({ add });
+    const wrong = (): string | null => misplaced(caches, next, replication);
+    await until(CHANGE_MS, () => wrong() === null);
+    return wrong() && `the members became ${textOf(next)}, and ${wrong()}`;
+  });
 }

@@ -1,0 +1,82 @@
+/**
+ * A clock of a check's own, which goes to its next timer whenever nothing else happens. Seconds there cost the simulation no time,
+ * and no machine stands still, so a check knows exactly when something must be over.
+ */
+import { type Clock, createControlledClock, ms } from "@phyxius/clock";
+import { type Shift, shifted } from "../slow-nodes.ts";
+
+export const START_MS = 1_800_000_000_000;
+/** If nothing stirs for so many turns of the promise queue, all wait for a timer. */
+const QUIET_TURNS = 100;
+/** Without any timer, only work on simulated files can go on. It ends within so many times as many turns. */
+const IDLE_ROUNDS = 50;
+const LONGEST_MS = 60_000;
+const LOOK_MS = 20;
+
+export interface OwnTime {
+  readonly clock: Clock;
+  /** Sets the clock. */
+  readonly shift: Shift;
+  readonly pass: (durationMs: number) => Promise<void>;
+  /** Lets time pass until something is true. Returns how long that took, or Infinity. */
+  readonly until: (limitMs: number, isTrue: () => boolean) => Promise<number>;
+  /** Whether something becomes true within that time. */
+  readonly within: (limitMs: number, isTrue: () => boolean) => Promise<boolean>;
+  /** From now on, each look at the clock takes that long, as if nodes computed in between. Timers do not notice. */
+  readonly slowDown: (lookMs: () => number) => void;
+  /** Something has happened, so the next timer must wait. A look at the clock says that by itself. */
+  readonly stir: () => void;
+  /** Lets time pass until the call has ended. Returns the text that it gives or the error that it throws, or null. */
+  readonly drive: (call: Promise<unknown>) => Promise<string | null>;
+}
+
+export function createOwnTime(): OwnTime {
+  const timers = createControlledClock({ initialTime: START_MS });
+  const shift = { wallMs: 0, monoMs: 0 };
+  const shown = shifted(timers, shift);
+  let quietTurns = 0;
+  let drawLookMs = (): number => 0;
+  const stir = (): void => void (quietTurns = 0);
+  const pass = (durationMs: number): Promise<void> => timers.sleep(ms(durationMs));
+
+  function now(): ReturnType<Clock["now"]> {
+    stir();
+    const lookMs = drawLookMs();
+    shift.wallMs += lookMs;
+    shift.monoMs += lookMs;
+    return shown.now();
+  }
+
+  async function until(limitMs: number, isTrue: () => boolean): Promise<number> {
+    let passedMs = 0;
+    for (; !isTrue(); passedMs += LOOK_MS) {
+      if (passedMs >= limitMs) return Infinity;
+      await pass(LOOK_MS);
+    }
+    return passedMs;
+  }
+
+  async function drive(call: Promise<unknown>): Promise<string | null> {
+    const untilMs = timers.now().monoMs + LONGEST_MS;
+    let problem: string | null | undefined;
+    void call.catch(String).then((end) => (problem = typeof end === "string" ? end : null));
+    for (let idleRounds = 0; idleRounds < IDLE_ROUNDS && timers.now().monoMs <= untilMs;) {
+      for (quietTurns = 0; quietTurns < QUIET_TURNS; quietTurns++) await Promise.resolve();
+      if (problem !== undefined) return problem;
+      idleRounds = timers.getPendingTimerCount() === 0 ? idleRounds + 1 : 0;
+      if (idleRounds === 0) timers.tick();
+    }
+    return "a call never ended";
+  }
+
+  return {
+    clock: { ...shown, now },
+    shift,
+    pass,
+    until,
+    within: async (limitMs, isTrue) => (await until(limitMs, isTrue)) < Infinity,
+    slowDown: (lookMs) => void (drawLookMs = lookMs),
+    stir,
+    drive,
+  };
+}

@@ -1,0 +1,22 @@
+import { createControlledClock } from "@phyxius/clock";
+import { expect } from "vitest";
+import { EDGE_CHECKS } from "../../sim/cache/errands/edges/edges.ts";
+import { createPick } from "../../sim/cache/errands/errand.ts";
+
+export type EdgeCheck = (typeof EDGE_CHECKS)[number];
+
+/** Each check once, with its name. */
+export const EDGES = [...new Set(EDGE_CHECKS)].map((check) => [check.name, check] as const);
+
+/** The first problem that the check reports in so many draws, of those that are wanted. */
+export async function firstProblem(check: EdgeCheck, draws: number, wanted = /./): Promise<string | null> {
+  for (let draw = 0; draw < draws; draw++) {
+    const problem = await check(createPick(`c${draw % 7}#${draw}`), createControlledClock());
+    if (problem !== null && wanted.test(problem)) return problem;
+  }
+  return null;
+}
+
+export async function expectNoAlarm(check: EdgeCheck, draws: number): Promise<void> {
+  expect(await firstProblem(check, draws)).toBeNull();
+}
