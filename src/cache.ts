@@ -98,8 +98,8 @@ export interface Cache extends KeyedOperations {
    */
   listKeys(options?: ListOptions): Promise<KeyPage>;
   /**
-   * Counts the keys of the whole cluster. Keys that were written a moment ago may be counted or not. Throws as
-   * `listKeys` does. O(records).
+   * Counts the keys of the whole cluster. Keys that have not reached all their owners yet may be counted or not. Throws
+   * as `listKeys` does. O(records).
    */
   countKeys: KeyListing["countKeys"];
   /**

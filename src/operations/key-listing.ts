@@ -51,6 +51,8 @@ type Counted = readonly [before: readonly string[], count: number];
 interface Listed {
   readonly namespace: string | null;
   readonly madeMs: number;
+  /** Of the configuration then: with other members, the node may hold more. */
+  readonly epoch: number;
   /** Ascending. */
   readonly hashes: Uint32Array;
   readonly keys: readonly string[];
@@ -89,12 +91,14 @@ export function createKeyListing(node: CacheNode, generations: Generations, dead
 
   async function listHere(namespace: string | null): Promise<Listed> {
     const madeMs = clock.now().monoMs;
+    const { epoch } = membership;
     const hashed: [hash: number, key: string][] = [];
     for await (const key of keysHere(namespace)) hashed.push([hashText(key), key]);
     hashed.sort(([one], [other]) => one - other);
     return {
       namespace,
       madeMs,
+      epoch,
       hashes: Uint32Array.from(hashed, ([hash]) => hash),
       keys: hashed.map(([, key]) => key),
     };
@@ -103,7 +107,8 @@ export function createKeyListing(node: CacheNode, generations: Generations, dead
   async function pageHere({ namespace, from, count, ageMs }: Question): Promise<KeyPage> {
     // It may not have heard of the first page, and still have the list of somebody who looked before, if only a moment.
     const isOlder = listed !== null && listed.madeMs <= clock.now().monoMs - ageMs;
-    if (from === 0 || listed?.namespace !== namespace || isOlder) listed = await listHere(namespace);
+    if (from === 0 || listed?.namespace !== namespace || listed.epoch !== membership.epoch || isOlder)
+      listed = await listHere(namespace);
     const { hashes, keys } = listed;
     const first = placeOf(hashes, from);
     let end = first;
@@ -204,7 +209,8 @@ export function createKeyListing(node: CacheNode, generations: Generations, dead
   return {
     async listKeys(options) {
       requireOptions("", options, ["namespace", "from", "count", "deadlineMs"]);
-      const { namespace = null, from = 0, count = 1000 } = options ?? {};
+      const namespace = namespaceIn(options);
+      const { from = 0, count = 1000 } = options ?? {};
       if (!isCount(from) || !isCount(count) || count === 0 || count > COUNT_MAX) {
         const given = `${describe(from)} and ${describe(count)}`;
         const problem = `expected from as next has said, and a count from 1 to ${COUNT_MAX}, got ${given}`;
@@ -234,7 +240,7 @@ export function createKeyListing(node: CacheNode, generations: Generations, dead
 
     async countKeys(options) {
       requireOptions("", options, ["namespace", "deadlineMs"]);
-      const { namespace = null } = options ?? {};
+      const namespace = namespaceIn(options);
       const { nodes } = node.state.deref();
       const present = (): readonly string[] => {
         const all = members();
@@ -249,6 +255,16 @@ export function createKeyListing(node: CacheNode, generations: Generations, dead
       return answers.reduce<number>((sum, answer) => sum + countedBy(answer, silent), 0);
     },
   };
+}
+
+/** @throws InvalidArgumentError */
+function namespaceIn(options: Pick<ListOptions, "namespace"> | undefined): string | null {
+  const namespace: unknown = options?.namespace ?? null;
+  if (namespace === null || typeof namespace === "string") return namespace;
+  throw new InvalidArgumentError(
+    "invalid-namespace",
+    `expected the name of a namespace, got ${describe(namespace)}`,
+  );
 }
 
 /**

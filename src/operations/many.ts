@@ -92,9 +92,9 @@ export function distinctEntries(
     throw new InvalidArgumentError("invalid-key", problem);
   }
   const pairs = [...entries];
-  const stranger = pairs.find((pair) => !Array.isArray(pair));
-  if (stranger !== undefined) {
-    const problem = `expected each entry as [key, value], got ${describe(stranger)}`;
+  const stranger = pairs.findIndex((pair) => !Array.isArray(pair));
+  if (stranger >= 0) {
+    const problem = `expected each entry as [key, value], got ${describe(pairs[stranger])}`;
     throw new InvalidArgumentError("invalid-key", problem);
   }
   return [...new Map(pairs)].map(([key, value]) => [key, values.keep(value)] as const);

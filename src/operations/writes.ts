@@ -130,7 +130,12 @@ export function createWrites(
         const { isSet, version, value } = await swap(full, there, encoded, lifeMs, time.leftMs);
         if (isSet) return { isSet, version };
         const { json, tags } = value === null ? { json: null } : decodeStored(value);
-        if (json === null) return { isSet, version, value: undefined };
+        if (json === null) {
+          if (there === expected) return { isSet, version, value: undefined };
+          // What a deleted tag had left has gone as well.
+          there = expected;
+          continue;
+        }
         const isOver = tags !== undefined && (await isDeleted(generations.now, tags, time.leftMs));
         if (!isOver) return { isSet, version, value: values.decode<T>(json) };
         if (expected !== null) return { isSet, version, value: undefined };

@@ -49,6 +49,7 @@ const NAMES = Object.keys(VALUES);
 /** By the code of its error. Each has one argument that is wrong. Where its type forbids that, a program in JavaScript could still make it. */
 const CALLS_BY_CODE: Readonly<Record<string, readonly Call[]>> = {
   "invalid-key": [
+    (cache) => cache.setMany([undefined as never]),
     (cache) => cache.get(""),
     (cache) => cache.peek(5 as never),
     (cache) => cache.peek(""),
@@ -126,6 +127,8 @@ const CALLS_BY_CODE: Readonly<Record<string, readonly Call[]>> = {
     (cache) => cache.getOrLoadMany([KEY], 5 as never),
   ],
   "invalid-namespace": [
+    (cache) => cache.listKeys({ namespace: 42 as never }),
+    (cache) => cache.countKeys({ namespace: 42 as never }),
     (cache) => cache.namespace("").get(KEY),
     (cache) => cache.namespace("n".repeat(LONG)),
     (cache) => cache.namespace("a\u0001b"),

@@ -34,6 +34,14 @@ import {
 } from "../../../sim/cache/errands/edges/unheard-answers.ts";
 import { checkUnluckyJournal } from "../../../sim/cache/errands/edges/unlucky-journals.ts";
 import { checkSharedTrips, checkTurns } from "../../../sim/cache/errands/edges/waiting-calls.ts";
+import {
+  checkDeletedLeftovers,
+  checkReplacedTags,
+  checkRetaggedCounts,
+  checkTakenLeftovers,
+} from "../../../sim/cache/errands/edges/overtaken-tags.ts";
+import { checkMovedPages, checkTwinKeys } from "../../../sim/cache/errands/edges/listed-pages.ts";
+import { checkSteppedClocks } from "../../../sim/cache/errands/edges/stepped-clocks.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import { type EdgeCheck, firstProblem } from "../../support/edges.ts";
@@ -57,6 +65,7 @@ const findsAlways =
   (value: unknown): Lie =>
   () => ({ get: async <T>() => value as T });
 const readsTwice: Lie = (cache) => ({ get: (key) => cache.get(key).then(() => cache.get(key)) });
+const listsNothing: Lie = () => ({ listKeys: async () => ({ keys: [], next: null }) });
 const keepsDeleted: Lie = () => ({ delete: async () => {} });
 
 const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] = [
@@ -100,7 +109,7 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
     (cache) => ({ namespace: (name) => ({ ...cache.namespace(name), get: async <T>() => "old" as T }) }),
     "it read old",
   ],
-  [checkListedTags, () => ({ listKeys: async () => ({ keys: [], next: null }) }), "listed or counted"],
+  [checkListedTags, listsNothing, "listed or counted"],
   [checkDroppedCopies, () => ({ peek: () => undefined }), "was wrong about"],
   [checkSplitOwners, () => ({ peek: () => undefined }), "kept no near copy"],
   [checkAwaitedVote, () => ({ get: () => new Promise(() => {}) }), "did not answer the call"],
@@ -139,6 +148,17 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkLostConfirmation, findsAlways(200), "and left 200"],
   [checkRenewedMeanwhile, findsAlways(undefined), "always had a value"],
   [checkUnluckyJournal, () => ({ set: async () => {} }), "lost its confirmed value"],
+  [checkReplacedTags, findsAlways(undefined), "a read gave"],
+  [checkRetaggedCounts, findsAlways(undefined), "counted from nothing"],
+  [checkTakenLeftovers, findsAlways(undefined), "two nodes expected no value"],
+  [
+    checkDeletedLeftovers,
+    () => ({ compareAndSet: async () => ({ isSet: false, version: null, value: undefined }) }),
+    "did not write",
+  ],
+  [checkTwinKeys, listsNothing, "no page had it"],
+  [checkMovedPages, listsNothing, "no page had it"],
+  [checkSteppedClocks, () => ({ remainingMs: async () => 1 }), "steps back of the wall clock"],
 ];
 
 for (const [check, lie, problem] of LIES) {

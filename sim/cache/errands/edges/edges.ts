@@ -12,14 +12,22 @@ import { checkFollowedRestart } from "./followed-restarts.ts";
 import { checkForgottenKeys } from "./forgotten-keys.ts";
 import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
 import { checkLateAnswers, checkSlowExport } from "./late-generations.ts";
+import { checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
 import { checkBusyBarriers, checkRefusedRecords, checkShortSteps, checkSlowRounds } from "./made-room.ts";
 import { checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
+import {
+  checkDeletedLeftovers,
+  checkReplacedTags,
+  checkRetaggedCounts,
+  checkTakenLeftovers,
+} from "./overtaken-tags.ts";
 import { START_MS } from "./own-time.ts";
 import { checkChangedZones, checkPlannedMembers } from "./planned-members.ts";
 import { checkRepeatedRequests } from "./repeated-requests.ts";
 import { checkCosts, checkHedgedReads } from "./round-trips.ts";
 import { checkSilentNodes } from "./silent-nodes.ts";
 import { checkSlowLoads } from "./slow-loads.ts";
+import { checkSteppedClocks } from "./stepped-clocks.ts";
 import { oneOf } from "./timed-cluster.ts";
 import { checkLostConfirmation, checkRenewedMeanwhile } from "./unheard-answers.ts";
 import { checkUnluckyExport } from "./unlucky-exports.ts";

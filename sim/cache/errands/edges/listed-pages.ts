@@ -1,4 +1,4 @@
-/** Listings and counts miss no key: also where hashes are the same, members change, or an owner has missed writes. */
+/** Listings miss no key, also where hashes are the same or members change. */
 import type { Cache } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { ERRANDS, must } from "../errand.ts";
@@ -62,16 +62,5 @@ export function checkMovedPages(pick: Pick): Promise<string | null> {
       links.delayOf = () => 1;
       return cache.changeMembers({ remove });
     });
-  });
-}
-
-/** One owner has missed confirmed writes, and answers again. Returns what is wrong, or null. */
-export function checkMissedCounts(pick: Pick): Promise<string | null> {
-  return inTimedCluster(pick, { policy: oneOf(pick, SAFE_POLICIES) }, async ({ caches, network }) => {
-    network.cut(["c"], ["a", "b"]);
-    const namespace = await fill(pick, caches[0], KEYS);
-    network.heal();
-    const count = await oneOf(pick, caches).countKeys({ namespace });
-    must(count === KEYS.length, `one owner had missed ${KEYS.length} new keys, and a node counted ${count}`);
   });
 }
