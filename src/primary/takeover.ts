@@ -28,7 +28,7 @@ export interface TakeoverOptions {
  * One attempt to lead a key in one epoch.
  *
  * It waits until every owner that it does not suspect has answered, and one at least, but no longer than
- * `TAKEOVER_RETRIES` retries; then it leads with what it has heard. A node that came back with an empty memory, or may have, needs
+ * `TAKEOVER_RETRIES` retries; then it leads with what it has heard. A node that has not caught up since its start needs
  * the answer of one other owner even then, and gives up without: with nothing in hand it would lead from nothing.
  */
 export class Takeover implements PendingCall {
@@ -111,8 +111,7 @@ export class Takeover implements PendingCall {
     const isAlone = this.others.length === 0;
     if (!isLate && !isAlone && (isAwaited || answered === 0)) return;
     this.kit.rpc.forget(this.request.request);
-    const { hasForgotten, catchUp } = this.kit;
-    const isLeading = isAlone || answered > 0 || (!hasForgotten && catchUp.isDone());
+    const isLeading = isAlone || answered > 0 || this.kit.catchUp.isDone();
     const isHandedOver = this.silent.size === 0;
     this.onEnd({ isLeading, refusedIn: this.refusedIn, newest: this.newest, isHandedOver });
   }
