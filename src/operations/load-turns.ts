@@ -55,7 +55,9 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
   function giverOf(key: string): string {
     const { nodes } = state.deref();
     const owners = membership.ownersOf(key);
-    return owners.find((owner) => nodes.get(owner)?.isSuspected !== true) ?? owners[0] ?? self;
+    const isThere = (owner: string): boolean =>
+      nodes.get(owner)?.isSuspected !== true && !incarnations.isDown(owner);
+    return owners.find(isThere) ?? owners[0] ?? self;
   }
 
   function requestOf(kind: string, key: string, body: PolicyRequest["body"]): PolicyRequest {

@@ -94,7 +94,7 @@ export function createLoading(node: CacheNode, client: ClientOperations, options
       again.waitsForGone = false;
       const found = await client.look(again).catch(() => undefined);
       if (found === undefined) return await fly(request, looked, next);
-      if (found !== null) {
+      if (found !== null && isReadable(found.value)) {
         isStored = true;
         next.overMonoMs = clock.now().monoMs + 1;
         return { json: decodeStored(found.value).json, ttlMs: 0, isStored, found };
@@ -108,6 +108,18 @@ export function createLoading(node: CacheNode, client: ClientOperations, options
       return end;
     } finally {
       loadTurns.end(key, isStored);
+    }
+  }
+
+  /** A value that this node cannot parse gives way to what it loads. */
+  function isReadable(stored: string): boolean {
+    try {
+      const { json } = decodeStored(stored);
+      if (json !== null) values.decode(json);
+      return true;
+    } catch (error) {
+      if (error instanceof UnreadableValueError) return false;
+      throw error;
     }
   }
 
