@@ -71,7 +71,11 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
   return async (listener) => {
     /** What is still to come when it has ended is told to nobody. */
     const hear: ChangeListener = (change) => {
-      if (followers.has(move)) listener(change);
+      try {
+        if (followers.has(move)) listener(change);
+      } catch {
+        // A listener that fails must hear of the next change, and must not keep the cache from working.
+      }
     };
     /** Until then it has nothing that could have changed. */
     let hasBegun = false;

@@ -87,7 +87,7 @@ export function createQuestions(
   }
 
   function requireBody(body: Json): void {
-    const bytes = Buffer.byteLength(JSON.stringify(body) ?? "");
+    const bytes = Buffer.byteLength(textOf(body));
     if (bytes <= limits.valueBytesMax) return;
     throw new InvalidArgumentError(
       "invalid-value",
@@ -125,7 +125,7 @@ export function createQuestions(
       return await within(async (context) => {
         for (let attempt = 1; ; attempt++) {
           request = rpc.nextRequest();
-          const message = { incarnation, request, kind: KIND, key: topic, record: null, body };
+          const message = { incarnation, request, kind: KIND, key: topic, record: null, body: body ?? null };
           const reply = await rpc.ask(node, { type: "policy", ...message });
           // Otherwise it has told of another configuration, and will answer in that one.
           if (reply.type === "policy-reply") return answerIn(node, topic, reply.body);
@@ -179,6 +179,18 @@ export function createQuestions(
       return null;
     },
   };
+}
+
+/** @throws InvalidArgumentError */
+function textOf(body: Json): string {
+  try {
+    return JSON.stringify(body) ?? "";
+  } catch (error) {
+    throw new InvalidArgumentError(
+      "invalid-value",
+      `a question or an answer must be JSON: ${messageOf(error)}`,
+    );
+  }
 }
 
 function answerIn(node: string, topic: string, body: Json): Json {

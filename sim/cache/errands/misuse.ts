@@ -117,6 +117,7 @@ const CALLS_BY_CODE: Readonly<Record<string, readonly Call[]>> = {
     (cache) => cache.compareAndSet(KEY, "", 1, 1000),
   ],
   "invalid-value": [
+    (cache) => cache.ask(cache.self, KEY, 1n as never),
     (cache) => cache.update(KEY, 5 as never, 1000),
     (cache) => cache.increment(KEY, Number.NaN, 1000),
     (cache) => cache.updateEntry(KEY, null as never),

@@ -38,6 +38,20 @@ describe("who follows changes", () => {
     expect(heard).toHaveLength(3);
   });
 
+  test("goes on hearing after its listener has thrown", async () => {
+    const keys: (string | undefined)[] = [];
+    const following = cluster.node("n2").followChanges((change) => {
+      keys.push(change?.key);
+      throw new Error("a fault of the program");
+    });
+    await cluster.await(following);
+    for (const key of ["one", "two"]) {
+      await cluster.await(cluster.node("n1").set(key, 1));
+      await cluster.pass(50);
+    }
+    expect(keys).toEqual(["one", "one", "one", "two", "two", "two"]);
+  });
+
   test("hears nothing once it has ended, not even of a node that was silent by then", async () => {
     cluster.network.cut(["n1"], ["n2", "n3"]);
     end();

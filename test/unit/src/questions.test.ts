@@ -20,6 +20,14 @@ describe("a question", () => {
     expect(await cluster.await(cache.ask("n1", "sum", 2))).toBe("n1 tells n1 3");
   });
 
+  test("must be JSON, and is null where a program gives none", async () => {
+    cluster = createCluster(2);
+    cluster.node("n2").onAsk("echo", (body) => [body]);
+    const ask = (body: unknown) => cluster.await(cluster.node("n1").ask("n2", "echo", body as never));
+    await expect(ask(1n)).rejects.toMatchObject({ code: "invalid-value" });
+    expect(await ask(undefined)).toEqual([null]);
+  });
+
   test("that nobody answers says why", async () => {
     cluster = createCluster(3);
     const cache = cluster.node("n1");
