@@ -318,7 +318,7 @@ function refusal(operation: Operation, quorumCall: QuorumCall): CacheError {
   const isAhead = quorumCall.replies.some((reply) => reply?.type === "store-reply" && reply.isAhead === true);
   if (!isAhead) return fullError(operation, quorumCall);
   const problem =
-    `owners of ${keyText(operation.key)} refused a stamp that is ahead of their clocks; set this node's clock right, or raise ` +
+    `owners of ${keyText(operation.key)} refused a stamp that is ahead of their clocks; set this node's clock right and restart it, or raise ` +
     "clockSkewMs. Some may have kept the write";
   return new IndeterminateError(problem, quorumCall.answers());
 }
