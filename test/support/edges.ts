@@ -1,9 +1,7 @@
 import { createControlledClock } from "@phyxius/clock";
 import { expect } from "vitest";
-import { EDGE_CHECKS } from "../../sim/cache/errands/edges/edges.ts";
+import { EDGE_CHECKS, type EdgeCheck } from "../../sim/cache/errands/edges/edges.ts";
 import { createPick } from "../../sim/cache/errands/errand.ts";
-
-export type EdgeCheck = (typeof EDGE_CHECKS)[number];
 
 /** Each check once, with its name. */
 export const EDGES = [...new Set(EDGE_CHECKS)].map((check) => [check.name, check] as const);

@@ -42,9 +42,23 @@ import {
 } from "../../../sim/cache/errands/edges/overtaken-tags.ts";
 import { checkMovedPages, checkTwinKeys } from "../../../sim/cache/errands/edges/listed-pages.ts";
 import { checkSteppedClocks } from "../../../sim/cache/errands/edges/stepped-clocks.ts";
+import { checkFailingPrimaries } from "../../../sim/cache/errands/edges/failing-primaries.ts";
+import { checkFollowedOutages } from "../../../sim/cache/errands/edges/followed-outages.ts";
+import {
+  checkLineCosts,
+  checkLoadLines,
+  checkUnreadableInLine,
+} from "../../../sim/cache/errands/edges/load-lines.ts";
+import {
+  checkBlindLoads,
+  checkLoadEnds,
+  checkOneCallForMany,
+} from "../../../sim/cache/errands/edges/troubled-loads.ts";
+import { checkRetryWaits } from "../../../sim/cache/errands/edges/retry-waits.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
-import { type EdgeCheck, firstProblem } from "../../support/edges.ts";
+import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
+import { firstProblem } from "../../support/edges.ts";
 
 /** What a cache has in the place of its own methods. */
 type Lie = (cache: Cache) => Partial<Cache>;
@@ -66,6 +80,9 @@ const findsAlways =
   () => ({ get: async <T>() => value as T });
 const readsTwice: Lie = (cache) => ({ get: (key) => cache.get(key).then(() => cache.get(key)) });
 const listsNothing: Lie = () => ({ listKeys: async () => ({ keys: [], next: null }) });
+const waitsForNobody: Lie = (cache) => ({
+  getOrLoad: (key, loader, options) => cache.getOrLoad(key, loader, { ...options, waitForOthersMs: 0 }),
+});
 const keepsDeleted: Lie = () => ({ delete: async () => {} });
 
 const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] = [
@@ -159,6 +176,19 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkTwinKeys, listsNothing, "no page had it"],
   [checkMovedPages, listsNothing, "no page had it"],
   [checkSteppedClocks, () => ({ remainingMs: async () => 1 }), "steps back of the wall clock"],
+  [checkFailingPrimaries, () => ({ set: async () => {} }), "after a takeover a read gave"],
+  [checkFollowedOutages, () => ({ followChanges: async () => () => {} }), "did not hear that every key"],
+  [checkLoadLines, waitsForNobody, "nodes waited for each other's loads"],
+  [checkLineCosts, waitsForNobody, "refreshed a stale"],
+  [checkUnreadableInLine, findsAlways("old"), "did not replace an unreadable value"],
+  [checkLoadEnds, findsAlways("old"), "a read found old"],
+  [checkBlindLoads, findsAlways("old"), "stored what it loaded"],
+  [checkOneCallForMany, () => ({ setMany: async () => new Map() }), "the cache lacked"],
+  [
+    checkRetryWaits,
+    (cache) => ({ set: (key, value, ttlMs) => cache.set(key, value, ttlMs, { deadlineMs: 100 }) }),
+    "repeated a request after waits",
+  ],
 ];
 
 for (const [check, lie, problem] of LIES) {

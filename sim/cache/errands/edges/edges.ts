@@ -7,12 +7,15 @@ import { checkAwaitedVote, checkRareWrite, checkSilentOfFive } from "./empty-vot
 import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "./ended-generations.ts";
 import { checkSums } from "./exact-sums.ts";
 import { checkLongLoads, checkPauses, checkWaitingWrites } from "./exact-times.ts";
+import { checkFailingPrimaries } from "./failing-primaries.ts";
 import { checkFolderRace } from "./folder-races.ts";
+import { checkFollowedOutages } from "./followed-outages.ts";
 import { checkFollowedRestart } from "./followed-restarts.ts";
 import { checkForgottenKeys } from "./forgotten-keys.ts";
 import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
 import { checkLateAnswers, checkSlowExport } from "./late-generations.ts";
 import { checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
+import { checkLineCosts, checkLoadLines, checkUnreadableInLine } from "./load-lines.ts";
 import { checkBusyBarriers, checkRefusedRecords, checkShortSteps, checkSlowRounds } from "./made-room.ts";
 import { checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
 import {
@@ -24,62 +27,85 @@ import {
 import { START_MS } from "./own-time.ts";
 import { checkChangedZones, checkPlannedMembers } from "./planned-members.ts";
 import { checkRepeatedRequests } from "./repeated-requests.ts";
+import { checkRetryWaits } from "./retry-waits.ts";
 import { checkCosts, checkHedgedReads } from "./round-trips.ts";
 import { checkSilentNodes } from "./silent-nodes.ts";
 import { checkSlowLoads } from "./slow-loads.ts";
 import { checkSteppedClocks } from "./stepped-clocks.ts";
 import { oneOf } from "./timed-cluster.ts";
+import { checkBlindLoads, checkLoadEnds, checkOneCallForMany } from "./troubled-loads.ts";
 import { checkLostConfirmation, checkRenewedMeanwhile } from "./unheard-answers.ts";
 import { checkUnluckyExport } from "./unlucky-exports.ts";
 import { checkUnluckyJournal } from "./unlucky-journals.ts";
 import { checkSharedTrips, checkTurns } from "./waiting-calls.ts";
+import { checkWrongStamps } from "./wrong-stamps.ts";
+
+/** Returns what is wrong, or null. */
+export type EdgeCheck = (pick: Pick, clock: Clock) => string | null | Promise<string | null>;
 
 /** Those with several stories are there twice. */
-export const EDGE_CHECKS: readonly ((pick: Pick, clock: Clock) => string | null | Promise<string | null>)[] =
-  [
-    checkSums,
-    checkLargeValues,
-    checkLargeValues,
-    checkOvertakenValues,
-    checkSlowLoads,
-    checkWaitingWrites,
-    checkLongLoads,
-    checkPauses,
-    checkTagAfterRead,
-    checkHalfClearing,
-    checkListedTags,
-    checkPlannedMembers,
-    checkChangedZones,
-    checkSilentNodes,
-    checkSilentNodes,
-    checkCrampedComparison,
-    checkCrampedHandover,
-    checkLateAnswers,
-    checkSlowExport,
-    checkFollowedRestart,
-    checkUnluckyJournal,
-    checkUnluckyExport,
-    checkFolderRace,
-    checkForgottenKeys,
-    checkCosts,
-    checkHedgedReads,
-    checkTurns,
-    checkSharedTrips,
-    checkLostConfirmation,
-    checkRenewedMeanwhile,
-    checkDroppedCopies,
-    checkSplitOwners,
-    checkSlowRounds,
-    checkShortSteps,
-    checkRefusedRecords,
-    checkBusyBarriers,
-    checkOvertakenRead,
-    checkOvertakenChange,
-    checkRareWrite,
-    checkAwaitedVote,
-    checkSilentOfFive,
-    checkRepeatedRequests,
-  ];
+export const EDGE_CHECKS: readonly EdgeCheck[] = [
+  checkSums,
+  checkLargeValues,
+  checkLargeValues,
+  checkOvertakenValues,
+  checkSlowLoads,
+  checkWaitingWrites,
+  checkLongLoads,
+  checkPauses,
+  checkTagAfterRead,
+  checkHalfClearing,
+  checkListedTags,
+  checkPlannedMembers,
+  checkChangedZones,
+  checkSilentNodes,
+  checkSilentNodes,
+  checkCrampedComparison,
+  checkCrampedHandover,
+  checkLateAnswers,
+  checkSlowExport,
+  checkFollowedRestart,
+  checkUnluckyJournal,
+  checkUnluckyExport,
+  checkFolderRace,
+  checkForgottenKeys,
+  checkCosts,
+  checkHedgedReads,
+  checkTurns,
+  checkSharedTrips,
+  checkLostConfirmation,
+  checkRenewedMeanwhile,
+  checkDroppedCopies,
+  checkSplitOwners,
+  checkSlowRounds,
+  checkShortSteps,
+  checkRefusedRecords,
+  checkBusyBarriers,
+  checkOvertakenRead,
+  checkOvertakenChange,
+  checkRareWrite,
+  checkAwaitedVote,
+  checkSilentOfFive,
+  checkRepeatedRequests,
+  checkFailingPrimaries,
+  checkFollowedOutages,
+  checkMovedPages,
+  checkTwinKeys,
+  checkLineCosts,
+  checkLoadLines,
+  checkUnreadableInLine,
+  checkDeletedLeftovers,
+  checkReplacedTags,
+  checkRetaggedCounts,
+  checkTakenLeftovers,
+  checkRetryWaits,
+  checkSteppedClocks,
+  checkBlindLoads,
+  checkLoadEnds,
+  checkOneCallForMany,
+  checkWrongStamps,
+  checkWrongStamps,
+];
 
 /** Tries one of them. Returns what is wrong, or null. */
 export async function checkEdge(pick: Pick): Promise<string | null> {

@@ -11,17 +11,9 @@ const HEALTH_MS = 400;
 /** In that time, a write reaches the other owners. */
 const SENT_MS = 10;
 
-/** Returns what is wrong, or null. */
+/** The last owner may once have lost its memory, and has caught up since. Returns what is wrong, or null. */
 export function checkFailingPrimaries(pick: Pick): Promise<string | null> {
-  return failInTurn(pick, false);
-}
-
-/** The same, where the last owner has once lost its memory, and has caught up since. Returns what is wrong, or null. */
-export function checkRejoinedSuccessor(pick: Pick): Promise<string | null> {
-  return failInTurn(pick, true);
-}
-
-function failInTurn(pick: Pick, hasRejoined: boolean): Promise<string | null> {
+  const hasRejoined = pick(2) === 0;
   const [replication, suspectedAfter] = [2 + pick(2), 1 + pick(3)];
   const options = {
     policy: "async-primary",

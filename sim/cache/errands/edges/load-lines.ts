@@ -21,16 +21,8 @@ const ONCE = { waitForOthersMs: 5000, negativeTtlMs: LONG_MS, ttlMs: LONG_MS };
 
 /** One node loads at a time. If it stores nothing, the next one begins at once. If it stores its result, all others get that. */
 export function checkLoadLines(pick: Pick): Promise<string | null> {
-  return inLines(pick, oneOf(pick, ["there", "there", "suspected"] as const));
-}
-
-/** The same holds as soon as the network has reported that an owner is gone. */
-export function checkLinesAfterCrash(pick: Pick): Promise<string | null> {
-  return inLines(pick, "just gone");
-}
-
-/** @param owner the state of the first owner of one key */
-function inLines(pick: Pick, owner: "there" | "suspected" | "just gone"): Promise<string | null> {
+  // The state of the first owner of one key.
+  const owner = oneOf(pick, ["there", "there", "suspected", "just gone"] as const);
   const gone = owner === "there" ? undefined : ownersAmong(FIVE)[0];
   const policy = oneOf(pick, gone === undefined ? POLICIES : SAFE_POLICIES);
   const options = { policy, nodes: FIVE, timing: NO_REPAIR, connect: createLinks(TRIP_MS / 2).connect };

@@ -4,7 +4,6 @@
  */
 import { createDueRecords } from "../../../../src/background/due-records.ts";
 import { createShortSteps } from "../../../../src/background/short-steps.ts";
-import type { Cache } from "../../../../src/index.ts";
 import type { PolicyKit } from "../../../../src/policies/policy.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, must } from "../errand.ts";

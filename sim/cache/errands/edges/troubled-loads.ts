@@ -37,7 +37,7 @@ export function checkLoadEnds(pick: Pick): Promise<string | null> {
       pass(afterMs).then(() => endOf(load(pick(6), cache, KEY, loader, times)));
     const what = `a loader with ${limitMs} ms was "${story}"`;
     const failure = FAILURES[story];
-    for (const { value, error } of await Promise.all([0, pick(5), pick(limitMs / 2)].map(ask))) {
+    for (const { value, error } of await Promise.all([0, pick(5), pick(limitMs >> 1)].map(ask))) {
       const isRight = failure === null ? value === "loaded" : error instanceof failure;
       must(isRight, `${what}, and a caller got ${value ?? String(error)}`);
     }

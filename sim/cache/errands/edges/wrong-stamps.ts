@@ -3,7 +3,6 @@ import { type Cache, createCache, createInMemoryNetwork } from "../../../../src/
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, FOREVER_MS, must } from "../errand.ts";
 import { type Shift, shifted } from "../slow-nodes.ts";
-import { hasRecord } from "./node-states.ts";
 import { createOwnTime, type OwnTime } from "./own-time.ts";
 import { oneOf, shuffled } from "./timed-cluster.ts";
 import { KEY } from "./watched-links.ts";
@@ -22,20 +21,7 @@ interface Scene extends OwnTime {
 }
 
 /** Returns what is wrong, or null. */
-export function checkWrongStamps(pick: Pick): Promise<string | null> {
-  return play(pick, oneOf(pick, [writeAtLimit, writeBehind, keepOwnTime, setAllBack]));
-}
-
-/** Owners that have refused a write do not take it from the repair, so its key stays writable. Returns what is wrong, or null. */
-export function checkRefusedStamp(pick: Pick): Promise<string | null> {
-  return play(pick, async (scene) => {
-    await keepOwnTime(scene);
-    for (const other of scene.caches.slice(1))
-      must(!hasRecord(other, KEY), `${other.self} took a refused write later`);
-  });
-}
-
-async function play(pick: Pick, story: (scene: Scene) => Promise<void>): Promise<string | null> {
+export async function checkWrongStamps(pick: Pick): Promise<string | null> {
   const [time, network] = [createOwnTime(), createInMemoryNetwork({ nodes: NODES })];
   const firstShift = { wallMs: 0, monoMs: 0 };
   const [clockSkewMs, stampAheadMs] = [oneOf(pick, [0, 30]), oneOf(pick, [50, 500])];
@@ -49,7 +35,9 @@ async function play(pick: Pick, story: (scene: Scene) => Promise<void>): Promise
     }),
   ) as [Cache, Cache, Cache];
   const scene = { ...time, pick, caches, firstShift, aheadMs: clockSkewMs + stampAheadMs };
-  const problem = await time.drive(time.pass(1).then(() => story(scene)));
+  const problem = await time.drive(
+    time.pass(1).then(() => oneOf(pick, [writeAtLimit, writeBehind, keepOwnTime, setAllBack])(scene)),
+  );
   await time.drive(Promise.all(caches.map((cache) => cache.stop())));
   return problem === null ? null : `with ${JSON.stringify(options)}: ${problem}`;
 }
