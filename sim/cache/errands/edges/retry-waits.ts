@@ -19,7 +19,7 @@ export function checkRetryWaits(pick: Pick): Promise<string | null> {
     const timesMs = links.sent.filter(({ from, to }) => from === "a" && to === "b").map(({ atMs }) => atMs);
     const waitsMs = timesMs.slice(1).map((atMs, place) => atMs - (timesMs[place] ?? 0));
     const what = `a node repeated a request after waits of ${waitsMs.join(", ")} ms`;
-    const fullMs = (place: number): number => Math.min(retryMs * 2 ** place, retryMsMax);
+    const fullMs = (place: number): number => Math.min(retryMs * (1 << place), retryMsMax);
     const areRight = waitsMs.every((waitMs, place) => waitMs <= fullMs(place) && waitMs >= fullMs(place) / 2);
     must(waitsMs.length >= 8 && waitsMs[0] === retryMs && areRight, what);
     must(
