@@ -91,6 +91,7 @@ export function createLeadership(host: LeadershipHost): Leadership {
   /** Below this many keys nothing is cleared away. */
   const keysKept = sizeOf(hooks, "ledKeys");
   let clearAt = keysKept;
+  hooks.holds?.("led keys beyond the limit", () => Math.max(0, keys.size - clearAt));
   /** Requests that wait for one takeover; who is not let in will ask again. */
   const waitingMax = sizeOf(hooks, "requestsWaiting");
   kit.onStop(() => ticker.stop());

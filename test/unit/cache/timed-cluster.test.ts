@@ -55,6 +55,7 @@ import {
   checkOneCallForMany,
 } from "../../../sim/cache/errands/edges/troubled-loads.ts";
 import { checkRetryWaits } from "../../../sim/cache/errands/edges/retry-waits.ts";
+import { checkKeptPromises } from "../../../sim/cache/errands/edges/kept-promises.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -189,6 +190,7 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
     (cache) => ({ set: (key, value, ttlMs) => cache.set(key, value, ttlMs, { deadlineMs: 100 }) }),
     "repeated a request after waits",
   ],
+  [checkKeptPromises, () => ({ increment: async () => 1 }), "and they got 1 and 1"],
 ];
 
 for (const [check, lie, problem] of LIES) {

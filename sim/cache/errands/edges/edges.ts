@@ -12,6 +12,7 @@ import { checkFolderRace } from "./folder-races.ts";
 import { checkFollowedOutages } from "./followed-outages.ts";
 import { checkFollowedRestart } from "./followed-restarts.ts";
 import { checkForgottenKeys } from "./forgotten-keys.ts";
+import { checkKeptPromises } from "./kept-promises.ts";
 import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
 import { checkLateAnswers, checkSlowExport } from "./late-generations.ts";
 import { checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
@@ -105,6 +106,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkOneCallForMany,
   checkWrongStamps,
   checkWrongStamps,
+  checkKeptPromises,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */

@@ -18,7 +18,7 @@ export interface TimedCluster extends OwnTime {
   readonly network: InMemoryNetwork;
   /** In the order of their names. */
   readonly caches: readonly [Cache, Cache, Cache, ...Cache[]];
-  /** Kills these nodes at once, and starts them with an empty memory. By default, nothing tells them that they have run before. */
+  /** Kills these nodes at once, and starts them with an empty memory. They keep their journals, unless they "rejoin". */
   readonly restart: (nodes: readonly string[], start?: CacheSetup["start"]) => Promise<readonly Cache[]>;
 }
 
@@ -53,12 +53,15 @@ export async function inTimedCluster(
   const { clock, pass, stir, drive } = time;
   const network = createInMemoryNetwork({ nodes });
   const started: Cache[] = [];
+  const disks = new Map<string, MemoryDisk>();
 
   async function open(node: string, start: CacheSetup["start"]): Promise<Cache> {
     // This network knows how often a node has started, and a real one does not.
     const plain = { ...network.join(node), ...(start === undefined && { starts: undefined }) };
     const send: Transport["send"] = (to, frame) => (stir(), plain.send(to, frame));
-    const disk = syncMs === undefined ? null : new MemoryDisk(undefined, () => pass(syncMs));
+    const kept = start === undefined ? disks.get(node)?.safe() : undefined;
+    const disk = syncMs === undefined ? null : new MemoryDisk(kept, () => pass(syncMs));
+    if (disk !== null) disks.set(node, disk);
     const cache = await openCache({
       ...setup,
       limits: limitsOf?.[node] ?? setup.limits,
