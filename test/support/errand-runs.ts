@@ -20,8 +20,8 @@ export async function outcomeOf(plan: Plan, change: (cache: Cache) => Partial<Ca
   return run(plan, { system, invariants });
 }
 
-/** A comparison with a model needs a minute, and has tests of its own. */
-export const SHORT_ERRANDS = ERRAND_NAMES.filter((name) => name !== "model");
+/** The others do not use the cache of the run, and have tests of their own. */
+export const SHORT_ERRANDS = ERRAND_NAMES.filter((name) => name !== "model" && name !== "edge");
 
 /** One after the other, they change lives and load in every way. */
 const IN_EVERY_WAY = [

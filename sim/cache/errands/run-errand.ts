@@ -50,7 +50,7 @@ const TIMES = 3;
 
 const LOADS = [...SOURCES, ...CALLERS, ...LOADS_TOGETHER, waitForLoaders, manyKeys];
 
-const ERRAND: Readonly<Record<ErrandName, (errand: Errand) => Promise<Data | void>>> = {
+const ERRAND: Readonly<Record<Exclude<ErrandName, "edge">, (errand: Errand) => Promise<Data | void>>> = {
   near,
   outside,
   increment,
@@ -100,10 +100,11 @@ export async function runErrand(
   { f, key, input, deadlineMs }: CacheRequest,
   surroundings: ErrandSurroundings,
 ): Promise<OperationAnswer> {
+  const { value: id = "" } = (input ?? {}) as { readonly value?: string };
+  if (f === "edge") return tryEdge(id);
   if (!surroundings.isRegular && !WITHOUT_PROMISES.has(f)) return { result: "fail", error: REFUSED };
   if (f === "model" && !suitsModel(surroundings, deadlineMs)) return { result: "fail", error: REFUSED };
   const untilMs = clock.now().monoMs + deadlineMs;
-  const { value: id = "" } = (input ?? {}) as { readonly value?: string };
   const left = () => {
     const leftMs = Math.floor(untilMs - clock.now().monoMs);
     if (leftMs < 1) throw new IndeterminateError("no time is left", null);
@@ -121,7 +122,7 @@ export async function runErrand(
   must(problem === null, problem ?? "");
   try {
     await loadWhenCutOff(errand);
-    return { result: "ok", output: (await ERRAND[f as ErrandName](errand)) ?? null, error: null };
+    return { result: "ok", output: (await ERRAND[f as keyof typeof ERRAND](errand)) ?? null, error: null };
   } catch (error) {
     // No source fails that is not expected to.
     if (!isFailure(error) || (surroundings.isUndisturbed && error instanceof LoadError)) throw error;
@@ -130,6 +131,13 @@ export async function runErrand(
     must(!isNeedless, `nothing went wrong, and an operation ended with "${error.message}"`);
     return { result: isRefused || isRead(f) ? "fail" : "indeterminate", error: error.code };
   }
+}
+
+/** It needs nothing of the run, and takes none of its time. */
+async function tryEdge(id: string): Promise<OperationAnswer> {
+  const problem = await checkEdge(createPick(id));
+  must(problem === null, problem ?? "");
+  return { result: "ok", output: null, error: null };
 }
 
 /** At the end of what is unique in the run. */

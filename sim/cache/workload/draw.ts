@@ -43,7 +43,8 @@ const FOLLOW = "follow";
 const CROWD = "crowd";
 const OWN = "own";
 const MODEL = "model";
-const NAMES = [OTHERS, OUTSIDE, NEAR, SEVERAL, LOCK, CHANGE, FOLLOW, CROWD, OWN, MODEL] as const;
+const EDGE = "edge";
+const NAMES = [OTHERS, OUTSIDE, NEAR, SEVERAL, LOCK, CHANGE, FOLLOW, CROWD, OWN, MODEL, EDGE] as const;
 
 type Drawn = WorkloadKind | (typeof NAMES)[number];
 

@@ -24,6 +24,7 @@ export const ERRAND_NAMES = [
   "crowd",
   "own",
   "model",
+  "edge",
 ] as const;
 
 export type ErrandName = (typeof ERRAND_NAMES)[number];
@@ -33,7 +34,7 @@ export type ErrandName = (typeof ERRAND_NAMES)[number];
  * have a weight of their own in a scenario, because they need long runs. So have those of `SEVERAL_ERRANDS`, which take longer, and crowds of keys.
  */
 export const ERRAND_WEIGHTS = [
-  6, 3, 2, 2, 1, 1, 1, 1, 1, 3, 0, 2, 0, 0, 0, 2, 6, 2, 2, 1, 1, 0, 0, 0,
+  6, 3, 2, 2, 1, 1, 1, 1, 1, 3, 0, 2, 0, 0, 0, 2, 6, 2, 2, 1, 1, 0, 0, 0, 0,
 ] as const;
 
 /** Those that concern several keys or nodes at once. */

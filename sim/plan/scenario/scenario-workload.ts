@@ -60,6 +60,9 @@ const mix = z.strictObject({
     .describe(
       "Draws a cluster for itself, and compares every answer with a model. Needs a deadline of five minutes, and no faults.",
     ),
+  edge: weight
+    .optional()
+    .describe("Opens nodes for itself, and tries one promise at a limit or at one exact moment."),
 });
 
 export const MIX_NAMES: readonly string[] = Object.keys(mix.shape);

@@ -1,6 +1,24 @@
-import { describe, test } from "vitest";
+import { afterEach, describe, expect, test, vi } from "vitest";
+import * as product from "../../../src/index.ts";
 import { EDGES, expectNoAlarm } from "../../support/edges.ts";
+import { outcomeOf, repeatedly } from "../../support/errand-runs.ts";
+
+afterEach(() => void vi.restoreAllMocks());
 
 describe("an edge check finds nothing wrong with the cache", () => {
-  test.each(EDGES)("%s", (_, check) => expectNoAlarm(check, 3));
+  test.each(EDGES)("%s", (_, check) => expectNoAlarm(check, 2));
+});
+
+test("the operation edge reports what its check finds, and nothing else", async () => {
+  const plan = repeatedly("edge", 8);
+  const { record, violations } = await outcomeOf(plan, () => ({}));
+  expect(violations).toEqual([]);
+  expect(record.history.filter(({ f, result }) => f === "edge" && result === "ok")).toHaveLength(8);
+
+  const { openCache } = product;
+  vi.spyOn(product, "openCache").mockImplementation(async (setup) => ({
+    ...(await openCache(setup)),
+    set: async () => {},
+  }));
+  expect(JSON.stringify((await outcomeOf(plan, () => ({}))).violations)).toContain("in a small cluster");
 });
