@@ -27,7 +27,6 @@ workload:
   mix: { get: 1, set: 8, delete: 4, touch: 1, crowd: 1 }
   ttl: { lasts: 20ms..400ms, share: 70% }
   gap: 20ms..200ms
-  deadline: 500ms
 
 changes:
   - { drain: [n4], at: 100ms..1s }
@@ -40,4 +39,4 @@ faults:
 timing: { graceMs: 2s, expiryMs: 400ms, repairMs: 300ms }
 thresholds: { recordsMax: 150, shortPercent: 50 }
 
-phases: { safety: 2s, settle: 4s, audit: 601ms }
+phases: { safety: 2s, settle: 4s, audit: 1101ms }

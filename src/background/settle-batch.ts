@@ -10,6 +10,8 @@ export class SettleBatch implements PendingCall {
   readonly records: readonly CacheRecord[];
   /** Monotonic time. */
   readonly sinceMs: number;
+  /** The first round that comes a whole period later gives up on it. */
+  readonly waitsUntilMs: number;
   readonly answers = new Map<string, SettleReply>();
   private readonly kit: BackgroundKit;
   private readonly onAnswered: () => void;
@@ -25,6 +27,7 @@ export class SettleBatch implements PendingCall {
     this.kit = kit;
     this.records = records;
     this.sinceMs = kit.clock.now().monoMs;
+    this.waitsUntilMs = this.sinceMs + 2 * kit.timing.expiryMs;
     this.onAnswered = onAnswered;
     for (const record of records) {
       // A value is of no use to anybody. What else there is may be: somebody who asks whether its change was made, say.

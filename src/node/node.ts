@@ -297,7 +297,8 @@ export function createNode(
       promisedUpTo: store.promisedUpTo(),
     }),
     awaits: ({ incarnation: life, request }) =>
-      life === rpc.incarnation && rpc.unansweredUpTo(request) > rpc.unansweredUpTo(request - 1),
+      life === rpc.incarnation &&
+      rpc.unansweredUpTo(request, Infinity) > rpc.unansweredUpTo(request - 1, Infinity),
     ignoredOf: (peer) => rpc.ignoredOf(peer),
     members: () => membership,
     memberVotes: () => state.deref().membership.votes,

@@ -20,6 +20,6 @@ export function createLongUnanswered(
     const { lastRequest } = rpc;
     calls.push({ atMs, lastRequest });
     const untilMs = atMs - LONG_MS - turnsMs();
-    return rpc.unansweredUpTo(calls.findLast((call) => call.atMs <= untilMs)?.lastRequest ?? 0);
+    return rpc.unansweredUpTo(calls.findLast((call) => call.atMs <= untilMs)?.lastRequest ?? 0, atMs);
   };
 }

@@ -16,8 +16,8 @@ export interface PendingCalls<Call> {
   delete(request: number): void;
   /** Those waiting now; changes made meanwhile are not seen. */
   all(): Call[];
-  /** How many are waiting whose numbers are not above that. */
-  countUpTo(request: number): number;
+  /** How many are waiting whose numbers are not above that, of those that count. */
+  countUpTo(request: number, counts?: (call: Call) => boolean): number;
   clear(): void;
 }
 
@@ -75,9 +75,10 @@ class CallRing<Call> implements PendingCalls<Call> {
     return [...this.old.values(), ...this.calls.filter((call) => call !== undefined)];
   }
 
-  countUpTo(request: number): number {
-    const inRing = this.requests.filter((own, slot) => own <= request && this.calls[slot] !== undefined);
-    return inRing.length + [...this.old.keys()].filter((own) => own <= request).length;
+  countUpTo(request: number, counts: (call: Call) => boolean = () => true): number {
+    const inRing = this.requests.map((own, slot) => [own, this.calls[slot]] as const);
+    const all = [...inRing, ...this.old];
+    return all.filter(([own, call]) => own <= request && call !== undefined && counts(call)).length;
   }
 
   clear(): void {

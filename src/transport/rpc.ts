@@ -19,6 +19,8 @@ export interface PendingCall {
   onOutdated?(from: string): void;
   /** This node has moved on to another configuration, and whoever was asked may refuse. */
   onMove?(): void;
+  /** It may wait until then without asking again, in monotonic time. */
+  readonly waitsUntilMs?: number;
 }
 
 /** Answers a request at once; null when it is answered later, with `send`, or not at all. */
@@ -52,8 +54,8 @@ export interface Rpc {
   readonly unanswered: number;
   /** The number of the last request. */
   readonly lastRequest: number;
-  /** How many up to that number have no answer yet. */
-  readonly unansweredUpTo: (request: number) => number;
+  /** How many up to that number have no answer yet, and were not meant to wait beyond that time. */
+  readonly unansweredUpTo: (request: number, monoMs: number) => number;
   /**
    * Asks one peer and waits, however long it takes: silence is not an error.
    * @throws ConnectionResetError when the peer is known to have gone away
@@ -233,7 +235,8 @@ export function createRpc(options: RpcOptions): Rpc {
     get lastRequest() {
       return lastRequest;
     },
-    unansweredUpTo: (request) => pending.countUpTo(request),
+    unansweredUpTo: (request, monoMs) =>
+      pending.countUpTo(request, ({ waitsUntilMs = monoMs }) => waitsUntilMs <= monoMs),
     ask(peer, request) {
       return new Promise((resolve, reject) => {
         pending.set(request.request, {
