@@ -44,7 +44,7 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
     if (peer !== undefined && !catchUp.missing().includes(peer)) compare(peer);
   }
 
-  const waitMsMax = timing.repairMs / 2;
+  const waitMsMax = Math.ceil(timing.repairMs / 2);
   /** It has not asked yet whether there is anything to catch up with. */
   let isOpen = !catchUp.isDone() && !kit.hasForgotten;
   /** All that started with it did this round at the same time. */

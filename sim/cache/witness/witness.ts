@@ -18,6 +18,7 @@ import { passedTooEarly } from "./barrier-watch.ts";
 import { ask, type SeenNode, viewOf } from "./cluster-view.ts";
 import { caughtUpUndecided, createVoteWatch, decidedTwice } from "./decisions.ts";
 import { removedTooEarly } from "./early-removal.ts";
+import { failedByItself } from "./failed-process.ts";
 import { keepingPromises } from "./kept-promises.ts";
 import { lastLivesOf, votesTooEarly } from "./lost-memory.ts";
 import { missedRead, missedWrite, tooFarAhead } from "./missed-write.ts";
@@ -153,6 +154,7 @@ export function createWitness(machine: MachineEnv, plan: Plan, options: WitnessO
       const { type, operation } = event;
       tell(lookAtVotes());
       tell(lookAtRhythm(event));
+      tell(failedByItself(event));
       if (type === "cache.cluster.joined") tell(beginsAnother(view, self, event));
       if (type === "cache.membership.changed" && removeAfterMs !== null) {
         tell(removedTooEarly(view, event, plan, machine.trueUs(), removeAfterMs));

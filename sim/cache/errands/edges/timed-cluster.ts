@@ -4,6 +4,7 @@ import { type Cache, createInMemoryNetwork, openCache } from "../../../../src/in
 import type { CacheSetup } from "../../../../src/setup.ts";
 import type { InMemoryNetwork } from "../../../../src/transport/in-memory-transport.ts";
 import type { Transport } from "../../../../src/transport/transport.ts";
+import { failedByItself } from "../../witness/failed-process.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { MemoryDisk } from "../memory-disk.ts";
 import { createOwnTime, type OwnTime } from "./own-time.ts";
@@ -53,6 +54,7 @@ export async function inTimedCluster(
   const { clock, pass, stir, drive } = time;
   const network = createInMemoryNetwork({ nodes });
   const started: Cache[] = [];
+  let crash: string | null = null;
   const disks = new Map<string, MemoryDisk>();
 
   async function open(node: string, start: CacheSetup["start"]): Promise<Cache> {
@@ -71,6 +73,7 @@ export async function inTimedCluster(
       clock,
       random: () => pick(PARTS) / PARTS,
     });
+    cache.subscribe((event) => void (crash ??= failedByItself(event)));
     started.push(cache);
     return cache;
   }
@@ -87,6 +90,6 @@ export async function inTimedCluster(
   );
   const failure = await drive(working);
   const stopFailure = await drive(Promise.all(started.map((cache) => cache.stop())));
-  const problem = failure ?? stopFailure;
+  const problem = crash ?? failure ?? stopFailure;
   return problem === null ? null : `in a small cluster with ${JSON.stringify(options)}: ${problem}`;
 }
