@@ -20,6 +20,9 @@ export interface WriteOrder {
   ended(operation: string, change: Change | null): string | null;
 }
 
+/** A record ends by the monotonic clock of its writer. Those of two machines differ by their uptimes, which are less than a year. */
+const APART_MS = 31_557_600_000;
+
 export interface Times {
   /** Whether values end by monotonic clocks. */
   readonly isRelative: boolean;
@@ -35,7 +38,8 @@ export function createWriteOrder(view: ClusterView, { isRelative, nowMs }: Times
     const written = view.acknowledged.get(key);
     const newest = view.confirmed.get(key)?.record;
     // Nobody has written what a load follows that has found nothing.
-    if (written === undefined || newest?.version.node !== "" || !isLive(written, nowMs())) return null;
+    if (written === undefined || newest?.version.node !== "") return null;
+    if (!isLive(written, nowMs() + (isRelative ? APART_MS : 0))) return null;
     if (compareVersions(newest.version, written.version) < 0) return null;
     return `a load that had found nothing replaced ${formatVersion(written.version)} of "${key}"`;
   }

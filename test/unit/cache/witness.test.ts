@@ -169,6 +169,19 @@ describe("a write", () => {
     expect(order.confirmed(loaded)).toBe('a load that had found nothing replaced 3.n1@1 of "k"');
   });
 
+  test.each([
+    [1000, null],
+    [315_360_000_000, 'a load that had found nothing replaced 3.n1@1 of "k"'],
+  ])("that ends at %d ms of another machine's monotonic clock is judged by that", (expireAtMs, problem) => {
+    const [view, written] = [viewOf([]), record(3, { expireAtMs })];
+    const order = createWriteOrder(view, { ...times, isRelative: true });
+    view.acknowledged.set(KEY, written);
+    const revision = { number: 1, node: "n2", incarnation: 1 };
+    const loaded = record(4, { version: { counter: 4, node: "", incarnation: 1, revision } });
+    view.confirmed.set(KEY, { record: loaded, atUs: 0 });
+    expect(order.confirmed(loaded)).toBe(problem);
+  });
+
   test("may be replaced by a load when a later deletion, which its client has given up, has taken effect", () => {
     const [written, deleted] = [record(3), record(4, { value: null })];
     const view = viewOf([]);
