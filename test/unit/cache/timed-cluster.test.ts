@@ -44,11 +44,7 @@ import { checkMovedPages, checkTwinKeys } from "../../../sim/cache/errands/edges
 import { checkSteppedClocks } from "../../../sim/cache/errands/edges/stepped-clocks.ts";
 import { checkFailingPrimaries } from "../../../sim/cache/errands/edges/failing-primaries.ts";
 import { checkFollowedOutages } from "../../../sim/cache/errands/edges/followed-outages.ts";
-import {
-  checkLineCosts,
-  checkLoadLines,
-  checkUnreadableInLine,
-} from "../../../sim/cache/errands/edges/load-lines.ts";
+import { checkLineCosts, checkLoadLines } from "../../../sim/cache/errands/edges/load-lines.ts";
 import {
   checkBlindLoads,
   checkLoadEnds,
@@ -56,6 +52,8 @@ import {
 } from "../../../sim/cache/errands/edges/troubled-loads.ts";
 import { checkRetryWaits } from "../../../sim/cache/errands/edges/retry-waits.ts";
 import { checkKeptPromises } from "../../../sim/cache/errands/edges/kept-promises.ts";
+import { checkForgottenChange } from "../../../sim/cache/errands/edges/forgotten-changes.ts";
+import { checkUnreadableValue } from "../../../sim/cache/errands/edges/unreadable-values.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -181,7 +179,6 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkFollowedOutages, () => ({ followChanges: async () => () => {} }), "did not hear that every key"],
   [checkLoadLines, waitsForNobody, "nodes waited for each other's loads"],
   [checkLineCosts, waitsForNobody, "refreshed a stale"],
-  [checkUnreadableInLine, findsAlways("old"), "did not replace an unreadable value"],
   [checkLoadEnds, findsAlways("old"), "a read found old"],
   [checkBlindLoads, findsAlways("old"), "stored what it loaded"],
   [checkOneCallForMany, () => ({ setMany: async () => new Map() }), "the cache lacked"],
@@ -191,6 +188,8 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
     "repeated a request after waits",
   ],
   [checkKeptPromises, () => ({ increment: async () => 1 }), "and they got 1 and 1"],
+  [checkForgottenChange, () => ({ increment: async () => 101 }), "a node built on the value"],
+  [checkUnreadableValue, findsAlways(undefined), "get of an unreadable value ended with null"],
 ];
 
 for (const [check, lie, problem] of LIES) {

@@ -11,12 +11,13 @@ import { checkFailingPrimaries } from "./failing-primaries.ts";
 import { checkFolderRace } from "./folder-races.ts";
 import { checkFollowedOutages } from "./followed-outages.ts";
 import { checkFollowedRestart } from "./followed-restarts.ts";
+import { checkForgottenChange } from "./forgotten-changes.ts";
 import { checkForgottenKeys } from "./forgotten-keys.ts";
 import { checkKeptPromises } from "./kept-promises.ts";
 import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
 import { checkLateAnswers, checkSlowExport } from "./late-generations.ts";
 import { checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
-import { checkLineCosts, checkLoadLines, checkUnreadableInLine } from "./load-lines.ts";
+import { checkLineCosts, checkLoadLines } from "./load-lines.ts";
 import { checkBusyBarriers, checkRefusedRecords, checkShortSteps, checkSlowRounds } from "./made-room.ts";
 import { checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
 import {
@@ -38,6 +39,7 @@ import { checkBlindLoads, checkLoadEnds, checkOneCallForMany } from "./troubled-
 import { checkLostConfirmation, checkRenewedMeanwhile } from "./unheard-answers.ts";
 import { checkUnluckyExport } from "./unlucky-exports.ts";
 import { checkUnluckyJournal } from "./unlucky-journals.ts";
+import { checkUnreadableValue } from "./unreadable-values.ts";
 import { checkSharedTrips, checkTurns } from "./waiting-calls.ts";
 import { checkWrongStamps } from "./wrong-stamps.ts";
 
@@ -94,7 +96,6 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkTwinKeys,
   checkLineCosts,
   checkLoadLines,
-  checkUnreadableInLine,
   checkDeletedLeftovers,
   checkReplacedTags,
   checkRetaggedCounts,
@@ -107,6 +108,8 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkWrongStamps,
   checkWrongStamps,
   checkKeptPromises,
+  checkForgottenChange,
+  checkUnreadableValue,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */

@@ -55,7 +55,29 @@ export async function checkFolderRace(pick: Pick): Promise<string | null> {
 
   await Promise.all(Array.from({ length: PROCESSES }, run));
   if (holders.ever === 0) return "processes opened a free folder together, and none got it";
-  return problems[0] ?? useWithoutLock(pick, computerOf(files));
+  return problems[0] ?? (await comeTooLate(files)) ?? useWithoutLock(pick, computerOf(files));
+}
+
+/** Others come and go while a process makes its link, and again while it takes that back. Then it has the folder for itself. */
+async function comeTooLate(files: FileTree): Promise<string | null> {
+  const visits: Record<string, number> = { symlink: 2, rm: 1 };
+  async function visit(): Promise<boolean> {
+    const disk = createDiskOn(computerOf(files), FOLDER, 1);
+    const { error } = await endOf(disk.read(0, 1));
+    await disk.close();
+    return error === null;
+  }
+  const slow = intercepted(computerOf(files), async (name) => {
+    for (let left = visits[name] ?? 0; left > 0; left--) await visit();
+    visits[name] = 0;
+  });
+  const disk = createDiskOn(slow, FOLDER, 1);
+  await disk.read(0, 1);
+  const isShared = await visit();
+  await disk.close();
+  return isShared
+    ? "a process had come too late for a folder, and later had it together with another one"
+    : null;
 }
 
 /** On a file system without sockets or links, a journal works without the lock. */

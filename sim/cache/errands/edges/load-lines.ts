@@ -110,18 +110,3 @@ export function checkLineCosts(pick: Pick): Promise<string | null> {
     );
   });
 }
-
-/** A load replaces a value that no node can parse, also if it waits for its turn. */
-export function checkUnreadableInLine(pick: Pick): Promise<string | null> {
-  const parse = (text: string): string => (must(text !== "old", "the text is of another release"), text);
-  const options = { policy: oneOf(pick, POLICIES), serializer: { stringify: String, parse } };
-  return inTimedCluster(pick, options, async ({ caches }) => {
-    await oneOf(pick, caches).set(KEY, "old");
-    const { value, error } = await endOf(load(pick(6), oneOf(pick, caches), KEY, () => "new", ONCE));
-    must(
-      value === "new",
-      `a load of an unreadable value with waitForOthersMs gave ${value ?? String(error)}`,
-    );
-    must((await oneOf(pick, caches).get(KEY)) === "new", "a load did not replace an unreadable value");
-  });
-}
