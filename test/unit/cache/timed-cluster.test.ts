@@ -54,6 +54,7 @@ import { checkRetryWaits } from "../../../sim/cache/errands/edges/retry-waits.ts
 import { checkKeptPromises } from "../../../sim/cache/errands/edges/kept-promises.ts";
 import { checkForgottenChange } from "../../../sim/cache/errands/edges/forgotten-changes.ts";
 import { checkUnreadableValue } from "../../../sim/cache/errands/edges/unreadable-values.ts";
+import { checkLateHits, checkUsualDeadlines } from "../../../sim/cache/errands/edges/slow-answers.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -190,6 +191,12 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkKeptPromises, () => ({ increment: async () => 1 }), "and they got 1 and 1"],
   [checkForgottenChange, () => ({ increment: async () => 101 }), "a node built on the value"],
   [checkUnreadableValue, findsAlways(undefined), "get of an unreadable value ended with null"],
+  [checkLateHits, findsAlways(1), "after its end"],
+  [
+    checkUsualDeadlines,
+    (cache) => ({ deleteTag: (tag) => cache.deleteTag(tag, { deadlineMs: 100 }) }),
+    "and took 100 ms",
+  ],
 ];
 
 for (const [check, lie, problem] of LIES) {

@@ -18,7 +18,13 @@ import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
 import { checkLateAnswers, checkSlowExport } from "./late-generations.ts";
 import { checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
 import { checkLineCosts, checkLoadLines } from "./load-lines.ts";
-import { checkBusyBarriers, checkRefusedRecords, checkShortSteps, checkSlowRounds } from "./made-room.ts";
+import {
+  checkBusyBarriers,
+  checkLongSearches,
+  checkRefusedRecords,
+  checkShortSteps,
+  checkSlowRounds,
+} from "./made-room.ts";
 import { checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
 import {
   checkDeletedLeftovers,
@@ -31,7 +37,9 @@ import { checkChangedZones, checkPlannedMembers } from "./planned-members.ts";
 import { checkRepeatedRequests } from "./repeated-requests.ts";
 import { checkRetryWaits } from "./retry-waits.ts";
 import { checkCosts, checkHedgedReads } from "./round-trips.ts";
+import { checkSettledOrder } from "./settled-order.ts";
 import { checkSilentNodes } from "./silent-nodes.ts";
+import { checkLateHits, checkUsualDeadlines } from "./slow-answers.ts";
 import { checkSlowLoads } from "./slow-loads.ts";
 import { checkSteppedClocks } from "./stepped-clocks.ts";
 import { oneOf } from "./timed-cluster.ts";
@@ -82,6 +90,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkSplitOwners,
   checkSlowRounds,
   checkShortSteps,
+  checkLongSearches,
   checkRefusedRecords,
   checkBusyBarriers,
   checkOvertakenRead,
@@ -110,6 +119,9 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkKeptPromises,
   checkForgottenChange,
   checkUnreadableValue,
+  checkLateHits,
+  checkUsualDeadlines,
+  checkSettledOrder,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */

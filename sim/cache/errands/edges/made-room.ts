@@ -4,6 +4,7 @@
  */
 import { createDueRecords } from "../../../../src/background/due-records.ts";
 import { createShortSteps } from "../../../../src/background/short-steps.ts";
+import { NO_HOOKS } from "../../../../src/hooks.ts";
 import type { PolicyKit } from "../../../../src/policies/policy.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, must } from "../errand.ts";
@@ -45,6 +46,33 @@ export function checkSlowRounds(pick: Pick): Promise<string | null> {
     const ended = keys.filter(() => pick(8) === 0);
     for (const key of ended) await cache.delete(key);
     await mustForget(cluster, ended, "machines were slow");
+  });
+}
+
+/** Few of many records are due. No step looks through all the others. Returns what is wrong, or null. */
+export function checkLongSearches(pick: Pick): Promise<string | null> {
+  const keys = keysOf(200);
+  const hooks = { ...NO_HOOKS, sizes: { recordsPerLook: 1 } };
+  const timing = { ...RARELY, repairMs: 60_000, expiryMs: 300 };
+  const options = {
+    policy: "quorum",
+    members: ["a", "b"],
+    hooks,
+    timing,
+    limits: { recordsMax: keys.length },
+  };
+  return inTimedCluster(pick, options, async (cluster) => {
+    const [cache] = cluster.caches;
+    await cache.setMany(
+      keys.map((key) => [key, 1]),
+      LIFE_MS,
+    );
+    const ended = [oneOf(pick, keys), oneOf(pick, keys)];
+    for (const key of ended) await cache.delete(key);
+    cluster.slowDown(() => 0.1);
+    await cluster.until(SOON_MS, () => !ended.some((key) => hasRecord(cache, key)));
+    const longestMs = cluster.longestTurnMs();
+    must(longestMs <= 2 * STEP_MS_MAX, `two nodes looked for ended keys, and one turn took ${longestMs} ms`);
   });
 }
 

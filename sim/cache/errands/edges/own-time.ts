@@ -24,6 +24,8 @@ export interface OwnTime {
   readonly within: (limitMs: number, isTrue: () => boolean) => Promise<boolean>;
   /** From now on, each look at the clock takes that long, as if nodes computed in between. Timers do not notice. */
   readonly slowDown: (lookMs: () => number) => void;
+  /** The most time that such looks have taken in one turn of the promise queue. */
+  readonly longestTurnMs: () => number;
   /** Something has happened, so the next timer must wait. A look at the clock says that by itself. */
   readonly stir: () => void;
   /** Lets time pass until the call has ended. Returns the text that it gives or the error that it throws, or null. */
@@ -35,6 +37,7 @@ export function createOwnTime(): OwnTime {
   const shift = { wallMs: 0, monoMs: 0 };
   const shown = shifted(timers, shift);
   let quietTurns = 0;
+  const turn = { spentMs: 0, longestMs: 0 };
   let drawLookMs = (): number => 0;
   const stir = (): void => void (quietTurns = 0);
   const pass = (durationMs: number): Promise<void> => timers.sleep(ms(durationMs));
@@ -42,6 +45,8 @@ export function createOwnTime(): OwnTime {
   function now(): ReturnType<Clock["now"]> {
     stir();
     const lookMs = drawLookMs();
+    turn.spentMs += lookMs;
+    turn.longestMs = Math.max(turn.longestMs, turn.spentMs);
     shift.wallMs += lookMs;
     shift.monoMs += lookMs;
     return shown.now();
@@ -61,7 +66,10 @@ export function createOwnTime(): OwnTime {
     let problem: string | null | undefined;
     void call.catch(String).then((end) => (problem = typeof end === "string" ? end : null));
     for (let idleRounds = 0; idleRounds < IDLE_ROUNDS && timers.now().monoMs <= untilMs;) {
-      for (quietTurns = 0; quietTurns < QUIET_TURNS; quietTurns++) await Promise.resolve();
+      for (quietTurns = 0; quietTurns < QUIET_TURNS; quietTurns++) {
+        await Promise.resolve();
+        turn.spentMs = 0;
+      }
       if (problem !== undefined) return problem;
       idleRounds = timers.getPendingTimerCount() === 0 ? idleRounds + 1 : 0;
       if (idleRounds === 0) timers.tick();
@@ -76,6 +84,7 @@ export function createOwnTime(): OwnTime {
     until,
     within: async (limitMs, isTrue) => (await until(limitMs, isTrue)) < Infinity,
     slowDown: (lookMs) => void (drawLookMs = lookMs),
+    longestTurnMs: () => turn.longestMs,
     stir,
     drive,
   };

@@ -1,0 +1,82 @@
+/** Answers take long. A call still ends by its deadline, and gives no value whose time has ended meanwhile. */
+import type { Cache, KeyedOperations } from "../../../../src/index.ts";
+import type { Pick } from "../drawn-messages.ts";
+import { endOf, ERRANDS, FOREVER_MS, isFailure, must } from "../errand.ts";
+import { inTimedCluster, oneOf, POLICIES, shuffled } from "./timed-cluster.ts";
+import { createLinks, FIVE, KEY, NO_REPAIR } from "./watched-links.ts";
+
+const ONE_WAY_MS = 5;
+const DEADLINE_MS = 60;
+const TAGS = ["tag"];
+const RARELY = { ...NO_REPAIR, healthMs: 60_000 };
+
+/** None has options, so each has the deadline of its node. */
+const CALLS: Readonly<Record<string, (part: KeyedOperations, cache: Cache) => Promise<unknown>>> = {
+  set: (part) => part.set(KEY, 1),
+  get: (part) => part.get(KEY),
+  read: (part) => part.read(KEY),
+  remainingMs: (part) => part.remainingMs(KEY),
+  touch: (part) => part.touch(KEY, FOREVER_MS),
+  delete: (part) => part.delete(KEY),
+  compareAndSet: (part) => part.compareAndSet(KEY, null, 1),
+  increment: (part) => part.increment(KEY),
+  deleteTag: (_part, cache) => cache.deleteTag("another tag"),
+  countKeys: (_part, cache) => cache.countKeys({ namespace: ERRANDS }),
+};
+
+const READS: Readonly<Record<string, (part: KeyedOperations, key: string) => Promise<unknown>>> = {
+  get: (part, key) => part.get(key),
+  read: async (part, key) => (await part.read(key)).value,
+  getOrLoad: (part, key) => part.getOrLoad(key, () => undefined),
+};
+
+const partOf = (cache: Cache, isNamed: boolean): KeyedOperations =>
+  isNamed ? cache.namespace(ERRANDS) : cache;
+
+/** The network loses everything from some step of a call on. Returns what is wrong, or null. */
+export function checkUsualDeadlines(pick: Pick): Promise<string | null> {
+  const links = createLinks(ONE_WAY_MS);
+  const timing = { ...RARELY, deadlineMs: DEADLINE_MS };
+  const options = { policy: oneOf(pick, POLICIES), timing, connect: links.connect };
+  return inTimedCluster(pick, options, async ({ caches, clock }) => {
+    for (const [name, call] of shuffled(pick, Object.entries(CALLS)).slice(0, 4)) {
+      const cache = oneOf(pick, caches);
+      const part = partOf(cache, pick(3) > 0);
+      links.delayOf = () => 1;
+      await part.set(KEY, 0, FOREVER_MS, { tags: oneOf(pick, [[], TAGS]), deadlineMs: 5000 });
+      const [startMs, lostAfterMs] = [clock.now().monoMs, 2 * ONE_WAY_MS * (1 + pick(3))];
+      links.delayOf = () => (clock.now().monoMs < startMs + lostAfterMs ? ONE_WAY_MS : Infinity);
+      const { error } = await endOf(call(part, cache));
+      if (error !== null && !isFailure(error)) throw error;
+      const tookMs = clock.now().monoMs - startMs;
+      must(tookMs <= DEADLINE_MS, `${name} heard nothing after ${lostAfterMs} ms, and took ${tookMs} ms`);
+    }
+  });
+}
+
+/** A value ends during some step of a read. Returns what is wrong, or null. */
+export function checkLateHits(pick: Pick): Promise<string | null> {
+  const links = createLinks(ONE_WAY_MS);
+  const ttlMode = oneOf(pick, ["absolute", "relative"] as const);
+  const options = {
+    policy: oneOf(pick, POLICIES),
+    ttlMode,
+    nodes: FIVE,
+    timing: RARELY,
+    connect: links.connect,
+  };
+  return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
+    async function readAtEnd(key: string): Promise<void> {
+      const [[name, read], isNamed] = [oneOf(pick, Object.entries(READS)), pick(3) === 0];
+      const part = partOf(oneOf(pick, caches), isNamed);
+      await part.set(key, 1, 200, { tags: oneOf(pick, [[], [], TAGS]) });
+      const leftMs = (await part.remainingMs(key)) ?? 0;
+      const endMs = clock.now().monoMs + leftMs;
+      await pass(Math.floor(leftMs) - 1 - pick(4 * ONE_WAY_MS));
+      const found = await read(part, key);
+      const lateMs = clock.now().monoMs - endMs;
+      must(found === undefined || lateMs <= 0, `${name} gave a value ${lateMs} ms after its end`);
+    }
+    await Promise.all(["one", "two", "three", "four"].map(readAtEnd));
+  });
+}
