@@ -9,7 +9,11 @@ import {
   checkPauses,
   checkWaitingWrites,
 } from "../../../sim/cache/errands/edges/exact-times.ts";
-import { checkLateAnswers, checkSlowExport } from "../../../sim/cache/errands/edges/late-generations.ts";
+import {
+  checkLateAnswers,
+  checkSlowExport,
+  checkTwinClearings,
+} from "../../../sim/cache/errands/edges/late-generations.ts";
 import { checkFollowedRestart } from "../../../sim/cache/errands/edges/followed-restarts.ts";
 import { checkDroppedCopies, checkSplitOwners } from "../../../sim/cache/errands/edges/backed-copies.ts";
 import {
@@ -191,6 +195,7 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkKeptPromises, () => ({ increment: async () => 1 }), "and they got 1 and 1"],
   [checkForgottenChange, () => ({ increment: async () => 101 }), "a node built on the value"],
   [checkUnreadableValue, findsAlways(undefined), "get of an unreadable value ended with null"],
+  [checkTwinClearings, findsAlways(1), "an import brought a value"],
   [checkLateHits, findsAlways(1), "after its end"],
   [
     checkUsualDeadlines,

@@ -15,7 +15,7 @@ import { checkForgottenChange } from "./forgotten-changes.ts";
 import { checkForgottenKeys } from "./forgotten-keys.ts";
 import { checkKeptPromises } from "./kept-promises.ts";
 import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
-import { checkLateAnswers, checkSlowExport } from "./late-generations.ts";
+import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "./late-generations.ts";
 import { checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
 import { checkLineCosts, checkLoadLines } from "./load-lines.ts";
 import {
@@ -75,6 +75,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkCrampedHandover,
   checkLateAnswers,
   checkSlowExport,
+  checkTwinClearings,
   checkFollowedRestart,
   checkUnluckyJournal,
   checkUnluckyExport,
@@ -120,6 +121,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkForgottenChange,
   checkUnreadableValue,
   checkLateHits,
+  checkUsualDeadlines,
   checkUsualDeadlines,
   checkSettledOrder,
 ];

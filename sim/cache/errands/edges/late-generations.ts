@@ -2,12 +2,13 @@
 import { type Clock, ms } from "@phyxius/clock";
 import { createSnapshotFiles } from "../../../../src/durable/snapshot-file.ts";
 import { NO_HOOKS } from "../../../../src/hooks.ts";
-import { openCache } from "../../../../src/index.ts";
+import { type Cache, createInMemoryNetwork, type KeyedOperations, openCache } from "../../../../src/index.ts";
 import type { Transport } from "../../../../src/transport/transport.ts";
 import { FileTree } from "../../../world/disks/file-tree.ts";
 import { computerOf } from "../../simulated-computer.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, ERRANDS, must } from "../errand.ts";
+import { createOwnTime } from "./own-time.ts";
 import { inTimedCluster, oneOf, POLICIES } from "./timed-cluster.ts";
 
 const KEY = "value";
@@ -88,4 +89,38 @@ export function checkSlowExport(pick: Pick): Promise<string | null> {
       await alone.stop();
     }
   });
+}
+
+/** Two clusters of one node do the same, and so give the same versions. The second skips what the first wrote before its clearing. */
+export function checkTwinClearings(pick: Pick): Promise<string | null> {
+  const { clock, pass, drive } = createOwnTime();
+  const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
+  const [policy, isTag] = [oneOf(pick, POLICIES), pick(2) === 0];
+  const partOf = (cache: Cache): KeyedOperations => (isTag ? cache : cache.namespace(ERRANDS));
+
+  async function afterClearing(work: (cache: Cache) => Promise<void>): Promise<void> {
+    const transport = createInMemoryNetwork({ nodes: ["a"] }).join("a");
+    const cache = await openCache({ clock, hooks, policy, transport, start: "new", random: () => 0.5 });
+    try {
+      await (isTag ? cache.deleteTag("tag") : cache.namespace(ERRANDS).clear());
+      await work(cache);
+    } finally {
+      await cache.stop();
+    }
+  }
+
+  async function moveValue(): Promise<void> {
+    await afterClearing(async (cache) => {
+      await partOf(cache).set(KEY, 1, LIFE_MS, { tags: isTag ? ["tag"] : [] });
+      await cache.exportTo("/values");
+    });
+    await pass(1 + pick(1000));
+    await afterClearing(async (cache) => {
+      await cache.importFrom("/values");
+      const found = await partOf(cache).get(KEY);
+      must(found === undefined, `under ${policy}, an import brought a value from before a clearing back`);
+    });
+  }
+
+  return drive(moveValue());
 }

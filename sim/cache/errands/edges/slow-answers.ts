@@ -1,5 +1,5 @@
-/** Answers take long. A call still ends by its deadline, and gives no value whose time has ended meanwhile. */
-import type { Cache, KeyedOperations } from "../../../../src/index.ts";
+/** Answers take long. A call still ends by its deadline, says whether it may have happened, and gives no value whose time has ended meanwhile. */
+import { type Cache, IndeterminateError, type KeyedOperations } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, ERRANDS, FOREVER_MS, isFailure, must } from "../errand.ts";
 import { inTimedCluster, oneOf, POLICIES, shuffled } from "./timed-cluster.ts";
@@ -7,6 +7,7 @@ import { createLinks, FIVE, KEY, NO_REPAIR } from "./watched-links.ts";
 
 const ONE_WAY_MS = 5;
 const DEADLINE_MS = 60;
+const LIFE_MS = 60_000;
 const TAGS = ["tag"];
 const RARELY = { ...NO_REPAIR, healthMs: 60_000 };
 
@@ -33,23 +34,35 @@ const READS: Readonly<Record<string, (part: KeyedOperations, key: string) => Pro
 const partOf = (cache: Cache, isNamed: boolean): KeyedOperations =>
   isNamed ? cache.namespace(ERRANDS) : cache;
 
+/** All that any node holds, without versions: a read may store a record again. */
+function contentsOf(caches: readonly Cache[]): string[] {
+  const records = caches.flatMap((cache) => [...cache.getStateSnapshot().records.values()]);
+  return records.flatMap(({ key, value, expireAtMs }) =>
+    value === null ? [] : [`${key} ${value} ${expireAtMs}`],
+  );
+}
+
 /** The network loses everything from some step of a call on. Returns what is wrong, or null. */
 export function checkUsualDeadlines(pick: Pick): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);
   const timing = { ...RARELY, deadlineMs: DEADLINE_MS };
   const options = { policy: oneOf(pick, POLICIES), timing, connect: links.connect };
   return inTimedCluster(pick, options, async ({ caches, clock }) => {
-    for (const [name, call] of shuffled(pick, Object.entries(CALLS)).slice(0, 4)) {
+    for (const [name, call] of shuffled(pick, Object.entries(CALLS)).slice(0, 7)) {
       const cache = oneOf(pick, caches);
       const part = partOf(cache, pick(3) > 0);
       links.delayOf = () => 1;
-      await part.set(KEY, 0, FOREVER_MS, { tags: oneOf(pick, [[], TAGS]), deadlineMs: 5000 });
-      const [startMs, lostAfterMs] = [clock.now().monoMs, 2 * ONE_WAY_MS * (1 + pick(3))];
+      await part.set(KEY, 0, LIFE_MS, { tags: oneOf(pick, [[], TAGS]), deadlineMs: 5000 });
+      const [startMs, lostAfterMs] = [clock.now().monoMs, ONE_WAY_MS * (1 + pick(7))];
       links.delayOf = () => (clock.now().monoMs < startMs + lostAfterMs ? ONE_WAY_MS : Infinity);
+      const before = new Set(contentsOf(caches));
       const { error } = await endOf(call(part, cache));
       if (error !== null && !isFailure(error)) throw error;
       const tookMs = clock.now().monoMs - startMs;
       must(tookMs <= DEADLINE_MS, `${name} heard nothing after ${lostAfterMs} ms, and took ${tookMs} ms`);
+      if (error === null || error instanceof IndeterminateError) continue;
+      const isUnchanged = contentsOf(caches).every((content) => before.has(content));
+      must(isUnchanged, `${name} changed what an owner holds, and ended with ${String(error)}`);
     }
   });
 }

@@ -3,6 +3,7 @@ import { type Cache, createCache, createInMemoryNetwork } from "../../../../src/
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, FOREVER_MS, must } from "../errand.ts";
 import { type Shift, shifted } from "../slow-nodes.ts";
+import { hasRecord } from "./node-states.ts";
 import { createOwnTime, type OwnTime } from "./own-time.ts";
 import { oneOf, shuffled } from "./timed-cluster.ts";
 import { KEY } from "./watched-links.ts";
@@ -75,6 +76,7 @@ async function keepOwnTime(scene: Scene): Promise<void> {
   const [ahead, ...others] = scene.caches;
   scene.firstShift.wallMs = FAR_MS;
   must(!(await write(scene, ahead, "ahead")), `owners took a write ${FAR_MS} ms ahead`);
+  must(!others.some((cache) => hasRecord(cache, KEY)), "an owner kept a write that it refused as ahead");
   await oneOf(scene.pick, scene.caches).get(KEY);
   await scene.pass(4 * REPAIR_MS);
   // Otherwise that node confirms what is ahead, and hides a wrong stamp.
