@@ -36,7 +36,12 @@ export async function checkFolderRace(pick: Pick): Promise<string | null> {
       holders.ever++;
       if (++holders.now > 1) problems.push("two processes had the folder of one journal");
       await turns(pick(2) * pick(PAUSE_TURNS));
+      // A disk that is to close keeps the folder until it has written all.
+      const writing = disk.replace([Uint8Array.of(1)]);
+      const closing = disk.close();
+      await writing;
       holders.now--;
+      await closing;
     } else if (!(error instanceof UnopenedError))
       problems.push(`a folder was refused with ${messageOf(error)}`);
     await disk.close();
