@@ -29,7 +29,9 @@ const FAILING: readonly Call[] = [
       options,
     ),
   (part, key, options) => part.getOrLoad(key, () => () => key, options),
-  (part, key, options) => part.getOrLoad(key, () => key, { ...options, ttlMs: () => -1 }),
+  // Who cannot read the cache stores nothing, and may never ask for the time to live.
+  (part, key, options) =>
+    part.getOrLoad(key, () => key, { ...options, ttlMs: () => -1, whenUnavailable: "fail" }),
   async (part, key, options) => {
     const loaded = (await part.getOrLoadMany([key], () => [key] as never, options)).get(key);
     if (loaded?.status === "failed") throw loaded.error;
