@@ -227,7 +227,7 @@ export const bugs: readonly Bug[] = [
       "The handlers of background work call methods that do not exist, so each message ends in an error.",
     schedule: "Any message to a background process; seen when a damaged journal must be made whole.",
     scenario: "bit-rot",
-    expected: ["operations-end", "replicas-converge"],
+    expected: ["no-contradiction", "operations-end", "replicas-converge"],
     ...handlerWithoutMethods,
   },
   {

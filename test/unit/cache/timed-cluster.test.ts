@@ -28,6 +28,7 @@ import {
   checkSlowRounds,
 } from "../../../sim/cache/errands/edges/made-room.ts";
 import {
+  checkLoneMember,
   checkOvertakenChange,
   checkOvertakenRead,
 } from "../../../sim/cache/errands/edges/overtaken-members.ts";
@@ -196,6 +197,7 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkForgottenChange, () => ({ increment: async () => 101 }), "a node built on the value"],
   [checkUnreadableValue, findsAlways(undefined), "get of an unreadable value ended with null"],
   [checkTwinClearings, findsAlways(1), "an import brought a value"],
+  [checkLoneMember, findsAlways(undefined), "before the keys had moved"],
   [checkLateHits, findsAlways(1), "after its end"],
   [
     checkUsualDeadlines,

@@ -25,7 +25,7 @@ import {
   checkShortSteps,
   checkSlowRounds,
 } from "./made-room.ts";
-import { checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
+import { checkLoneMember, checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
 import {
   checkDeletedLeftovers,
   checkReplacedTags,
@@ -96,6 +96,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkBusyBarriers,
   checkOvertakenRead,
   checkOvertakenChange,
+  checkLoneMember,
   checkRareWrite,
   checkAwaitedVote,
   checkSilentOfFive,

@@ -4,7 +4,7 @@ import type { Pick } from "../drawn-messages.ts";
 import { endOf, must } from "../errand.ts";
 import { carries, Gate } from "./held-frames.ts";
 import { holds, named } from "./node-states.ts";
-import { inTimedCluster, oneOf, POLICIES, shuffled } from "./timed-cluster.ts";
+import { inTimedCluster, oneOf, POLICIES, SAFE_POLICIES, shuffled } from "./timed-cluster.ts";
 
 const NODES = ["a", "b", "c", "d", "e", "f"];
 const LONG = { deadlineMs: 10_000 };
@@ -87,5 +87,31 @@ export function checkOvertakenChange(pick: Pick): Promise<string | null> {
     must(end !== undefined, "a change of members waited for those whom a later change had drained");
     must(end?.error === null, `a complete change of members ended with ${String(end?.error)}`);
     must((await conductor.get("key", LONG)) === "value", "two changes of members lost a value");
+  });
+}
+
+/** A cluster shrinks to one member, or grows from one. No node answers by itself before the keys have moved. */
+export function checkLoneMember(pick: Pick): Promise<string | null> {
+  const [lone = "", ...others] = shuffled(pick, NODES.slice(0, 3));
+  const [gate, grows] = [new Gate(), pick(3) === 0];
+  const keys = Array.from({ length: 5 }, (_, number) => `${number} ${pick(1000)}`);
+  const policy = oneOf(pick, [...SAFE_POLICIES, "paxos"]);
+  const members = grows ? [lone] : [lone, ...others];
+  const options = { members, policy, replication: 1, connect: gate.connect };
+  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+    const cache = named(caches, lone);
+    await Promise.all(keys.map((key) => cache.set(key, "old")));
+    gate.rule = (_from, _to, { type }) => type === "pull-reply";
+    const changing = endOf(cache.changeMembers(grows ? { add: others } : { drain: others }));
+    await pass(1 + pick(20));
+    for (const key of keys) {
+      const found = await cache.get<string>(key);
+      must(found === "old", `the members changed, and ${lone} read ${found} before the keys had moved`);
+      await cache.set(key, "new");
+    }
+    gate.rule = null;
+    const { error } = await changing;
+    must(error === null, `a change from or to one member ended with ${String(error)}`);
+    for (const key of keys) must((await cache.get(key)) === "new", "a change of members lost a write");
   });
 }
