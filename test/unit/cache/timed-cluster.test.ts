@@ -198,7 +198,11 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkUnreadableValue, findsAlways(undefined), "get of an unreadable value ended with null"],
   [checkTwinClearings, findsAlways(1), "an import brought a value"],
   [checkLoneMember, findsAlways(undefined), "before the keys had moved"],
-  [checkLateHits, findsAlways(1), "after its end"],
+  [
+    checkLateHits,
+    (cache) => ({ remainingMs: async (key) => ((await cache.remainingMs(key)) ?? 0) - 50 }),
+    "after its end",
+  ],
   [
     checkUsualDeadlines,
     (cache) => ({ deleteTag: (tag) => cache.deleteTag(tag, { deadlineMs: 100 }) }),
