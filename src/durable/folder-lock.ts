@@ -104,7 +104,7 @@ async function claim(
       for (const owner of before) await clearAway(computer, folder, at, owner).catch(() => {});
       return;
     }
-    // That one may have cleared it away.
+    // The next owner may have cleared this link away.
     await computer.rm(link, { force: true });
   }
 }

@@ -51,7 +51,7 @@ type Counted = readonly [before: readonly string[], count: number];
 interface Listed {
   readonly namespace: string | null;
   readonly madeMs: number;
-  /** Of the configuration then: with other members, the node may hold more. */
+  /** The epoch in which the node made the list. With other members, it may hold more. */
   readonly epoch: number;
   /** Ascending. */
   readonly hashes: Uint32Array;
