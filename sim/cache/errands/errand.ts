@@ -41,8 +41,16 @@ export interface Errand {
   readonly left: () => { readonly deadlineMs: number };
 }
 
+const WRONG = "wrong answer: ";
+
 export function must(isRight: boolean, problem: string): void {
-  if (!isRight) throw new Error(`wrong answer: ${problem}`);
+  if (!isRight) throw new Error(WRONG + problem);
+}
+
+/** The problem for which `must` has thrown. Any other error comes with its name. */
+export function problemOf(error: unknown): string {
+  const isWrong = error instanceof Error && error.message.startsWith(WRONG);
+  return isWrong ? error.message.slice(WRONG.length) : String(error);
 }
 
 /** More tries than fit into a millisecond of any network. */

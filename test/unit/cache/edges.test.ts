@@ -20,5 +20,7 @@ test("the operation edge reports what its check finds, and nothing else", async 
     ...(await openCache(setup)),
     set: async () => {},
   }));
-  expect(JSON.stringify((await outcomeOf(plan, () => ({}))).violations)).toContain("in a small cluster");
+  const reported = JSON.stringify((await outcomeOf(plan, () => ({}))).violations);
+  expect(reported).toContain("wrong answer: in a small cluster");
+  expect(reported).not.toContain("}: Error: wrong answer");
 });

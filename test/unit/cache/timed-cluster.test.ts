@@ -22,11 +22,8 @@ import {
   checkSilentOfFive,
 } from "../../../sim/cache/errands/edges/empty-voters.ts";
 import { checkForgottenKeys } from "../../../sim/cache/errands/edges/forgotten-keys.ts";
-import {
-  checkBusyBarriers,
-  checkRefusedRecords,
-  checkSlowRounds,
-} from "../../../sim/cache/errands/edges/made-room.ts";
+import { checkBusyBarriers } from "../../../sim/cache/errands/edges/busy-barriers.ts";
+import { checkRefusedRecords, checkSlowRounds } from "../../../sim/cache/errands/edges/made-room.ts";
 import {
   checkLoneMember,
   checkOvertakenChange,

@@ -4,11 +4,11 @@ import type { Policy, PolicyKit } from "../../../../src/policies/policy.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, must } from "../errand.ts";
 import { hearsLate } from "../slow-nodes.ts";
+import { LIFE_MS } from "./settings.ts";
 import { inTimedCluster, oneOf, POLICIES, type TimedOptions } from "./timed-cluster.ts";
 import { withKits } from "./with-kits.ts";
 
 const NODES = ["a", "b", "c", "d", "e"];
-const LIFE_MS = 60_000;
 const USES = 50;
 
 const hasCopy = (cache: Cache, key: string): boolean => cache.peek(key)?.staleMsMax !== undefined;

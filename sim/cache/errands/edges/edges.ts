@@ -2,6 +2,7 @@
 import { type Clock, createControlledClock } from "@phyxius/clock";
 import type { Pick } from "../drawn-messages.ts";
 import { checkDroppedCopies, checkSplitOwners } from "./backed-copies.ts";
+import { checkBusyBarriers } from "./busy-barriers.ts";
 import { checkCrampedComparison, checkCrampedHandover } from "./cramped-replicas.ts";
 import { checkAwaitedVote, checkRareWrite, checkSilentOfFive } from "./empty-voters.ts";
 import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "./ended-generations.ts";
@@ -18,13 +19,7 @@ import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
 import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "./late-generations.ts";
 import { checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
 import { checkLineCosts, checkLoadLines } from "./load-lines.ts";
-import {
-  checkBusyBarriers,
-  checkLongSearches,
-  checkRefusedRecords,
-  checkShortSteps,
-  checkSlowRounds,
-} from "./made-room.ts";
+import { checkRefusedRecords, checkSlowRounds } from "./made-room.ts";
 import { checkLoneMember, checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
 import {
   checkDeletedLeftovers,
@@ -38,6 +33,7 @@ import { checkRepeatedRequests } from "./repeated-requests.ts";
 import { checkRetryWaits } from "./retry-waits.ts";
 import { checkCosts, checkHedgedReads } from "./round-trips.ts";
 import { checkSettledOrder } from "./settled-order.ts";
+import { checkLongSearches, checkShortSteps } from "./short-steps.ts";
 import { checkSilentNodes } from "./silent-nodes.ts";
 import { checkLateHits, checkUsualDeadlines } from "./slow-answers.ts";
 import { checkSlowLoads } from "./slow-loads.ts";

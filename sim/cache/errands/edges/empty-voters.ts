@@ -5,11 +5,11 @@ import type { Pick } from "../drawn-messages.ts";
 import { endOf, must } from "../errand.ts";
 import { carries, Gate } from "./held-frames.ts";
 import { holds, lifeOf, named, votes } from "./node-states.ts";
+import { PATIENT } from "./settings.ts";
 import { inTimedCluster, oneOf, SAFE_POLICIES, shuffled } from "./timed-cluster.ts";
 
 const NODES = ["a", "b", "c", "d", "e", "f"];
 const FIVE = NODES.slice(0, 5);
-const LONG = { deadlineMs: 10_000 };
 /** The docs say "half a second". Nodes notice the end of a wait when they next ask. */
 const SILENCE = { fromMs: 400, untilMs: 1000 };
 
@@ -49,7 +49,7 @@ export function checkRareWrite(pick: Pick): Promise<string | null> {
     network.heal();
     const { error } = (await changing) ?? { error: null };
     must(error === null, `a change of members did not survive a restart: ${String(error)}`);
-    must((await restarted.get(key, LONG)) === "new", "a restart lost a confirmed write");
+    must((await restarted.get(key, PATIENT)) === "new", "a restart lost a confirmed write");
   });
 }
 

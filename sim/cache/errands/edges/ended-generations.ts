@@ -11,12 +11,12 @@ import { createCodec } from "../../../../src/wire/codec.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, ERRANDS, must } from "../errand.ts";
 import { hearsLate, saysLate } from "../slow-nodes.ts";
+import { LIFE_MS } from "./settings.ts";
 import { inTimedCluster, oneOf, POLICIES, type TimedOptions } from "./timed-cluster.ts";
 import { load } from "../ways-to-load.ts";
 
 const NODES = ["a", "b", "c", "d"];
 const KEY = "value";
-const LIFE_MS = 60_000;
 const LATE_MS = 10;
 const codec = createCodec({ frameBytesMax: 16_777_216 });
 

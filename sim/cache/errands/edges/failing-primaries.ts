@@ -3,8 +3,9 @@ import type { Cache } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, must } from "../errand.ts";
 import { named, votes } from "./node-states.ts";
+import { KEY, NO_REPAIR } from "./settings.ts";
 import { inTimedCluster, oneOf, type TimedCluster } from "./timed-cluster.ts";
-import { KEY, NO_REPAIR, ownersAmong } from "./watched-links.ts";
+import { ownersAmong } from "./watched-links.ts";
 
 const NODES = ["a", "b", "c"];
 const HEALTH_MS = 400;

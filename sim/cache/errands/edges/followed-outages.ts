@@ -2,15 +2,14 @@
 import type { Cache } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { FOREVER_MS, must } from "../errand.ts";
+import { QUIET } from "./settings.ts";
 import { inTimedCluster, oneOf, POLICIES, type TimedCluster } from "./timed-cluster.ts";
-import { NO_REPAIR } from "./watched-links.ts";
 
 const EVENTS = 2;
 /** A follower notices a silent node within that time. */
 const TOLD_MS = 5000;
 /** In that time it reaches a node that is back, though its last question was lost. */
 const BACK_MS = 4000;
-const RARELY = { ...NO_REPAIR, healthMs: 60_000 };
 
 /** Begins an event. Returns what ends it. */
 type Event = (cluster: TimedCluster, follower: Cache) => Promise<() => unknown>;
@@ -32,7 +31,7 @@ const EVENTS_BY_NAME: Readonly<Record<string, Event>> = {
 
 /** Returns what is wrong, or null. */
 export function checkFollowedOutages(pick: Pick): Promise<string | null> {
-  const options = { policy: oneOf(pick, POLICIES), timing: RARELY };
+  const options = { policy: oneOf(pick, POLICIES), timing: QUIET };
   const events = Object.entries(EVENTS_BY_NAME);
   return inTimedCluster(pick, options, async (cluster) => {
     const [follower] = cluster.caches;

@@ -3,8 +3,8 @@ import type { Cache } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { FOREVER_MS, must } from "../errand.ts";
 import { named } from "./node-states.ts";
+import { KEY } from "./settings.ts";
 import { inTimedCluster, oneOf, shuffled } from "./timed-cluster.ts";
-import { KEY } from "./watched-links.ts";
 
 const MEMBERS = ["a", "b", "c"];
 const TIMING = { retryMs: 20, retryMsMax: 80, repairMs: 100, healthMs: 250, deadlineMs: 500 };

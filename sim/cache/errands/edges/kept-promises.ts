@@ -3,10 +3,9 @@ import type { Cache } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { FOREVER_MS, must } from "../errand.ts";
 import { Gate } from "./held-frames.ts";
+import { KEY, NO_REPAIR, PATIENT } from "./settings.ts";
 import { inTimedCluster, oneOf, shuffled } from "./timed-cluster.ts";
-import { KEY, NO_REPAIR } from "./watched-links.ts";
 
-const LONG = { deadlineMs: 10_000 };
 /** A journal notes promises a second ahead. */
 const PAUSES_MS = [10, 500, 1500];
 
@@ -21,9 +20,9 @@ export function checkKeptPromises(pick: Pick): Promise<string | null> {
     network.cut([early.self], [late.self]);
     const held = new Set([early.self, late.self]);
     gate.rule = (from, _to, message) => held.has(from) && "kind" in message && message.kind === "accept";
-    const first = early.increment(KEY, 1, FOREVER_MS, LONG);
+    const first = early.increment(KEY, 1, FOREVER_MS, PATIENT);
     await pass(20 + oneOf(pick, PAUSES_MS));
-    const second = late.increment(KEY, 1, FOREVER_MS, LONG);
+    const second = late.increment(KEY, 1, FOREVER_MS, PATIENT);
     const counting = Promise.all([first, second]);
     counting.catch(() => {});
     await pass(30);

@@ -9,10 +9,10 @@ import { computerOf } from "../../simulated-computer.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, ERRANDS, must } from "../errand.ts";
 import { createOwnTime } from "./own-time.ts";
+import { LIFE_MS } from "./settings.ts";
 import { inTimedCluster, oneOf, POLICIES } from "./timed-cluster.ts";
 
 const KEY = "value";
-const LIFE_MS = 60_000;
 const DELAYS_MS = [0, 0, 10, 40, 40];
 const CALLS = 8;
 const LOOK_MS = 10;

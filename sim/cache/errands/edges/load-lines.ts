@@ -3,6 +3,7 @@ import { type Cache, LoadError } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, must } from "../errand.ts";
 import { load } from "../ways-to-load.ts";
+import { FIVE, KEY, NO_REPAIR } from "./settings.ts";
 import {
   inTimedCluster,
   oneOf,
@@ -11,7 +12,7 @@ import {
   shuffled,
   type TimedCluster,
 } from "./timed-cluster.ts";
-import { createLinks, FIVE, KEY, NO_REPAIR, ownersAmong } from "./watched-links.ts";
+import { createLinks, ownersAmong } from "./watched-links.ts";
 
 const TRIP_MS = 2;
 /** One load ends and the next one begins within this time, long before a node repeats a request. */

@@ -4,10 +4,10 @@ import type { Pick } from "../drawn-messages.ts";
 import { endOf, must } from "../errand.ts";
 import { carries, Gate } from "./held-frames.ts";
 import { holds, named } from "./node-states.ts";
+import { PATIENT } from "./settings.ts";
 import { inTimedCluster, oneOf, POLICIES, SAFE_POLICIES, shuffled } from "./timed-cluster.ts";
 
 const NODES = ["a", "b", "c", "d", "e", "f"];
-const LONG = { deadlineMs: 10_000 };
 
 /**
  * A read finds a value that one owner has, and hears of new members before it writes that back. It may return the value only when a
@@ -29,7 +29,7 @@ export function checkOvertakenRead(pick: Pick): Promise<string | null> {
     gate.rule = (from, to, message) =>
       to === reader ? from !== prompt : to !== holder && carries(message, "new");
     network.cut([reader], [third]);
-    const reading = endOf(named(caches, reader).get(key, LONG));
+    const reading = endOf(named(caches, reader).get(key, PATIENT));
     await pass(1);
     if (prompt !== null) gate.release(null);
     network.cut(
@@ -86,7 +86,7 @@ export function checkOvertakenChange(pick: Pick): Promise<string | null> {
     const end = await Promise.race([changing, pass(5000)]);
     must(end !== undefined, "a change of members waited for those whom a later change had drained");
     must(end?.error === null, `a complete change of members ended with ${String(end?.error)}`);
-    must((await conductor.get("key", LONG)) === "value", "two changes of members lost a value");
+    must((await conductor.get("key", PATIENT)) === "value", "two changes of members lost a value");
   });
 }
 

@@ -3,9 +3,9 @@ import type { Cache, KeyedOperations } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { ERRANDS, must } from "../errand.ts";
 import { hearsLate, saysLate } from "../slow-nodes.ts";
+import { LIFE_MS } from "./settings.ts";
 import { inTimedCluster, oneOf, POLICIES, type TimedOptions } from "./timed-cluster.ts";
 
-const LIFE_MS = 60_000;
 const LATE_MS = 10;
 const MOMENTS = 7;
 

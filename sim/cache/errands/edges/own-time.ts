@@ -3,6 +3,7 @@
  * and no machine stands still, so a check knows exactly when something must be over.
  */
 import { type Clock, createControlledClock, ms } from "@phyxius/clock";
+import { problemOf } from "../errand.ts";
 import { type Shift, shifted } from "../slow-nodes.ts";
 
 export const START_MS = 1_800_000_000_000;
@@ -64,7 +65,7 @@ export function createOwnTime(): OwnTime {
   async function drive(call: Promise<unknown>): Promise<string | null> {
     const untilMs = timers.now().monoMs + LONGEST_MS;
     let problem: string | null | undefined;
-    void call.catch(String).then((end) => (problem = typeof end === "string" ? end : null));
+    void call.catch(problemOf).then((end) => (problem = typeof end === "string" ? end : null));
     for (let idleRounds = 0; idleRounds < IDLE_ROUNDS && timers.now().monoMs <= untilMs;) {
       for (quietTurns = 0; quietTurns < QUIET_TURNS; quietTurns++) {
         await Promise.resolve();

@@ -1,15 +1,16 @@
 /** The waits between the requests of an operation, as `docs/cache.md` gives them. */
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, must } from "../errand.ts";
+import { KEY, QUIET } from "./settings.ts";
 import { inTimedCluster, oneOf } from "./timed-cluster.ts";
-import { createLinks, KEY, NO_REPAIR } from "./watched-links.ts";
+import { createLinks } from "./watched-links.ts";
 
 /** The first wait is exact. Each further one is twice as long up to the limit, and chance shortens it by up to a half. */
 export function checkRetryWaits(pick: Pick): Promise<string | null> {
   const retryMs = 40 + pick(60);
   const retryMsMax = retryMs + pick(7 * retryMs);
   const links = createLinks(Infinity);
-  const timing = { ...NO_REPAIR, retryMs, retryMsMax, healthMs: 60_000, deadlineMs: 9 * retryMsMax };
+  const timing = { ...QUIET, retryMs, retryMsMax, deadlineMs: 9 * retryMsMax };
   const options = { policy: oneOf(pick, ["abd", "quorum"]), timing, connect: links.connect };
   links.delayOf = () => 1;
   return inTimedCluster(pick, options, async ({ caches: [cache], pass }) => {

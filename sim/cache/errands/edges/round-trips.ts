@@ -2,8 +2,9 @@
 import type { Cache } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { must } from "../errand.ts";
+import { FIVE, KEY, NO_REPAIR } from "./settings.ts";
 import { inTimedCluster, oneOf, POLICIES } from "./timed-cluster.ts";
-import { createLinks, FIVE, KEY, NO_REPAIR, ownersAmong } from "./watched-links.ts";
+import { createLinks, ownersAmong } from "./watched-links.ts";
 
 const ONE_WAY_MS = 3;
 const TRIP_MS = 2 * ONE_WAY_MS;

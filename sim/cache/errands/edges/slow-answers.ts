@@ -2,14 +2,13 @@
 import { type Cache, IndeterminateError, type KeyedOperations } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, ERRANDS, FOREVER_MS, isFailure, must } from "../errand.ts";
+import { FIVE, KEY, LIFE_MS, QUIET } from "./settings.ts";
 import { inTimedCluster, oneOf, POLICIES, shuffled } from "./timed-cluster.ts";
-import { createLinks, FIVE, KEY, NO_REPAIR } from "./watched-links.ts";
+import { createLinks } from "./watched-links.ts";
 
 const ONE_WAY_MS = 5;
 const DEADLINE_MS = 60;
-const LIFE_MS = 60_000;
 const TAGS = ["tag"];
-const RARELY = { ...NO_REPAIR, healthMs: 60_000 };
 
 /** None has options, so each has the deadline of its node. */
 const CALLS: Readonly<Record<string, (part: KeyedOperations, cache: Cache) => Promise<unknown>>> = {
@@ -45,7 +44,7 @@ function contentsOf(caches: readonly Cache[]): string[] {
 /** The network loses everything from some step of a call on. Returns what is wrong, or null. */
 export function checkUsualDeadlines(pick: Pick): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);
-  const timing = { ...RARELY, deadlineMs: DEADLINE_MS };
+  const timing = { ...QUIET, deadlineMs: DEADLINE_MS };
   const options = { policy: oneOf(pick, POLICIES), timing, connect: links.connect };
   return inTimedCluster(pick, options, async ({ caches, clock }) => {
     for (const [name, call] of shuffled(pick, Object.entries(CALLS)).slice(0, 7)) {
@@ -75,7 +74,7 @@ export function checkLateHits(pick: Pick): Promise<string | null> {
     policy: oneOf(pick, POLICIES),
     ttlMode,
     nodes: FIVE,
-    timing: RARELY,
+    timing: QUIET,
     connect: links.connect,
   };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {

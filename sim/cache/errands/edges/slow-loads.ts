@@ -6,10 +6,10 @@ import type { Cache, KeyedOperations, LoadOptions } from "../../../../src/index.
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, ERRANDS } from "../errand.ts";
 import { load } from "../ways-to-load.ts";
+import { LIFE_MS } from "./settings.ts";
 import { inTimedCluster, oneOf, POLICIES, type TimedCluster } from "./timed-cluster.ts";
 
 const KEY = "slow";
-const LIFE_MS = 60_000;
 const ROUND_MS = 40;
 /** In this time, nodes forget what nothing holds back. */
 const FORGET_MS = 6 * ROUND_MS;

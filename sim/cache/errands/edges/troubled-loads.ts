@@ -9,12 +9,13 @@ import {
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, ERRANDS, must } from "../errand.ts";
 import { load } from "../ways-to-load.ts";
+import { KEY, NO_REPAIR, QUIET } from "./settings.ts";
 import { inTimedCluster, oneOf, POLICIES, SAFE_POLICIES } from "./timed-cluster.ts";
-import { createLinks, KEY, NO_REPAIR } from "./watched-links.ts";
+import { createLinks } from "./watched-links.ts";
 
 const DEADLINE_MS = 50;
 const USUAL_LOAD_MS = 30_000;
-const TIMING = { ...NO_REPAIR, deadlineMs: DEADLINE_MS, healthMs: 60_000 };
+const TIMING = { ...QUIET, deadlineMs: DEADLINE_MS };
 const FAILURES = { late: LoadError, throws: LoadError, stopped: StoppedError, "just in time": null };
 
 /** A loader has all of `loadMs` and no more, however short other operations are. All its callers hear of its end at once. */

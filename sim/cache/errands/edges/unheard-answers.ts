@@ -2,8 +2,9 @@
 import { type Cache, IndeterminateError } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, must } from "../errand.ts";
+import { FIVE, KEY, NO_REPAIR } from "./settings.ts";
 import { inTimedCluster, oneOf, POLICIES } from "./timed-cluster.ts";
-import { createLinks, FIVE, KEY, NO_REPAIR, ownersAmong } from "./watched-links.ts";
+import { createLinks, ownersAmong } from "./watched-links.ts";
 
 /** More nodes than a record of `paxos` names as its last authors. */
 const MANY = [...FIVE, "f", "g", "h", "i", "j"];

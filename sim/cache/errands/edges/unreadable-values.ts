@@ -3,8 +3,8 @@ import { type KeyedOperations, UnreadableValueError } from "../../../../src/inde
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, ERRANDS, must } from "../errand.ts";
 import { load } from "../ways-to-load.ts";
+import { KEY } from "./settings.ts";
 import { inTimedCluster, oneOf, POLICIES } from "./timed-cluster.ts";
-import { KEY } from "./watched-links.ts";
 
 const serializer = {
   stringify: String,

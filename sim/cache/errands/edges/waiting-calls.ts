@@ -2,8 +2,9 @@
 import { type Cache, StoreFullError } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, must } from "../errand.ts";
+import { FIVE, KEY, NO_REPAIR } from "./settings.ts";
 import { inTimedCluster, oneOf } from "./timed-cluster.ts";
-import { createLinks, FIVE, KEY, NO_REPAIR } from "./watched-links.ts";
+import { createLinks } from "./watched-links.ts";
 
 const TRIP_MS = 6;
 /** The key and a number of four digits fill a node. */

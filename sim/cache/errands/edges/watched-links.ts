@@ -3,12 +3,8 @@ import { ms } from "@phyxius/clock";
 import { createPlacement } from "../../../../src/index.ts";
 import { messageTypeOf } from "../../../../src/wire/message-kind.ts";
 import { OF_OPERATIONS } from "../model/lost-message.ts";
+import { KEY } from "./settings.ts";
 import type { TimedOptions } from "./timed-cluster.ts";
-
-export const KEY = "key";
-export const FIVE = ["a", "b", "c", "d", "e"];
-/** Nodes do not repair each other while a check runs. */
-export const NO_REPAIR = { repairMs: 60_000 };
 
 export interface Links {
   /** How long a message takes. Infinity loses it. */

@@ -5,8 +5,8 @@ import { endOf, FOREVER_MS, must } from "../errand.ts";
 import { type Shift, shifted } from "../slow-nodes.ts";
 import { hasRecord } from "./node-states.ts";
 import { createOwnTime, type OwnTime } from "./own-time.ts";
+import { KEY } from "./settings.ts";
 import { oneOf, shuffled } from "./timed-cluster.ts";
-import { KEY } from "./watched-links.ts";
 
 const NODES = ["a", "b", "c"];
 const REPAIR_MS = 20;
