@@ -152,6 +152,10 @@ export function createUpkeep(options: UpkeepOptions): Upkeep {
     return !isStopped && includes(cache.members().members, self.name);
   }
 
+  function isBeingDrained(): boolean {
+    return !isStopped && !isMember() && includes(cache.members().previous, self.name);
+  }
+
   /** The others are as few as there are copies of each key. So its place stays, for itself or for somebody new. */
   async function handOver(): Promise<void> {
     node.retire();
@@ -196,6 +200,8 @@ export function createUpkeep(options: UpkeepOptions): Upkeep {
       const canBeSpared = (): boolean => isMember() && cache.members().members.length > terms.replication;
       await changes.insist({ drain: [self.name] }, canBeSpared);
       if (isMember()) await handOver();
+      // Whoever has begun the change, and however long it takes: the others need this node until it is complete.
+      while (isBeingDrained()) await clock.sleep(LOOK_MS);
     },
   };
 }

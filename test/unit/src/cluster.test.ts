@@ -113,6 +113,28 @@ describe("a cluster", () => {
     await expectAll(next[0]);
   });
 
+  test.each(["takes long", "is asked for twice"])(
+    "keeps the only copies when a departure %s",
+    async (kind) => {
+      const options = { members: addresses([1, 2]), replication: 1 };
+      const [a, b] = start([1, 2], options) as [Machine, Machine];
+      await ready([a, b]);
+      await write(a);
+      let hasLeft = false;
+      const leave = () => b.cache?.leave({ limitMs: 50_000 }).then(() => (hasLeft = true));
+      const leaving = leave();
+      expect(await machines.until(() => b.cache?.members().previous !== null, 1000)).toBe(true);
+      machines.internet.cut(a.address, b.address);
+      if (kind === "is asked for twice") void leave();
+      await machines.pass(kind === "takes long" ? 12_000 : 100);
+      expect(hasLeft).toBe(false);
+      machines.internet.heal();
+      await done(leaving);
+      expect(a.cache?.members()).toMatchObject({ members: [{ id: "n1" }], previous: null });
+      await expectAll(a);
+    },
+  );
+
   test("replaces a machine that is gone for good after a while", async () => {
     const first = start([1, 2, 3], { removeAfterMs: 20_000 });
     await ready(first);
