@@ -3,13 +3,14 @@ import { type Clock, inBackground, ms } from "@phyxius/clock";
 import { type Cache, cacheOf } from "../cache.ts";
 import { nodesOf } from "../membership/configuration.ts";
 import { createNextLife } from "../membership/life.ts";
+import { describe } from "../names.ts";
 import { frameBytesMax } from "../node/frame-bytes.ts";
 import type { CacheNode } from "../node/cache-node.ts";
 import { createNode } from "../node/node.ts";
 import { PARTS } from "../node/parts.ts";
 import { openNode, readJournal } from "../open-cache.ts";
 import { type CacheOptions, DEFAULT_LIMITS } from "../options.ts";
-import { resolveOptions } from "../resolve-options.ts";
+import { invalid, resolveOptions } from "../resolve-options.ts";
 import type { Transport } from "../transport/transport.ts";
 import { WIRE_FORMATS } from "../wire/codec.ts";
 import { type ClusterTransport, createClusterTransport } from "./cluster-transport.ts";
@@ -213,6 +214,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
       endpoint: listener.endpoint,
       stop,
       async leave({ limitMs = LEAVE_MS } = {}) {
+        if (!Number.isInteger(limitMs)) throw invalid("limitMs", describe(limitMs), "whole milliseconds");
         await leave(upkeep, limitMs);
         await stop();
       },

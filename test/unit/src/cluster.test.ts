@@ -135,6 +135,18 @@ describe("a cluster", () => {
     },
   );
 
+  test.each([Number.POSITIVE_INFINITY, 0.5])(
+    "keeps a node that is to leave within %d ms",
+    async (limitMs) => {
+      const all = start([1, 2, 3, 4], { expect: 4 });
+      await ready(all);
+      const refusal = await done(all[3]?.cache?.leave({ limitMs }).catch((error: unknown) => error));
+      await machines.pass(1000);
+      expect(namesOf(all[0] as Machine)).toEqual(["n1", "n2", "n3", "n4"]);
+      expect(String(refusal)).toMatch(/option limitMs: expected whole milliseconds/);
+    },
+  );
+
   test("replaces a machine that is gone for good after a while", async () => {
     const first = start([1, 2, 3], { removeAfterMs: 20_000 });
     await ready(first);
