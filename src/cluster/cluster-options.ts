@@ -2,7 +2,7 @@ import { createSystemClock } from "@phyxius/clock";
 import type { Disk } from "../durable/disk.ts";
 import { DEFAULT_REPLICATION } from "../membership/placement.ts";
 import { describe, requireOptions } from "../names.ts";
-import { invalid, requireDurability } from "../resolve-options.ts";
+import { invalid, requireDurability, resolveOptions } from "../resolve-options.ts";
 import { paxos } from "../policies/paxos.ts";
 import { type CacheSetup, completeOptions, SETUP_OPTIONS } from "../setup.ts";
 import { isLoopback, readEndpoint } from "./endpoints.ts";
@@ -138,6 +138,9 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
       "one whose members can change, such as paxos; this one moves no records",
     );
   }
+  // Before anybody is called: others would begin a cluster with a node that cannot run.
+  const peers = Array.from({ length: replication - 1 }, (_peer, index) => String(index));
+  resolveOptions({ ...completed, replication, transport: { ...transport, peers } });
   return {
     sockets:
       sockets ??

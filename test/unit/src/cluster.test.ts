@@ -361,6 +361,15 @@ describe("a node that was started wrongly", () => {
     await expectAll(again[0]);
   });
 
+  test.each<[Partial<ClusterOptions>, RegExp]>([
+    [{ limits: { recordsMax: 0 } }, /option limits.recordsMax: expected a whole number/],
+    [{ ttlJitter: 2 }, /option ttlJitter: expected a number from 0 to 1/],
+  ])("does not wait for others to say what is wrong with its cache: %j", async (options, message) => {
+    const [wrong] = start([1], options);
+    await machines.pass(100);
+    expect(String(wrong?.error)).toMatch(message);
+  });
+
   test("keeps nobody else from starting", async () => {
     const disks = [1, 2, 3].map(() => new ModelDisk());
     const first = disks.flatMap((disk, index) => start([index + 1], { disk }));
