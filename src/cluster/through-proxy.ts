@@ -53,7 +53,11 @@ export async function connectThrough(
     return socket;
   } catch (error) {
     socket.destroy();
-    throw error instanceof SocketError ? error : problemOf(error, what);
+    if (error instanceof SocketError) throw error;
+    const problem = problemOf(error, what);
+    if (problem.code !== "refused") throw problem;
+    // A refusal would prove that no node runs at the address, and nobody has looked there.
+    throw new SocketError("unreachable", `${what}: the proxy refuses connections`, error);
   }
 }
 

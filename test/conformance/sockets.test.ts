@@ -63,3 +63,11 @@ test.each([
   expect(ended).toHaveLength(1);
   silent.close();
 });
+
+test("a proxy that is down does not say that nobody listens behind it", async () => {
+  const former = await createNodeSockets().listen({ host: "127.0.0.1", port: 0 }, () => {});
+  await former.close();
+  const connecting = createNodeSockets({ proxy: former.endpoint }).connect({ host: "n2", port: 7400 });
+  await expect(connecting).rejects.toMatchObject({ code: "unreachable" });
+  await expect(connecting).rejects.toThrow(/the proxy refuses connections/);
+});
