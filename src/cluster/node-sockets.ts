@@ -42,6 +42,8 @@ const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 300_000 } as const;
 const LINGER_MS = 500;
 /** Longer than anybody waits for it. */
 const CONNECT_MS = 5000;
+/** A caller has so much longer to begin TLS than this side would wait for an answer. */
+const HANDSHAKE_FACTOR = 6;
 
 export function createNodeSockets({ tls, proxy, connectMs = CONNECT_MS }: NodeSocketsOptions = {}): Sockets {
   return {
@@ -60,7 +62,7 @@ export function createNodeSockets({ tls, proxy, connectMs = CONNECT_MS }: NodeSo
       if (carrier !== undefined && tls === undefined) return new NodeConnection(carrier, endpoint, false);
       return connectTo(endpoint, connectMs, tls, carrier);
     },
-    listen: (endpoint, accept) => listenOn(endpoint, tls, accept),
+    listen: (endpoint, accept) => listenOn(endpoint, tls, HANDSHAKE_FACTOR * connectMs, accept),
   };
 }
 
@@ -104,9 +106,11 @@ function pem({ key, cert, ca }: TlsIdentity) {
 function listenOn(
   endpoint: Endpoint,
   tls: TlsIdentity | undefined,
+  handshakeMs: number,
   accept: (connection: Connection) => void,
 ) {
   const take = (socket: Socket): void => {
+    socket.allowHalfOpen = true;
     const { remoteAddress = "", remotePort = 0 } = socket;
     accept(
       new NodeConnection(socket, { host: plainAddress(remoteAddress), port: remotePort }, tls !== undefined),
@@ -116,9 +120,17 @@ function listenOn(
     tls === undefined
       ? createPlainServer({ ...HALF_OPEN, ...KEEP_ALIVE }, take)
       : createSecureServer(
-          { ...HALF_OPEN, ...KEEP_ALIVE, ...pem(tls), requestCert: tls.ca !== undefined },
+          {
+            ...HALF_OPEN,
+            ...KEEP_ALIVE,
+            ...pem(tls),
+            requestCert: tls.ca !== undefined,
+            // Until a connection is taken, nobody else would end it in return.
+            allowHalfOpen: false,
+            handshakeTimeout: handshakeMs,
+          },
           take,
-        );
+        ).on("tlsClientError", (_error, socket) => socket.destroy());
   return new Promise<{ endpoint: Endpoint; close: () => Promise<void> }>((resolve, reject) => {
     const fail = (error: unknown): void =>
       reject(problemOf(error, `cannot listen on ${nameOfEndpoint(endpoint)}`));

@@ -1,7 +1,7 @@
-import { type AddressInfo, createServer } from "node:net";
+import { type AddressInfo, connect as connectPlain, createServer } from "node:net";
 import { connect } from "node:tls";
 import { createSystemClock } from "@phyxius/clock";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { createNodeSockets, type TlsIdentity } from "../../src/cluster/node-sockets.ts";
 import { TEST_IDENTITY } from "../support/certificates.ts";
 import { createMemoryInternet } from "../support/memory-sockets.ts";
@@ -70,4 +70,16 @@ test("a proxy that is down does not say that nobody listens behind it", async ()
   const connecting = createNodeSockets({ proxy: former.endpoint }).connect({ host: "n2", port: 7400 });
   await expect(connecting).rejects.toMatchObject({ code: "unreachable" });
   await expect(connecting).rejects.toThrow(/the proxy refuses connections/);
+});
+
+test.each([
+  ["ends at once, as a check of the port does", { connectMs: 60_000 }, true],
+  ["says nothing", { connectMs: 10 }, false],
+])("a listener for TLS keeps no connection of a caller that %s", async (_name, options, ends) => {
+  const sockets = createNodeSockets({ ...options, tls: TEST_IDENTITY });
+  const listener = await sockets.listen({ host: "127.0.0.1", port: 0 }, (connection) => connection.destroy());
+  onTestFinished(() => listener.close());
+  const caller = connectPlain(listener.endpoint).on("error", () => {});
+  if (ends) caller.end();
+  await new Promise((resolve) => caller.resume().once("close", resolve));
 });
