@@ -237,9 +237,12 @@ class NodeConnection implements Connection {
 
   destroy(): void {
     this.isDestroyed = true;
+    const { socket } = this;
+    // A reset fails while the end is being sent. Node then never closes the socket, and the process cannot exit.
+    const hasSentAll = socket.writableEnded && socket.writableLength === 0;
     // The peer should not take it for an end in order. TLS has no such way; there the end says nothing of its own.
-    if (this.isSecure) this.socket.destroy();
-    else this.socket.resetAndDestroy();
+    if (this.isSecure || hasSentAll) socket.destroy();
+    else socket.resetAndDestroy();
   }
 }
 

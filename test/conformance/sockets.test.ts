@@ -83,3 +83,16 @@ test.each([
   if (ends) caller.end();
   await new Promise((resolve) => caller.resume().once("close", resolve));
 });
+
+test("a connection is closed that is destroyed while its end is being sent", async () => {
+  const sockets = createNodeSockets();
+  const listener = await sockets.listen({ host: "127.0.0.1", port: 0 }, (connection) =>
+    connection.open({ onBytes() {}, onClose() {} }),
+  );
+  onTestFinished(() => listener.close());
+  const connection = await sockets.connect(listener.endpoint);
+  const closed = new Promise((onClose) => connection.open({ onBytes() {}, onClose }));
+  connection.end();
+  process.nextTick(() => connection.destroy());
+  expect(await closed).toBeNull();
+});
