@@ -78,7 +78,8 @@ class CheckedReader implements FrameReader {
     for (;;) {
       byte = this.byte();
       value += (byte & 0x7f) * scale;
-      if (value > Number.MAX_SAFE_INTEGER) throw new WireError("malformed", "a number above 2^53 - 1");
+      // After very many zeros it is NaN.
+      if (!(value <= Number.MAX_SAFE_INTEGER)) throw new WireError("malformed", "a number above 2^53 - 1");
       if (byte < 0x80) return value;
       scale *= 0x80;
     }

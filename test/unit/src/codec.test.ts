@@ -130,6 +130,12 @@ describe("the codec", () => {
     );
   });
 
+  test("refuses a number of so many bytes that it is none", () => {
+    const ping = newCodec().encode({ type: "ping", incarnation: 1, request: 1 });
+    const endless = sealed([...ping.subarray(0, -5), ...new Uint8Array(200).fill(0x80), 0]);
+    expect(errorKind(() => newCodec().decode(endless))).toBe("malformed");
+  });
+
   test("goes on after a frame that it refused", () => {
     const codec = newCodec();
     expect(errorKind(() => codec.decode(sealed([WIRE_VERSION, 1, 3, 1])))).toBe("truncated");
