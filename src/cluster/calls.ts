@@ -127,6 +127,12 @@ export function createCalls(options: CallsOptions): Calls {
       const met = nameOfEndpoint(endpoint);
       for (const [address, known] of calls)
         if (known.owner === node && known.given === null && address !== met) drop(address, known);
+      const there = calls.get(met);
+      if (there !== undefined && there.owner !== null && there.owner !== node) {
+        // The address has changed hands. It would not be called as long as its former owner is linked elsewhere.
+        there.owner = null;
+        void there.begin();
+      }
       call(endpoint, null);
     },
     recall(node) {

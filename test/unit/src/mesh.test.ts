@@ -166,6 +166,23 @@ describe("a mesh", () => {
     expect(a.events).toEqual(["-n2"]);
   });
 
+  test("notices the end of a node that has taken the address of one that has moved", async () => {
+    const a = await start(1, { calls: ["10.0.0.2"] });
+    const before = await start(2);
+    await pass(500);
+    before.mesh.stop();
+    internet.crash("10.0.0.2");
+    await start(9, { name: "n2", life: 2, calls: ["10.0.0.1"] });
+    await pass(1000);
+    const next = await start(2, { name: "n3", calls: ["10.0.0.1"] });
+    await pass(1000);
+    a.events.length = 0;
+    next.mesh.stop();
+    internet.crash("10.0.0.2");
+    await pass(1000);
+    expect(a.events).toEqual(["-n3", "gone n3"]);
+  });
+
   test("tells a node that is gone from one that is silent", async () => {
     const a = await start(1, { calls: ["10.0.0.2"] });
     await start(2);
