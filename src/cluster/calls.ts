@@ -139,8 +139,12 @@ export function createCalls(options: CallsOptions): Calls {
       for (const known of calls.values()) if (known.owner === node) void known.begin();
     },
     forget(node) {
-      for (const [address, known] of calls)
-        if (known.owner === node && known.given === null) drop(address, known);
+      for (const [address, known] of calls) {
+        if (known.owner !== node) continue;
+        // One that was given is dropped when its name does not stand for it any more.
+        known.owner = null;
+        if (known.given === null) drop(address, known);
+      }
     },
     stop() {
       isStopped = true;

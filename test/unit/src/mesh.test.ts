@@ -183,6 +183,20 @@ describe("a mesh", () => {
     expect(a.events).toEqual(["-n3", "gone n3"]);
   });
 
+  test("stops calling a node that was forgotten before it was taken out of the DNS", async () => {
+    internet.names.set("cache.internal", ["10.0.0.1", "10.0.0.2"]);
+    const a = await start(1, { calls: ["cache.internal"] });
+    const b = await start(2);
+    await pass(500);
+    b.mesh.stop();
+    internet.crash("10.0.0.2");
+    await pass(500);
+    a.mesh.forget("n2");
+    internet.names.set("cache.internal", ["10.0.0.1"]);
+    await pass(11_000);
+    expect(a.mesh.calls().map(({ address }) => address)).toEqual(["10.0.0.1:7400"]);
+  });
+
   test("tells a node that is gone from one that is silent", async () => {
     const a = await start(1, { calls: ["10.0.0.2"] });
     await start(2);
