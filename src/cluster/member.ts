@@ -239,8 +239,8 @@ async function untilReady(
   let told: string | null = null;
   for (;;) {
     const why = upkeep.whyNotReady();
-    if (why === null) return;
     signal?.throwIfAborted();
+    if (why === null) return;
     requireWelcome();
     if (why !== told && clock.now().monoMs - startedMs >= PATIENCE_MS.first) {
       told = why;

@@ -213,6 +213,16 @@ describe("a cluster", () => {
     expect(again.flatMap(({ events }) => events).filter(isFounding)).toEqual([]);
   });
 
+  test("does not start a node from its journal whose start was ended", async () => {
+    const options = { disk: new ModelDisk(), expect: 1 };
+    const first = start([1], { ...options, members: undefined });
+    await ready(first);
+    first[0]?.kill();
+    const [ended] = start([1], { ...options, signal: AbortSignal.abort("enough") }) as [Machine];
+    await machines.until(() => ended.cache !== null || ended.error !== null, 10_000);
+    expect(ended.error).toBe("enough");
+  });
+
   test("catches up with others when its disk is lost, and begins nothing alone", async () => {
     const disks = [1, 2, 3].map(() => new ModelDisk());
     const first = disks.flatMap((disk, index) => start([index + 1], { disk }));
