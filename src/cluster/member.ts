@@ -101,6 +101,8 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
     });
   });
 
+  const { keyBytesMax = DEFAULT_LIMITS.keyBytesMax, valueBytesMax = DEFAULT_LIMITS.valueBytesMax } =
+    options.cache.limits ?? {};
   const listener = await sockets.listen(options.listen, (connection) => neighbours.mesh.accept(connection));
   const { port } = listener.endpoint;
   const name = options.nameAt(port);
@@ -120,7 +122,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
         wire: [WIRE_FORMATS[0]?.version ?? 0, WIRE_FORMATS.at(-1)?.version ?? 0],
       },
       given: members,
-      frameBytesMax: frameBytesMax({ ...DEFAULT_LIMITS, ...options.cache.limits }),
+      frameBytesMax: frameBytesMax({ keyBytesMax, valueBytesMax }),
       clockSkewMsMax: options.clockSkewMsMax,
     },
     {

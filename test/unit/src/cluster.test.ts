@@ -1,5 +1,8 @@
 import { beforeEach, describe, expect, test } from "vitest";
+import type { Connection, Sockets } from "../../../src/cluster/sockets.ts";
 import { type CacheEvent, type ClusterOptions, joinCluster } from "../../../src/index.ts";
+import { frameBytesMax } from "../../../src/node/frame-bytes.ts";
+import { DEFAULT_LIMITS } from "../../../src/options.ts";
 import { createMachines, type Machine, type Machines, PORT } from "../../support/cluster-machines.ts";
 import { ModelDisk } from "../../support/model-disk.ts";
 
@@ -146,6 +149,24 @@ describe("a cluster", () => {
       expect(String(refusal)).toMatch(/option limitMs: expected whole milliseconds/);
     },
   );
+
+  test("keeps little for a member that takes nothing, also with a limit that is given as undefined", async () => {
+    const net = machines.internet.machine("10.0.0.1");
+    const connections: Connection[] = [];
+    const noted = (connection: Connection) => (connections.push(connection), connection);
+    const sockets: Sockets = {
+      ...net,
+      connect: (endpoint) => net.connect(endpoint).then(noted),
+      listen: (endpoint, accept) => net.listen(endpoint, (connection) => accept(noted(connection))),
+    };
+    const limits = { valueBytesMax: 100_000, keyBytesMax: undefined as never };
+    const [a] = start([1], { limits, sockets }) as [Machine];
+    await ready([a, ...start([2, 3], { limits })]);
+    machines.internet.cut("10.0.0.1", "10.0.0.3");
+    for (let key = 0; key < 100; key++) await done(a.cache?.set(`k${key}`, "x".repeat(90_000)));
+    const longest = frameBytesMax({ ...DEFAULT_LIMITS, valueBytesMax: 100_000 });
+    expect(Math.max(...connections.map(({ waitingBytes }) => waitingBytes))).toBeLessThan(5 * longest);
+  });
 
   test("replaces a machine that is gone for good after a while", async () => {
     const first = start([1, 2, 3], { removeAfterMs: 20_000 });
