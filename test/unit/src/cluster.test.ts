@@ -168,6 +168,11 @@ describe("a cluster", () => {
     expect(Math.max(...connections.map(({ waitingBytes }) => waitingBytes))).toBeLessThan(5 * longest);
   });
 
+  test("takes a node that expects another number of members and has as many copies", async () => {
+    await ready(start([1, 2, 3]));
+    await ready(start([4], { expect: 4 }));
+  });
+
   test("replaces a machine that is gone for good after a while", async () => {
     const first = start([1, 2, 3], { removeAfterMs: 20_000 });
     await ready(first);
