@@ -84,7 +84,11 @@ export class ClientConnection implements Client {
     this.local = connection.local ?? host.endpoint;
     this.sinceMs = host.clock.now().monoMs;
     this.lastMs = this.sinceMs;
-    this.reader = new RequestReader(limits, (request) => void this.requests.push(request));
+    this.reader = new RequestReader(limits, (request) => {
+      this.requests.push(request);
+      // It may be the password, on which depends how long the next command may be.
+      if (!this.isTrusted) this.advance();
+    });
     this.reader.isTrusted = !host.isGuarded;
     connection.open({
       onBytes: (bytes) => this.take(bytes),

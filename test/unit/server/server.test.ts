@@ -167,6 +167,18 @@ describe("a connection", () => {
 });
 
 describe("a password", () => {
+  test("counts for a long command that is sent together with it", async () => {
+    await start(1, { password: "secret" });
+    const long = requestOf(["SET", "k", "v".repeat(20_000)]);
+    const many = requestOf(["EXISTS", ...Array.from({ length: 20 }, () => "k")]);
+    const [client, stranger] = [await connect(), await connect()];
+    client.write(Buffer.concat([requestOf(["AUTH", "secret"]), many, long]));
+    for (const reply of ["+OK\r\n", ":0\r\n", "+OK\r\n"]) expect(await client.next()).toBe(reply);
+    stranger.write(Buffer.concat([requestOf(["AUTH", "wrong"]), many]));
+    expect(await stranger.next()).toMatch(/^-WRONGPASS/);
+    expect(await stranger.next()).toBe("-ERR Protocol error: unauthenticated multibulk length\r\n");
+  });
+
   test("is asked for before anything else", async () => {
     await start(1, { password: "secret" });
     const client = await connect();
