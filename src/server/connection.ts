@@ -202,6 +202,7 @@ export class ClientConnection implements Client {
     let reply: Reply | Promise<Reply>;
     this.isRunning = true;
     try {
+      if (droppedBytes > 0 && this.transaction !== null) this.transaction.hasFailed = true;
       if (droppedBytes > 0) throw tooLong(droppedBytes, limits);
       reply = commands.run(this, words);
     } catch (error) {

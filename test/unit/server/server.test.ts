@@ -277,6 +277,17 @@ describe("a transaction", () => {
     expect(await connected[0]?.ask("GET", "n")).toBe("$2\r\n24\r\n");
   });
 
+  test("is not made if one of its commands was too long", async () => {
+    await start(1, { wordBytesMax: 1000 });
+    const client = await connect();
+    await client.ask("SET", "old", "v");
+    await client.ask("MULTI");
+    expect(await client.ask("SET", "new", "x".repeat(1001))).toMatch(/^-ERR the command has arguments/);
+    await client.ask("DEL", "old");
+    expect(await client.ask("EXEC")).toMatch(/^-EXECABORT/);
+    expect(await client.ask("GET", "old")).toBe("$1\r\nv\r\n");
+  });
+
   test("is not made if a key has changed since it was watched first", async () => {
     await start(1);
     const [one, other] = [await connect(0), await connect(0)];
