@@ -76,7 +76,9 @@ async function runAll(
   const runPlanned = async (): Promise<void> => {
     const together = planned;
     planned = [];
-    if (together.length > 0) replies.push(...(await runTogether(host.keysOf(client), together)));
+    if (together.length === 0) return;
+    // One by one: there may be more of them than a function can have arguments.
+    for (const reply of await runTogether(host.keysOf(client), together)) replies.push(reply);
   };
   for (const words of commands) {
     const command = runner.keyCommandOf(words);
