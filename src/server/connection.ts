@@ -30,6 +30,7 @@ export interface ConnectionParts {
   readonly limits: RequestLimits;
   /** Calls back in a moment, together with others. */
   readonly soon: (run: () => void) => void;
+  /** Called again when a command ends after that. */
   readonly onClose: (client: Client) => void;
 }
 
@@ -70,6 +71,7 @@ export class ClientConnection implements Client {
   private isPaused = false;
   /** The client takes nothing at the moment. */
   private isFull = false;
+  private isClosed = false;
   private isFlushing = false;
   /** Nothing more is run. Null: the end has not come in sight. */
   private end: "after-all" | "now" | null = null;
@@ -102,6 +104,7 @@ export class ClientConnection implements Client {
       },
       onClose: () => {
         this.end = "now";
+        this.isClosed = true;
         onClose(this);
       },
     });
@@ -251,6 +254,8 @@ export class ClientConnection implements Client {
 
   /** Nothing is under way. */
   private settle(): void {
+    // What was under way when it closed, such as a transaction, may have subscribed to something since.
+    if (this.isClosed) this.parts.onClose(this);
     if (this.problem !== null && this.next === this.requests.length && this.end === null) {
       this.write(new Failure(`ERR Protocol error: ${this.problem.message}`));
       this.end = "now";

@@ -120,14 +120,11 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     commands: createCommands(host),
     limits: { wordBytesMax, commandBytesMax: 2 * wordBytesMax },
     soon: createSoon(clock),
-    onClose({ id }: Client) {
-      const client = clients.get(id);
-      if (client !== undefined) {
-        messages.forget(client);
-        host.monitors.delete(client);
-        tracking.end(client);
-      }
-      clients.delete(id);
+    onClose(client: Client) {
+      messages.forget(client);
+      host.monitors.delete(client);
+      tracking.end(client);
+      clients.delete(client.id);
       if (clients.size === 0) whenEmpty?.();
     },
   };

@@ -297,6 +297,27 @@ describe("a transaction", () => {
     expect(first.toString("latin1", 0, 19)).toBe("*520001\r\n+OK\r\n$-1\r\n");
   }, 60_000);
 
+  test("leaves no subscriber behind if its client goes away in the middle of it", async () => {
+    await start();
+    const [cache] = cluster.caches as [Cache];
+    const [leaving, other] = [await connect(), await connect()];
+    const { updateEntry } = cache;
+    const gate = new Promise<() => void>((onHeld) => {
+      const held: Cache["updateEntry"] = async (key, change) => {
+        await new Promise<void>(onHeld);
+        return updateEntry(key, change);
+      };
+      Object.assign(cache, { updateEntry: held });
+    });
+    leaving.write("MULTI\r\nINCR n\r\nSUBSCRIBE news\r\nEXEC\r\n");
+    const goOn = await gate;
+    leaving.socket.resetAndDestroy();
+    while (cluster.servers[0]?.clients !== 1) await new Promise(setImmediate);
+    goOn();
+    while ((await other.ask("GET", "n")) !== "$1\r\n1\r\n");
+    expect(await other.ask("PUBLISH", "news", "x")).toBe(":0\r\n");
+  });
+
   test("is not made if a key has changed since it was watched first", async () => {
     await start(1);
     const [one, other] = [await connect(0), await connect(0)];
