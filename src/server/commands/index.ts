@@ -125,33 +125,47 @@ export function createCommands(host: Host): Commands {
     }
   }
 
+  function runOrQueue(
+    client: Client,
+    words: readonly Text[],
+    command: Command | undefined,
+  ): Reply | Promise<Reply> {
+    if (command === undefined && HTTP.has(optionOf(words[0] ?? ""))) {
+      client.kill();
+      return new Several([]);
+    }
+    const { transaction } = client;
+    try {
+      check(client, words, command);
+    } catch (error) {
+      if (transaction !== null) transaction.hasFailed = true;
+      if (command !== undefined) host.uses.of(command.name).refusals++;
+      throw command?.name === "EXEC" ? abortedBy(client, error) : error;
+    }
+    client.lastCommand = command?.name ?? "";
+    host.monitors.note(client, words);
+    if (transaction === null || command?.plain?.isImmediate === true) return runNow(client, words);
+    transaction.commands.push(words);
+    return QUEUED;
+  }
+
   return {
     run(client, words) {
       const command = commandOf(words);
-      if (command === undefined && HTTP.has(optionOf(words[0] ?? ""))) {
-        client.kill();
-        return new Several([]);
-      }
-      const { transaction } = client;
+      if (client.tracker === null || command?.name === "CLIENT") return runOrQueue(client, words, command);
+      // CLIENT CACHING is about the next command or transaction, however that ends.
+      const endException = (): void => {
+        if (client.tracker !== null && client.transaction === null) client.tracker.isException = false;
+      };
+      let reply: Reply | Promise<Reply> = null;
       try {
-        check(client, words, command);
-      } catch (error) {
-        if (transaction !== null) transaction.hasFailed = true;
-        if (command !== undefined) host.uses.of(command.name).refusals++;
-        throw command?.name === "EXEC" ? abortedBy(client, error) : error;
-      }
-      client.lastCommand = command?.name ?? "";
-      host.monitors.note(client, words);
-      if (transaction === null || command?.plain?.isImmediate === true) {
-        const reply = runNow(client, words);
-        // CLIENT CACHING is about the next command or transaction.
-        if (client.tracker !== null && client.transaction === null && command?.name !== "CLIENT") {
-          client.tracker.isException = false;
-        }
+        reply = runOrQueue(client, words, command);
         return reply;
+      } finally {
+        // A command on keys has begun its reads, and the next one may not wait for it. Others may read later.
+        if (reply instanceof Promise && command?.key === null) reply.then(endException, endException);
+        else endException();
       }
-      transaction.commands.push(words);
-      return QUEUED;
     },
     isRead: (words) => {
       const kind = commandOf(words)?.key?.kind;

@@ -122,3 +122,19 @@ test.runIf(redisPort === 0)("what a client reads within a change it gives up at 
   client.socket.destroy();
   await cluster.stop();
 });
+
+test.runIf(redisPort === 0).each([
+  ["a whole transaction", "OPTIN", ["CLIENT CACHING YES", "MULTI", "PING", "GET k", "EXEC"]],
+  ["a command that fails, and no other", "OPTOUT", ["CLIENT CACHING NO", "GETRANGE k x y", "GET k"]],
+  ["a command that is refused, and no other", "OPTOUT", ["CLIENT CACHING NO", "GET", "GET k"]],
+])("CLIENT CACHING is about %s", async (_name, mode, commands) => {
+  const cluster = await serveCluster(1);
+  const client = await connectRaw(cluster.ports[0] as number);
+  for (const command of ["HELLO 3", `CLIENT TRACKING ON ${mode}`, ...commands, "SET k 1"]) {
+    await client.ask(...command.split(" "));
+  }
+  const next = await client.ask("PING");
+  client.socket.destroy();
+  await cluster.stop();
+  expect(next).toBe(">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n");
+});
