@@ -6,6 +6,8 @@ export type ProtocolVersion = 2 | 3;
 
 /** Longer texts are not copied together with others. */
 const JOINED_LENGTH_MAX = 16_384;
+/** Then the last part is ended: a reply may be longer than a string can be. */
+const PART_LENGTH_MAX = 1_048_576;
 
 export class ReplyWriter {
   protocol: ProtocolVersion = 2;
@@ -28,6 +30,7 @@ export class ReplyWriter {
   }
 
   write(reply: Reply): void {
+    if (this.text.length > PART_LENGTH_MAX) this.endPart();
     if (typeof reply === "string" || reply instanceof Uint8Array) this.writeText(reply);
     else if (typeof reply === "number" || typeof reply === "bigint") this.text += `:${reply}\r\n`;
     else if (typeof reply === "boolean")
@@ -43,6 +46,12 @@ export class ReplyWriter {
     else if (reply === NO_LIST) this.text += this.protocol === 3 ? "_\r\n" : "*-1\r\n";
     else if ("status" in reply) this.text += `+${byBytes(reply.status)}\r\n`;
     else this.writeList("*", reply);
+  }
+
+  private endPart(): void {
+    this.parts.push(Buffer.from(this.text, "latin1"));
+    this.partBytes += this.text.length;
+    this.text = "";
   }
 
   private writeDecimal({ text, isWhole }: Decimal): void {
