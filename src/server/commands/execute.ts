@@ -9,6 +9,7 @@ import { keyOf, type Text, wordOf } from "../text.ts";
 import type { ClientKeys } from "../tracking/client-keys.ts";
 import { failureOf, wrongArity } from "./failures.ts";
 import type { KeyCommand, Work } from "./key-command.ts";
+import { changeEach, failureAmong } from "./several-changes.ts";
 import { Slot } from "./slot.ts";
 
 /** What is to be done with one key. */
@@ -71,6 +72,8 @@ export function runKeyCommand(
   }
   if (blind !== undefined) return setEach(keyed, wordsPerKey(step, words), blind, nowMs);
   const { parts, join } = planOf(command, words, nowMs);
+  if (command.kind === "write")
+    return changeEach(parts, CONCURRENCY, (part) => runPart(keyed, part)).then(join);
   return eachOf(parts, CONCURRENCY, async (part) => runPart(keyed, part)).then(join);
 }
 
@@ -82,9 +85,10 @@ async function setEach(
 ): Promise<Reply> {
   // Of several values for one key the last one counts.
   const byKey = new Map(parts.map((words) => [keyOf(words[1] as Text), words]));
-  await eachOf([...byKey], CONCURRENCY, async ([key, words]) => {
+  await changeEach([...byKey], CONCURRENCY, async ([key, words]) => {
     const stored = blind(words, nowMs);
     if (stored !== null) await keyed.set(key, stored.value, stored.ttlMs);
+    return OK;
   });
   return OK;
 }
@@ -158,9 +162,10 @@ export async function runTogether(
       for (const { tell } of steps) tell(failureOf(error));
     }
   });
-  return commands.map(({ join }, place) => {
-    const parts = replies[place] as Reply[];
-    return parts.find((reply) => reply instanceof Failure) ?? join(parts);
+  return commands.map(({ parts, join }, place) => {
+    const own = replies[place] as Reply[];
+    const isWrite = parts[0]?.kind === "write";
+    return (isWrite ? failureAmong(own) : own.find((reply) => reply instanceof Failure)) ?? join(own);
   });
 }
 

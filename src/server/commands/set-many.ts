@@ -5,6 +5,7 @@ import { runTogether, planOf } from "./execute.ts";
 import { syntaxError, wrongArity } from "./failures.ts";
 import type { PlainCommands } from "./plain-command.ts";
 import { set } from "./set.ts";
+import { failureAmong } from "./several-changes.ts";
 
 const OPTION = /^(?:NX|XX|KEEPTTL|EX|PX|EXAT|PXAT)$/;
 
@@ -32,7 +33,7 @@ export const SET_MANY: PlainCommands = {
         planOf(set, ["SET", ...words.slice(2 * at, 2 * at + 2), ...options], wallMs),
       );
       const replies = await runTogether(host.keysOf(client), planned);
-      const failure = replies.find((reply) => reply instanceof Failure);
+      const failure = failureAmong(replies);
       if (failure !== undefined) throw failure;
       return replies.includes(null) ? 0 : 1;
     },

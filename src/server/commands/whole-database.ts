@@ -1,5 +1,4 @@
 /** Commands about all keys of a database, wherever in the cluster they are. */
-import { eachOf } from "../../operations/many.ts";
 import { createGlob } from "../glob.ts";
 import { type Host, namespaceOf } from "../host.ts";
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
@@ -7,6 +6,7 @@ import { clientKeyOf, optionOf, type Text, wordOf } from "../text.ts";
 import { syntaxError } from "./failures.ts";
 import { countOf } from "./numbers.ts";
 import type { PlainCommands } from "./plain-command.ts";
+import { changeEach } from "./several-changes.ts";
 
 const CONCURRENCY = 64;
 /** So many places a listing may begin at. */
@@ -84,7 +84,7 @@ async function flush(host: Host, database: number): Promise<void> {
     return;
   }
   for await (const keys of pagesOf(host, database)) {
-    await eachOf(keys, CONCURRENCY, (key) => host.cache.delete(key));
+    await changeEach(keys, CONCURRENCY, (key) => host.cache.delete(key).then(() => OK));
   }
 }
 
@@ -116,7 +116,7 @@ export const WHOLE_DATABASE: PlainCommands = {
     async run(host, client, words) {
       requireFlushOption(words);
       const databases = Array.from({ length: host.databases }, (_, database) => database);
-      await Promise.all(databases.map((database) => flush(host, database)));
+      await changeEach(databases, CONCURRENCY, (database) => flush(host, database).then(() => OK));
       host.tracking.noteFlush(client);
       return OK;
     },

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from "vitest";
+import { UnavailableError } from "../../../src/errors.ts";
 import type { Cache } from "../../../src/index.ts";
 import { createNodeSockets, startServer } from "../../../src/server/index.ts";
 import { connectRaw, type RawClient, requestOf } from "../../support/raw-client.ts";
@@ -363,6 +364,55 @@ describe("commands on all keys", () => {
     expect(await one.ask("GET", "k0")).toBe("$5\r\nthree\r\n");
     await other.ask("FLUSHALL");
     expect(await one.ask("GET", "k0")).toBe("$-1\r\n");
+  });
+});
+
+describe("a change of several keys", () => {
+  test.each([
+    [["MSET", "good", "1", "bad", "1"]],
+    [["MSETEX", "2", "good", "1", "bad", "1"]],
+    [["DEL", "good", "bad"]],
+    [["MULTI"], ["DEL", "good", "bad"], ["EXEC"]],
+    [["FLUSHDB"]],
+  ])("that fails for one of them does not say that nothing happened: %j", async (...commands) => {
+    await start();
+    const client = await connect();
+    await client.ask("MSET", "good", "0", "bad", "0");
+    const [cache] = cluster.caches as [Cache];
+    for (const name of ["set", "updateEntry", "delete"] as const) {
+      const own = cache[name] as (...args: unknown[]) => unknown;
+      const cutOff = (key: string, ...more: unknown[]): unknown =>
+        key === "bad" ? Promise.reject(new UnavailableError("cut off")) : own(key, ...more);
+      Object.assign(cache, { [name]: cutOff });
+    }
+    let reply = "";
+    for (const words of commands) reply = await client.ask(...words);
+    expect(await client.ask("GET", "good")).not.toBe("$1\r\n0\r\n");
+    expect(reply).toMatch(/^(?:\*1\r\n)?-UNCERTAIN .*cut off/);
+    expect(await client.ask("DEL", "bad", "bad")).toMatch(/^-CLUSTERDOWN /);
+  });
+
+  test("that has failed changes nothing after its reply", async () => {
+    await start(3, { limits: { valueBytesMax: 100 } });
+    const client = await connect();
+    const pairs = Array.from({ length: 1000 }, (_, key) => [`k${key}`, "old"]).flat();
+    client.write(
+      Buffer.concat([
+        requestOf(["MSET", "long", "x".repeat(200), ...pairs]),
+        requestOf(["SET", "k999", "new"]),
+      ]),
+    );
+    expect([await client.next(), await client.next()]).toEqual([
+      expect.stringMatching(/^-ERR the value/),
+      "+OK\r\n",
+    ]);
+    // This takes longer than what was left of the first.
+    await client.ask(
+      "MSET",
+      ...pairs.map((word) => `other ${word}`),
+      ...pairs.map((word) => `third ${word}`),
+    );
+    expect(await client.ask("GET", "k999")).toBe("$3\r\nnew\r\n");
   });
 });
 
