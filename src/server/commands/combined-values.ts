@@ -7,7 +7,7 @@ import { syntaxError } from "./failures.ts";
 import { type Common, commonOf, type Match } from "./longest-common.ts";
 import { countOf } from "./numbers.ts";
 import type { PlainCommands } from "./plain-command.ts";
-import { clientTextOf } from "./slot.ts";
+import { clientTextOf, storedFormOf } from "./slot.ts";
 
 function valuesOf(host: Host, client: Client, keys: readonly Text[]): Promise<readonly Buffer[]> {
   const keyed = host.keysOf(client);
@@ -50,7 +50,7 @@ async function bitOperation(
     throw new Failure("ERR BITOP NOT must be called with a single source key.");
   }
   const result = combine(await valuesOf(host, client, keys), operation);
-  const value = result.length === 0 ? undefined : textOf(result);
+  const value = result.length === 0 ? undefined : storedFormOf(textOf(result));
   const next = { value, ttlMs: Number.POSITIVE_INFINITY };
   await host.keysOf(client).updateEntry(keyOf(target), () => ({ result: undefined, next }));
   return result.length;

@@ -10,7 +10,7 @@ import type { ClientKeys } from "../tracking/client-keys.ts";
 import { failureOf, wrongArity } from "./failures.ts";
 import type { KeyCommand, Work } from "./key-command.ts";
 import { changeEach, failureAmong } from "./several-changes.ts";
-import { Slot } from "./slot.ts";
+import { Slot, storedFormOf } from "./slot.ts";
 
 /** What is to be done with one key. */
 export interface Part {
@@ -65,7 +65,7 @@ export function runKeyCommand(
     const key = keyOf(words[1] as Text);
     const stored = blind?.(words, nowMs) ?? null;
     if (stored !== null) {
-      const writing = keyed.set(key, stored.value, stored.ttlMs);
+      const writing = keyed.set(key, storedFormOf(stored.value), stored.ttlMs);
       return writing === STORED ? OK : writing.then(() => OK);
     }
     return runPart(keyed, { key, kind: command.kind, work: command.plan(words, nowMs) });
@@ -87,7 +87,7 @@ async function setEach(
   const byKey = new Map(parts.map((words) => [keyOf(words[1] as Text), words]));
   await changeEach([...byKey], CONCURRENCY, async ([key, words]) => {
     const stored = blind(words, nowMs);
-    if (stored !== null) await keyed.set(key, stored.value, stored.ttlMs);
+    if (stored !== null) await keyed.set(key, storedFormOf(stored.value), stored.ttlMs);
     return OK;
   });
   return OK;

@@ -4,9 +4,13 @@
  */
 import { jsonOf } from "../../local/whole-json.ts";
 import type { Entry, EntryChange } from "../../operations/updates.ts";
-import { type Text, textOf } from "../text.ts";
+import { bytesOf, type Text, textOf } from "../text.ts";
 
 const FOREVER = Number.POSITIVE_INFINITY;
+/** How long a value of a server's node may be as JSON. */
+const JSON_BYTES_MAX = 16_777_216;
+/** What JSON needs for a zero, and no character needs more. */
+const ESCAPE_BYTES = 6;
 
 export class Slot {
   /** As programs that embed the cache know it; undefined for none. */
@@ -62,7 +66,10 @@ export class Slot {
   /** What has become of it. */
   next(): EntryChange<unknown>["next"] {
     if (!this.isChanged) return undefined;
-    return { value: this.value, ttlMs: this.isKept || this.isEmpty ? undefined : this.remainingMs };
+    return {
+      value: storedFormOf(this.value),
+      ttlMs: this.isKept || this.isEmpty ? undefined : this.remainingMs,
+    };
   }
 }
 
@@ -70,4 +77,12 @@ export class Slot {
 export function clientTextOf(value: unknown): Text {
   if (typeof value === "string") return value;
   return value instanceof Uint8Array ? textOf(value) : jsonOf(value);
+}
+
+/** A text that is too long as JSON, such as a bitmap with many zeros, is stored as bytes, if these need less. */
+export function storedFormOf(value: unknown): unknown {
+  if (typeof value !== "string" || value.length * ESCAPE_BYTES + 2 <= JSON_BYTES_MAX) return value;
+  const base64Bytes = (Buffer.byteLength(value) * 4) / 3;
+  const isBytes = base64Bytes < JSON_BYTES_MAX && Buffer.byteLength(JSON.stringify(value)) > JSON_BYTES_MAX;
+  return isBytes ? bytesOf(value) : value;
 }

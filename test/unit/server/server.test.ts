@@ -59,6 +59,18 @@ describe("programs that embed the cache, and clients,", () => {
     expect(await cluster.caches[2]?.get("k2")).toEqual(new Uint8Array(bytes));
   });
 
+  test("see zeros as bytes where JSON has no room for them", async () => {
+    await start(1, { limits: { valueBytesMax: 16_777_216 } });
+    const client = await connect();
+    expect(await client.ask("SETBIT", "bits", "30000001", "1")).toBe(":0\r\n");
+    expect(await client.ask("BITOP", "OR", "copy", "bits")).toBe(":3750001\r\n");
+    expect(await client.ask("BITPOS", "copy", "1")).toBe(":30000001\r\n");
+    const zeros = Buffer.alloc(3_000_000);
+    expect(await client.ask("SET", "one", zeros)).toBe("+OK\r\n");
+    expect(await client.ask("MSET", "other", zeros)).toBe("+OK\r\n");
+    expect(await cluster.caches[0]?.get("other")).toBeInstanceOf(Uint8Array);
+  }, 60_000);
+
   test("keep what a client sets until it is deleted", async () => {
     await start();
     const client = await connect();
