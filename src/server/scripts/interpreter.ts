@@ -7,6 +7,7 @@ import type { ProtocolVersion } from "../protocol/reply-writer.ts";
 import { Failure, type Reply } from "../protocol/reply.ts";
 import { bytesOf, type Text, textOf } from "../text.ts";
 import "./dialect.ts";
+import { countReads } from "./counted-text.ts";
 import { pushJsonLibrary } from "./json.ts";
 import { bytes, pushList, pushReply, replyAt, wordsIn } from "./lua-values.ts";
 import { PRELUDE } from "./prelude.ts";
@@ -29,6 +30,8 @@ const STEPS_MAX = 200_000;
 /** After so many steps a script is looked at. */
 const STEPS = 10;
 const BYTES_MAX = 16_777_216;
+/** What a search is charged with each time that it looks at its pattern. */
+const READ_BYTES = 4;
 /** Shorter texts are not counted: there are never enough of them. */
 const COUNTED_LENGTH_MIN = 256;
 
@@ -136,7 +139,11 @@ export function compileScript(source: Text, random = createScriptRandom()): Scri
     return 0;
   });
   pushJsonLibrary(state, charge);
-  if (lua["lua_pcall"](state, 8, 0, 0) !== lua["LUA_OK"]) throw new Error(`the prelude fails: ${takeText()}`);
+  push(() => {
+    countReads(state, () => charge(READ_BYTES));
+    return 1;
+  });
+  if (lua["lua_pcall"](state, 9, 0, 0) !== lua["LUA_OK"]) throw new Error(`the prelude fails: ${takeText()}`);
   load(body, "@user_script");
   const compiled = lauxlib["luaL_ref"](state, lua["LUA_REGISTRYINDEX"]) as number;
 

@@ -8,7 +8,7 @@ import { REDIS_VERSION } from "../redis-version.ts";
 const VERSION_NUMBER = REDIS_VERSION.split(".").reduce((number, part) => number * 256 + Number(part), 0);
 
 export const PRELUDE = `
-local charge, run, setresp, sha1, write_number, random, seed, json = ...
+local charge, run, setresp, sha1, write_number, random, seed, json, counted = ...
 local rawerror, type, tostring, select, pcall, setmetatable = error, type, tostring, select, pcall, setmetatable
 local string, table, math = string, table, math
 
@@ -139,25 +139,27 @@ string.format = function(pattern, ...)
   return format(pattern, unpack(values, 1, select("#", ...)))
 end
 
--- A search goes back and begins again for each sign that stands for any number of characters.
-local function check(text, pattern)
+-- A search goes back and begins again for each sign that stands for any number of characters. If that could take long, its
+-- steps are counted.
+local function checked(text, pattern)
+  if type(pattern) ~= "string" then return pattern end
   local signs, steps = 0, 1
   for i = 1, #pattern do
     local byte = pattern:byte(i)
     if byte == 42 or byte == 43 or byte == 45 then signs = signs + 1 end
   end
   for _ = 0, signs do steps = steps * (#text + 1) end
-  if steps > 1e8 then charge(steps) end
+  return steps > 1e8 and counted(pattern) or pattern
 end
 for _, name in ipairs({ "find", "match", "gmatch" }) do
   local own = string[name]
   string[name] = function(text, pattern, from, plain)
-    if not plain then check(tostring(text), tostring(pattern)) end
+    if not plain or name ~= "find" then pattern = checked(tostring(text), pattern) end
     return own(text, pattern, from, plain)
   end
 end
 string.gsub = function(text, pattern, by, times)
-  check(tostring(text), tostring(pattern))
+  pattern = checked(tostring(text), pattern)
   local own = by
   by = function(...)
     local made

@@ -18,8 +18,18 @@ describe("a script", () => {
     ["return ('x'):rep(1e5):gsub('x', ('y'):rep(1e5))", "bytes"],
     ["return ('x'):rep(1e5):gsub('x', function() return ('y'):rep(1e5) end)", "bytes"],
     ["return ('a'):rep(40):find(('a*'):rep(20) .. 'b')", "bytes"],
+    ["return ('a'):rep(40):match('^' .. ('a*'):rep(20) .. 'b', 1, true)", "bytes"],
   ])("that would take everything is ended: %s", (source, what) => {
     expect(() => run(source)).toThrow(`the script ${what === "steps" ? "takes" : "makes"} more than`);
+  });
+
+  test.each([
+    ["ARGV[1]:match('^%x+%-(%x+)%-%x+%-%x+%-%x+$')", "123e4567-e89b-12d3-a456-426614174000", "e89b"],
+    ["ARGV[1]:find('%d+')", `${"a".repeat(20_000)}12`, 20_001],
+    ["ARGV[1]:gmatch('[^,]+')()", "a,".repeat(10_000), "a"],
+    ["#(ARGV[1]:gsub('%s+', ''))", "a ".repeat(10_000), 10_000],
+  ])("may search with a pattern that could take long, and does not: %s", (search, text, expected) => {
+    expect(run(`return ${search}`, [text])).toBe(expected);
   });
 
   test("leaves nothing behind for its next run", () => {
