@@ -57,9 +57,18 @@ end
 unpack = table.unpack
 loadstring = load
 table.getn = function(list) return #list end
-for _, name in ipairs({ "floor", "ceil", "abs", "max", "min", "fmod" }) do
+for _, name in ipairs({ "floor", "ceil", "abs", "fmod" }) do
   local own = math[name]
   math[name] = function(...) return own(...) + 0 end
+end
+-- Arguments of a script are texts, which the interpreter would compare by their letters.
+for _, name in ipairs({ "max", "min" }) do
+  local own = math[name]
+  math[name] = function(...)
+    local values = { ... }
+    for place = 1, #values do values[place] = tonumber(values[place]) or values[place] end
+    return own(unpack(values, 1, select("#", ...))) + 0
+  end
 end
 local function whole(value)
   return value < 0 and -math.floor(-value) or math.floor(value)

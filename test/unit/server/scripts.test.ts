@@ -92,6 +92,13 @@ describe("numbers", () => {
     expect(run(`return string.format(${args})`)).toBe(expected);
   });
 
+  test.each([
+    ["math.max('10', '9')", 10],
+    ["math.min('10', 5, '7')", 5],
+  ])("are compared as such when they are given as texts: %s", (source, expected) => {
+    expect(run(`return ${source}`)).toBe(expected);
+  });
+
   test("are taken apart into a part and an exponent of 2, and put together", () => {
     const source = `local told = {}
       for _, x in ipairs({ 8, 0.3, -5.5, 0, 1e300, 1e-300 }) do
