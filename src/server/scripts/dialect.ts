@@ -25,7 +25,7 @@ conversions.luaO_str2num = (text, value) => {
   // To a program in C, a text ends at the first zero byte.
   const end = text.indexOf(0);
   const length = toNumber(end < 0 ? text : text.subarray(0, end), value);
-  if (length > 0 && value.ttisinteger()) value.setfltvalue(value.value);
+  if (length > 0 && value.ttisinteger()) value.setfltvalue(hexadecimalIn(text) ?? value.value);
   return length === 0 || end < 0 ? length : text.length + 1;
 };
 
@@ -33,6 +33,12 @@ conversions.luaO_tostring = (state, value) => {
   const text = fengari.to_luastring(written(value.value));
   value.setsvalue(lstring["luaS_bless"](state, text) as object);
 };
+
+/** Of such a number the interpreter keeps the last 32 bits. */
+function hexadecimalIn(text: Uint8Array): number | null {
+  const [, sign, digits] = /^\s*([+-]?)(0x[\da-f]+)/i.exec(Buffer.from(text).toString("latin1")) ?? [];
+  return digits === undefined ? null : Number(digits) * (sign === "-" ? -1 : 1);
+}
 
 /** As C writes it with `%.14g`. */
 function written(value: number): string {

@@ -54,6 +54,19 @@ _G.tostring = function(value)
   if type(value) == "number" then return value .. "" end
   return own_tostring(value)
 end
+-- With a base, the interpreter keeps the last 32 bits.
+local tonumber = tonumber
+_G.tonumber = function(text, base)
+  if base == nil or base == 10 then return tonumber(text) end
+  if type(text) == "number" then text = text .. "" end
+  if not tonumber(text, base) then return nil end
+  local value = 0
+  for digit in text:gmatch("%w") do
+    if not tonumber(digit, base) then return nil end
+    value = value * base + tonumber(digit, base)
+  end
+  return text:find("-", 1, true) and -value or value
+end
 unpack = table.unpack
 loadstring = load
 table.getn = function(list) return #list end

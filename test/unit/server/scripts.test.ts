@@ -99,6 +99,17 @@ describe("numbers", () => {
     expect(run(`return ${source}`)).toBe(expected);
   });
 
+  test.each([
+    ["0xffffffff", 4_294_967_295],
+    ["tonumber(' -0x1ffffffff ')", -8_589_934_591],
+    ["tonumber('ffffffffff', 16)", 1_099_511_627_775],
+    ["tonumber('1700000000123', 10)", 1_700_000_000_123],
+    ["tonumber('-1.5', 10) * 2", -3],
+    ["tonumber('12', 2)", null],
+  ])("may have more than 32 bits in any base: %s", (source, expected) => {
+    expect(run(`return ${source}`)).toBe(expected);
+  });
+
   test("are taken apart into a part and an exponent of 2, and put together", () => {
     const source = `local told = {}
       for _, x in ipairs({ 8, 0.3, -5.5, 0, 1e300, 1e-300 }) do
