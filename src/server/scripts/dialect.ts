@@ -7,10 +7,13 @@ import { writeNumber } from "./printf.ts";
 import fengari, { type LuaState, type LuaValue } from "fengari";
 import lobject from "fengari/src/lobject.js";
 import lstring from "fengari/src/lstring.js";
+import lvm from "fengari/src/lvm.js";
 
 const DIGITS = 14;
 /** The first whole number with more digits. */
 const SHORT = 1e14;
+/** The first number that is no integer of the interpreter. */
+const INTEGER_END = 2_147_483_648;
 
 /** Called by the interpreter itself wherever a text becomes a number, and the other way round. */
 interface Conversions {
@@ -32,6 +35,15 @@ conversions.luaO_str2num = (text, value) => {
 conversions.luaO_tostring = (state, value) => {
   const text = fengari.to_luastring(written(value.value));
   value.setsvalue(lstring["luaS_bless"](state, text) as object);
+};
+
+/** Called wherever a function of a library needs a whole number; false if there is none. */
+const machine = lvm as unknown as { tointeger: (value: LuaValue) => number | false };
+const toInteger = machine.tointeger;
+
+machine.tointeger = (value) => {
+  const isFitting = value.ttisfloat() && Math.abs(value.value) < INTEGER_END;
+  return isFitting ? value.value | 0 : toInteger(value);
 };
 
 /** Of such a number the interpreter keeps the last 32 bits. */

@@ -10,6 +10,7 @@ declare module "fengari" {
   export interface LuaValue {
     ttisstring(): boolean;
     ttisinteger(): boolean;
+    ttisfloat(): boolean;
     setfltvalue(value: number): void;
     setsvalue(value: object): void;
     readonly value: number;

@@ -110,6 +110,14 @@ describe("numbers", () => {
     expect(run(`return ${source}`)).toBe(expected);
   });
 
+  test.each([
+    ["('hello'):sub(1, 5 / 2)", "he"],
+    ["('hello'):sub(-2.5)", "lo"],
+    ["('a'):rep(2.5)", "aa"],
+  ])("lose their fraction where a whole one is needed: %s", (source, expected) => {
+    expect(run(`return ${source}`)).toBe(expected);
+  });
+
   test("are taken apart into a part and an exponent of 2, and put together", () => {
     const source = `local told = {}
       for _, x in ipairs({ 8, 0.3, -5.5, 0, 1e300, 1e-300 }) do
