@@ -129,7 +129,7 @@ end
 
 local rep, concat, format, gsub = string.rep, table.concat, string.format, string.gsub
 string.rep = function(text, times, between)
-  charge((#tostring(text) + #(between or "")) * times)
+  charge(math.max(1, #tostring(text) + #(between or "")) * math.max(0, times))
   return rep(text, times, between)
 end
 table.concat = function(list, between, first, last)
@@ -199,6 +199,7 @@ string.gsub = function(text, pattern, by, times)
 end
 
 dofile, loadfile, require, print, collectgarbage = nil, nil, nil, nil, nil
+table.move, string.pack = nil, nil
 KEYS, ARGV = {}, {}
 setmetatable(_G, {
   __newindex = function(_, name)

@@ -19,6 +19,8 @@ describe("a script", () => {
     ["return ('x'):rep(1e5):gsub('x', function() return ('y'):rep(1e5) end)", "bytes"],
     ["return ('a'):rep(40):find(('a*'):rep(20) .. 'b')", "bytes"],
     ["return ('a'):rep(40):match('^' .. ('a*'):rep(20) .. 'b', 1, true)", "bytes"],
+    ["return (''):rep(2e7)", "bytes"],
+    ["local _ = (' '):rep(-2e7) return #('x'):rep(2e7)", "bytes"],
   ])("that would take everything is ended: %s", (source, what) => {
     expect(() => run(source)).toThrow(`the script ${what === "steps" ? "takes" : "makes"} more than`);
   });
@@ -43,6 +45,13 @@ describe("a script", () => {
       expect(() => run(`return ${name}.x`), name).toThrow("nonexistent global variable");
     }
   });
+
+  test.each(["table.move", "string.pack"])(
+    "has no %s, which Redis lacks, and which knows no limit",
+    (name) => {
+      expect(run(`return type(${name})`)).toBe("nil");
+    },
+  );
 
   test("may answer with tables in tables", () => {
     expect(() => run("local t = 1 for _ = 1, 15 do t = { map = { a = t } } end return t")).not.toThrow();
