@@ -63,6 +63,9 @@ function countEach(
   }
 }
 
+/** These have nothing to do with keys, so they run behind the commands on keys around them, which stay one step. */
+const POSTPONED: ReadonlySet<string> = new Set(["PING", "ECHO", "TIME", "PUBLISH", "SPUBLISH", "UNWATCH"]);
+
 /** In the order in which they came, as far as anybody could tell: what is between two others on keys waits for them. */
 async function runAll(
   host: Host,
@@ -71,29 +74,28 @@ async function runAll(
   runner: Runner,
 ): Promise<Reply> {
   const replies: Reply[] = [];
-  let planned: Planned[] = [];
   const { wallMs } = host.clock.now();
-  const runPlanned = async (): Promise<void> => {
-    const together = planned;
+  let planned: Planned[] = [];
+  /** Runs the commands before that place that have no reply yet: first those on keys, together. */
+  const runBefore = async (end: number): Promise<void> => {
+    const ofKeys = planned.length === 0 ? [] : await runTogether(host.keysOf(client), planned);
     planned = [];
-    if (together.length === 0) return;
-    // One by one: there may be more of them than a function can have arguments.
-    for (const reply of await runTogether(host.keysOf(client), together)) replies.push(reply);
+    let next = 0;
+    for (const words of commands.slice(replies.length, end)) {
+      try {
+        const isOnKeys = runner.keyCommandOf(words) !== null;
+        replies.push(isOnKeys ? (ofKeys[next++] as Reply) : await runner.run(client, words));
+      } catch (error) {
+        replies.push(failureOf(error));
+      }
+    }
   };
-  for (const words of commands) {
+  for (const [place, words] of commands.entries()) {
     const command = runner.keyCommandOf(words);
-    if (command !== null) {
-      planned.push(plannedOf(command, words, wallMs));
-      continue;
-    }
-    await runPlanned();
-    try {
-      replies.push(await runner.run(client, words));
-    } catch (error) {
-      replies.push(failureOf(error));
-    }
+    if (command !== null) planned.push(plannedOf(command, words, wallMs));
+    else if (!POSTPONED.has(optionOf(words[0] as Text))) await runBefore(place + 1);
   }
-  await runPlanned();
+  await runBefore(commands.length);
   countEach(host, commands, replies, runner);
   return replies;
 }

@@ -331,6 +331,22 @@ describe("a transaction", () => {
     expect(await other.ask("PUBLISH", "news", "x")).toBe(":0\r\n");
   });
 
+  test("changes a key in one step though it publishes in between", async () => {
+    await start();
+    const [cache] = cluster.caches as [Cache];
+    const client = await connect();
+    const { updateEntry } = cache;
+    const overtaken: Cache["updateEntry"] = async (key, change) => {
+      const result = await updateEntry(key, change);
+      await cache.increment(key, 100);
+      return result;
+    };
+    Object.assign(cache, { updateEntry: overtaken });
+    for (const command of ["MULTI", "INCR n", "PUBLISH news x", "PING", "INCR n"])
+      await client.ask(...command.split(" "));
+    expect(await client.ask("EXEC")).toBe("*4\r\n:1\r\n:0\r\n+PONG\r\n:2\r\n");
+  });
+
   test("is not made if a key has changed since it was watched first", async () => {
     await start(1);
     const [one, other] = [await connect(0), await connect(0)];

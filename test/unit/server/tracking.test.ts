@@ -124,7 +124,7 @@ test.runIf(redisPort === 0)("what a client reads within a change it gives up at 
 });
 
 test.runIf(redisPort === 0).each([
-  ["a whole transaction", "OPTIN", ["CLIENT CACHING YES", "MULTI", "PING", "GET k", "EXEC"]],
+  ["a whole transaction", "OPTIN", ["CLIENT CACHING YES", "MULTI", "SELECT 0", "GET k", "EXEC"]],
   ["a command that fails, and no other", "OPTOUT", ["CLIENT CACHING NO", "GETRANGE k x y", "GET k"]],
   ["a command that is refused, and no other", "OPTOUT", ["CLIENT CACHING NO", "GET", "GET k"]],
 ])("CLIENT CACHING is about %s", async (_name, mode, commands) => {
