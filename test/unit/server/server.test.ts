@@ -314,7 +314,7 @@ describe("a transaction", () => {
     await start();
     const [cache] = cluster.caches as [Cache];
     const [leaving, other] = [await connect(), await connect()];
-    const { updateEntry } = cache;
+    const updateEntry = cache.updateEntry.bind(cache);
     const gate = new Promise<() => void>((onHeld) => {
       const held: Cache["updateEntry"] = async (key, change) => {
         await new Promise<void>(onHeld);
@@ -335,7 +335,7 @@ describe("a transaction", () => {
     await start();
     const [cache] = cluster.caches as [Cache];
     const client = await connect();
-    const { updateEntry } = cache;
+    const updateEntry = cache.updateEntry.bind(cache);
     const overtaken: Cache["updateEntry"] = async (key, change) => {
       const result = await updateEntry(key, change);
       await cache.increment(key, 100);
