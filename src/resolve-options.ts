@@ -88,14 +88,10 @@ export function resolveOptions(options: CacheOptions): ResolvedOptions {
   const parameters = resolveParameters(options.policy ?? abd, replication, options.policyOptions ?? {});
   const limits = withDefaults("limits", DEFAULT_LIMITS, options.limits, Number.MAX_SAFE_INTEGER);
   const { clockSkewMs = 0 } = options;
-  if (!(clockSkewMs >= 0 && clockSkewMs <= TIMING_MS_MAX)) {
-    throw invalid("clockSkewMs", clockSkewMs, `a number from 0 to ${TIMING_MS_MAX}`);
-  }
+  requireUpTo("clockSkewMs", clockSkewMs, TIMING_MS_MAX);
   const ttlMode = requireTtlMode(options);
   const { clockDriftPpm = DEFAULT_CLOCK_DRIFT_PPM } = options;
-  if (!(clockDriftPpm >= 0 && clockDriftPpm <= CLOCK_DRIFT_PPM_MAX)) {
-    throw invalid("clockDriftPpm", clockDriftPpm, `a number from 0 to ${CLOCK_DRIFT_PPM_MAX}`);
-  }
+  requireUpTo("clockDriftPpm", clockDriftPpm, CLOCK_DRIFT_PPM_MAX);
   const given = withDefaults("timing", DEFAULT_TIMING, options.timing, TIMING_MS_MAX);
   const timing = {
     ...given,
@@ -113,10 +109,10 @@ export function resolveOptions(options: CacheOptions): ResolvedOptions {
   if (eviction !== "refuse" && eviction !== "lru") throw invalid("eviction", eviction, '"refuse" or "lru"');
   const nearCopies = resolveNearCopies(options);
   const { defaultTtlMs = Math.min(DEFAULT_TTL_MS, limits.ttlMsMax), ttlJitter = 0 } = options;
-  if (!(defaultTtlMs > 0 && defaultTtlMs <= limits.ttlMsMax)) {
+  if (!(typeof defaultTtlMs === "number" && defaultTtlMs > 0 && defaultTtlMs <= limits.ttlMsMax)) {
     throw invalid(
       "defaultTtlMs",
-      defaultTtlMs,
+      describe(defaultTtlMs),
       `a number above 0, at most ${limits.ttlMsMax} (limits.ttlMsMax)`,
     );
   }
@@ -212,6 +208,12 @@ function withDefaults<T extends { readonly [name in keyof T]: number }>(
 function requireWhole(name: string, value: unknown, min: number, max: number): void {
   if (typeof value === "number" && Number.isInteger(value) && value >= min && value <= max) return;
   throw invalid(name, value, `a whole number from ${min} to ${max}`);
+}
+
+/** A text of digits compares as a number does, and is then appended to a time in place of being added. */
+function requireUpTo(name: string, value: number, max: number): void {
+  if (typeof value !== "string" && value >= 0 && value <= max) return;
+  throw invalid(name, describe(value), `a number from 0 to ${max}`);
 }
 
 function requireTtlMode({ ttlMode = "absolute", policy = abd, durability }: CacheOptions): TtlMode {

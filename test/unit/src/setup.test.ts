@@ -67,6 +67,9 @@ test.each<[object | string, RegExp]>([
     { transport: createInMemoryNetwork({ nodes: ["n1"] }) },
     /option transport: .*\.join\(node\), got an object without/,
   ],
+  [{ clockSkewMs: "100" }, /option clockSkewMs: expected a number .*got "100"$/],
+  [{ clockDriftPpm: "1000" }, /option clockDriftPpm: expected a number .*got "1000"$/],
+  [{ defaultTtlMs: "5000" }, /option defaultTtlMs: expected a number .*got "5000"$/],
   [{ members: "n1" }, /option members: expected a list of nodes/],
   [
     { durability: "journal", disk: "folder" },
