@@ -198,7 +198,8 @@ function withDefaults<T extends { readonly [name in keyof T]: number }>(
   const resolved = { ...defaults };
   for (const name of Object.keys(given ?? {}) as (keyof T & string)[]) {
     const value = given?.[name];
-    if (value === undefined) continue;
+    // The default itself may be `Infinity`.
+    if (value === undefined || value === defaults[name]) continue;
     requireWhole(`${group}.${name}`, value, 1, max);
     resolved[name] = value;
   }

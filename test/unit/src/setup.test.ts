@@ -4,6 +4,7 @@ import {
   type Cache,
   createCache,
   createInMemoryNetwork,
+  DEFAULT_LIMITS,
   InvalidArgumentError,
   openCache,
   policyNamed,
@@ -35,6 +36,11 @@ test("a policy is given by name, with its options", async () => {
   expect(named.promises).toEqual(given.promises);
   expect(stopped(await openCache({ policy: "async-primary" })).promises).toContain("no-expired-hit");
   expect(stopped(createCache({ policy: "seed" })).promises).toEqual([]);
+});
+
+test("the default limits may be given, though that of bytes is no whole number", () => {
+  const cache = stopped(createCache({ limits: { ...DEFAULT_LIMITS, recordsMax: 5 } }));
+  expect(cache.getUsage()).toEqual(stopped(createCache({ limits: { recordsMax: 5 } })).getUsage());
 });
 
 test("frames of a network within the process take as long as it says, also without a clock", async () => {
