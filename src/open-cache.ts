@@ -11,7 +11,13 @@ import { type Hooks, sizeOf } from "./hooks.ts";
 import { createNode } from "./node/node.ts";
 import { type NodeParts, PARTS } from "./node/parts.ts";
 import { type CacheOptions } from "./options.ts";
-import { invalid, requireDurability, type ResolvedOptions, resolveOptions } from "./resolve-options.ts";
+import {
+  invalid,
+  requireDurability,
+  requireStart,
+  type ResolvedOptions,
+  resolveOptions,
+} from "./resolve-options.ts";
 import { createConfiguredPlacement } from "./membership/placement.ts";
 import { abd } from "./policies/abd.ts";
 import { type CacheSetup, completeOptions } from "./setup.ts";
@@ -39,6 +45,7 @@ export async function openCache(options?: CacheSetup): Promise<Cache> {
 /** The same of other parts. */
 export async function openCacheOf(parts: NodeParts, options: CacheOptions): Promise<Cache> {
   if (requireDurability(options) === "memory") return createCacheOf(parts, options);
+  requireStart(options.start);
   resolveOptions({ ...options, start: "new" });
   const { node, resolved } = await openNode(
     parts,

@@ -79,9 +79,7 @@ export function resolveOptions(options: CacheOptions): ResolvedOptions {
   const { replication = Math.min(DEFAULT_REPLICATION, members.length) } = options;
   requireWhole("replication", replication, 1, members.length);
   requireWhole("incarnation", incarnation, 1, Number.MAX_SAFE_INTEGER);
-  if (start !== undefined && start !== "new" && start !== "rejoin") {
-    throw invalid("start", start, '"new", "rejoin", or nothing');
-  }
+  requireStart(start);
   if (start === "rejoin" && incarnation === 1) {
     throw invalid("incarnation", incarnation, "2 or more for a node that rejoins: its first life is over");
   }
@@ -138,6 +136,11 @@ export function resolveOptions(options: CacheOptions): ResolvedOptions {
     eviction,
     ownsJournal: options.journal === undefined,
   };
+}
+
+export function requireStart(start: unknown): void {
+  if (start === undefined || start === "new" || start === "rejoin") return;
+  throw invalid("start", start, '"new", "rejoin", or nothing');
 }
 
 function requireConfiguration({ transport, members }: CacheOptions): Configuration {

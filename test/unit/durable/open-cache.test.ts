@@ -460,6 +460,11 @@ test("what is asked of a node that is not open yet is dropped", async () => {
 });
 
 describe("options that do not fit each other", () => {
+  test("a start with a typo is not taken for that of a new node", async () => {
+    const opening = openCache({ disk: new ModelDisk(), durability: "journal", start: "re-join" as "rejoin" });
+    await expect(opening).rejects.toThrow('option start: expected "new", "rejoin", or nothing, got re-join');
+  });
+
   const clock = createControlledClock(0);
   const transport = createInMemoryNetwork({ nodes: ["n1"] }).join("n1");
   const naive = policyNamed("naive");
