@@ -168,7 +168,7 @@ function requireMembers(
   if (!Array.isArray(members) || members.some((member) => typeof (member?.id ?? member) !== "string")) {
     throw invalid("members", describe(members), "a list of nodes, each its name or { id, zone }");
   }
-  const listed = members.map((member) => (typeof member === "string" ? { id: member, zone: null } : member));
+  const listed = members.map(memberOf);
   const names = listed.map(({ id }) => id);
   const stranger = names.find((id) => !known.includes(id));
   if (stranger !== undefined) throw invalid("members", stranger, "nodes that the transport knows");
@@ -176,6 +176,14 @@ function requireMembers(
     throw invalid("members", names.join(), "every member once, and one at least");
   }
   return listed;
+}
+
+function memberOf(member: string | Member): Member {
+  if (typeof member === "string") return { id: member, zone: null };
+  const { id } = member;
+  const zone = member.zone ?? null;
+  if (zone === null || typeof zone === "string") return { id, zone };
+  throw invalid("members", describe(zone), `a text as the zone of ${id}`);
 }
 
 function resolveNearCopies({ nearCopies, policy }: CacheOptions): ResolvedNearCopies | null {

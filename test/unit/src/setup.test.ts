@@ -9,6 +9,7 @@ import {
   openCache,
   policyNamed,
 } from "../../../src/index.ts";
+import { createCluster } from "./cluster.ts";
 
 /** Values as a program in plain JavaScript may give them, where types would have said something. */
 const anything = (value: unknown): never => value as never;
@@ -41,6 +42,14 @@ test("a policy is given by name, with its options", async () => {
 test("the default limits may be given, though that of bytes is no whole number", () => {
   const cache = stopped(createCache({ limits: { ...DEFAULT_LIMITS, recordsMax: 5 } }));
   expect(cache.getUsage()).toEqual(stopped(createCache({ limits: { recordsMax: 5 } })).getUsage());
+});
+
+test("members that are given without their zones have none, and can change", async () => {
+  const members = anything([{ id: "n1" }, { id: "n2" }, { id: "n3" }]);
+  const cluster = createCluster(4, { members });
+  onTestFinished(cluster.stop);
+  const changed = await cluster.await(cluster.node("n1").changeMembers({ add: ["n4"] }));
+  expect(changed.members).toEqual(cluster.names.map((id) => ({ id, zone: null })));
 });
 
 test("frames of a network within the process take as long as it says, also without a clock", async () => {
@@ -76,6 +85,7 @@ test.each<[object | string, RegExp]>([
   [{ clockSkewMs: "100" }, /option clockSkewMs: expected a number .*got "100"$/],
   [{ clockDriftPpm: "1000" }, /option clockDriftPpm: expected a number .*got "1000"$/],
   [{ defaultTtlMs: "5000" }, /option defaultTtlMs: expected a number .*got "5000"$/],
+  [{ members: [{ id: "n1", zone: 1 }] }, /option members: expected a text as the zone of n1, got 1$/],
   [{ members: "n1" }, /option members: expected a list of nodes/],
   [
     { durability: "journal", disk: "folder" },
