@@ -25,6 +25,11 @@ export interface Store {
   /** Which share is left of the room for what cannot make way: 1 for all. */
   freeShare(): number;
   /**
+   * The same for records without a value, where values are evicted for their bytes; 1 elsewhere. Such values may never come near
+   * their number, and what they leave of it is no room: there is no memory for it.
+   */
+  freeStubShare(): number;
+  /**
    * Keeps the record unless a newer one is held already. False when its key is new and the reserve is used up. Without
    * eviction nothing makes way for it, since a replica that forgets what it confirmed breaks the quorum it was part
    * of; with eviction an expired value does, or the one used longest ago, and leaves its version behind.
@@ -193,6 +198,10 @@ export function createStore(
       const { size } = state.deref().records;
       if (evictor === null) return Math.min(1 - size / recordsMax, bytes.freeShare());
       return Math.min(1, (keysMax - size) / Math.max(1, stubsMax));
+    },
+    freeStubShare() {
+      if (evictor === null || bytesMax === Number.POSITIVE_INFINITY) return 1;
+      return 1 - (state.deref().records.size - bytes.values()) / Math.max(1, stubsMax);
     },
     apply(record) {
       const current = state.deref();

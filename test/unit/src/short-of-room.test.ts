@@ -50,6 +50,17 @@ describe("a node that has room for a quarter of the keys takes them all", () => 
     for (const size of sizes()) expect(size).toBeLessThan(ROOM);
     expect(await cluster.await(cluster.node("n1").get(`visitor:${KEYS - 1}`))).toBe("v");
   });
+
+  test("when they are evicted for their bytes, however many values there may be", async () => {
+    cluster = createCluster(3, {
+      timing: TIMING,
+      eviction: "lru",
+      limits: { bytesMax: 100, stubsMax: ROOM / 2 },
+    });
+    await writeMany((key) => cluster.node("n1").set(key, "v", LONG_MS));
+    for (const size of sizes()) expect(size).toBeLessThan(ROOM);
+    expect(await cluster.await(cluster.node("n1").get(`visitor:${KEYS - 1}`))).toBe("v");
+  });
 });
 
 describe("when room is short", () => {
