@@ -40,7 +40,9 @@ export function createSubscriptions(first: EventListener | undefined): Subscript
       for (const { listener, filters } of subscriptions) {
         if (!isOf(event, filters)) continue;
         try {
-          listener(event);
+          const told: unknown = listener(event);
+          // A rejection that nobody handles ends the process.
+          if (told instanceof Promise) told.catch(() => {});
         } catch {
           // A listener that fails must not keep the others from hearing, nor the cache from working.
         }

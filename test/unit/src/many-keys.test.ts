@@ -186,6 +186,20 @@ describe("who subscribes", () => {
     expect(heard).toEqual(["cache.set.started", "cache.set.completed"]);
   });
 
+  test("may be an async function that fails", async () => {
+    const cache = start();
+    const unhandled: unknown[] = [];
+    const note = (error: unknown): void => void unhandled.push(error);
+    process.on("unhandledRejection", note);
+    cache.subscribe(async () => {
+      throw new Error("a bad listener");
+    });
+    await cluster.await(cache.set("k", 1));
+    await new Promise((resolve) => setImmediate(resolve));
+    process.off("unhandledRejection", note);
+    expect(unhandled).toEqual([]);
+  });
+
   test("may end a subscription while it is told", async () => {
     const cache = start();
     const heard: string[] = [];
