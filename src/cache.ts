@@ -8,7 +8,7 @@
  */
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
 import { requireDeadline, requireTag } from "./arguments.ts";
-import { AUDIT_FILTERS, type AuditEntry, type AuditFilters, readAuditLog } from "./observe/audit-log.ts";
+import { type AuditEntry, type AuditFilters, readAuditLog, requireFilters } from "./observe/audit-log.ts";
 import type { Background } from "./background/start.ts";
 import type { PlannedChange } from "./membership/conductor.ts";
 import { type Configuration, type MemberChange, membersAfter } from "./membership/configuration.ts";
@@ -292,7 +292,7 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
     getUsage: () => usageOf(node, resolved),
 
     getAuditLog(filters) {
-      requireOptions("", filters, AUDIT_FILTERS);
+      requireFilters(filters);
       return readAuditLog(journal, filters ?? {});
     },
 

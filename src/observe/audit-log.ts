@@ -1,4 +1,6 @@
 import type { Journal } from "@phyxius/journal";
+import { InvalidArgumentError } from "../errors.ts";
+import { describe, requireOptions } from "../names.ts";
 import type { CacheEvent } from "./events.ts";
 
 export interface AuditFilters {
@@ -10,12 +12,21 @@ export interface AuditFilters {
   readonly since?: number | undefined;
 }
 
-export const AUDIT_FILTERS: readonly string[] = Object.keys({
+const AUDIT_FILTERS: readonly string[] = Object.keys({
   type: true,
   key: true,
   operation: true,
   since: true,
 } satisfies Record<keyof AuditFilters, true>);
+
+/** @throws InvalidArgumentError */
+export function requireFilters(filters: AuditFilters | undefined): void {
+  requireOptions("", filters, AUDIT_FILTERS);
+  const type = filters?.type;
+  if (type === undefined || typeof type === "string") return;
+  const problem = `option type: expected a part of an event's type as text, got ${describe(type)}`;
+  throw new InvalidArgumentError("invalid-options", problem);
+}
 
 /** An entry of the audit log, with when it was written. Times are milliseconds. */
 export type AuditEntry = CacheEvent & { readonly wallMs: number; readonly monoMs: number };

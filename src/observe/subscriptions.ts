@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from "../errors.ts";
-import { describe, requireOptions } from "../names.ts";
-import { AUDIT_FILTERS, type AuditFilters, isOf } from "./audit-log.ts";
+import { describe } from "../names.ts";
+import { type AuditFilters, isOf, requireFilters } from "./audit-log.ts";
 import type { CacheEvent } from "./events.ts";
 
 export type EventFilters = Omit<AuditFilters, "since">;
@@ -29,7 +29,7 @@ export function createSubscriptions(first: EventListener | undefined): Subscript
         const problem = `a listener must be a function, got ${describe(listener)}`;
         throw new InvalidArgumentError("invalid-options", problem);
       }
-      requireOptions("", filters, AUDIT_FILTERS);
+      requireFilters(filters);
       const subscription = { listener, filters: filters ?? {} };
       subscriptions = [...subscriptions, subscription];
       return () => {

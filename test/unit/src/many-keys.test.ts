@@ -200,6 +200,16 @@ describe("who subscribes", () => {
     expect(unhandled).toEqual([]);
   });
 
+  test("is refused with a filter that would make every operation fail", async () => {
+    const cache = start();
+    const filters = { type: /error/ as never };
+    expect(() => cache.subscribe(() => {}, filters)).toThrow(InvalidArgumentError);
+    expect(() => cache.getAuditLog(filters)).toThrow(
+      "option type: expected a part of an event's type as text",
+    );
+    await cluster.await(cache.set("k", 1));
+  });
+
   test("may end a subscription while it is told", async () => {
     const cache = start();
     const heard: string[] = [];
