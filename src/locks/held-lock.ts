@@ -34,6 +34,8 @@ const SPARE = 1 / 10;
 /** And after so much of it the lock is renewed, or renewing it is tried again. */
 const RENEW_AFTER = 1 / 3;
 const RETRY_AFTER = 1 / 20;
+/** The time counts from the question. However long the answer took, it is renewed when so much is over. */
+const RENEW_BY = 1 / 2;
 
 export class HeldLock implements Lock {
   readonly key: string;
@@ -41,20 +43,19 @@ export class HeldLock implements Lock {
   readonly signal: AbortSignal;
   private readonly options: HeldLockOptions;
   private readonly controller = new AbortController();
-  private untilMs: number;
+  private untilMs = 0;
   private renewal: TimerHandle | null = null;
   private end: TimerHandle | null = null;
   /** It was given up before it was lost, and others may not know yet. */
   private isToBeReleased = false;
 
   constructor(options: HeldLockOptions) {
-    const { key, token, heldMs, sinceMs } = options;
+    const { key, token, sinceMs } = options;
     this.options = options;
     this.key = key;
     this.token = token;
     this.signal = this.controller.signal;
-    this.untilMs = sinceMs + heldMs * (1 - SPARE);
-    this.keep(heldMs * RENEW_AFTER);
+    this.keepFrom(sinceMs);
   }
 
   isHeld(): boolean {
@@ -87,6 +88,13 @@ export class HeldLock implements Lock {
     return this.untilMs - this.options.clock.now().monoMs;
   }
 
+  /** @param askedMs the monotonic time before the question by which it was acquired or renewed */
+  private keepFrom(askedMs: number): void {
+    const { clock, heldMs } = this.options;
+    this.untilMs = askedMs + heldMs * (1 - SPARE);
+    this.keep(Math.min(heldMs * RENEW_AFTER, askedMs + heldMs * RENEW_BY - clock.now().monoMs));
+  }
+
   /** Watches for the end, and renews the lock before it. */
   private keep(renewInMs: number): void {
     this.renewal?.cancel();
@@ -108,10 +116,8 @@ export class HeldLock implements Lock {
       // Perhaps next time. The lock is lost when there is none.
     }
     if (!this.isHeld()) return;
-    if (isOurs === false) this.lose();
-    else {
-      if (isOurs === true) this.untilMs = monoMs + heldMs * (1 - SPARE);
-      this.keep(heldMs * (isOurs === true ? RENEW_AFTER : RETRY_AFTER));
-    }
+    if (isOurs === null) this.keep(heldMs * RETRY_AFTER);
+    else if (isOurs) this.keepFrom(monoMs);
+    else this.lose();
   }
 }

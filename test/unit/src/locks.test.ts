@@ -135,6 +135,18 @@ describe("a lock", () => {
     expect(lock.isHeld()).toBe(true);
   });
 
+  test("is renewed in time though it took long to get it", async () => {
+    const cache = start({ timing: { retryMs: 50, retryMsMax: 50 } });
+    cluster.network.cut(["n1"], ["n2", "n3"]);
+    const taking = cache.lock("k", OPTIONS);
+    await cluster.pass(0.6 * TTL_MS);
+    cluster.network.heal();
+    const lock = await cluster.await(taking);
+    expect(lock?.isHeld()).toBe(true);
+    await cluster.pass(2 * TTL_MS);
+    expect(lock?.isHeld()).toBe(true);
+  });
+
   test("ends with its node", async () => {
     const cache = start();
     const lock = (await lockAt("n1")) as Lock;
