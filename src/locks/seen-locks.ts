@@ -10,6 +10,7 @@ export interface SeenLocks {
 
 interface Seen {
   readonly text: string;
+  readonly ttlMs: number;
   readonly sinceMs: number;
   /** When somebody last asked for it. */
   askedMs: number;
@@ -19,23 +20,24 @@ interface Seen {
 export function createSeenLocks(clock: Clock, locksMax: number = SIZES.locksSeen): SeenLocks {
   /** With the monotonic time. */
   const seen = new Map<string, Seen>();
+
+  /** Forgets the first that nobody has asked for as long as it lasts. False if there is none. */
+  function makeWay(monoMs: number): boolean {
+    for (const [key, { askedMs, ttlMs }] of seen) if (monoMs >= askedMs + ttlMs) return seen.delete(key);
+    return false;
+  }
+
   return {
     isOver(key, text) {
       const { monoMs } = clock.now();
       const known = seen.get(key);
       if (known?.text === text) {
         known.askedMs = monoMs;
-        return monoMs >= known.sinceMs + readLock(text).ttlMs;
+        return monoMs >= known.sinceMs + known.ttlMs;
       }
       seen.delete(key);
-      if (seen.size >= locksMax) {
-        const [oldest] = seen;
-        if (oldest === undefined) return false;
-        const [name, { text: last, askedMs }] = oldest;
-        if (monoMs < askedMs + readLock(last).ttlMs) return false;
-        seen.delete(name);
-      }
-      seen.set(key, { text, sinceMs: monoMs, askedMs: monoMs });
+      if (seen.size >= locksMax && !makeWay(monoMs)) return false;
+      seen.set(key, { text, ttlMs: readLock(text).ttlMs, sinceMs: monoMs, askedMs: monoMs });
       return false;
     },
   };

@@ -179,6 +179,17 @@ describe("the locks that a node has seen", () => {
     expect(ask()).toEqual([true, true, false]);
   });
 
+  test("make way for others also behind one that lasts long", () => {
+    const clock = createControlledClock();
+    const seen = createSeenLocks(clock, 2);
+    seen.isOver("leader", writeLock({ token: 1, ttlMs: 1000 * TTL_MS, renewals: 0 }));
+    seen.isOver("a", text(2));
+    clock.advanceBy(TTL_MS);
+    seen.isOver("b", text(3));
+    clock.advanceBy(TTL_MS);
+    expect(seen.isOver("b", text(3))).toBe(true);
+  });
+
   test("make way for others when nobody asks for them any more", () => {
     const clock = createControlledClock();
     const seen = createSeenLocks(clock, 1);
