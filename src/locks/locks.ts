@@ -59,7 +59,9 @@ export function createLocks(
   node.hooks.witness?.meet({
     lockedUntilMsOf: (key) => [...held].find((lock) => lockKeyOf(lock.key) === key)?.heldUntilMs ?? null,
   });
+  let hasEnded = false;
   operations.onEnd(() => {
+    hasEnded = true;
     for (const lock of held) lock.lose();
   });
 
@@ -101,6 +103,8 @@ export function createLocks(
       text === null || seen.isOver(key, text) ? { ...put(counter, 0), result: counter } : leave(null),
     );
     if (token === null) return null;
+    // Nobody would renew it, or tell its holder that it is lost.
+    if (hasEnded) throw new StoppedError();
     const lock = new HeldLock({
       // A process that has nothing else to do may end, and leave the lock to others.
       clock: inBackground(clock),

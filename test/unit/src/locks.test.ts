@@ -2,6 +2,7 @@ import { createControlledClock } from "@phyxius/clock";
 import { afterEach, describe, expect, test } from "vitest";
 import {
   type Cache,
+  createCache,
   createPlacement,
   type Lock,
   NotSupportedError,
@@ -145,6 +146,17 @@ describe("a lock", () => {
     expect(lock?.isHeld()).toBe(true);
     await cluster.pass(2 * TTL_MS);
     expect(lock?.isHeld()).toBe(true);
+  });
+
+  test("is not held by a node that was stopped in the moment in which it got it", async () => {
+    start();
+    for (let turns = 0; turns < 30; turns++) {
+      const cache = createCache({ policy: "paxos", clock: cluster.clock });
+      const taking = cache.lock("k").catch(() => undefined);
+      for (let turn = 0; turn < turns; turn++) await Promise.resolve();
+      await cache.stop();
+      expect((await taking)?.isHeld()).not.toBe(true);
+    }
   });
 
   test("ends with its node", async () => {
