@@ -204,5 +204,6 @@ export function mergeSettings(
 
 /** Kubernetes tells programs where services are, and one may be called as this program is. */
 function isOfService(name: string, value: string | undefined): boolean {
-  return /_SERVICE_(?:HOST|PORT)|_PORT_\d+_/.test(name) || /^(?:tcp|udp|sctp):\/\//.test(value ?? "");
+  if (/_SERVICE_(?:HOST|PORT)|_PORT_\d+_/.test(name)) return true;
+  return name.endsWith("_PORT") && /^(?:tcp|udp|sctp):\/\//.test(value ?? "");
 }

@@ -72,6 +72,12 @@ describe("settings", () => {
     expect(mergeSettings({}, variables)).toEqual({ name: "n1" });
   });
 
+  test("are not passed over for looking like the address of such a service", () => {
+    // The node would run alone, without a word.
+    const members = "tcp://cache.internal:7400";
+    expect(mergeSettings({}, { PHYXIUS_MEMBERS: members })).toEqual({ members: [members] });
+  });
+
   test("have sizes as Redis reads them", () => {
     expect(["512mb", "1k", "1kb", "2GB", "100", "1.5mb"].map(parseBytes)).toEqual([
       536_870_912, 1000, 1024, 2_147_483_648, 100, 1_572_864,
