@@ -15,11 +15,15 @@ interface Identities {
 }
 
 function fileOf(flag: string, file: string): string {
+  let text: string;
   try {
-    return readFileSync(file, "utf8");
+    text = readFileSync(file, "utf8");
   } catch (error) {
     throw new UsageError(`${flag} ${file}: ${messageOf(error)}`);
   }
+  // The check below would take it for none, and find nothing wrong.
+  if (text === "") throw new UsageError(`${flag} ${file}: the file is empty`);
+  return text;
 }
 
 /** Nodes call each other by address; where one name stands for all of them, the certificates have that name. */
@@ -38,6 +42,10 @@ export function identitiesOf({ tlsCert, tlsKey, tlsCa, members }: Settings): Ide
   }
   const clients = { cert: fileOf("--tls-cert", tlsCert), key: fileOf("--tls-key", tlsKey) };
   const ca = tlsCa === undefined ? undefined : fileOf("--tls-ca", tlsCa);
+  // Node.js passes over what is no certificate here.
+  if (ca !== undefined && !ca.includes("CERTIFICATE-----")) {
+    throw new UsageError(`--tls-ca ${tlsCa}: expected a certificate in PEM`);
+  }
   try {
     createSecureContext({ ...clients, ...(ca !== undefined && { ca }) });
   } catch (error) {
