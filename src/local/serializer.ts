@@ -6,6 +6,7 @@
  * Bytes (a `Uint8Array` that is the whole value) are kept too. To nodes of earlier releases, which cannot read them, they look
  * like the text of a serializer that they do not have, or that refuses it.
  */
+import { isUint8Array } from "node:util/types";
 import { InvalidArgumentError, messageOf, UnreadableValueError } from "../errors.ts";
 import { describe } from "../names.ts";
 import type { Limits } from "../options.ts";
@@ -47,7 +48,7 @@ export function createValues(serializer: Serializer | undefined, limits: Limits)
   function textOf(value: unknown): string {
     if (serializer === undefined) {
       if (typeof value === "string") return JSON.stringify(value);
-      return value instanceof Uint8Array ? BYTES + base64Of(value) : jsonOf(value);
+      return isUint8Array(value) ? BYTES + base64Of(value) : jsonOf(value);
     }
     let text: unknown;
     try {

@@ -192,6 +192,12 @@ describe("bytes", () => {
     expect(found?.buffer.byteLength).toBe(256);
   });
 
+  test("may be of another realm, such as that of a test runner", async () => {
+    cache = createCache();
+    await cache.set("k", runInNewContext("Uint8Array.of(1, 2)"));
+    expect(await cache.get("k")).toEqual(Uint8Array.of(1, 2));
+  });
+
   test("are refused by nodes that do not know them, and not taken for something else", async () => {
     cache = createCache();
     await cache.set("k", Uint8Array.of(1));
