@@ -8,7 +8,7 @@
 export class Histogram {
   count = 0;
   private readonly recentMax: number;
-  private readonly buckets = new Uint32Array(BUCKET_COUNT);
+  private readonly buckets = new Float64Array(BUCKET_COUNT);
   private maxMicros = 0;
 
   /** @param recentMax when it has so many, all counts are halved, so that what is old fades away; never without it */
@@ -47,7 +47,7 @@ export class Histogram {
   private fade(): void {
     this.count = 0;
     for (let bucket = 0; bucket < BUCKET_COUNT; bucket++) {
-      const left = (this.buckets[bucket] as number) >>> 1;
+      const left = Math.floor((this.buckets[bucket] as number) / 2);
       this.buckets[bucket] = left;
       this.count += left;
     }

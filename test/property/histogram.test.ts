@@ -38,6 +38,16 @@ describe("a histogram", () => {
     expect(new Histogram().quantileMs(0.99)).toBe(0);
   });
 
+  test("counts more than 2^32 alike, as a busy server has within a day", () => {
+    const histogram = new Histogram();
+    histogram.record(0);
+    // To record them one by one would take a minute.
+    histogram["buckets"][0] = histogram.count = 2 ** 32 - 1;
+    histogram.record(0);
+    histogram.record(5);
+    expect(histogram.quantileMs(1)).toBe(5);
+  });
+
   test("of recent durations forgets what is old", () => {
     const histogram = new Histogram(1024);
     for (let count = 0; count < 1000; count++) histogram.record(900);
