@@ -21,6 +21,8 @@ const LIMITS: Partial<Limits> = {
   keyBytesMax: 16_384,
   valueBytesMax: 16_777_216,
   recordsMax: 20_000_000,
+  // What evicted values leave behind is on the heap too, and --max-memory does not count it.
+  stubsMax: 100_000,
   // Half of what `Infinity` is in a record.
   ttlMsMax: 15_000_000_000_000,
   // Nobody reads them here, and V8 stops for each that is still there when it collects what is young.
