@@ -2,7 +2,13 @@
 import { InvalidArgumentError } from "./errors.ts";
 import { hashText, mix32 } from "./hash.ts";
 import type { Eviction } from "./local/eviction.ts";
-import { type Configuration, firstConfiguration, type Member, nodesOf } from "./membership/configuration.ts";
+import {
+  type Configuration,
+  firstConfiguration,
+  type Member,
+  memberOf,
+  nodesOf,
+} from "./membership/configuration.ts";
 import { createNextLife, type NextLife } from "./membership/life.ts";
 import { DEFAULT_REPLICATION } from "./membership/placement.ts";
 import { describe, requireOptions } from "./names.ts";
@@ -168,7 +174,9 @@ function requireMembers(
   if (!Array.isArray(members) || members.some((member) => typeof (member?.id ?? member) !== "string")) {
     throw invalid("members", describe(members), "a list of nodes, each its name or { id, zone }");
   }
-  const listed = members.map(memberOf);
+  const listed = members.map((member) =>
+    memberOf(member, (zone, id) => invalid("members", describe(zone), `a text as the zone of ${id}`)),
+  );
   const names = listed.map(({ id }) => id);
   const stranger = names.find((id) => !known.includes(id));
   if (stranger !== undefined) throw invalid("members", stranger, "nodes that the transport knows");
@@ -176,14 +184,6 @@ function requireMembers(
     throw invalid("members", names.join(), "every member once, and one at least");
   }
   return listed;
-}
-
-function memberOf(member: string | Member): Member {
-  if (typeof member === "string") return { id: member, zone: null };
-  const { id } = member;
-  const zone = member.zone ?? null;
-  if (zone === null || typeof zone === "string") return { id, zone };
-  throw invalid("members", describe(zone), `a text as the zone of ${id}`);
 }
 
 function resolveNearCopies({ nearCopies, policy }: CacheOptions): ResolvedNearCopies | null {

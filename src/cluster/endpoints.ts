@@ -35,5 +35,5 @@ export function readEndpoint(
 
 /** Whether only programs of the same machine can call there. */
 export function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || /^127\.\d+\.\d+\.\d+$/.test(host);
+  return host === "localhost" || host === "::1" || /^127(?:\.\d+){1,3}$/.test(host);
 }

@@ -1,5 +1,6 @@
 /** Runs one node with its server, until it is told to end. */
 import type { Cache } from "../cache.ts";
+import { isLoopback } from "../cluster/endpoints.ts";
 import { createNodeSockets, type TlsIdentity } from "../cluster/node-sockets.ts";
 import type { Problem, ProblemCode } from "../cluster/problems.ts";
 import { messageOf } from "../errors.ts";
@@ -21,7 +22,7 @@ const HTTP_PORT = 7379;
 
 /** Others could read and change everything. */
 function requirePassword({ host = HOST, password, protectedMode = "yes" }: Settings): void {
-  if (password !== undefined || protectedMode === "no" || /^(127\.|::1$|localhost$)/.test(host)) return;
+  if (password !== undefined || protectedMode === "no" || isLoopback(host)) return;
   throw new UsageError(
     `--host ${host} lets other machines in, and whoever connects could read and change everything: set PHYXIUS_PASSWORD, or --protected-mode no where nobody else can connect`,
   );

@@ -79,7 +79,9 @@ export function membersAfter(
   for (const nodes of [add, drain, remove]) {
     if (!Array.isArray(nodes)) throw refused(`expected lists of nodes, got ${describe(nodes)}`);
   }
-  const comers = add.map((node) => (typeof node === "string" ? { id: node, zone: null } : node));
+  const comers = add.map((node) =>
+    memberOf(node, (wrong) => refused(`the zone ${describe(wrong)} is no text`)),
+  );
   const goers = [...drain, ...remove];
   for (const { id, zone } of comers) {
     if (!known.includes(id))
@@ -101,6 +103,14 @@ export function membersAfter(
     );
   }
   return next;
+}
+
+/** A member as a program names it. @param refusal makes the error for a zone that is no text */
+export function memberOf(member: string | Member, refusal: (zone: unknown, id: string) => Error): Member {
+  if (typeof member === "string") return { id: member, zone: null };
+  const { id, zone = null } = member;
+  if (zone === null || typeof zone === "string") return { id, zone };
+  throw refusal(zone, id);
 }
 
 function sorted(members: readonly Member[]): readonly Member[] {

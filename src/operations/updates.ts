@@ -182,7 +182,7 @@ export function createUpdates(
                 remainingMs: toldRemainingMs(leftMs),
                 version: version && formatVersion(version),
               };
-        const { next, result } = change(entry);
+        const { next, result } = requireAtOnce(change(entry));
         if (next === undefined) return leave({ kind: "done", result, isChanged: false });
         const { value, ttlMs } = next;
         if (ttlMs !== undefined) requireTtl(ttlMs, limits);
@@ -196,6 +196,14 @@ export function createUpdates(
       return sum as number;
     },
   };
+}
+
+/** A promise has no `next`, so it would pass for the wish to change nothing. */
+function requireAtOnce<Result>(change: EntryChange<Result>): EntryChange<Result> {
+  if (!(change instanceof Promise)) return change;
+  change.catch(() => {});
+  const problem = "the function of updateEntry returned a promise: it must not be async";
+  throw new InvalidArgumentError("invalid-value", problem);
 }
 
 function add(key: string, value: unknown, by: number): number {

@@ -208,6 +208,7 @@ describe("phyxius-cache", () => {
       [["--config", config], {}, /no setting "max-memroy"; did you mean "max-memory"/],
       [[], { PHYXIUS_PROT: "1" }, /did you mean "PHYXIUS_PORT"/],
       [["--host=0.0.0.0"], {}, /set PHYXIUS_PASSWORD/],
+      [["--host=127.cache.invalid"], {}, /set PHYXIUS_PASSWORD/],
       [["--members=10.0.0.1:7400", "--http-port=0"], {}, /secret/],
       [["--tls-cert=node.pem"], {}, /set both --tls-cert and --tls-key/],
     ];

@@ -48,7 +48,10 @@ test("members that are given without their zones have none, and can change", asy
   const members = anything([{ id: "n1" }, { id: "n2" }, { id: "n3" }]);
   const cluster = createCluster(4, { members });
   onTestFinished(cluster.stop);
-  const changed = await cluster.await(cluster.node("n1").changeMembers({ add: ["n4"] }));
+  const add = (member: object) =>
+    cluster.await(cluster.node("n1").changeMembers({ add: anything([member]) }));
+  await expect(add({ id: "n4", zone: 1 })).rejects.toThrow("the zone 1 is no text");
+  const changed = await add({ id: "n4" });
   expect(changed.members).toEqual(cluster.names.map((id) => ({ id, zone: null })));
 });
 

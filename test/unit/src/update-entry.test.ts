@@ -50,6 +50,12 @@ describe.each([1, 3])("with %i nodes, a change of an entry", (count) => {
     expect(await settled(cache.get("k"))).toBe("v");
   });
 
+  test("that is async is refused", async () => {
+    const cache = start(count);
+    const change = async () => ({ result: 1, next: { value: "v" } });
+    await expect(settled(cache.updateEntry("k", change as never))).rejects.toThrow("must not be async");
+  });
+
   test("can be made many times at once, and nothing is lost", async () => {
     const cache = start(count);
     const add = () =>
