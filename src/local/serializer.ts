@@ -43,6 +43,7 @@ class KeptValue {
 const MARK = "=";
 /** Then follows Base64. */
 const BYTES = "=\u0000bytes:";
+const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export function createValues(serializer: Serializer | undefined, limits: Limits): Values {
   function textOf(value: unknown): string {
@@ -56,8 +57,16 @@ export function createValues(serializer: Serializer | undefined, limits: Limits)
     } catch (error) {
       throw refusal(`the serializer refused the value: ${messageOf(error)}`);
     }
-    if (typeof text === "string") return MARK + text;
-    throw refusal(`the serializer must make a text of the value, and gave ${describe(text)}`);
+    if (typeof text !== "string") {
+      throw refusal(`the serializer must make a text of the value, and gave ${describe(text)}`);
+    }
+    // Half a surrogate pair has no UTF-8, so other nodes and the journal would get another text.
+    if (LONE_SURROGATE.test(text)) {
+      throw refusal(
+        "the text of the serializer is not well-formed Unicode (a lone surrogate): let it escape these, as JSON does",
+      );
+    }
+    return MARK + text;
   }
 
   function encode(value: unknown): string {

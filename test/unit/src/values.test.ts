@@ -147,6 +147,16 @@ describe("an own serializer", () => {
     }
   });
 
+  test("may not make a text that would change on its way to other nodes", async () => {
+    cluster = createCluster(3, { serializer: { stringify: String, parse: (text) => text } });
+    await expect(cluster.await(cluster.node("n1").set("k", "a\ud83d"))).rejects.toMatchObject({
+      code: "invalid-value",
+      message: expect.stringContaining("a lone surrogate"),
+    });
+    await cluster.await(cluster.node("n1").set("k", "a\ud83d\ude00"));
+    expect(await cluster.await(cluster.node("n2").get("k"))).toBe("a\ud83d\ude00");
+  });
+
   test("reads what was stored without it; without it, its values are told from others, and loaded anew", async () => {
     cluster = createCluster(2);
     await cluster.await(cluster.node("n1").set("old", [1]));
