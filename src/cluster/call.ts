@@ -79,8 +79,9 @@ export class Call {
       if (this.isStopped) connection.destroy();
       else this.host.talk(connection, this.endpoint, (outcome) => this.end(outcome));
     } catch (error) {
-      const isRefused = error instanceof SocketError && error.code === "refused";
-      this.end(isRefused ? { status: "refused" } : { status: "silent", why: messageOf(error) });
+      this.end(
+        this.isNobodyThere(error) ? { status: "refused" } : { status: "silent", why: messageOf(error) },
+      );
     }
   }
 
@@ -91,6 +92,13 @@ export class Call {
   stop(): void {
     this.isStopped = true;
     this.timer?.cancel();
+  }
+
+  private isNobodyThere(error: unknown): boolean {
+    if (!(error instanceof SocketError)) return false;
+    if (error.code === "refused") return true;
+    // `localhost` may stand for ::1 on a machine without IPv6. Where a node was met, the same error says that ports have run out.
+    return error.code === "address-not-available" && this.endpoint.host === "::1" && this.owner === null;
   }
 
   private connect(): Promise<Connection> {

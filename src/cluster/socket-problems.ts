@@ -5,6 +5,7 @@ import { SocketError, type SocketErrorCode } from "./sockets.ts";
 const CODES: Readonly<Record<string, SocketErrorCode>> = {
   EADDRINUSE: "address-in-use",
   EADDRNOTAVAIL: "address-not-available",
+  EAFNOSUPPORT: "address-not-available",
   EACCES: "not-allowed",
   EPERM: "not-allowed",
   ENOTFOUND: "unknown-host",

@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test } from "vitest";
+import { problemOf } from "../../../src/cluster/socket-problems.ts";
 import type { Connection, Sockets } from "../../../src/cluster/sockets.ts";
 import { type CacheEvent, type ClusterOptions, joinCluster } from "../../../src/index.ts";
 import { frameBytesMax } from "../../../src/node/frame-bytes.ts";
@@ -282,6 +283,23 @@ describe("a cluster", () => {
     internet.names.set("cache.internal", addresses([1, 3, 4]));
     await ready([first, ...others], 60_000);
     expect(namesOf(first)).toEqual(["n1", "n3", "n4"]);
+  });
+
+  test.each([
+    ["::1", "EADDRNOTAVAIL", true],
+    ["::1", "EAFNOSUPPORT", true],
+    // Another machine may have IPv6, and a node.
+    ["fd00::7", "EADDRNOTAVAIL", false],
+  ])("without IPv6, where a name stands for %s too (%s), begins: %s", async (address, code, begins) => {
+    machines.internet.names.set("localhost", [address, "10.0.0.1"]);
+    const net = machines.internet.machine("10.0.0.1");
+    const problem = problemOf(Object.assign(new Error(code), { code }), "no connection");
+    const sockets: Sockets = {
+      ...net,
+      connect: (endpoint) => (endpoint.host === address ? Promise.reject(problem) : net.connect(endpoint)),
+    };
+    const [a] = start([1], { members: "localhost", expect: 1, sockets }) as [Machine];
+    expect(await machines.until(() => a.cache !== null, 5000)).toBe(begins);
   });
 
   test("begins empty when all were down, without journals", async () => {
