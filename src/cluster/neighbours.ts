@@ -2,6 +2,7 @@
 import { isLoopback, nameOfEndpoint, readEndpoint } from "./endpoints.ts";
 import { createMesh, type Mesh, type MeshListener, type MeshOptions } from "./mesh.ts";
 import { type Life, type Notice, noticeOf } from "./notice.ts";
+import type { Endpoint } from "./sockets.ts";
 
 export interface Neighbour {
   readonly life: number;
@@ -57,7 +58,8 @@ export function createNeighbours(options: MeshOptions, listener: NeighboursListe
   function learn(from: string, { addresses }: Notice): void {
     const teller = mesh.peers().find(({ name }) => name === from);
     for (const address of addresses) {
-      const endpoint = readEndpoint("address", address, {});
+      const endpoint = endpointOf(address);
+      if (endpoint === null) continue;
       // Another machine's own address for itself leads to this one.
       if (!isLoopback(endpoint.host) || isLoopback(teller?.endpoint.host ?? "")) mesh.learn(endpoint);
     }
@@ -96,4 +98,13 @@ export function createNeighbours(options: MeshOptions, listener: NeighboursListe
       heard.delete(node);
     },
   };
+}
+
+/** Null for an address that is of no use here: `[fe80::1%eth0]:7400` names an interface of whoever tells of it. */
+function endpointOf(address: string): Endpoint | null {
+  try {
+    return readEndpoint("address", address, {});
+  } catch {
+    return null;
+  }
 }

@@ -104,6 +104,17 @@ describe("a cluster", () => {
     expect(namesOf(others[0] as Machine)).toEqual(["n1", "n2", "n3"]);
   });
 
+  test("passes over an address that only the machine that tells of it can use", async () => {
+    const net = machines.internet.machine("10.0.0.1");
+    const remote = { host: "fe80::1%eth0", port: 40_000 };
+    const sockets: Sockets = {
+      ...net,
+      listen: (endpoint, accept) =>
+        net.listen(endpoint, (connection) => accept(Object.assign(connection, { remote }))),
+    };
+    await ready([...start([1], { sockets, members: "10.0.0.1" }), ...start([2, 3])]);
+  });
+
   test("gives the place of a node that has left to the next one that comes", async () => {
     const first = start([1, 2, 3]);
     await ready(first);
