@@ -141,10 +141,16 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
   // Before anybody is called: others would begin a cluster with a node that cannot run.
   const peers = Array.from({ length: replication - 1 }, (_peer, index) => String(index));
   resolveOptions({ ...completed, replication, transport: { ...transport, peers } });
+  // Nodes call each other by address, also those that they have found by a name.
+  const peerNames = members.map(({ host }) => host);
   return {
     sockets:
       sockets ??
-      createNodeSockets({ tls, proxy: proxy === undefined ? undefined : readEndpoint("proxy", proxy, {}) }),
+      createNodeSockets({
+        tls,
+        peerNames,
+        proxy: proxy === undefined ? undefined : readEndpoint("proxy", proxy, {}),
+      }),
     clock: setup.clock ?? createSystemClock(),
     random: setup.random ?? drawUnguessable,
     cluster: cluster ?? "cache",

@@ -7,7 +7,12 @@ import {
   type Server,
   type Socket,
 } from "node:net";
-import { connect as connectSecure, createServer as createSecureServer } from "node:tls";
+import {
+  checkServerIdentity,
+  connect as connectSecure,
+  createServer as createSecureServer,
+  type PeerCertificate,
+} from "node:tls";
 import { nameOfEndpoint } from "./endpoints.ts";
 import { problemOf } from "./socket-problems.ts";
 import { connectThrough, limitWait } from "./through-proxy.ts";
@@ -25,6 +30,8 @@ export interface TlsIdentity {
 
 export interface NodeSocketsOptions {
   readonly tls?: TlsIdentity | undefined;
+  /** The certificate of whoever is called may be for a DNS name among these in place of its address, unless `tls.serverName` is given. */
+  readonly peerNames?: readonly string[] | undefined;
   /** A SOCKS5 proxy through which all connections are made; it also looks up the names of hosts. */
   readonly proxy?: Endpoint | undefined;
   /** For how long a connection may take until the other side has answered; 5 s by default. */
@@ -45,7 +52,12 @@ const CONNECT_MS = 5000;
 /** A caller has so much longer to begin TLS than this side would wait for an answer. */
 const HANDSHAKE_FACTOR = 6;
 
-export function createNodeSockets({ tls, proxy, connectMs = CONNECT_MS }: NodeSocketsOptions = {}): Sockets {
+export function createNodeSockets({
+  tls,
+  peerNames = [],
+  proxy,
+  connectMs = CONNECT_MS,
+}: NodeSocketsOptions = {}): Sockets {
   return {
     async resolve(host) {
       if (isIP(host) !== 0 || proxy !== undefined) return [host];
@@ -60,7 +72,7 @@ export function createNodeSockets({ tls, proxy, connectMs = CONNECT_MS }: NodeSo
       const carrier =
         proxy === undefined ? undefined : await connectThrough(proxy, endpoint, connectMs, HALF_OPEN);
       if (carrier !== undefined && tls === undefined) return new NodeConnection(carrier, endpoint, false);
-      return connectTo(endpoint, connectMs, tls, carrier);
+      return connectTo(endpoint, connectMs, tls, peerNames, carrier);
     },
     listen: (endpoint, accept) => listenOn(endpoint, tls, HANDSHAKE_FACTOR * connectMs, accept),
   };
@@ -71,6 +83,7 @@ function connectTo(
   endpoint: Endpoint,
   connectMs: number,
   tls: TlsIdentity | undefined,
+  peerNames: readonly string[],
   carrier: Socket | undefined,
 ): Promise<Connection> {
   const { host, port } = endpoint;
@@ -78,7 +91,13 @@ function connectTo(
     const socket =
       tls === undefined
         ? connectPlain({ host, port, ...HALF_OPEN })
-        : connectSecure({ host, port, socket: carrier, ...HALF_OPEN, ...clientOptions(host, tls) });
+        : connectSecure({
+            host,
+            port,
+            socket: carrier,
+            ...HALF_OPEN,
+            ...clientOptions(host, tls, peerNames),
+          });
     const endWaiting = limitWait(socket, connectMs);
     const connection = new NodeConnection(socket, endpoint, tls !== undefined);
     const fail = (error: unknown): void =>
@@ -92,10 +111,22 @@ function connectTo(
   });
 }
 
-function clientOptions(host: string, { key, cert, ca, serverName }: TlsIdentity) {
+function clientOptions(
+  host: string,
+  { key, cert, ca, serverName }: TlsIdentity,
+  peerNames: readonly string[],
+) {
   // An address is no name that TLS can ask for; the certificate is still compared with it.
   const asked = serverName ?? (isIP(host) === 0 ? host : undefined);
-  return { ...pem({ key, cert, ca }), ...(asked !== undefined && { servername: asked }) };
+  const others = serverName === undefined ? peerNames.filter((name) => isIP(name) === 0) : [];
+  return {
+    ...pem({ key, cert, ca }),
+    ...(asked !== undefined && { servername: asked }),
+    checkServerIdentity(called: string, shown: PeerCertificate) {
+      const isNamed = others.some((name) => checkServerIdentity(name, shown) === undefined);
+      return isNamed ? undefined : checkServerIdentity(called, shown);
+    },
+  };
 }
 
 function pem({ key, cert, ca }: TlsIdentity) {

@@ -3,7 +3,7 @@ import { connect } from "node:tls";
 import { createSystemClock } from "@phyxius/clock";
 import { expect, onTestFinished, test } from "vitest";
 import { createNodeSockets, type TlsIdentity } from "../../src/cluster/node-sockets.ts";
-import { TEST_IDENTITY } from "../support/certificates.ts";
+import { NAMED_IDENTITY, TEST_IDENTITY } from "../support/certificates.ts";
 import { createMemoryInternet } from "../support/memory-sockets.ts";
 import { describeSockets } from "../support/sockets-conformance.ts";
 
@@ -27,6 +27,26 @@ describeSockets("those in memory", {
       host: "10.0.0.1",
     });
   },
+});
+
+test.each([
+  ["its address", TEST_IDENTITY, ["cache.internal"], "taken"],
+  ["one of the names", NAMED_IDENTITY, ["cache.internal", "localhost"], "taken"],
+  ["neither", NAMED_IDENTITY, ["cache.internal"], "does not match"],
+  [
+    "another name than serverName",
+    { ...NAMED_IDENTITY, serverName: "other" },
+    ["localhost"],
+    "does not match",
+  ],
+])("whoever is called shows a certificate for %s", async (_name, tls, peerNames, outcome) => {
+  const sockets = createNodeSockets({ tls, peerNames });
+  const listener = await sockets.listen({ host: "127.0.0.1", port: 0 }, (connection) => connection.destroy());
+  onTestFinished(() => listener.close());
+  const called = sockets
+    .connect(listener.endpoint)
+    .then((connection) => (connection.destroy(), "taken"), String);
+  expect(await called).toContain(outcome);
 });
 
 test("whoever shows no certificate is not listened to where one is asked for", async () => {

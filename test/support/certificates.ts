@@ -9,3 +9,10 @@ export const TEST_IDENTITY = {
   cert: certificate("node.pem"),
   ca: certificate("authority.pem"),
 } satisfies TlsIdentity;
+
+/** For localhost, and for no address. It is its own authority. */
+export const NAMED_IDENTITY = {
+  key: TEST_IDENTITY.key,
+  cert: certificate("name-only.pem"),
+  ca: certificate("name-only.pem"),
+} satisfies TlsIdentity;

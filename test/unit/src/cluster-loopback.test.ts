@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { type ClusterCache, joinCluster } from "../../../src/index.ts";
-import { TEST_IDENTITY } from "../../support/certificates.ts";
+import { NAMED_IDENTITY, TEST_IDENTITY } from "../../support/certificates.ts";
 
 const QUIET = { onProblem() {} };
 
@@ -46,6 +46,20 @@ test("nodes speak TLS, keep journals in folders, and have them again", async () 
     problem: "address-in-use",
     message: `cannot listen on ${members}: another program uses this port`,
   });
+});
+
+test("nodes take a certificate for the name that members gives", async () => {
+  const options = { tls: NAMED_IDENTITY, listen: "127.0.0.1:0", expect: 1, ...QUIET };
+  const first = stopped(await joinCluster({ ...options, name: "a" }));
+  const waiting = new AbortController();
+  const second = await joinCluster({
+    ...options,
+    name: "b",
+    members: `localhost:${first.endpoint.port}`,
+    signal: waiting.signal,
+    onProblem: ({ message }) => message.includes("certificate") && waiting.abort(new Error(message)),
+  });
+  expect(stopped(second).members().members).toHaveLength(2);
 });
 
 test("a journal is not read with another number of copies", async () => {
