@@ -142,11 +142,13 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
   }
 
   async function leave(upkeep: Upkeep, limitMs: number): Promise<void> {
-    const hasLeft = upkeep.leave().then(() => true);
-    const isLate = clock.sleep(ms(limitMs)).then(() => false);
-    if (await Promise.race([hasLeft, isLate])) return;
-    const message = `this node has stopped after ${limitMs} ms without having handed over all that it held`;
-    report({ code: "members", address: null, message });
+    const alone = "this node has stopped without having handed over what it held: no other member is there";
+    const late = `this node has stopped after ${limitMs} ms without having handed over all that it held`;
+    const message = await Promise.race([
+      upkeep.leave().then((isTaken) => (isTaken ? null : alone)),
+      clock.sleep(ms(limitMs)).then(() => late),
+    ]);
+    if (message !== null) report({ code: "members", address: null, message });
   }
 
   async function run({ configuration, founders, isFirst }: Discovery): Promise<Running> {

@@ -40,8 +40,11 @@ export interface Upkeep {
    * @throws ProblemError when most members have other options, StoppedError when the node has ended its own life
    */
   whyNotReady(): string | null;
-  /** Resolves when the others have what this node has, and nothing is confirmed by it any more. */
-  leave(): Promise<void>;
+  /**
+   * Resolves when the others have what this node has, and nothing is confirmed by it any more.
+   * @returns false if there are other members, and none of them is there to take it
+   */
+  leave(): Promise<boolean>;
   stop(): void;
 }
 
@@ -157,13 +160,14 @@ export function createUpkeep(options: UpkeepOptions): Upkeep {
   }
 
   /** The others are as few as there are copies of each key. So its place stays, for itself or for somebody new. */
-  async function handOver(): Promise<void> {
+  async function handOver(): Promise<boolean> {
     node.retire();
     stage = "leaving";
     step();
     const others = (): readonly string[] =>
       cache.members().members.flatMap(({ id }) => (id !== self.name && mesh.isLinked(id) ? [id] : []));
     while (isMember() && !others().every((name) => handingOver.isTakenBy(name))) await clock.sleep(LOOK_MS);
+    return !isMember() || others().length > 0 || cache.members().members.length === 1;
   }
 
   return {
@@ -199,9 +203,10 @@ export function createUpkeep(options: UpkeepOptions): Upkeep {
       if (!isMember()) await changes.settled();
       const canBeSpared = (): boolean => isMember() && cache.members().members.length > terms.replication;
       await changes.insist({ drain: [self.name] }, canBeSpared);
-      if (isMember()) await handOver();
+      const isTaken = !isMember() || (await handOver());
       // Whoever has begun the change, and however long it takes: the others need this node until it is complete.
       while (isBeingDrained()) await clock.sleep(LOOK_MS);
+      return isTaken;
     },
   };
 }

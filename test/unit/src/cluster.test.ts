@@ -150,6 +150,23 @@ describe("a cluster", () => {
     },
   );
 
+  test.each(["are down", "are cut off", "are there"])(
+    "says whether a node has left without handing over, when the others %s",
+    async (kind) => {
+      const [a, ...others] = start([1, 2, 3]) as [Machine, Machine, Machine];
+      await ready([a, ...others]);
+      await write(a);
+      for (const other of others) {
+        if (kind === "are down") other.kill();
+        if (kind === "are cut off") machines.internet.cut(a.address, other.address);
+      }
+      await machines.pass(100);
+      await done(a.cache?.leave());
+      const problem = { code: "members", message: expect.stringContaining("no other member is there") };
+      expect(a.problems).toMatchObject(kind === "are there" ? [] : [problem]);
+    },
+  );
+
   test.each([Number.POSITIVE_INFINITY, 0.5])(
     "keeps a node that is to leave within %d ms",
     async (limitMs) => {
