@@ -97,15 +97,18 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
     );
     const open = calls.flatMap((called) => whyNotAlone(called, givenMet) ?? []);
     const withdrawn = new Set(calls.flatMap(({ address, isWithdrawn }) => (isWithdrawn ? [address] : [])));
+    /** Whoever is out of the DNS counts as gone, and so does its offer. */
+    const givenUp = new Set<string>();
     for (const { name, isLinked, isGone, endpoint } of mesh.peers()) {
-      if (!isLinked && !isGone && !withdrawn.has(nameOfEndpoint(endpoint)))
-        open.push(`"${name}" was there and keeps silent`);
+      if (isLinked || isGone) continue;
+      if (withdrawn.has(nameOfEndpoint(endpoint))) givenUp.add(name);
+      else open.push(`"${name}" was there and keeps silent`);
     }
     for (const [name, { notice }] of linked) {
       const difference = notice === null ? null : differenceOf(terms, notice.terms);
       if (difference !== null) open.push(`"${name}" ${difference}`);
     }
-    return { linked, open, isOver: neighbours.isOver };
+    return { linked, open, isOver: (life) => givenUp.has(life.name) || neighbours.isOver(life) };
   }
 
   function tellWaiting(nowMs: number, { linked, open }: Surroundings): void {

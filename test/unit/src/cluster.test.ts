@@ -330,6 +330,39 @@ describe("a cluster", () => {
     expect(await machines.until(() => a.cache !== null, 5000)).toBe(begins);
   });
 
+  test("begins without a machine that was lost after it had offered to begin, and is not in the DNS any more", async () => {
+    const { internet } = machines;
+    internet.names.set("cache.internal", addresses([1, 2, 3]));
+    const options = { members: "cache.internal:7400" };
+    const net = internet.machine("10.0.0.2");
+    // The first is lost when the second says that it accepts.
+    const watched = (connection: Connection): Connection => {
+      const write = connection.write.bind(connection);
+      connection.write = (bytes) => {
+        if (Buffer.from(bytes).includes('"accepted":{"name":"n1"')) {
+          for (const other of addresses([2, 3, 4])) internet.cut("10.0.0.1", other);
+        }
+        return write(bytes);
+      };
+      return connection;
+    };
+    const sockets: Sockets = {
+      ...net,
+      connect: (endpoint) => net.connect(endpoint).then(watched),
+      listen: (endpoint, accept) => net.listen(endpoint, (connection) => accept(watched(connection))),
+    };
+    start([1], options);
+    const rest = [...start([2], { ...options, sockets }), ...start([3], options)];
+    await machines.pass(2000);
+    internet.names.set("cache.internal", addresses([1, 2, 3, 4]));
+    rest.push(...start([4], options));
+    await machines.pass(15_000);
+    expect(rest.map(({ hasJoined }) => hasJoined)).toEqual([false, false, false]);
+    internet.names.set("cache.internal", addresses([2, 3, 4]));
+    await ready(rest, 30_000);
+    expect(namesOf(rest[0] as Machine)).toEqual(["n2", "n3", "n4"]);
+  });
+
   test("begins empty when all were down, without journals", async () => {
     const first = start([1, 2, 3]);
     await ready(first);
