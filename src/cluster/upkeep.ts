@@ -51,7 +51,8 @@ export interface Upkeep {
 export function createUpkeep(options: UpkeepOptions): Upkeep {
   const { clock, self, zone, terms, founders, cache, node, neighbours, transport, removeAfterMs } = options;
   const { mesh } = neighbours;
-  const startedMs = clock.now().monoMs;
+  /** Since when this node knows each member as one. Silence before that does not count. */
+  let memberSinceMs = new Map<string, number>();
   const strangerMs = sizeOf(node.hooks, "strangerMs");
   const changes = createMemberChanges(options);
   const noteLostChange = options.isBestEffort ? () => {} : createLostChange(options);
@@ -98,8 +99,10 @@ export function createUpkeep(options: UpkeepOptions): Upkeep {
     if (absent.length === 0 || absent.length > replication - majorityOf(replication)) return;
     const { monoMs } = clock.now();
     const gone = absent.find((name) => {
-      const seenMs = mesh.peers().find((peer) => peer.name === name)?.seenMs ?? startedMs;
-      return neighbours.lastOf(name)?.stage === "leaving" || monoMs - seenMs >= removeAfterMs;
+      const sinceMs = memberSinceMs.get(name) ?? monoMs;
+      const seenMs = mesh.peers().find((peer) => peer.name === name)?.seenMs ?? sinceMs;
+      const silentMs = monoMs - Math.max(seenMs, sinceMs);
+      return neighbours.lastOf(name)?.stage === "leaving" || silentMs >= removeAfterMs;
     });
     if (gone !== undefined) changes.begin({ remove: [gone] });
   }
@@ -122,6 +125,8 @@ export function createUpkeep(options: UpkeepOptions): Upkeep {
 
   function step(): void {
     const configuration = cache.members();
+    const { monoMs } = clock.now();
+    memberSinceMs = new Map(configuration.members.map(({ id }) => [id, memberSinceMs.get(id) ?? monoMs]));
     tellNode(configuration);
     handingOver.takeAll();
     noteLostChange();

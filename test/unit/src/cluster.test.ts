@@ -423,6 +423,19 @@ describe("a cluster", () => {
     }
   });
 
+  test("gives a new member as long as any other before it is removed", async () => {
+    const options = { removeAfterMs: 20_000 };
+    const [a, b, c] = start([1, 2, 3], options) as [Machine, Machine, Machine];
+    await ready([a, b, c]);
+    await machines.pass(20_000);
+    machines.internet.cut("10.0.0.1", "10.0.0.4");
+    start([4], options);
+    expect(await machines.until(() => namesOf(b)?.length === 4, 10_000)).toBe(true);
+    expect(await machines.until(() => namesOf(b)?.length === 3, 15_000)).toBe(false);
+    machines.all.get("10.0.0.4")?.kill();
+    expect(await machines.until(() => namesOf(b)?.length === 3, 30_000)).toBe(true);
+  });
+
   test("takes a member back that it has removed while it was cut off", async () => {
     const first = start([1, 2, 3, 4], { removeAfterMs: 5000, expect: 4, replication: 3 });
     await ready(first);
