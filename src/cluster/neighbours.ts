@@ -18,6 +18,8 @@ export interface Neighbours {
   say(notice: Omit<Notice, "order" | "addresses">): void;
   /** The last that was heard of a node in the life in which it was met last, linked or not. */
   lastOf(node: string): Notice | null;
+  /** Calls again where linked nodes have met others: an address that is only heard of is given up after a while. */
+  callHeardOf(): void;
   /** Whether it is certain that the life has ended. */
   readonly isOver: (life: Life) => boolean;
   /** The node has no part in the cluster any more. */
@@ -89,6 +91,9 @@ export function createNeighbours(options: MeshOptions, listener: NeighboursListe
       tell([]);
     },
     lastOf: (node) => heard.get(node)?.notice ?? null,
+    callHeardOf() {
+      for (const [node, { notice }] of heard) if (notice !== null && mesh.isLinked(node)) learn(node, notice);
+    },
     isOver({ name, life }) {
       const peer = mesh.peers().find((known) => known.name === name);
       return peer === undefined || peer.life !== life || peer.isGone;

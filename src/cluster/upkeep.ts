@@ -128,6 +128,7 @@ export function createUpkeep(options: UpkeepOptions): Upkeep {
     const { monoMs } = clock.now();
     memberSinceMs = new Map(configuration.members.map(({ id }) => [id, memberSinceMs.get(id) ?? monoMs]));
     tellNode(configuration);
+    if (!nodesOf(configuration).every(isSeen)) neighbours.callHeardOf();
     handingOver.takeAll();
     noteLostChange();
     const strangers = strangersAmong(neighbours.linked(), terms);

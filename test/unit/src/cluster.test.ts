@@ -436,6 +436,20 @@ describe("a cluster", () => {
     expect(await machines.until(() => namesOf(b)?.length === 3, 30_000)).toBe(true);
   });
 
+  test("links two members that have only heard of each other, however long they were kept apart", async () => {
+    await ready(start([1, 2, 3]));
+    const [d] = start([4]) as [Machine];
+    await ready([d]);
+    machines.internet.cut("10.0.0.4", "10.0.0.5");
+    const [e] = start([5]) as [Machine];
+    await ready([e], 30_000);
+    e.cache?.onAsk("name", () => "e");
+    await machines.pass(60_000);
+    machines.internet.heal();
+    await machines.pass(5000);
+    expect(await done(d.cache?.ask("n5", "name", null))).toBe("e");
+  });
+
   test("takes a member back that it has removed while it was cut off", async () => {
     const first = start([1, 2, 3, 4], { removeAfterMs: 5000, expect: 4, replication: 3 });
     await ready(first);
