@@ -66,6 +66,11 @@ export function createValues(serializer: Serializer | undefined, limits: Limits)
         "the text of the serializer is not well-formed Unicode (a lone surrogate): let it escape these, as JSON does",
       );
     }
+    if (text.startsWith(BYTES.slice(MARK.length))) {
+      throw refusal(
+        'the text of the serializer begins with "\\0bytes:", which marks bytes: let it begin otherwise',
+      );
+    }
     return MARK + text;
   }
 

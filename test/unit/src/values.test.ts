@@ -157,6 +157,12 @@ describe("an own serializer", () => {
     expect(await cluster.await(cluster.node("n2").get("k"))).toBe("a\ud83d\ude00");
   });
 
+  test("may not make a text that would be read as bytes", async () => {
+    cache = createCache({ serializer: { stringify: String, parse: (text) => text } });
+    const read = cache.set("k", "\0bytes:AQ==").then(() => cache.get("k"));
+    await expect(read).rejects.toMatchObject({ code: "invalid-value" });
+  });
+
   test("reads what was stored without it; without it, its values are told from others, and loaded anew", async () => {
     cluster = createCluster(2);
     await cluster.await(cluster.node("n1").set("old", [1]));
