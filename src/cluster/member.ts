@@ -87,10 +87,8 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
   let transport: ClusterTransport | null = null;
   const steps = createSteps(clock);
 
-  const report = createProblemReport(clock, (problem) => {
+  const tell = createProblemReport(clock, (problem) => {
     const { code, address, message } = problem;
-    // Whoever turns this node away is named when it gives up, or tells for whom it waits.
-    if (running === null && code !== "waiting" && code !== "clock-off") return;
     options.onProblem(problem);
     running?.node.emit({
       type: "cache.cluster.problem",
@@ -100,6 +98,11 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
       error: message,
     });
   });
+
+  function report(problem: Problem): void {
+    // Whoever turns this node away is named when it gives up, or tells for whom it waits.
+    if (running !== null || problem.code === "waiting" || problem.code === "clock-off") tell(problem);
+  }
 
   const { keyBytesMax = DEFAULT_LIMITS.keyBytesMax, valueBytesMax = DEFAULT_LIMITS.valueBytesMax } =
     options.cache.limits ?? {};

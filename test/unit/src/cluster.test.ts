@@ -512,6 +512,17 @@ describe("a node that was started wrongly", () => {
     expect(String(wrong?.error)).toMatch(message);
   });
 
+  test("is reported by a running node, though it has called while that one looked for its cluster", async () => {
+    const [a] = start([1]) as [Machine];
+    const [early] = start([4], { secret: "sesame" }) as [Machine];
+    await machines.pass(500);
+    early.kill();
+    await ready([a, ...start([2, 3])]);
+    start([4], { secret: "sesame" });
+    await machines.pass(2000);
+    expect(a.problems).toMatchObject([{ code: "wrong-secret" }]);
+  });
+
   test("keeps nobody else from starting", async () => {
     const disks = [1, 2, 3].map(() => new ModelDisk());
     const first = disks.flatMap((disk, index) => start([index + 1], { disk }));
