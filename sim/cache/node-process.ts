@@ -105,6 +105,7 @@ async function answerTo(
         isRegular: refusesErrands === false,
         isCalm: false,
         isUndisturbed: false,
+        setBackMs: 0,
         policy: null,
         files: null,
       };

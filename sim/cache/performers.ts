@@ -34,6 +34,11 @@ export function createPerformers(
   const isSure = findsAll(plan, policy);
   const isNearSure = promisesNearCopies(plan, policy);
   const isUndisturbed = disturbancesOf(plan).length === 0 && plan.changes === undefined;
+  const setBackMs = plan.faults.reduce(
+    (sum, fault) =>
+      sum + (fault.kind === "clock-jump" && !fault.isCorrected ? Math.max(0, -fault.jumpMs) : 0),
+    0,
+  );
 
   function performerWithout(cache: Cache): SystemNode["perform"] {
     if (plan.protocol === "redis") return serve(machine, cache, policy.name === "paxos");
@@ -61,6 +66,7 @@ export function createPerformers(
         isRegular: asked.f === "near" ? isNearSure : isSure,
         isCalm: isCalmAt(plan, machine.trueUs() / 1000),
         isUndisturbed,
+        setBackMs,
         policy: policy.name,
         files,
       });

@@ -232,7 +232,8 @@ async function restore(errand: Errand, files: SnapshotFiles, saved: readonly Sna
   if (!isSure) return;
   for (const [key, ttlMs] of Object.entries(TIMES_MS)) {
     const { value, remainingMs } = await cache.namespace(namespace).read(key, left());
-    const isRight = value === undefined || isUpTo(ttlMs, remainingMs);
+    // A file names the end by the wall clock.
+    const isRight = value === undefined || isUpTo(ttlMs + errand.setBackMs, remainingMs);
     must(isRight, `"${key}" was stored for ${ttlMs} ms, and had ${remainingMs} ms after an import`);
   }
   const { stored } = await importOn(cache.self, errand, file, count);

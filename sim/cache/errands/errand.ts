@@ -37,6 +37,8 @@ export interface Errand {
   readonly isCalm: boolean;
   /** Whether nothing goes wrong in the whole run, so that nobody has to wait for long. */
   readonly isUndisturbed: boolean;
+  /** By how much clocks are set back for good in the whole run. */
+  readonly setBackMs: number;
   /** The rest of the operation's time. */
   readonly left: () => { readonly deadlineMs: number };
 }

@@ -91,7 +91,10 @@ async function load(errand: Errand): Promise<void> {
 const WITHOUT_PROMISES: ReadonlySet<string> = new Set<ErrandName>(["ask", "load", "crowd"]);
 
 /** What errands know of the run. */
-export type ErrandSurroundings = Pick<Errand, "files" | "policy" | "isCalm" | "isRegular" | "isUndisturbed">;
+export type ErrandSurroundings = Pick<
+  Errand,
+  "files" | "policy" | "isCalm" | "isRegular" | "isUndisturbed" | "setBackMs"
+>;
 
 /** @throws Error if an answer was wrong */
 export async function runErrand(
