@@ -6,6 +6,8 @@ import { REDIS_VERSION } from "../redis-version.ts";
 
 /** One byte for each part of the version. */
 const VERSION_NUMBER = REDIS_VERSION.split(".").reduce((number, part) => number * 256 + Number(part), 0);
+/** What a place in a table counts as. */
+const ELEMENT_BYTES = 16;
 
 export const PRELUDE = `
 local charge, run, setresp, sha1, write_number, random, seed, json, counted = ...
@@ -128,9 +130,21 @@ math.randomseed = function(value)
 end
 
 local rep, concat, format, gsub = string.rep, table.concat, string.format, string.gsub
+local max, move, pack, gmatch = math.max, table.move, string.pack, string.gmatch
 string.rep = function(text, times, between)
-  charge(math.max(1, #tostring(text) + #(between or "")) * math.max(0, times))
+  charge(max(1, #tostring(text) + #(between or "")) * max(0, times))
   return rep(text, times, between)
+end
+table.move = function(list, first, last, ...)
+  charge(max(0, (tonumber(last) or 0) - (tonumber(first) or 0) + 1) * ${ELEMENT_BYTES})
+  return move(list, first, last, ...)
+end
+string.pack = function(layout, ...)
+  local values, size = { ... }, #tostring(layout)
+  for width in gmatch(tostring(layout), "c(%d+)") do size = size + width end
+  for place = 1, #values do size = size + #tostring(values[place]) end
+  charge(size)
+  return pack(layout, ...)
 end
 table.concat = function(list, between, first, last)
   local size = 0
@@ -199,7 +213,6 @@ string.gsub = function(text, pattern, by, times)
 end
 
 dofile, loadfile, require, print, collectgarbage = nil, nil, nil, nil, nil
-table.move, string.pack = nil, nil
 KEYS, ARGV = {}, {}
 setmetatable(_G, {
   __newindex = function(_, name)

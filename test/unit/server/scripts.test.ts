@@ -20,6 +20,11 @@ describe("a script", () => {
     ["return ('a'):rep(40):find(('a*'):rep(20) .. 'b')", "bytes"],
     ["return ('a'):rep(40):match('^' .. ('a*'):rep(20) .. 'b', 1, true)", "bytes"],
     ["return (''):rep(2e7)", "bytes"],
+    ["table.move({}, 1, 2e6, 2)", "bytes"],
+    ["table.move({}, 2e6, 1, 1) table.move({}, '1', '2e6', 2)", "bytes"],
+    ["string.pack('c20000000', '')", "bytes"],
+    ["local s = ('x'):rep(4e6) string.pack('zzzz', s, s, s, s)", "bytes"],
+    ["math.max = function() return 0 end return (''):rep(2e7)", "bytes"],
     ["local _ = (' '):rep(-2e7) return #('x'):rep(2e7)", "bytes"],
   ])("that would take everything is ended: %s", (source, what) => {
     expect(() => run(source)).toThrow(`the script ${what === "steps" ? "takes" : "makes"} more than`);
@@ -46,12 +51,13 @@ describe("a script", () => {
     }
   });
 
-  test.each(["table.move", "string.pack"])(
-    "has no %s, which Redis lacks, and which knows no limit",
-    (name) => {
-      expect(run(`return type(${name})`)).toBe("nil");
-    },
-  );
+  test.each([
+    ["table.move({ 1, 2, 3 }, 1, 3, 2)", [1, 1, 2, 3]],
+    ["table.move({ 1, 2 }, 1, 2, 2, { 9 })", [9, 1, 2]],
+    ["string.pack('>I2c3z', 0x4142, 'c', 'de')", "ABc\0\0de\0"],
+  ])("may use what Lua 5.3 adds: %s", (source, expected) => {
+    expect(run(`return ${source}`)).toEqual(expected);
+  });
 
   test("may answer with tables in tables", () => {
     expect(() => run("local t = 1 for _ = 1, 15 do t = { map = { a = t } } end return t")).not.toThrow();
