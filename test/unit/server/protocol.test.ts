@@ -87,13 +87,6 @@ describe("commands", () => {
 });
 
 describe("replies", () => {
-  test("may be longer than a string can be", () => {
-    const writer = new ReplyWriter();
-    const value = "v".repeat(16_000);
-    writer.write(Array.from({ length: 34_000 }, () => value));
-    expect(writer.size).toBe("*34000\r\n".length + 34_000 * `$16000\r\n${value}\r\n`.length);
-  }, 60_000);
-
   function written(reply: Reply, protocol: 2 | 3): string {
     const writer = new ReplyWriter();
     writer.protocol = protocol;

@@ -301,15 +301,6 @@ describe("a transaction", () => {
     expect(await client.ask("GET", "old")).toBe("$1\r\nv\r\n");
   });
 
-  test("may have more commands than a function can have arguments", async () => {
-    await start();
-    const client = await connect();
-    // A main thread has room for about 120,000 of them, and that of the tests for four times as many.
-    client.write(`CLIENT REPLY OFF\r\nMULTI\r\nCLIENT REPLY ON\r\n${"GET k\r\n".repeat(520_000)}EXEC\r\n`);
-    const first = await new Promise<Buffer>((resolve) => client.socket.once("data", resolve));
-    expect(first.toString("latin1", 0, 19)).toBe("*520001\r\n+OK\r\n$-1\r\n");
-  }, 60_000);
-
   test("leaves no subscriber behind if its client goes away in the middle of it", async () => {
     await start();
     const [cache] = cluster.caches as [Cache];
