@@ -120,7 +120,7 @@ const bitField: KeyCommand = {
     const ends = steps
       .filter(({ write }) => write !== undefined)
       .map(({ field }) => field.offset + field.bits);
-    const last = Math.max(0, ...ends) - 1;
+    const last = ends.reduce((most, end) => Math.max(most, end), 0) - 1;
     return (slot) => {
       const held = bytesOf(slot.text ?? "");
       if (last < 0) return steps.map((step) => run(held, step));

@@ -31,7 +31,9 @@ const OPERATIONS: Readonly<Record<string, Operation>> = {
 /** Byte by byte, with zeros behind the shorter ones. */
 function combine([first, ...others]: readonly Buffer[], operation: Operation): Buffer {
   const all = others.length === 0 && operation === OPERATIONS["NOT"] ? [Buffer.of()] : others;
-  const result = Buffer.alloc(Math.max(...[first as Buffer, ...all].map(({ length }) => length)));
+  const result = Buffer.alloc(
+    all.reduce((most, { length }) => Math.max(most, length), (first as Buffer).length),
+  );
   result.set(first as Buffer);
   for (const other of all) {
     for (const [at, byte] of result.entries()) result[at] = operation(byte, other[at] ?? 0);
