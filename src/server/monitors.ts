@@ -38,8 +38,15 @@ const HIDDEN = "(redacted)";
 function shown(words: readonly Text[]): readonly Text[] {
   const [name = ""] = words;
   if (optionOf(name) === "AUTH") return [name, ...words.slice(1).map(() => HIDDEN)];
-  const at = optionOf(name) === "HELLO" ? words.findIndex((word) => optionOf(word) === "AUTH") : -1;
-  return at < 0 ? words : words.map((word, place) => (place === at + 1 || place === at + 2 ? HIDDEN : word));
+  if (optionOf(name) !== "HELLO") return words;
+  const told = [...words];
+  for (let at = 1; at < told.length; at++) {
+    const option = optionOf(told[at] as Text);
+    if (option === "AUTH") told.fill(HIDDEN, at + 1, at + 3);
+    // The name may be "auth".
+    else if (option === "SETNAME") at++;
+  }
+  return told;
 }
 
 export function createMonitors(clock: Clock): Monitors {

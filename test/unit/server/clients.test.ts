@@ -106,6 +106,18 @@ test("a client that monitors the node sees what others ask, but no passwords", a
   expect(await monitor.ask("PING")).toBe("+PONG\r\n");
 });
 
+test.each([
+  ["HELLO 3 SETNAME auth AUTH default secret", '"SETNAME" "auth" "AUTH" "(redacted)" "(redacted)"'],
+  ["HELLO 3 AUTH default secret AUTH default secret", '"(redacted)" "AUTH" "(redacted)" "(redacted)"'],
+])("a client that monitors the node sees no password in %s", async (command, end) => {
+  const [monitor, other] = (await connect(2)) as [RawClient, RawClient];
+  await monitor.ask("MONITOR");
+  await other.ask(...command.split(" "));
+  const heard = await monitor.next();
+  expect(heard).toContain(end);
+  expect(heard).not.toContain("secret");
+});
+
 test("a client ends others by what they are, and not itself unless it says so", async () => {
   const [admin, subscriber, other] = (await connect(3)) as [RawClient, RawClient, RawClient];
   await subscriber.ask("SUBSCRIBE", "news");
