@@ -102,9 +102,14 @@ export function createMessages(nodes: Nodes): Messages {
 
   return {
     async publish(to, channel, message) {
-      const reached = askOthers(nodes, TOPICS[to], [encodeText(channel), encodeText(message)]);
-      const here = deliver(to, channel, message);
-      return (await reached).reduce<number>((sum, count) => sum + Number(count), here);
+      if (nodes.members().members.every(({ id }) => id === nodes.self)) return deliver(to, channel, message);
+      const body = [encodeText(channel), encodeText(message)];
+      // This node is asked like the others, so what is too long for them reaches nobody.
+      const [others, here] = await Promise.all([
+        askOthers(nodes, TOPICS[to], body),
+        nodes.ask(nodes.self, TOPICS[to], body),
+      ]);
+      return others.reduce<number>((sum, count) => sum + Number(count), Number(here));
     },
     subscribe(topic, client, name) {
       const key = keyOf(name);

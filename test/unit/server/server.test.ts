@@ -254,6 +254,15 @@ describe("messages", () => {
     expect(await other.ask("PUBLISH", "news", "1")).toBe(":1\r\n");
   });
 
+  test("that are refused as too long reach nobody", async () => {
+    await start(2, { limits: { valueBytesMax: 1000 } });
+    const [subscriber, publisher] = [await connect(), await connect()];
+    await subscriber.ask("SUBSCRIBE", "news");
+    expect(await publisher.ask("PUBLISH", "news", "x".repeat(1001))).toMatch(/^-ERR .*at most 1000/);
+    expect(await publisher.ask("PUBLISH", "news", "y")).toBe(":1\r\n");
+    expect(await subscriber.next()).toBe("*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$1\r\ny\r\n");
+  });
+
   test("of shards reach those who listen to shards, and nobody else", async () => {
     await start(3);
     const [one, other, publisher] = [await connect(0), await connect(2), await connect(1)];
