@@ -45,21 +45,19 @@ export function negated(value: bigint): bigint {
 const DECIMAL = /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,3}))?$/i;
 const HEXADECIMAL = /^([+-]?)(0x[\da-f]{1,16})$/i;
 const INFINITE = /^[+-]?inf(?:inity)?$/i;
-/** Further places are dropped. */
+/** Sums are rounded to so many places. */
 const PLACES_MAX = 17;
 
 /** The exact sum of two decimal numbers. @throws Failure */
 export function decimalSumOf(one: Text, other: Text): string {
   const [a, b] = [decimalOf(one), decimalOf(other)];
   if (a === null || b === null) throw new Failure("ERR increment would produce NaN or Infinity");
-  const places = Math.max(a.places, b.places);
+  const places = Math.max(a.places, b.places, PLACES_MAX);
   const sum = scaled(a, places) + scaled(b, places);
-  const digits = String(sum < 0n ? -sum : sum).padStart(places + 1, "0");
-  const whole = digits.slice(0, digits.length - places);
-  const fraction = digits
-    .slice(digits.length - places)
-    .slice(0, PLACES_MAX)
-    .replace(/0+$/, "");
+  const unit = powerOfTen(places - PLACES_MAX);
+  const digits = String(((sum < 0n ? -sum : sum) + unit / 2n) / unit).padStart(PLACES_MAX + 1, "0");
+  const whole = digits.slice(0, -PLACES_MAX);
+  const fraction = digits.slice(-PLACES_MAX).replace(/0+$/, "");
   const text = fraction === "" ? whole : `${whole}.${fraction}`;
   return sum < 0n && /[1-9]/.test(text) ? `-${text}` : text;
 }

@@ -154,3 +154,11 @@ test("decimal numbers are added exactly", () => {
   expect(decimalSumOf("-1.5", "1.5")).toBe("0");
   expect(decimalSumOf("3", "-0.05")).toBe("2.95");
 });
+
+test.each([
+  ["0.000000000000000019", "0.00000000000000002"],
+  ["-0.999999999999999999", "-1"],
+  ["-0.000000000000000001", "0"],
+])("a decimal sum is rounded to 17 places: %s", (addend, sum) => {
+  expect(decimalSumOf("0", addend)).toBe(sum);
+});
