@@ -194,6 +194,11 @@ for _, name in ipairs({ "find", "match", "gmatch" }) do
     return own(text, pattern, from, plain)
   end
 end
+-- In a replacement, Lua 5.1 lets any character follow a percent sign, also the zero at the end.
+local function unescaped(character)
+  if character == "" then return string.char(0) end
+  if character ~= "%" and not tonumber(character) then return character end
+end
 string.gsub = function(text, pattern, by, times)
   pattern = checked(tostring(text), pattern)
   local own = by
@@ -207,7 +212,7 @@ string.gsub = function(text, pattern, by, times)
   end
   if type(own) ~= "function" and type(own) ~= "table" then
     charge((#tostring(text) + 1) * #tostring(own))
-    by = own
+    by = type(own) == "string" and gsub(own, "%%(.?)", unescaped) or own
   end
   return gsub(text, pattern, by, times)
 end

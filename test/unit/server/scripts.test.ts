@@ -39,6 +39,14 @@ describe("a script", () => {
     expect(run(`return ${search}`, [text])).toBe(expected);
   });
 
+  test.each([
+    ["%-", "a-b"],
+    ["%%-%0%.", "a%- .b"],
+    ["%", "a\0b"],
+  ])("may escape any character in a replacement, as with Redis: %s", (by, expected) => {
+    expect(run("return (('a b'):gsub(' ', ARGV[1]))", [by])).toBe(expected);
+  });
+
   test("leaves nothing behind for its next run", () => {
     const script = compileScript("KEYS.seen = (KEYS.seen or 0) + 1 return KEYS.seen");
     expect([1, 2].map(() => script.run([], [], () => null))).toEqual([1, 1]);
