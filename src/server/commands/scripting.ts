@@ -9,6 +9,7 @@ import type { RunCommand, Script } from "../scripts/interpreter.ts";
 import { sha1 } from "../digests.ts";
 import { keyOf, optionOf, type Text, wordOf } from "../text.ts";
 import { change, planOf } from "./execute.ts";
+import { wrongArity } from "./failures.ts";
 import { hasArity, type KeyCommand } from "./key-command.ts";
 import { countOf } from "./numbers.ts";
 import type { PlainCommand, PlainCommands } from "./plain-command.ts";
@@ -22,13 +23,18 @@ export function createScripting(
   isCommand: (words: readonly Text[]) => boolean,
 ): PlainCommands {
   /**
-   * What a script can do: commands on its one key, and ask for the time.
+   * What a script can do: commands on its one key, PING, and ask for the time.
    *
    * @param isReader it may not change the key
    */
   function commandsOn(slot: Slot | null, key: string | null, nowMs: number, isReader: boolean): RunCommand {
     return (words) => {
-      if (optionOf(words[0] as Text) === "TIME") return timeReply(nowMs);
+      const name = optionOf(words[0] as Text);
+      if (name === "TIME") return timeReply(nowMs);
+      if (name === "PING") {
+        if (words.length > 2) throw wrongArity("ping");
+        return words[1] ?? { status: "PONG" };
+      }
       const command = keyCommandOf(words);
       if (command === null) throw unknownInScript(words[0] as Text, isCommand(words));
       if (!hasArity(words, command.arity)) {

@@ -370,6 +370,15 @@ test("a script that was loaded at one node can be called at any other, until it 
   expect(await one.ask("EVALSHA", name, "0")).toMatch(/^-NOSCRIPT/);
 });
 
+test("a script may call PING", async () => {
+  await start();
+  const client = await connect();
+  const source = "return { redis.call('PING'), redis.call('ping', 'a'), redis.pcall('PING', 'a', 'b') }";
+  expect(await client.ask("EVAL", source, "0")).toBe(
+    "*3\r\n+PONG\r\n$1\r\na\r\n-ERR wrong number of arguments for 'ping' command\r\n",
+  );
+});
+
 describe("commands on all keys", () => {
   test("concern the whole cluster, and one database", async () => {
     await start(3);
