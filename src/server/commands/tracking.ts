@@ -77,7 +77,7 @@ function prefixesOf(given: readonly Text[], had: readonly string[]): readonly st
     const provided = wanted.slice(at + 1).find((other) => overlap(prefix, other));
     if (provided !== undefined) refuse(prefix, "another provided", provided);
   }
-  if (wanted.length === 0) return had.length === 0 ? [""] : had;
+  if (wanted.length === 0) return had.includes("") ? had : ["", ...had];
   return [...had, ...wanted].sort();
 }
 
