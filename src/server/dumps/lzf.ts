@@ -19,7 +19,7 @@ export function unpackLzf(packed: Uint8Array, length: number): Buffer | null {
     const isLong = control >> 5 === 7;
     const count = (control >> 5) + (isLong ? (packed[at++] ?? 0) : 0) + 2;
     let from = end - ((control & 31) << 8) - (packed[at++] ?? 0) - 1;
-    if (from < 0 || end + count > length) return null;
+    if (at > packed.length || from < 0 || end + count > length) return null;
     // One by one: a piece may repeat itself.
     for (const stop = end + count; end < stop; end++) result[end] = result[from++] as number;
   }

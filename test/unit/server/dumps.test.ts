@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { unpackLzf } from "../../../src/server/dumps/lzf.ts";
 import { payloadOf, restoredFrom } from "../../../src/server/dumps/payload.ts";
 import { bytesOf, textOf } from "../../../src/server/text.ts";
 
@@ -17,6 +18,14 @@ test.each([
 
 test("a list of redis-server is refused as another type", () => {
   expect(restoredFrom(bytes("120102090900000001000101ff0a0010828f9209b3f446"))).toEqual({ problem: "type" });
+});
+
+test.each([
+  ["006120", 4],
+  ["0061e0", 10],
+  ["0061e001", 11],
+])("a packed text that ends within a repetition is refused: %s", (packed, length) => {
+  expect(unpackLzf(bytes(packed), length)).toBeNull();
 });
 
 describe("a payload", () => {
