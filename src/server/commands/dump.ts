@@ -14,7 +14,11 @@ const PROBLEMS: Readonly<Record<Extract<Restored, { problem: unknown }>["problem
 };
 
 /** How long a value was not used, and how often it was, means nothing here. */
-const HINTS: ReadonlySet<string> = new Set(["IDLETIME", "FREQ"]);
+const HINTS: ReadonlyMap<string, { readonly max: number; readonly rule: string; readonly other: string }> =
+  new Map([
+    ["IDLETIME", { max: Number.POSITIVE_INFINITY, rule: ">= 0", other: "FREQ" }],
+    ["FREQ", { max: 255, rule: ">= 0 and <= 255", other: "IDLETIME" }],
+  ]);
 
 const restore: KeyCommand = {
   arity: -4,
@@ -23,9 +27,13 @@ const restore: KeyCommand = {
     const flags = new Set<string>();
     for (let at = 0; at < options.length; at++) {
       const option = optionOf(options[at] as Text);
-      if (option === "REPLACE" || option === "ABSTTL") flags.add(option);
-      else if (HINTS.has(option) && at + 1 < options.length) countOf(options[++at] as Text);
-      else throw syntaxError();
+      const hint = HINTS.get(option);
+      if (hint !== undefined && at + 1 < options.length && !flags.has(hint.other)) {
+        const count = countOf(options[++at] as Text);
+        if (count < 0 || count > hint.max)
+          throw new Failure(`ERR Invalid ${option} value, must be ${hint.rule}`);
+      } else if (option !== "REPLACE" && option !== "ABSTTL") throw syntaxError();
+      flags.add(option);
     }
     return (slot) => {
       if (!slot.isEmpty && !flags.has("REPLACE")) {

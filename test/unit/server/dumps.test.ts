@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { DUMPS } from "../../../src/server/commands/dump.ts";
 import { unpackLzf } from "../../../src/server/dumps/lzf.ts";
 import { payloadOf, restoredFrom } from "../../../src/server/dumps/payload.ts";
 import { bytesOf, textOf } from "../../../src/server/text.ts";
@@ -49,4 +50,13 @@ describe("a payload", () => {
       expect(restoredFrom(changed)).toEqual({ problem: "checksum" });
     }
   });
+});
+
+test.each([
+  ["IDLETIME -1", "ERR Invalid IDLETIME value, must be >= 0"],
+  ["FREQ 256", "ERR Invalid FREQ value, must be >= 0 and <= 255"],
+  ["FREQ 1 IDLETIME 1", "ERR syntax error"],
+])("RESTORE refuses %s, as Redis does", (options, problem) => {
+  const words = ["RESTORE", "k", "0", payloadOf("v"), ...options.split(" ")];
+  expect(() => DUMPS["RESTORE"]?.plan(words, 0)).toThrow(problem);
 });
