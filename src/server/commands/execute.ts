@@ -25,7 +25,7 @@ export interface Planned {
 }
 
 /** How many keys of one command are under way at a time. */
-const CONCURRENCY = 64;
+export const CONCURRENCY = 64;
 
 const only = ([reply = null]: readonly Reply[]): Reply => reply;
 

@@ -12,7 +12,7 @@ import { COMBINED_VALUES } from "./combined-values.ts";
 import { CONFIGURATION } from "./configuration.ts";
 import { CONNECTION } from "./connection.ts";
 import { DUMPS } from "./dump.ts";
-import { runKeyCommand } from "./execute.ts";
+import { CONCURRENCY, runKeyCommand } from "./execute.ts";
 import { wrongArity } from "./failures.ts";
 import { INFO } from "./info.ts";
 import { hasArity } from "./key-command.ts";
@@ -169,7 +169,8 @@ export function createCommands(host: Host): Commands {
     },
     isRead: (words) => {
       const kind = commandOf(words)?.key?.kind;
-      return kind === "read" || kind === "time";
+      // Of more keys some are read later, and the next command would overtake them.
+      return (kind === "read" || kind === "time") && words.length - 1 <= CONCURRENCY;
     },
     isHeld({ transaction }, words) {
       const { kind } = host.pause;

@@ -96,6 +96,17 @@ describe("a connection", () => {
     }
   });
 
+  test("reads a key after the many keys that it has asked for before", async () => {
+    await start();
+    const client = await connect();
+    let reads = 0;
+    const get = (key: string): Promise<number> => Promise.resolve(key === "k" ? ++reads : 0);
+    Object.assign(cluster.caches[0] as Cache, { peek: () => undefined, get });
+    client.write(`MGET ${"other ".repeat(64)}k\r\nGET k\r\n`);
+    expect(await client.next()).toMatch(/\n1\r\n$/);
+    expect(await client.next()).toBe("$1\r\n2\r\n");
+  });
+
   test("that sends no protocol is told so, after what it had asked, and closed; others notice nothing", async () => {
     await start();
     const [bad, good] = [await connect(), await connect()];
