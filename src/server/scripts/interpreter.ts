@@ -1,6 +1,6 @@
 /**
- * Runs Lua scripts. Each has an interpreter of its own, in which it is compiled once; nothing that it does in one run is there in the
- * next. A run that takes too many steps, or makes too many bytes, is ended.
+ * Runs Lua scripts. Each has an interpreter of its own, in which it is compiled once; only what it changes in globals and libraries is there
+ * in its next run. A run that takes too many steps, or makes too many bytes, is ended.
  */
 import fengari, { type LuaState } from "fengari";
 import type { ProtocolVersion } from "../protocol/reply-writer.ts";
