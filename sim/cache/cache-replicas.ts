@@ -15,12 +15,18 @@ import type { ReplicaEntry } from "../contract/invariant.ts";
 /** The cache bears messages that take up to such a share of the grace, so the clocks of owners may end it so far apart. */
 const ENDING_SHARE = 1 / 8;
 
-/** @param forgetsEarly see `cache-settings.ts` */
+/** What decides when a record ends. */
+interface Ends {
+  readonly graceMs: number;
+  readonly clockSkewMs: number;
+  /** See `cache-settings.ts`. */
+  readonly forgetsEarly: boolean;
+}
+
 export function replicasOf(
   state: CacheState,
   nowMs: number,
-  graceMs: number,
-  forgetsEarly: boolean,
+  { graceMs, clockSkewMs, forgetsEarly }: Ends,
   fingerprintOf: (record: CacheRecord) => string,
   { decode }: Pick<Values, "decode">,
 ): ReplicaEntry[] {
@@ -36,7 +42,10 @@ export function replicasOf(
     if (named === null) continue;
     const value = record.value === null ? null : decode<string>(record.value);
     const entry = { key: named.key, fingerprint: fingerprintOf(record), value };
-    const isEnding = record.value === null && (forgetsEarly || isForgotten(record, endingMs, graceMs));
+    const isEnding =
+      record.value === null
+        ? forgetsEarly || isForgotten(record, endingMs, graceMs)
+        : !isLive(record, nowMs + clockSkewMs);
     entries.push(isEnding ? { ...entry, isEnding } : entry);
   }
   return entries.sort((a, b) => (a.key < b.key ? -1 : 1));

@@ -291,13 +291,12 @@ function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts): Syst
     ? (record: CacheRecord) => fingerprint(record, ttlMode)
     : ({ value }: CacheRecord) => String(value);
   const values = createValues(options.serializer, DEFAULT_LIMITS);
-  const isEarly = forgetsEarly(plan, policy);
+  const ends = { graceMs, clockSkewMs: plan.clockSkewMs ?? 0, forgetsEarly: forgetsEarly(plan, policy) };
   const keeping = keepingOf(plan, policy);
   const contents: Contents = {
     // Not every policy can change its members.
     members: (cache) => (policy.hasFixedOwners ? knownMembers(cache) : null),
-    replicas: (cache) =>
-      replicasOf(cache.getStateSnapshot(), ttl.nowMs(), graceMs, isEarly, fingerprintOf, values),
+    replicas: (cache) => replicasOf(cache.getStateSnapshot(), ttl.nowMs(), ends, fingerprintOf, values),
     changes,
     gauges(cache) {
       const stats = cache.getStats();
