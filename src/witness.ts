@@ -70,8 +70,8 @@ export interface Insight {
   readonly nearCopyOf?: (key: string) => BackedCopy | undefined;
   /** What it would tell a peer of a key that the peer has a near copy of. Null if it has not heard of near copies there. */
   readonly watchOf?: (peer: string, key: string) => ToldWatch | null;
-  /** Until when it relies on a lock, by its monotonic clock. Null if it has not got the lock. */
-  readonly lockedUntilMsOf?: (key: string) => number | null;
+  /** The lock that it holds, and until when it relies on it, by its monotonic clock. Null if it has not got the lock. */
+  readonly heldLockOf?: (key: string) => { readonly token: number; readonly heldUntilMs: number } | null;
 }
 
 /** Where a node stands among the members. */

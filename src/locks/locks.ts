@@ -57,7 +57,7 @@ export function createLocks(
   const held = new Set<HeldLock>();
   node.hooks.holds?.("locks", () => held.size);
   node.hooks.witness?.meet({
-    lockedUntilMsOf: (key) => [...held].find((lock) => lockKeyOf(lock.key) === key)?.heldUntilMs ?? null,
+    heldLockOf: (key) => [...held].find((lock) => lockKeyOf(lock.key) === key) ?? null,
   });
   let hasEnded = false;
   operations.onEnd(() => {
@@ -96,8 +96,8 @@ export function createLocks(
     const sinceMs = clock.now().monoMs;
     // However short values may live: with less, it would matter what wall clocks show.
     const keptMs = Math.max(KEPT_MS, 2 * ttlMs);
-    const put = (token: number, renewals: number) => {
-      return { value: writeLock({ token, ttlMs, renewals }), ttlMs: keptMs, keepsEnd: false };
+    const put = (token: number, renewal: number) => {
+      return { value: writeLock({ token, ttlMs, renewals: renewal }), ttlMs: keptMs, keepsEnd: false };
     };
     const token = await change<number | null>(key, deadlineMs, (text, counter) =>
       text === null || seen.isOver(key, text) ? { ...put(counter, 0), result: counter } : leave(null),
@@ -105,6 +105,7 @@ export function createLocks(
     if (token === null) return null;
     // Nobody would renew it, or tell its holder that it is lost.
     if (hasEnded) throw new StoppedError();
+    let renewals = 0;
     const lock = new HeldLock({
       // A process that has nothing else to do may end, and leave the lock to others.
       clock: inBackground(clock),
@@ -112,13 +113,15 @@ export function createLocks(
       token,
       heldMs: ttlMs * slowestRate(clockDriftPpm),
       sinceMs,
-      renew: (leftMs) =>
-        change<boolean>(key, Math.min(deadlineMs, leftMs), (text) => {
-          const present = text === null ? null : readLock(text);
-          return present?.token === token
-            ? { ...put(token, present.renewals + 1), result: true }
-            : leave(false);
-        }),
+      renew(leftMs) {
+        // Also those that failed count. Others may have seen their text, and would count the time of the same text from then.
+        const renewal = ++renewals;
+        return change<boolean>(key, Math.min(deadlineMs, leftMs), (text) =>
+          text !== null && readLock(text).token === token
+            ? { ...put(token, renewal), result: true }
+            : leave(false),
+        );
+      },
       release: () =>
         change<void>(key, deadlineMs, (text) => {
           const isOurs = text !== null && readLock(text).token === token;

@@ -42,7 +42,7 @@ export interface ClusterView {
     string,
     { readonly incarnation: number; readonly request: number; readonly isTold: boolean }
   >;
-  /** By key: a lock as its owners keep it, and when the first of them did. */
+  /** By token and key: a lock as its owners keep it, and when the first of them did. Some were only proposed. */
   readonly locks: Map<string, { readonly text: string; readonly atUs: number }>;
   /** Each text of a lock that any owner has held, with its key. */
   readonly heldLocks: Set<string>;

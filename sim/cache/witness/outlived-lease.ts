@@ -24,7 +24,6 @@ export function outlivedLease(
   nowUs: number,
   { staleMsMax, drift }: LeaseLimits,
 ): string | null {
-  const lock = view.locks.get(key);
   const newest = view.confirmed.get(key);
   /** How long after a moment of the run the node still relies on it, at least. */
   const lasts = ({ clock }: SeenNode, untilMs: number, sinceUs: number): number => {
@@ -42,10 +41,11 @@ export function outlivedLease(
     if (isReplaced && lasts(node, copy.untilMs, newest.atUs) > staleMsMax) {
       return `${node.id} may serve its near copy of "${key}" longer than ${staleMsMax} ms after the value was replaced`;
     }
-    const lockedUntilMs = ask(node, ({ lockedUntilMsOf }) => lockedUntilMsOf?.(key));
-    if (lockedUntilMs === null || lock === undefined) continue;
+    const held = ask(node, ({ heldLockOf }) => heldLockOf?.(key));
+    const lock = held === null ? undefined : view.locks.get(`${held.token} ${key}`);
+    if (held === null || lock === undefined) continue;
     const { ttlMs } = readLock(lock.text);
-    if (lasts(node, lockedUntilMs, lock.atUs) > HELD * ttlMs) {
+    if (lasts(node, held.heldUntilMs, lock.atUs) > HELD * ttlMs) {
       return `${node.id} relies on a lock of ${ttlMs} ms for more than nine tenths of that after it was renewed`;
     }
   }

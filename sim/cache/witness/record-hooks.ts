@@ -1,6 +1,6 @@
 /** The hooks of a witness that follow which records a node holds, and how it gets them from its peers. */
 import { type CacheRecord, DEFAULT_TIMING } from "../../../src/index.ts";
-import { isLockKey } from "../../../src/locks/lock-record.ts";
+import { isLockKey, readLock } from "../../../src/locks/lock-record.ts";
 import type { Witness } from "../../../src/witness.ts";
 import type { Plan } from "../../contract/plan.ts";
 import type { MachineEnv } from "../../world/machines/machine-env.ts";
@@ -39,7 +39,7 @@ export function recordHooks(watched: Watched): Pick<Witness, "changed" | "compar
     // An owner that was away may store what others have replaced long ago.
     if (view.heldLocks.has(`${value} ${key}`)) return;
     view.heldLocks.add(`${value} ${key}`);
-    view.locks.set(key, { text: value, atUs: machine.trueUs() });
+    view.locks.set(`${readLock(value).token} ${key}`, { text: value, atUs: machine.trueUs() });
     tell(endsTooSoon(record, nowMs()));
   }
 

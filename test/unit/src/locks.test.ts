@@ -4,12 +4,14 @@ import {
   type Cache,
   createCache,
   createPlacement,
+  IndeterminateError,
   type Lock,
   NotSupportedError,
   policyNamed,
 } from "../../../src/index.ts";
-import { lockKeyOf, writeLock } from "../../../src/locks/lock-record.ts";
+import { lockKeyOf, readLock, writeLock } from "../../../src/locks/lock-record.ts";
 import { createSeenLocks } from "../../../src/locks/seen-locks.ts";
+import { paxos } from "../../../src/policies/paxos.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
 
 const TTL_MS = 1000;
@@ -43,6 +45,31 @@ describe("a lock", () => {
     const second = (await waiting) as Lock;
     expect(second.token).toBeGreaterThan(first.token);
     expect([first.isHeld(), first.signal.aborted, second.isHeld()]).toEqual([false, true, true]);
+  });
+
+  test("is never renewed with the text of a renewal that failed, which others may have seen", async () => {
+    const texts: string[] = [];
+    const create: typeof paxos.create = (kit) => {
+      const node = paxos.create(kit);
+      const update: typeof node.update = async (operation, decide) => {
+        // The first renewal reaches no majority.
+        if (texts.length === 1) {
+          texts.push(decide(texts[0] ?? null, 0, TTL_MS, null).value as string);
+          throw new IndeterminateError("no answer", null);
+        }
+        return (node.update as NonNullable<typeof update>)(operation, (...found) => {
+          const change = decide(...found);
+          texts.push(change.value as string);
+          return change;
+        });
+      };
+      return { ...node, update };
+    };
+    start({ policy: { ...paxos, create } });
+    const lock = (await lockAt("n1")) as Lock;
+    await cluster.pass(TTL_MS / 2);
+    expect(lock.isHeld()).toBe(true);
+    expect(texts.map((text) => readLock(text).renewals)).toEqual([0, 1, 2]);
   });
 
   test("is lost by who cannot renew it, before anybody else has it", async () => {
