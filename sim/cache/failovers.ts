@@ -65,7 +65,10 @@ export function watchFailovers(
     if (isAgain(`${type} ${place}`)) {
       return `${id} counted one failover twice: that of "${key}" to epoch ${epoch}`;
     }
-    const held = stateOf()?.records.get(key)?.version ?? null;
+    const state = stateOf();
+    // A node may lead before its program has got it, and nobody sees its records until then.
+    if (state === undefined) return null;
+    const held = state.records.get(key)?.version ?? null;
     if (type === "cache.failover.completed") {
       const before = takeovers.get(place);
       takeovers.set(place, { node: id, base: held });

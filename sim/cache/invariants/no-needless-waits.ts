@@ -46,18 +46,20 @@ export const noNeedlessWaits: Invariant = {
   },
 };
 
-/** The changes of a key that was changed last through the same machine. Reads may come in between. */
+/** The changes of a key that was changed last through the same machine, and no other at that time. Reads may come in between. */
 function followingOwn(history: RunRecord["history"]): ReadonlySet<string> {
   const following = new Set<string>();
-  const last = new Map<string, Operation>();
+  const last = new Map<string, { readonly before: Operation; readonly overlapping: readonly Operation[] }>();
   for (const operation of history.toSorted(compareByTime)) {
-    const { id, key, kind, machine } = operation;
+    const { id, key, kind, machine, callUs } = operation;
     if (kind === "get") continue;
-    const before = last.get(key);
-    if (isChange(operation) && before !== undefined && isChange(before) && before.machine === machine) {
-      following.add(id);
-    }
-    last.set(key, operation);
+    const known = last.get(key);
+    const latest = known === undefined ? [] : [known.before, ...known.overlapping];
+    const isOwn =
+      known !== undefined && isChange(known.before) && latest.every((other) => other.machine === machine);
+    if (isOwn && isChange(operation)) following.add(id);
+    const overlapping = latest.filter(({ returnUs }) => returnUs > callUs && Number.isFinite(returnUs));
+    last.set(key, { before: operation, overlapping });
   }
   return following;
 }
