@@ -57,6 +57,9 @@ import { checkKeptPromises } from "../../../sim/cache/errands/edges/kept-promise
 import { checkForgottenChange } from "../../../sim/cache/errands/edges/forgotten-changes.ts";
 import { checkUnreadableValue } from "../../../sim/cache/errands/edges/unreadable-values.ts";
 import { checkLateHits, checkUsualDeadlines } from "../../../sim/cache/errands/edges/slow-answers.ts";
+import { checkGoneOwners } from "../../../sim/cache/errands/edges/gone-owners.ts";
+import { checkDriftingEnds } from "../../../sim/cache/errands/edges/drifting-ends.ts";
+import { checkMissedWrites } from "../../../sim/cache/errands/edges/missed-writes.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -205,6 +208,19 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
     (cache) => ({ deleteTag: (tag) => cache.deleteTag(tag, { deadlineMs: 100 }) }),
     "and took 100 ms",
   ],
+  [
+    checkGoneOwners,
+    (cache) => ({
+      lookupOrLoad: (key, loader, options) =>
+        cache
+          .get(key, { deadlineMs: 100 })
+          .catch(() => {})
+          .then(() => cache.lookupOrLoad(key, loader, options)),
+    }),
+    "and a load took",
+  ],
+  [checkDriftingEnds, () => ({ remainingMs: async () => 500_000 }), "on a clock that may be slow"],
+  [checkMissedWrites, findsAlways("old"), 'a read found "old"'],
 ];
 
 for (const [check, lie, problem] of LIES) {

@@ -4,6 +4,7 @@ import type { Pick } from "../drawn-messages.ts";
 import { checkDroppedCopies, checkSplitOwners } from "./backed-copies.ts";
 import { checkBusyBarriers } from "./busy-barriers.ts";
 import { checkCrampedComparison, checkCrampedHandover } from "./cramped-replicas.ts";
+import { checkDriftingEnds } from "./drifting-ends.ts";
 import { checkAwaitedVote, checkRareWrite, checkSilentOfFive } from "./empty-voters.ts";
 import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "./ended-generations.ts";
 import { checkSums } from "./exact-sums.ts";
@@ -14,12 +15,14 @@ import { checkFollowedOutages } from "./followed-outages.ts";
 import { checkFollowedRestart } from "./followed-restarts.ts";
 import { checkForgottenChange } from "./forgotten-changes.ts";
 import { checkForgottenKeys } from "./forgotten-keys.ts";
+import { checkGoneOwners } from "./gone-owners.ts";
 import { checkKeptPromises } from "./kept-promises.ts";
 import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
 import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "./late-generations.ts";
 import { checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
 import { checkLineCosts, checkLoadLines } from "./load-lines.ts";
 import { checkRefusedRecords, checkSlowRounds } from "./made-room.ts";
+import { checkMissedWrites } from "./missed-writes.ts";
 import { checkLoneMember, checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
 import {
   checkDeletedLeftovers,
@@ -121,6 +124,9 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkUsualDeadlines,
   checkUsualDeadlines,
   checkSettledOrder,
+  checkGoneOwners,
+  checkDriftingEnds,
+  checkMissedWrites,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */

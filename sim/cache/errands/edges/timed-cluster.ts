@@ -7,6 +7,7 @@ import type { Transport } from "../../../../src/transport/transport.ts";
 import { failedByItself } from "../../witness/failed-process.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { MemoryDisk } from "../memory-disk.ts";
+import { aheadOf } from "../slow-nodes.ts";
 import { createOwnTime, type OwnTime } from "./own-time.ts";
 
 export const POLICIES: readonly string[] = ["abd", "quorum", "paxos", "async-primary"];
@@ -30,6 +31,8 @@ export interface TimedOptions extends Omit<CacheSetup, "transport" | "clock" | "
   readonly syncMs?: number | undefined;
   /** The limits of single nodes, in place of the usual ones. */
   readonly limitsOf?: Readonly<Record<string, CacheSetup["limits"]>>;
+  /** By how much the wall clocks of single nodes are ahead. */
+  readonly aheadMs?: Readonly<Record<string, number>>;
   /** How a node is connected, where that is not as usual. */
   readonly connect?: (transport: Transport, clock: Clock) => Transport;
 }
@@ -49,7 +52,7 @@ export async function inTimedCluster(
   options: TimedOptions,
   work: (cluster: TimedCluster) => Promise<string | null | void>,
 ): Promise<string | null> {
-  const { nodes = NODES, syncMs, limitsOf, connect = (transport) => transport, ...setup } = options;
+  const { nodes = NODES, syncMs, limitsOf, aheadMs, connect = (transport) => transport, ...setup } = options;
   const time = createOwnTime();
   const { clock, pass, stir, drive } = time;
   const network = createInMemoryNetwork({ nodes });
@@ -70,7 +73,7 @@ export async function inTimedCluster(
       ...(disk !== null && { durability: "journal", disk }),
       start,
       transport: connect({ ...plain, send }, clock),
-      clock,
+      clock: aheadMs === undefined ? clock : aheadOf(clock, aheadMs[node] ?? 0),
       random: () => pick(PARTS) / PARTS,
     });
     cache.subscribe((event) => void (crash ??= failedByItself(event)));
