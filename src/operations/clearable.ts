@@ -33,6 +33,7 @@ import {
   type ManyWrites,
 } from "./many.ts";
 import type { ManyLoader, ManyLoadOptions, ManyLoads } from "./many-loads.ts";
+import type { OnFound, Reads } from "./reads.ts";
 import { endOf, type Loaded, type Lookup } from "./results.ts";
 
 export interface Clearable extends KeyedOperations {
@@ -57,7 +58,7 @@ interface View {
   readonly generation: Version | null;
   readonly keyed: KeyedOperations;
   /** The same for what may begin again, and so is counted when it is over. */
-  readonly uncounted: KeyedOperations;
+  readonly uncounted: Reads;
 }
 
 const UNCOUNTED: CountEnd = () => {};
@@ -85,7 +86,7 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
 
   function viewOf(generation: Version | null): View {
     const text = generation === null ? "" : formatVersion(generation);
-    let uncounted: KeyedOperations | null = null;
+    let uncounted: Reads | null = null;
     return {
       generation,
       keyed: keyedOf(text),
@@ -95,7 +96,7 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
     };
   }
 
-  function keyedOf(generation: string, countEnd = count): KeyedOperations {
+  function keyedOf(generation: string, countEnd = count): Reads & KeyedOperations {
     const prefix = prefixOf(name, generation);
     const own = createKeyedOperations(parts, prefix, countEnd, prefixOf(name, ""));
     return generation === "" ? own : withGeneration(own, generation);
@@ -141,17 +142,23 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
   /**
    * @param work gets the options for the time that is left
    * @param onUnknown what becomes of it when the present generation cannot be found out
+   * @param aged the result after it has waited so long for that answer
    */
   async function inPresent<A, Options extends OperationOptions>(
     options: Options | undefined,
-    work: (keyed: KeyedOperations, options: Options | undefined) => Promise<A>,
+    work: (reads: Reads, options: Options | undefined, onFound?: OnFound) => Promise<A>,
     onUnknown: (error: UnavailableError, attempt: Promise<A>) => Promise<A>,
+    aged: (result: A, waitedMs: number) => A = (result) => result,
   ): Promise<A> {
     const untilMs = clock.now().monoMs + (options?.deadlineMs ?? usualMs);
     let left = options;
     for (;;) {
       const tried = latest();
-      const attempt = work(tried.uncounted, left);
+      const found = { atMs: Number.POSITIVE_INFINITY, remainingMs: 0 };
+      const attempt = work(tried.uncounted, left, (remainingMs) => {
+        found.atMs = clock.now().monoMs;
+        found.remainingMs = remainingMs;
+      });
       // What cannot be is refused before anything is asked. Of the rest somebody hears below, or nobody has to.
       await Promise.race([attempt, Promise.resolve()]);
       attempt.catch(() => {});
@@ -162,10 +169,14 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
         if (error instanceof UnavailableError) return onUnknown(error, attempt);
         throw error;
       }
-      if (now === tried) return attempt;
+      const waitedMs = clock.now().monoMs - found.atMs;
+      if (now === tried && waitedMs <= 0) return attempt;
+      if (now === tried && waitedMs < found.remainingMs) return aged(await attempt, waitedMs);
       const deadlineMs = Math.floor(untilMs - clock.now().monoMs);
       if (deadlineMs < 1) return onUnknown(new UnavailableError(TOO_LATE), attempt);
       left = { ...(options as Options), deadlineMs };
+      // The value has ended meanwhile. That is no miss: it may have been replaced before.
+      if (now === tried) return work(tried.uncounted, left);
     }
   }
 
@@ -229,7 +240,7 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
       if (mayBeOutdated()) return latest().keyed.lookup<T>(key, options);
       const found = await inPresent(
         options,
-        (view, left) => view.lookup<T>(key, left),
+        (view, left, onFound) => view.lookup<T>(key, left, onFound),
         async (error): Promise<Lookup<T>> => ({ status: "unavailable", error }),
       );
       count(endOf(found.status));
@@ -244,13 +255,23 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
 
     read: <T>(key: string, options?: OperationOptions) =>
       counted(
-        inPresent(options, (view, left) => view.read<T>(key, left), refuse),
+        inPresent(
+          options,
+          (view, left, onFound) => view.read<T>(key, left, onFound),
+          refuse,
+          (entry, waitedMs) => ({ ...entry, remainingMs: entry.remainingMs - waitedMs }),
+        ),
         ({ value }) => value !== undefined,
       ),
 
     remainingMs: (key, options) =>
       counted(
-        inPresent(options, (view, left) => view.remainingMs(key, left), refuse),
+        inPresent(
+          options,
+          (view, left, onFound) => view.remainingMs(key, left, onFound),
+          refuse,
+          (remainingMs, waitedMs) => remainingMs && remainingMs - waitedMs,
+        ),
         (remainingMs) => remainingMs !== undefined,
       ),
 

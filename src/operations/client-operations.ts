@@ -72,6 +72,8 @@ export interface ClientOperations {
   look(operation: PendingOperation): Promise<Found | null>;
   /** The near copy, if there is one that may be served. Counted, and nothing else: it is no operation. */
   readNear<T>(key: string): Hit<T> | undefined;
+  /** For how long the near copy may still be served. */
+  nearRemainingMs(key: string): number;
   /** The value of a key that no other node owns, if there is one. Counted, and nothing else, as near copies are. */
   readAlone<T>(key: string): Hit<T> | undefined;
   /** A key is being written through this node, or was. */
@@ -301,6 +303,8 @@ export function createClientOperations(
     },
 
     readNear: (key) => near?.read(key),
+
+    nearRemainingMs: (key) => (near?.peek(key)?.untilMs ?? 0) - clock.now().monoMs,
 
     readAlone<T>(key: string): Hit<T> | undefined {
       const found = policy.alone?.peek(key) ?? null;

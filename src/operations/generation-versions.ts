@@ -3,13 +3,14 @@ import type { LoadOptions } from "./load-options.ts";
 import type { Loader } from "./load-request.ts";
 import type { ManyOptions } from "./many.ts";
 import type { ManyLoader, ManyLoadOptions } from "./many-loads.ts";
+import type { OnFound, Reads } from "./reads.ts";
 import type { Entry, EntryChange } from "./updates.ts";
 
 /**
  * The keys of one generation of a namespace, whose versions end with the generation. Some policies count the writes of each
  * key, so a key of the next generation gets the same versions again. A compare-and-set must not take one for the other.
  */
-export function withGeneration(keyed: KeyedOperations, generation: string): KeyedOperations {
+export function withGeneration(keyed: Reads & KeyedOperations, generation: string): Reads & KeyedOperations {
   const ending = `/${generation}`;
 
   function name<Result extends object>(result: Result): Result {
@@ -33,8 +34,10 @@ export function withGeneration(keyed: KeyedOperations, generation: string): Keye
       const found = keyed.peek<T>(key);
       return found && name(found);
     },
-    lookup: async <T>(key: string, options?: OperationOptions) => name(await keyed.lookup<T>(key, options)),
-    read: async <T>(key: string, options?: OperationOptions) => name(await keyed.read<T>(key, options)),
+    lookup: async <T>(key: string, options?: OperationOptions, onFound?: OnFound) =>
+      name(await keyed.lookup<T>(key, options, onFound)),
+    read: async <T>(key: string, options?: OperationOptions, onFound?: OnFound) =>
+      name(await keyed.read<T>(key, options, onFound)),
     lookupOrLoad: async <T>(key: string, loader: Loader<T>, options?: LoadOptions<T>) =>
       name(await keyed.lookupOrLoad<T>(key, loader, options)),
     getMany: async <T>(keys: Iterable<string>, options?: ManyOptions) =>

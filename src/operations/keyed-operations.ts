@@ -20,7 +20,7 @@ import {
   type ManyWrites,
   setMany,
 } from "./many.ts";
-import { createReads } from "./reads.ts";
+import { createReads, type Reads } from "./reads.ts";
 import type { Hit, Loaded, Lookup, Swap } from "./results.ts";
 import { createUpdates, type Entry, type EntryChange } from "./updates.ts";
 import { createWrites } from "./writes.ts";
@@ -184,7 +184,7 @@ export function createKeyedOperations(
   prefix: string,
   count: CountEnd,
   lasting = prefix,
-): KeyedOperations {
+): Reads & KeyedOperations {
   const { clock, loading, ownersOf } = parts;
   const calls = createKeyCalls(parts, prefix, count, lasting);
   const reads = createReads(parts, calls, prefix);

@@ -3,10 +3,18 @@ import { NotSupportedError } from "../errors.ts";
 import type { KeyCalls } from "./key-calls.ts";
 import { RESERVED } from "../local/key-names.ts";
 import type { KeyedOperations, KeyedParts, OperationOptions } from "./keyed-operations.ts";
+import type { PendingOperation } from "./operations.ts";
 import { endOf, type Hit, type Lookup } from "./results.ts";
 import type { Entry } from "./updates.ts";
 
-export type Reads = Pick<KeyedOperations, "peek" | "lookup" | "get" | "read" | "remainingMs">;
+/** Hears for how long a value that was just found may be served. It is for callers who wait for something else before they answer. */
+export type OnFound = (remainingMs: number) => void;
+
+export interface Reads extends Pick<KeyedOperations, "peek" | "get"> {
+  lookup<T>(key: string, options?: OperationOptions, onFound?: OnFound): Promise<Lookup<T>>;
+  read<T>(key: string, options?: OperationOptions, onFound?: OnFound): Promise<Entry<T | undefined>>;
+  remainingMs(key: string, options?: OperationOptions, onFound?: OnFound): Promise<number | undefined>;
+}
 
 const RESERVED_CODE = RESERVED.charCodeAt(0);
 
@@ -25,6 +33,11 @@ export function createReads(
     return hit;
   }
 
+  function end({ remainingMs }: PendingOperation, { status }: Lookup<unknown>, onFound?: OnFound): void {
+    count(endOf(status));
+    if (status === "hit") onFound?.(remainingMs ?? Number.POSITIVE_INFINITY);
+  }
+
   const reads: Reads = {
     peek<T>(key: string): Hit<T> | undefined {
       // What there is a copy of had a key that was checked; for the rest there is time to say what is wrong.
@@ -35,14 +48,17 @@ export function createReads(
       return hit;
     },
 
-    async lookup<T>(key: string, options?: OperationOptions): Promise<Lookup<T>> {
+    async lookup<T>(key: string, options?: OperationOptions, onFound?: OnFound): Promise<Lookup<T>> {
       const { deadlineMs = timing.deadlineMs } = options ?? {};
       const full = check(key, options, deadlineMs);
       const copy = near<T>(full);
-      if (copy !== undefined) return copy;
+      if (copy !== undefined) {
+        onFound?.(client.nearRemainingMs(full));
+        return copy;
+      }
       const operation = client.begin("get", full, deadlineMs);
       const found = await client.read<T>(operation, false);
-      count(endOf(found.status));
+      end(operation, found, onFound);
       return found;
     },
 
@@ -52,11 +68,11 @@ export function createReads(
       return result.status === "hit" ? result.value : undefined;
     },
 
-    async read<T>(key: string, options?: OperationOptions): Promise<Entry<T | undefined>> {
+    async read<T>(key: string, options?: OperationOptions, onFound?: OnFound): Promise<Entry<T | undefined>> {
       const { deadlineMs = timing.deadlineMs } = options ?? {};
       const operation = client.begin("get", check(key, options, deadlineMs), deadlineMs);
       const found = await client.read<T>(operation, false);
-      count(endOf(found.status));
+      end(operation, found, onFound);
       if (found.status === "unavailable") throw found.error;
       if (found.status === "hit") {
         const { value, version } = found;
@@ -66,7 +82,7 @@ export function createReads(
       return { value: undefined, version: null, remainingMs: 0 };
     },
 
-    async remainingMs(key, options) {
+    async remainingMs(key, options, onFound) {
       const { deadlineMs = timing.deadlineMs } = options ?? {};
       const full = check(key, options, deadlineMs, () => {
         if (policy.fill !== undefined) return;
@@ -74,7 +90,7 @@ export function createReads(
       });
       const operation = client.begin("get", full, deadlineMs);
       const found = await client.read(operation, false);
-      count(endOf(found.status));
+      end(operation, found, onFound);
       if (found.status === "unavailable") throw found.error;
       return found.status === "hit" ? (operation.remainingMs ?? undefined) : undefined;
     },

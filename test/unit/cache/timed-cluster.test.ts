@@ -200,7 +200,18 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkLoneMember, findsAlways(undefined), "before the keys had moved"],
   [
     checkLateHits,
-    (cache) => ({ remainingMs: async (key) => ((await cache.remainingMs(key)) ?? 0) - 50 }),
+    (cache) => ({ remainingMs: async (key) => ((await cache.remainingMs(key)) ?? 0) + 50 }),
+    "and remainingMs said",
+  ],
+  [
+    checkLateHits,
+    (cache) => ({
+      get: (key) =>
+        cache
+          .get("other")
+          .then(() => cache.get(key))
+          .then(() => 1 as never),
+    }),
     "after its end",
   ],
   [

@@ -21,6 +21,41 @@ function start(options: Partial<CacheOptions> = {}, latencyMs = 0) {
   return cluster.names.map((name) => cluster.node(name).namespace("users"));
 }
 
+describe("a read that waits to hear whether its namespace was cleared", () => {
+  const WAIT_MS = 200;
+
+  async function startSlow(ttlMs: number) {
+    const codec = createCodec({ frameBytesMax: 65_536 });
+    const create = ({ transport, ...options }: CacheSetup) => {
+      const plain = transport as Transport;
+      const send: Transport["send"] = (to, frame) => {
+        const message = codec.decode(frame);
+        if (message.type !== "read" || message.key !== generationKeyOf("users")) plain.send(to, frame);
+        else void cluster.clock.sleep(WAIT_MS as never).then(() => plain.send(to, frame));
+      };
+      return createCache({ ...options, transport: { ...plain, send } });
+    };
+    cluster = createCluster(3, { create });
+    const users = cluster.node("n1").namespace("users");
+    await cluster.await(users.set("a", 1, ttlMs));
+    return users;
+  }
+
+  test("gives no value that has ended meanwhile", async () => {
+    const users = await startSlow(WAIT_MS / 2);
+    const found = await cluster.await(Promise.all([users.get("a"), users.read("a"), users.remainingMs("a")]));
+    expect(found).toEqual([undefined, { value: undefined, version: null, remainingMs: 0 }, undefined]);
+  });
+
+  test("takes the wait off the time that is left", async () => {
+    const users = await startSlow(5000);
+    const [{ expireAtMs = 0 } = {}] = cluster.node("n1").getStateSnapshot().records.values();
+    const leftMs = expireAtMs - cluster.clock.now().wallMs - WAIT_MS;
+    const [entry, remainingMs] = await cluster.await(Promise.all([users.read("a"), users.remainingMs("a")]));
+    expect([entry.remainingMs, remainingMs]).toEqual([leftMs, leftMs]);
+  });
+});
+
 describe("clearing a namespace", () => {
   test.each(["abd", "quorum", "async-primary"])(
     "deletes its keys for all nodes, and no others, with %s",

@@ -8,6 +8,7 @@ import { createLinks } from "./watched-links.ts";
 
 const ONE_WAY_MS = 5;
 const DEADLINE_MS = 60;
+const SHORT_MS = 400;
 const TAGS = ["tag"];
 
 /** None has options, so each has the deadline of its node. */
@@ -41,6 +42,14 @@ function contentsOf(caches: readonly Cache[]): string[] {
   );
 }
 
+/** When the last copy of the value ends. Both clocks of all nodes show the same here. */
+function latestEndOf(caches: readonly Cache[], key: string): number {
+  const records = caches.flatMap((cache) => [...cache.getStateSnapshot().records.values()]);
+  return Math.max(
+    ...records.filter((record) => record.key.endsWith(key)).map(({ expireAtMs }) => expireAtMs),
+  );
+}
+
 /** The network loses everything from some step of a call on. Returns what is wrong, or null. */
 export function checkUsualDeadlines(pick: Pick): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);
@@ -69,6 +78,9 @@ export function checkUsualDeadlines(pick: Pick): Promise<string | null> {
 /** A value ends during some step of a read. Returns what is wrong, or null. */
 export function checkLateHits(pick: Pick): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);
+  // The owners of a key may answer before those of its namespace or its tag.
+  const slow = shuffled(pick, FIVE).slice(0, oneOf(pick, [0, 2, 3]));
+  links.delayOf = (from) => (slow.includes(from) ? 3 * ONE_WAY_MS : ONE_WAY_MS);
   const ttlMode = oneOf(pick, ["absolute", "relative"] as const);
   const options = {
     policy: oneOf(pick, POLICIES),
@@ -79,12 +91,16 @@ export function checkLateHits(pick: Pick): Promise<string | null> {
   };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
     async function readAtEnd(key: string): Promise<void> {
-      const [[name, read], isNamed] = [oneOf(pick, Object.entries(READS)), pick(3) === 0];
+      const [[name, read], isNamed] = [oneOf(pick, Object.entries(READS)), pick(2) === 0];
       const part = partOf(oneOf(pick, caches), isNamed);
-      await part.set(key, 1, 200, { tags: oneOf(pick, [[], [], TAGS]) });
-      const leftMs = (await part.remainingMs(key)) ?? 0;
-      const endMs = clock.now().monoMs + leftMs;
-      await pass(Math.floor(leftMs) - 1 - pick(4 * ONE_WAY_MS));
+      await part.set(key, 1, SHORT_MS, { tags: oneOf(pick, [[], [], TAGS]) });
+      const heldMs = latestEndOf(caches, key);
+      // With relative times, copies end early by how long a message may have taken, and a later copy may end later.
+      const endMs = ttlMode === "relative" ? clock.now().monoMs + SHORT_MS : heldMs;
+      const toldMs = (await part.remainingMs(key)) ?? 0;
+      const leftMs = endMs - clock.now().monoMs;
+      must(toldMs <= leftMs, `a value had ${leftMs} ms left, and remainingMs said ${toldMs} ms`);
+      await pass(Math.floor(heldMs - clock.now().monoMs) - 1 - pick(4 * ONE_WAY_MS));
       const found = await read(part, key);
       const lateMs = clock.now().monoMs - endMs;
       must(found === undefined || lateMs <= 0, `${name} gave a value ${lateMs} ms after its end`);
