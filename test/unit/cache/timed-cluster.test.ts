@@ -60,6 +60,7 @@ import { checkLateHits, checkUsualDeadlines } from "../../../sim/cache/errands/e
 import { checkGoneOwners } from "../../../sim/cache/errands/edges/gone-owners.ts";
 import { checkDriftingEnds } from "../../../sim/cache/errands/edges/drifting-ends.ts";
 import { checkMissedWrites } from "../../../sim/cache/errands/edges/missed-writes.ts";
+import { checkSilentMembers } from "../../../sim/cache/errands/edges/silent-members.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -232,6 +233,7 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   ],
   [checkDriftingEnds, () => ({ remainingMs: async () => 500_000 }), "on a clock that may be slow"],
   [checkMissedWrites, findsAlways("old"), 'a read found "old"'],
+  [checkSilentMembers, findsAlways(undefined), "a new node did not find a value"],
 ];
 
 for (const [check, lie, problem] of LIES) {

@@ -37,6 +37,7 @@ import { checkRetryWaits } from "./retry-waits.ts";
 import { checkCosts, checkHedgedReads } from "./round-trips.ts";
 import { checkSettledOrder } from "./settled-order.ts";
 import { checkLongSearches, checkShortSteps } from "./short-steps.ts";
+import { checkSilentMembers } from "./silent-members.ts";
 import { checkSilentNodes } from "./silent-nodes.ts";
 import { checkLateHits, checkUsualDeadlines } from "./slow-answers.ts";
 import { checkSlowLoads } from "./slow-loads.ts";
@@ -127,6 +128,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkGoneOwners,
   checkDriftingEnds,
   checkMissedWrites,
+  checkSilentMembers,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */

@@ -20,16 +20,26 @@ const FAILURES = { late: LoadError, throws: LoadError, stopped: StoppedError, "j
 
 /** A loader has all of `loadMs` and no more, however short other operations are. All its callers hear of its end at once. */
 export function checkLoadEnds(pick: Pick): Promise<string | null> {
-  const story = oneOf(pick, ["late", "late", "throws", "stopped", "just in time", "just in time"] as const);
+  const story = oneOf(pick, [
+    "late",
+    "late",
+    "throws",
+    "throws",
+    "stopped",
+    "just in time",
+    "just in time",
+  ] as const);
   const loadMs = pick(3) === 0 ? undefined : 3 * DEADLINE_MS + pick(500);
   const limitMs = loadMs ?? USUAL_LOAD_MS;
   const options = { policy: oneOf(pick, POLICIES), timing: TIMING, connect: createLinks(1).connect };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
     const [cache, startsMs] = [oneOf(pick, caches), [] as number[]];
+    // A loader may use a cache itself.
+    const thrown = oneOf(pick, [new Error("down"), new UnavailableError("down"), new StoppedError()]);
     const loader = async (): Promise<string> => {
       startsMs.push(clock.now().monoMs);
       await pass(story === "late" ? limitMs + 1 : limitMs - 1);
-      if (story === "throws") throw new Error("the source is down");
+      if (story === "throws") throw thrown;
       if (story === "stopped") await cache.stop().then(() => pass(limitMs));
       return "loaded";
     };
