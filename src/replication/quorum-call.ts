@@ -9,6 +9,9 @@ import { canHaveQuorum, hasQuorum, isBlocked, leastOf, verdictOf } from "./tally
 import { formatVersion } from "../local/version.ts";
 import type { DataRequest, MembershipRequest, PolicyReply, ReplyMessage } from "../wire/messages.ts";
 
+/** After so many answers of former lives, a replica is asked again only with the next repetition. */
+const OUTDATED_MAX = 8;
+
 /** What all quorum calls of a node share. */
 export interface QuorumCallHost extends SendingHost {
   readonly incarnations: Incarnations;
@@ -97,6 +100,8 @@ export class QuorumCall implements PendingCall {
   private readonly says: QuorumCallOptions["says"];
   /** Whether answers to the request arrive here. */
   private isListening = false;
+  /** Since the last repetition. */
+  private outdatedAnswers = 0;
   private sending: Sending;
   private resolve: ((end: QuorumCallEnd) => void) | null = null;
   private readonly isSilent = (place: number): boolean => this.replies[place] === null;
@@ -148,6 +153,7 @@ export class QuorumCall implements PendingCall {
   resend(): void {
     if (this.resolve === null) return;
     this.host.hooks.sometimes("asked-again");
+    this.outdatedAnswers = 0;
     this.askSelf();
     this.dropOutdated();
     this.settle();
@@ -258,7 +264,8 @@ export class QuorumCall implements PendingCall {
   onOutdated(from: string): void {
     if (this.replies[this.targets.indexOf(from)] !== null) return;
     this.host.hooks.sometimes("outdated-answer");
-    this.sending.to(from);
+    // A life that was declared over may go on answering until it hears of that.
+    if (++this.outdatedAnswers <= OUTDATED_MAX) this.sending.to(from);
   }
 
   onReset(peer: string): void {

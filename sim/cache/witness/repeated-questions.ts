@@ -45,17 +45,17 @@ function follow(
   /** What is stored later may have been forgotten. */
   const untilMs = operation.startedMonoMs + graceMs * UNDER_WAY.operation;
   let lastMs: number = clock.now().monoMs;
-  let { epoch } = call;
+  let { epoch, request } = call;
   let hasRepeated = false;
   let longestMs = retryMs;
 
-  /** @returns how long ago it asked; null if that was later, when it went on to other members */
+  /** @returns how long ago it asked; null if that was later, when it went on to other members or in another life */
   function look(): number | null {
     const { monoMs } = clock.now();
     const passedMs = monoMs - lastMs;
     lastMs = monoMs;
-    if (call.epoch !== epoch) {
-      ({ epoch } = call);
+    if (call.epoch !== epoch || call.request.request !== request.request) {
+      ({ epoch, request } = call);
       return null;
     }
     if (monoMs < untilMs && passedMs > longestMs + LATE_MS) {

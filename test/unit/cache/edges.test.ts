@@ -1,4 +1,6 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { checkIdleNodes } from "../../../sim/cache/errands/edges/idle-nodes.ts";
+import { createPick } from "../../../sim/cache/errands/errand.ts";
 import * as product from "../../../src/index.ts";
 import { EDGES, expectNoAlarm } from "../../support/edges.ts";
 import { outcomeOf, repeatedly } from "../../support/errand-runs.ts";
@@ -7,6 +9,11 @@ afterEach(() => void vi.restoreAllMocks());
 
 describe("an edge check finds nothing wrong with the cache", () => {
   test.each(EDGES)("%s", (_, check) => expectNoAlarm(check, 2));
+});
+
+test("a node does not ask without end one whose life it has declared over", async () => {
+  // In this draw two nodes restart and go on without the primary, which then answers again.
+  expect(await checkIdleNodes(createPick("c3#220"))).toBeNull();
 });
 
 test("the operation edge reports what its check finds, and nothing else", async () => {

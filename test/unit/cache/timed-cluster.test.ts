@@ -1,3 +1,4 @@
+import { ms } from "@phyxius/clock";
 import { afterEach, expect, test, vi } from "vitest";
 import {
   checkHalfClearing,
@@ -61,6 +62,9 @@ import { checkGoneOwners } from "../../../sim/cache/errands/edges/gone-owners.ts
 import { checkDriftingEnds } from "../../../sim/cache/errands/edges/drifting-ends.ts";
 import { checkMissedWrites } from "../../../sim/cache/errands/edges/missed-writes.ts";
 import { checkSilentMembers } from "../../../sim/cache/errands/edges/silent-members.ts";
+import { checkIdleNodes } from "../../../sim/cache/errands/edges/idle-nodes.ts";
+import { checkMovingKeys } from "../../../sim/cache/errands/edges/moving-keys.ts";
+import { checkSilentOwners } from "../../../sim/cache/errands/edges/silent-owners.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -234,7 +238,17 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkDriftingEnds, () => ({ remainingMs: async () => 500_000 }), "on a clock that may be slow"],
   [checkMissedWrites, findsAlways("old"), 'a read found "old"'],
   [checkSilentMembers, findsAlways(undefined), "a new node did not find a value"],
+  [checkMovingKeys, findsAlways(1), "members changed"],
+  [checkSilentOwners, () => ({ lookup: async () => ({ status: "miss" }) }), 'and a lookup with "miss"'],
 ];
+
+test("checkIdleNodes notices a cache that waits in the foreground", async () => {
+  vi.spyOn(product, "openCache").mockImplementation((setup) => {
+    void setup?.clock?.sleep(ms(10_000));
+    return openCache(setup);
+  });
+  expect(await firstProblem(checkIdleNodes, DRAWS)).toContain("a timer kept the process alive");
+});
 
 for (const [check, lie, problem] of LIES) {
   test(`${check.name} notices a cache that lies`, async () => {

@@ -16,6 +16,7 @@ import { checkFollowedRestart } from "./followed-restarts.ts";
 import { checkForgottenChange } from "./forgotten-changes.ts";
 import { checkForgottenKeys } from "./forgotten-keys.ts";
 import { checkGoneOwners } from "./gone-owners.ts";
+import { checkIdleNodes } from "./idle-nodes.ts";
 import { checkKeptPromises } from "./kept-promises.ts";
 import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
 import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "./late-generations.ts";
@@ -23,6 +24,7 @@ import { checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
 import { checkLineCosts, checkLoadLines } from "./load-lines.ts";
 import { checkRefusedRecords, checkSlowRounds } from "./made-room.ts";
 import { checkMissedWrites } from "./missed-writes.ts";
+import { checkMovingKeys } from "./moving-keys.ts";
 import { checkLoneMember, checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
 import {
   checkDeletedLeftovers,
@@ -39,6 +41,7 @@ import { checkSettledOrder } from "./settled-order.ts";
 import { checkLongSearches, checkShortSteps } from "./short-steps.ts";
 import { checkSilentMembers } from "./silent-members.ts";
 import { checkSilentNodes } from "./silent-nodes.ts";
+import { checkSilentOwners } from "./silent-owners.ts";
 import { checkLateHits, checkUsualDeadlines } from "./slow-answers.ts";
 import { checkSlowLoads } from "./slow-loads.ts";
 import { checkSteppedClocks } from "./stepped-clocks.ts";
@@ -129,6 +132,9 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkDriftingEnds,
   checkMissedWrites,
   checkSilentMembers,
+  checkIdleNodes,
+  checkMovingKeys,
+  checkSilentOwners,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */

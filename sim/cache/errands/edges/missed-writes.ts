@@ -1,6 +1,8 @@
 /** Nodes whose clocks differ write in turn, and each write misses another owner. The last one counts. */
+import type { Clock } from "@phyxius/clock";
 import type { Pick } from "../drawn-messages.ts";
 import { FOREVER_MS, must } from "../errand.ts";
+import { aheadOf } from "../slow-nodes.ts";
 import { named } from "./node-states.ts";
 import { FIVE, KEY, QUIET } from "./settings.ts";
 import { inTimedCluster, oneOf, SAFE_POLICIES, shuffled } from "./timed-cluster.ts";
@@ -18,7 +20,7 @@ export function checkMissedWrites(pick: Pick): Promise<string | null> {
   const options = {
     policy: oneOf(pick, [...SAFE_POLICIES, "quorum", "quorum"]),
     nodes: NODES,
-    aheadMs: Object.fromEntries(writers.map((node, place) => [node, place * APART_MS])),
+    clockOf: (node: string, clock: Clock) => aheadOf(clock, Math.max(0, writers.indexOf(node)) * APART_MS),
     clockSkewMs: writers.length * APART_MS,
     timing: QUIET,
     connect: links.connect,

@@ -29,6 +29,8 @@ export interface OwnTime {
   readonly longestTurnMs: () => number;
   /** Something has happened, so the next timer must wait. A look at the clock says that by itself. */
   readonly stir: () => void;
+  /** How often something has happened since time last passed. */
+  readonly stirsAtOnce: () => number;
   /** Lets time pass until the call has ended. Returns the text that it gives or the error that it throws, or null. */
   readonly drive: (call: Promise<unknown>) => Promise<string | null>;
 }
@@ -40,8 +42,13 @@ export function createOwnTime(): OwnTime {
   let quietTurns = 0;
   const turn = { spentMs: 0, longestMs: 0 };
   let drawLookMs = (): number => 0;
-  const stir = (): void => void (quietTurns = 0);
+  let stirs = 0;
   const pass = (durationMs: number): Promise<void> => timers.sleep(ms(durationMs));
+
+  function stir(): void {
+    quietTurns = 0;
+    stirs++;
+  }
 
   function now(): ReturnType<Clock["now"]> {
     stir();
@@ -73,6 +80,7 @@ export function createOwnTime(): OwnTime {
       }
       if (problem !== undefined) return problem;
       idleRounds = timers.getPendingTimerCount() === 0 ? idleRounds + 1 : 0;
+      stirs = 0;
       if (idleRounds === 0) timers.tick();
     }
     return "a call never ended";
@@ -87,6 +95,7 @@ export function createOwnTime(): OwnTime {
     slowDown: (lookMs) => void (drawLookMs = lookMs),
     longestTurnMs: () => turn.longestMs,
     stir,
+    stirsAtOnce: () => stirs,
     drive,
   };
 }

@@ -39,8 +39,10 @@ export function checkSteppedClocks(pick: Pick): Promise<string | null> {
       const leftMs = (key: string): number => Math.max(0, (ends.get(key) ?? 0) - nowMs());
       for (let round = 1; round <= ROUNDS; round++) {
         for (const key of KEYS) {
+          // A time to live runs from the call, which may have to wait for a later ballot.
+          const calledMs = nowMs();
           const lifeMs = await change(pick, oneOf(pick, caches), key, leftMs(key), policy === "paxos");
-          ends.set(key, nowMs() + lifeMs);
+          ends.set(key, calledMs + lifeMs);
         }
         await pass(oneOf(pick, PAUSES_MS));
         shift.wallMs -= oneOf(pick, STEPS_MS);

@@ -4,10 +4,10 @@ import { type Cache, createInMemoryNetwork, openCache } from "../../../../src/in
 import type { CacheSetup } from "../../../../src/setup.ts";
 import type { InMemoryNetwork } from "../../../../src/transport/in-memory-transport.ts";
 import type { Transport } from "../../../../src/transport/transport.ts";
+import { messageTypeOf } from "../../../../src/wire/message-kind.ts";
 import { failedByItself } from "../../witness/failed-process.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { MemoryDisk } from "../memory-disk.ts";
-import { aheadOf } from "../slow-nodes.ts";
 import { createOwnTime, type OwnTime } from "./own-time.ts";
 
 export const POLICIES: readonly string[] = ["abd", "quorum", "paxos", "async-primary"];
@@ -15,6 +15,8 @@ export const POLICIES: readonly string[] = ["abd", "quorum", "paxos", "async-pri
 export const SAFE_POLICIES: readonly string[] = ["abd", "quorum", "paxos"];
 const NODES = ["a", "b", "c"];
 const PARTS = 1000;
+/** Nodes that do more than this at one moment would go on for ever. */
+const STIRS_MAX = 200_000;
 
 export interface TimedCluster extends OwnTime {
   readonly network: InMemoryNetwork;
@@ -31,8 +33,8 @@ export interface TimedOptions extends Omit<CacheSetup, "transport" | "clock" | "
   readonly syncMs?: number | undefined;
   /** The limits of single nodes, in place of the usual ones. */
   readonly limitsOf?: Readonly<Record<string, CacheSetup["limits"]>>;
-  /** By how much the wall clocks of single nodes are ahead. */
-  readonly aheadMs?: Readonly<Record<string, number>>;
+  /** The clock of a node, where that is not the common one. */
+  readonly clockOf?: (node: string, clock: Clock) => Clock;
   /** How a node is connected, where that is not as usual. */
   readonly connect?: (transport: Transport, clock: Clock) => Transport;
 }
@@ -52,7 +54,7 @@ export async function inTimedCluster(
   options: TimedOptions,
   work: (cluster: TimedCluster) => Promise<string | null | void>,
 ): Promise<string | null> {
-  const { nodes = NODES, syncMs, limitsOf, aheadMs, connect = (transport) => transport, ...setup } = options;
+  const { nodes = NODES, syncMs, limitsOf, clockOf, connect = (transport) => transport, ...setup } = options;
   const time = createOwnTime();
   const { clock, pass, stir, drive } = time;
   const network = createInMemoryNetwork({ nodes });
@@ -63,7 +65,11 @@ export async function inTimedCluster(
   async function open(node: string, start: CacheSetup["start"]): Promise<Cache> {
     // This network knows how often a node has started, and a real one does not.
     const plain = { ...network.join(node), ...(start === undefined && { starts: undefined }) };
-    const send: Transport["send"] = (to, frame) => (stir(), plain.send(to, frame));
+    function send(to: string, frame: Uint8Array): void {
+      stir();
+      if (time.stirsAtOnce() < STIRS_MAX) plain.send(to, frame);
+      else crash ??= `no time passed, and ${node} sent ${to} one ${messageTypeOf(frame)} after another`;
+    }
     const kept = start === undefined ? disks.get(node)?.safe() : undefined;
     const disk = syncMs === undefined ? null : new MemoryDisk(kept, () => pass(syncMs));
     if (disk !== null) disks.set(node, disk);
@@ -73,7 +79,7 @@ export async function inTimedCluster(
       ...(disk !== null && { durability: "journal", disk }),
       start,
       transport: connect({ ...plain, send }, clock),
-      clock: aheadMs === undefined ? clock : aheadOf(clock, aheadMs[node] ?? 0),
+      clock: clockOf?.(node, clock) ?? clock,
       random: () => pick(PARTS) / PARTS,
     });
     cache.subscribe((event) => void (crash ??= failedByItself(event)));
