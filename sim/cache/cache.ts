@@ -172,7 +172,7 @@ function policyOf(plan: Pick<Plan, "policy">, choice: readonly Policy[]): Policy
 }
 
 function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts): SystemNode {
-  const holdings = createHoldings();
+  const holdings = createHoldings(plan.network.duplicate > 0 ? 2 : 1);
   const machine = withProcessClock(env, plan, holdings);
   const { clock } = machine;
   const timing = { ...DEFAULT_TIMING, ...plan.timing, ...(plan.protocol === "redis" && servingTiming(plan)) };

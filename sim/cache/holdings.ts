@@ -13,7 +13,8 @@ export interface Holdings {
 /** One program on each node follows changes in a simulation, and waits for the next one all the time. */
 const ONE_OF_EACH_NODE = "followers that wait for changes";
 
-export function createHoldings(): Holdings {
+/** @param copies how often the network may bring one message */
+export function createHoldings(copies = 1): Holdings {
   /** A node that starts again on the same machine takes the place of the one before. */
   const counts = new Map<string, () => number>();
   const freeing: (() => void)[] = [];
@@ -25,7 +26,7 @@ export function createHoldings(): Holdings {
     add: (what, count) => void counts.set(what, count),
     gauges: (nodeCount) =>
       [...counts].map(([name, count]) => {
-        return { name, level: count(), max: name === ONE_OF_EACH_NODE ? nodeCount + 1 : 0 };
+        return { name, level: count(), max: name === ONE_OF_EACH_NODE ? copies * nodeCount + 1 : 0 };
       }),
   };
 }

@@ -4,10 +4,8 @@ import {
   createPeriodicProcess,
   somewhereWithin,
 } from "./background.ts";
+import { PAUSE_MS } from "./short-steps.ts";
 import { createTombstoneCollection } from "./tombstone-collection.ts";
-
-/** Between two steps others have their turn. */
-const PAUSE_MS = 10;
 
 /**
  * Drops what expired or was deleted longer than the grace ago: where keys have owners when these agree (see

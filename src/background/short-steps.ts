@@ -2,6 +2,8 @@ import type { Clock } from "@phyxius/clock";
 
 /** After so long a step lets others have their turn. */
 const STEP_MS = 2;
+/** Between two steps others have their turn. */
+export const PAUSE_MS = 10;
 /** Rounds take no larger share of the time than one in so many. */
 const SHARE = 20;
 /** If a step took longer than this, the process stood still in it. That is no work to rest from. */

@@ -24,7 +24,7 @@ import { createDueRecords } from "./due-records.ts";
 import { createEarlyEnd } from "./early-end.ts";
 import { firstOf, push, SettleBatch } from "./settle-batch.ts";
 import { type Settled, SettledRecords } from "./settled-records.ts";
-import { createShortSteps } from "./short-steps.ts";
+import { createShortSteps, PAUSE_MS } from "./short-steps.ts";
 
 /** After so many rounds nothing waits for the next one any more. */
 const LATE_ROUNDS = 3;
@@ -69,10 +69,14 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
   /** What would be settled or dropped by now if this node could reach all others for the last rounds. */
   function countLate(): number {
     const { graceMs, expiryMs } = timing;
-    const nowMs = ttl.nowMs() - LATE_ROUNDS * expiryMs;
-    const monoMs = clock.now().monoMs - LATE_ROUNDS * expiryMs;
+    const { records } = state.deref();
+    const roundMs = Math.floor(records.size / sizeOf(hooks, "recordsPerLook")) * PAUSE_MS;
+    // A record may have become due just after a round had looked at it.
+    const lateMs = LATE_ROUNDS * expiryMs + 2 * roundMs;
+    const nowMs = ttl.nowMs() - lateMs;
+    const monoMs = clock.now().monoMs - lateMs;
     let count = 0;
-    for (const { key, version, expireAtMs } of state.deref().records.values()) {
+    for (const { key, version, expireAtMs } of records.values()) {
       if (expireAtMs + graceMs / 2 > nowMs) continue;
       const sinceMs = settled.sinceMs(key, version);
       const place = membership.ownersOf(key).indexOf(self);

@@ -18,6 +18,8 @@ export async function manyKeys({ cache, clock, id, number, isUndisturbed, left }
     await clock.sleep(ms(LOAD_MS));
     return new Map(keys.map((key) => [key, `${id} ${key}`]));
   };
+  // A load does not wait for its own node to catch up, and stores nothing then.
+  const mustStore = isUndisturbed && cache.getStateSnapshot().catchUp.isDone;
   const endWatch = watchTimers(clock);
   const options = { loadMs: LIMIT_MS, concurrency: 1 + (number % 2), ...left() };
   const loaded = await part.getOrLoadMany<string>(KEYS, load, options).finally(endWatch);
@@ -33,5 +35,5 @@ export async function manyKeys({ cache, clock, id, number, isUndisturbed, left }
     }
   }
   const stored = [...loaded.values()].filter((result) => result.status === "loaded" && result.isStored);
-  must(stored.length > 0 || !isUndisturbed, `none of ${KEYS.length} keys was stored that were loaded`);
+  must(stored.length > 0 || !mustStore, `none of ${KEYS.length} keys was stored that were loaded`);
 }
