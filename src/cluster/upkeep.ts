@@ -51,7 +51,7 @@ export interface Upkeep {
 export function createUpkeep(options: UpkeepOptions): Upkeep {
   const { clock, self, zone, terms, founders, cache, node, neighbours, transport, removeAfterMs } = options;
   const { mesh } = neighbours;
-  /** Since when this node knows each member as one. Silence before that does not count. */
+  /** Since when this node knows each member as one, and sees enough of them. Silence before that does not count. */
   let memberSinceMs = new Map<string, number>();
   const strangerMs = sizeOf(node.hooks, "strangerMs");
   const changes = createMemberChanges(options);
@@ -94,9 +94,13 @@ export function createUpkeep(options: UpkeepOptions): Upkeep {
     const { replication } = terms;
     const names = members.map(({ id }) => id);
     const absent = names.filter((name) => !isSeen(name));
-    if (previous !== null || names.find(isSeen) !== self.name || members.length <= replication) return;
     // More of them may own a key together, and then nobody can take it over.
-    if (absent.length === 0 || absent.length > replication - majorityOf(replication)) return;
+    if (absent.length > replication - majorityOf(replication)) {
+      // It may be this node that is cut off. Links do not come back all at once, and the last one is no worse than the others.
+      memberSinceMs.clear();
+      return;
+    }
+    if (previous !== null || names.find(isSeen) !== self.name || members.length <= replication) return;
     const { monoMs } = clock.now();
     const gone = absent.find((name) => {
       const sinceMs = memberSinceMs.get(name) ?? monoMs;

@@ -436,6 +436,21 @@ describe("a cluster", () => {
     expect(await machines.until(() => namesOf(b)?.length === 3, 30_000)).toBe(true);
   });
 
+  test("removes nobody who is back a moment later than the others after all were cut off", async () => {
+    const all = start([1, 2, 3, 4], { removeAfterMs: 5000, expect: 4 });
+    await ready(all);
+    const cutOff = ({ address }: Machine): void => {
+      for (const other of all) if (other.address !== address) machines.internet.cut(address, other.address);
+    };
+    for (const machine of all) cutOff(machine);
+    await machines.pass(12_000);
+    machines.internet.heal();
+    cutOff(all[3] as Machine);
+    const isRemoved = (): boolean => namesOf(all[0] as Machine)?.length === 3;
+    expect(await machines.until(isRemoved, 4000)).toBe(false);
+    expect(await machines.until(isRemoved, 30_000)).toBe(true);
+  });
+
   test("links two members that have only heard of each other, however long they were kept apart", async () => {
     await ready(start([1, 2, 3]));
     const [d] = start([4]) as [Machine];
