@@ -11,6 +11,7 @@ export class FrameStream {
   readonly connection: Connection;
   private readonly parser: FrameParser;
   private readonly batch = new FrameBatch();
+  private hasSent = false;
 
   /** @param onTooLong the stream is closed then */
   constructor(connection: Connection, bodyBytesMax: number, onTooLong: () => void) {
@@ -53,6 +54,14 @@ export class FrameStream {
     if (this.isClosed) return;
     if (this.batch.bytes === 0) queueMicrotask(() => this.flush());
     this.batch.add(kind, body);
+    this.hasSent = true;
+  }
+
+  /** Whether a frame was sent since this was asked last. */
+  hasSentAgain(): boolean {
+    const { hasSent } = this;
+    this.hasSent = false;
+    return hasSent;
   }
 
   private flush(): void {

@@ -9,6 +9,8 @@ export const TICK_MS = ms(500);
 const ASK_TICKS = 2;
 /** And after so many the connection counts as dead. So long messages need 16 KiB a second. */
 const DEAD_TICKS = 8;
+/** A peer that has been sent nothing for so many ticks has asked by then, and its question waits behind its messages. */
+const MUTE_TICKS = 4;
 /** A node that has not answered by then is no more. */
 const PROBE_TICKS = 3;
 /** A peer may have as many frames of the greatest length waiting for it. */
@@ -42,6 +44,7 @@ export class Link {
   private pongs = 0;
   private readonly longFrames: LongFrames;
   private quietTicks = 0;
+  private muteTicks = 0;
   private probes: { ticks: number; readonly end: (isAlive: boolean) => void }[] = [];
   private onClose: () => void = () => {};
 
@@ -120,6 +123,7 @@ export class Link {
   }
 
   tick(): void {
+    this.muteTicks = this.stream.hasSentAgain() ? 0 : this.muteTicks + 1;
     if (this.longFrames.hasNewPart()) {
       this.quietTicks = 0;
       // The peer must hear something meanwhile, too.
@@ -129,7 +133,7 @@ export class Link {
     this.quietTicks++;
     if (this.quietTicks >= DEAD_TICKS || this.probes.some((probe) => ++probe.ticks > PROBE_TICKS))
       this.close();
-    else if (this.quietTicks >= ASK_TICKS) this.ping();
+    else if (this.quietTicks >= ASK_TICKS || this.muteTicks >= MUTE_TICKS) this.ping();
   }
 
   close(): void {

@@ -96,6 +96,13 @@ test("a message may take a minute to arrive, also while another one comes from t
   expect(events.slice(1).sort()).toEqual(["0 has 1000000 bytes", "1 has 1000000 bytes"]);
 });
 
+test("many short messages may wait for a peer that has nothing to say", async () => {
+  const { events, link, pass } = connect(100_000);
+  for (let count = 0; count < 100; count++) link.send(new Uint8Array(10_000));
+  await pass(12);
+  expect(events).toEqual(Array.from({ length: 100 }, () => "1 has 10000 bytes"));
+});
+
 test("a message that is still on its way is not sent again", async () => {
   const { events, link, pass } = connect(100_000);
   await pass(9, () => link.send(LONG));
