@@ -38,8 +38,8 @@ export class Link {
   private readonly waitingBytesMax: number;
   /** Of long messages that were sent: when, by the monotonic clock, and which ping came after each. */
   private readonly sent = new WeakMap<Uint8Array, { readonly atMs: number; readonly ping: number }>();
-  /** What was sent while a long message arrived. */
-  private readonly asked = new WeakSet<Uint8Array>();
+  /** What was sent while a long message arrived, and which ping is the first after it. */
+  private readonly asked = new WeakMap<Uint8Array, number>();
   private pings = 0;
   private pongs = 0;
   private readonly longFrames: LongFrames;
@@ -102,13 +102,17 @@ export class Link {
 
   /**
    * A long message that arrives may be the answer, or be in front of it. Whoever asks again meanwhile is sent the same answer again,
-   * and all that follows has to wait for it.
+   * and all that follows has to wait for it. When a later ping is answered, the answer was not among what waited.
    */
   private isBeingAnswered(message: Uint8Array): boolean {
     if (!this.longFrames.isArriving) return false;
-    if (this.asked.has(message)) return true;
-    this.asked.add(message);
-    return false;
+    const ping = this.asked.get(message) ?? 0;
+    if (this.pongs >= ping) {
+      this.asked.set(message, this.pings + 1);
+      return false;
+    }
+    if (this.pings < ping) this.ping();
+    return true;
   }
 
   /** Finds out whether anybody is there. */

@@ -120,6 +120,20 @@ test("nobody asks again and again while a long answer arrives", async () => {
   expect(events.slice(2)).toEqual(["0 has 1000000 bytes", "1 has 1000 bytes"]);
 });
 
+test("a question without an answer is asked again, though long messages arrive without a pause", async () => {
+  const { events, link, other, pass } = connect(100_000);
+  const sendLong = (): void => other.send(new Uint8Array(333_333));
+  sendLong();
+  await pass(1);
+  for (let count = 0; count < 5; count++) {
+    sendLong();
+    await pass(3, () => link.send(SHORT));
+  }
+  const asked = events.filter((event) => event === "1 has 1000 bytes");
+  expect(asked.length).toBeGreaterThan(1);
+  expect(asked.length).toBeLessThanOrEqual(5);
+});
+
 test("a connection on which a long message stops, or hardly moves, is closed after four seconds", async () => {
   for (const bytesPerSecond of [0, 10_000]) {
     const { events, near, link, pass } = connect(100_000);
