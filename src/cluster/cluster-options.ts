@@ -3,12 +3,14 @@ import type { Disk } from "../durable/disk.ts";
 import { DEFAULT_REPLICATION } from "../membership/placement.ts";
 import { describe, requireOptions } from "../names.ts";
 import { invalid, requireDurability, resolveOptions } from "../resolve-options.ts";
+import { resolveParameters } from "../policies/parameters.ts";
 import { paxos } from "../policies/paxos.ts";
 import { type CacheSetup, completeOptions, SETUP_OPTIONS } from "../setup.ts";
 import { isLoopback, readEndpoint } from "./endpoints.ts";
 import { drawUnguessable, machineName, warn } from "./machine.ts";
 import type { MemberOptions } from "./member.ts";
 import { createNodeSockets, type TlsIdentity } from "./node-sockets.ts";
+import { nameOfPolicy } from "./policy-name.ts";
 import type { Problem } from "./problems.ts";
 import type { Endpoint, Sockets } from "./sockets.ts";
 
@@ -167,17 +169,13 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
       ttlMode: cache.ttlMode ?? "absolute",
       eviction: cache.eviction ?? "refuse",
     },
+    usualParameters: resolveParameters(policy, replication),
     removeAfterMs: removeAfterMs ?? REMOVE_AFTER_MS,
     clockSkewMsMax: CLOCKS_APART_MS + (cache.clockSkewMs ?? 0),
     cache,
     onProblem: onProblem ?? (({ message }) => warn(message)),
     signal,
   };
-}
-
-function nameOfPolicy(name: string, options: CacheSetup["policyOptions"]): string {
-  const given = Object.entries(options ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
-  return given.length === 0 ? name : `${name}(${given.map((option) => option.join("=")).join()})`;
 }
 
 function readMembers(members: ClusterOptions["members"], port: number): readonly Endpoint[] {

@@ -10,6 +10,7 @@ import { createNode } from "../node/node.ts";
 import { PARTS } from "../node/parts.ts";
 import { openNode, readJournal } from "../open-cache.ts";
 import { type CacheOptions, DEFAULT_LIMITS } from "../options.ts";
+import type { PolicyParameters } from "../policies/parameters.ts";
 import { invalid, resolveOptions } from "../resolve-options.ts";
 import type { Transport } from "../transport/transport.ts";
 import { WIRE_FORMATS } from "../wire/codec.ts";
@@ -49,6 +50,8 @@ export interface MemberOptions {
   readonly members: readonly Endpoint[];
   readonly expected: number;
   readonly terms: Terms;
+  /** Those that the policy has when none are given. */
+  readonly usualParameters: PolicyParameters;
   readonly removeAfterMs: number;
   readonly clockSkewMsMax: number;
   readonly cache: MemberCacheOptions;
@@ -182,6 +185,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
       self,
       zone,
       terms,
+      usualParameters: options.usualParameters,
       founders,
       cache,
       node: opened.node,

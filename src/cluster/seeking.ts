@@ -1,5 +1,6 @@
 import type { Clock } from "@phyxius/clock";
 import { type Configuration, firstConfiguration } from "../membership/configuration.ts";
+import type { PolicyParameters } from "../policies/parameters.ts";
 import { type Called } from "./calls.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
 import { createFounding, type Surroundings } from "./founding.ts";
@@ -17,6 +18,8 @@ export interface SeekingOptions {
   readonly self: Life;
   readonly zone: string | null;
   readonly terms: Terms;
+  /** Those that the policy has when none are given. */
+  readonly usualParameters: PolicyParameters;
   /** How many must be there to begin. */
   readonly expected: number;
   /** A node that is down may come back with what it knew. */
@@ -105,7 +108,7 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
       else open.push(`"${name}" was there and keeps silent`);
     }
     for (const [name, { notice }] of linked) {
-      const difference = notice === null ? null : differenceOf(terms, notice.terms);
+      const difference = notice === null ? null : differenceOf(terms, notice.terms, options.usualParameters);
       if (difference !== null) open.push(`"${name}" ${difference}`);
     }
     return { linked, open, isOver: (life) => givenUp.has(life.name) || neighbours.isOver(life) };
@@ -138,7 +141,7 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
     const { monoMs } = clock.now();
     for (const [name, { notice }] of around.linked) {
       if (notice === null || notice.configuration === null) continue;
-      const difference = differenceOf(terms, notice.terms);
+      const difference = differenceOf(terms, notice.terms, options.usualParameters);
       if (difference === null) {
         return { configuration: notice.configuration, founders: notice.founders, isFirst: false };
       }

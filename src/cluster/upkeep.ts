@@ -8,6 +8,7 @@ import { majorityOf } from "../membership/placement.ts";
 import { StoppedError } from "../errors.ts";
 import { sizeOf } from "../hooks.ts";
 import type { CacheNode } from "../node/cache-node.ts";
+import type { PolicyParameters } from "../policies/parameters.ts";
 import type { ClusterTransport } from "./cluster-transport.ts";
 import { createHandingOver } from "./handing-over.ts";
 import type { Peer } from "./known-peer.ts";
@@ -21,6 +22,8 @@ export const LOOK_MS = ms(10);
 
 export interface UpkeepOptions extends MemberChangesOptions {
   readonly zone: string | null;
+  /** Those that the policy has when none are given. */
+  readonly usualParameters: PolicyParameters;
   readonly founders: readonly Life[];
   readonly node: CacheNode;
   readonly transport: ClusterTransport;
@@ -135,7 +138,7 @@ export function createUpkeep(options: UpkeepOptions): Upkeep {
     if (!nodesOf(configuration).every(isSeen)) neighbours.callHeardOf();
     handingOver.takeAll();
     noteLostChange();
-    const strangers = strangersAmong(neighbours.linked(), terms);
+    const strangers = strangersAmong(neighbours.linked(), terms, options.usualParameters);
     for (const [name, difference] of strangers) {
       const message = `"${name}" ${difference}: give all nodes the same options`;
       options.onProblem({ code: "other-options", address: null, message });
@@ -188,7 +191,7 @@ export function createUpkeep(options: UpkeepOptions): Upkeep {
       const { epoch, members, previous } = cache.members();
       const linked = neighbours.linked();
       // With a journal it has not asked anybody before it began.
-      const strangers = strangersAmong(linked, terms);
+      const strangers = strangersAmong(linked, terms, options.usualParameters);
       const [stranger] = strangers;
       if (stranger !== undefined && strangers.size >= majorityOf(members.length))
         throw otherOptions(...stranger);

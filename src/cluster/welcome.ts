@@ -1,17 +1,24 @@
 /** Whether this node belongs to those whom it meets. Who does not learns what to change. */
 import type { Clock } from "@phyxius/clock";
+import type { PolicyParameters } from "../policies/parameters.ts";
 import type { Mesh } from "./mesh.ts";
 import type { Neighbour } from "./neighbours.ts";
 import type { Terms } from "./notice.ts";
+import { isSamePolicy } from "./policy-name.ts";
 import { ProblemError } from "./problems.ts";
 
 /** Whoever is turned away by everybody for so long has been given something wrong. */
 const TURNED_AWAY_MS = 3000;
 
-/** In words, to be read after the name of whoever has the second ones. */
-export function differenceOf(own: Terms, other: Terms): string | null {
+/**
+ * In words, to be read after the name of whoever has the second ones.
+ * @param usual the parameters that the policy has when none are given
+ */
+export function differenceOf(own: Terms, other: Terms, usual: PolicyParameters): string | null {
   const names = Object.keys(own) as (keyof Terms)[];
-  const name = names.find((term) => own[term] !== other[term]);
+  const name = names.find((term) =>
+    term === "policy" ? !isSamePolicy(own.policy, other.policy, usual) : own[term] !== other[term],
+  );
   return name === undefined ? null : `has ${name} ${other[name]}, and this node ${own[name]}`;
 }
 
@@ -22,11 +29,12 @@ export function differenceOf(own: Terms, other: Terms): string | null {
 export function strangersAmong(
   linked: ReadonlyMap<string, Neighbour>,
   terms: Terms,
+  usual: PolicyParameters,
 ): ReadonlyMap<string, string> {
   const strangers = new Map<string, string>();
   for (const [name, { notice }] of linked) {
     if (notice === null || notice.configuration === null) continue;
-    const difference = differenceOf(terms, { ...notice.terms, eviction: terms.eviction });
+    const difference = differenceOf(terms, { ...notice.terms, eviction: terms.eviction }, usual);
     if (difference !== null) strangers.set(name, difference);
   }
   return strangers;

@@ -202,6 +202,19 @@ describe("a cluster", () => {
     await ready(start([4], { expect: 4 }));
   });
 
+  test("takes nodes that name the usual value of a parameter, and no other value", async () => {
+    const policy = "quorum";
+    await ready([
+      ...start([1], { policy }),
+      ...start([2], { policy, policyOptions: { read: 2 } }),
+      ...start([3], { policy, policyOptions: { write: 2, hedge: 0 } }),
+    ]);
+    await ready(start([4], { policy, policyOptions: { read: undefined as never } }));
+    const [wrong] = start([5], { policy, policyOptions: { read: 1 } }) as [Machine];
+    await machines.until(() => wrong.error !== null, 10_000);
+    expect(wrong.error).toMatchObject({ problem: "other-options" });
+  });
+
   test("replaces a machine that is gone for good after a while", async () => {
     const first = start([1, 2, 3], { removeAfterMs: 20_000 });
     await ready(first);
