@@ -30,6 +30,9 @@ interface Settings {
   readonly calls?: readonly string[];
   /** Of its wall clock. */
   readonly aheadMs?: number;
+  /** Another address of its machine, from which it calls. */
+  readonly source?: string;
+  readonly advertises?: boolean;
 }
 
 /** A node at 10.0.0.N, called nN. */
@@ -42,6 +45,7 @@ async function start(number: number, settings: Settings = {}): Promise<Told> {
     wire = [1, 2],
     calls = [],
     aheadMs = 0,
+    advertises = true,
   } = settings;
   const host = `10.0.0.${number}`;
   const sockets = internet.machine(host);
@@ -49,14 +53,14 @@ async function start(number: number, settings: Settings = {}): Promise<Told> {
   const problems: Problem[] = [];
   const mesh = createMesh(
     {
-      sockets,
+      sockets: internet.machine(settings.source ?? host),
       clock: {
         ...clock,
         now: () => ({ ...clock.now(), wallMs: (clock.now().wallMs + aheadMs) as Millis }),
       },
       random: seedrandom(`${name}/${life}`),
       secret,
-      self: { cluster, name, life, address: { host, port: PORT }, wire },
+      self: { cluster, name, life, address: { host: advertises ? host : null, port: PORT }, wire },
       given: calls.map((called) => ({ host: called, port: PORT })),
       frameBytesMax: 100_000,
       clockSkewMsMax: 1000,
@@ -97,6 +101,19 @@ describe("a mesh", () => {
     expect(a.events).toEqual(['n2 notes {"is":"well"}']);
     expect([...a.problems, ...b.problems]).toEqual([]);
   });
+
+  test.each([true, false])(
+    "knows that a node is gone that calls from another address only if it advertises its own: %s",
+    async (advertises) => {
+      const a = await start(1);
+      const b = await start(2, { calls: ["10.0.0.1"], source: "10.0.0.9", advertises });
+      await pass(500);
+      b.mesh.stop();
+      internet.crash("10.0.0.2");
+      await pass(10_000);
+      expect(a.mesh.peers()).toMatchObject([{ name: "n2", isLinked: false, isGone: advertises }]);
+    },
+  );
 
   test("sends a long message again only when the peer has had time to read it", async () => {
     const [a, b] = [await start(1, { calls: ["10.0.0.2"] }), await start(2)];
