@@ -72,6 +72,12 @@ describe("a lock", () => {
     expect(texts.map((text) => readLock(text).renewals)).toEqual([0, 1, 2]);
   });
 
+  test("is not given to who has waited for the answer longer than it lasts", async () => {
+    start({ latencyMs: 50 });
+    expect(await lockAt("n1", { ttlMs: 100 })).toBeUndefined();
+    expect((await lockAt("n1", { waitMs: 5000 }))?.isHeld()).toBe(true);
+  });
+
   test("is lost by who cannot renew it, before anybody else has it", async () => {
     start();
     const first = (await lockAt("n1")) as Lock;
