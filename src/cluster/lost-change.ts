@@ -12,7 +12,8 @@ const PATIENCE_MS = 15_000;
 /** Call what it returns every now and then. */
 export function createLostChange(options: MemberChangesOptions): () => void {
   const { clock, self, terms, cache, neighbours, onProblem } = options;
-  const spare = terms.replication - majorityOf(terms.replication);
+  // However few copies there are, one member alone can catch up with the others.
+  const spare = Math.max(1, terms.replication - majorityOf(terms.replication));
   let sinceMs: number | null = null;
 
   function emptyMembers(): readonly string[] {

@@ -421,6 +421,27 @@ describe("a cluster", () => {
     },
   );
 
+  test.each([1, 2])(
+    "does not give up on one member that takes long to catch up during a change (replication %d)",
+    async (replication) => {
+      const [a, b, c] = start([1, 2, 3], { replication }) as [Machine, Machine, Machine];
+      await ready([a, b, c]);
+      await write(a);
+      const [d] = start([4], { replication }) as [Machine];
+      expect(await machines.until(() => c.cache?.members().previous !== null, 10_000)).toBe(true);
+      a.kill();
+      machines.internet.cut(a.address, b.address);
+      const [again] = start([1], { replication }) as [Machine];
+      await machines.pass(20_000);
+      expect(c.cache?.members().previous).not.toBeNull();
+      machines.internet.heal();
+      const all = [again, b, c, d];
+      await ready(all, 30_000);
+      if (replication > 1) await expectAll(again);
+      expect(all.flatMap(({ problems }) => problems.map(({ code }) => code))).not.toContain("lost-memory");
+    },
+  );
+
   test("makes room for new keys though a node was killed while it left", async () => {
     const options = { limits: { recordsMax: 40 }, timing: { expiryMs: 100, graceMs: 600_000 } };
     const [a, b, c] = start([1, 2, 3], options) as [Machine, Machine, Machine];
