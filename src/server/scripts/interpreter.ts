@@ -10,6 +10,7 @@ import "./dialect.ts";
 import { countReads } from "./counted-text.ts";
 import { pushJsonLibrary } from "./json.ts";
 import { bytes, pushList, pushReply, replyAt, wordsIn } from "./lua-values.ts";
+import { setNumberFunctions } from "./numbers.ts";
 import { PRELUDE } from "./prelude.ts";
 import { writeNumber } from "./printf.ts";
 import { createScriptRandom } from "./random.ts";
@@ -50,6 +51,7 @@ export function compileScript(source: Text, random = createScriptRandom()): Scri
     lauxlib["luaL_requiref"](state, bytes(name as string), open, 1);
     lua["lua_pop"](state, 1);
   }
+  setNumberFunctions(state);
   let command: RunCommand = () => null;
   let steps = 0;
   let madeBytes = 0;

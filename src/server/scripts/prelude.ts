@@ -12,7 +12,7 @@ const ELEMENT_BYTES = 16;
 export const PRELUDE = `
 local charge, run, setresp, sha1, write_number, random, seed, json, counted = ...
 local rawerror, type, tostring, select, pcall, setmetatable = error, type, tostring, select, pcall, setmetatable
-local string, table, math = string, table, math
+local string, table, math, tonumber = string, table, math, tonumber
 
 redis = {
   REDIS_VERSION = "${REDIS_VERSION}", REDIS_VERSION_NUM = ${VERSION_NUMBER},
@@ -56,34 +56,12 @@ _G.tostring = function(value)
   if type(value) == "number" then return value .. "" end
   return own_tostring(value)
 end
--- With a base, the interpreter keeps the last 32 bits.
-local tonumber = tonumber
-_G.tonumber = function(text, base)
-  if base == nil or base == 10 then return tonumber(text) end
-  if type(text) == "number" then text = text .. "" end
-  if not tonumber(text, base) then return nil end
-  local value = 0
-  for digit in text:gmatch("%w") do
-    if not tonumber(digit, base) then return nil end
-    value = value * base + tonumber(digit, base)
-  end
-  return text:find("-", 1, true) and -value or value
-end
 unpack = table.unpack
 loadstring = load
 table.getn = function(list) return #list end
 for _, name in ipairs({ "floor", "ceil", "abs", "fmod" }) do
   local own = math[name]
   math[name] = function(...) return own(...) + 0 end
-end
--- Arguments of a script are texts, which the interpreter would compare by their letters.
-for _, name in ipairs({ "max", "min" }) do
-  local own = math[name]
-  math[name] = function(...)
-    local values = { ... }
-    for place = 1, #values do values[place] = tonumber(values[place]) or values[place] end
-    return own(unpack(values, 1, select("#", ...))) + 0
-  end
 end
 local function whole(value)
   return value < 0 and -math.floor(-value) or math.floor(value)

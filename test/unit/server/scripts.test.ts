@@ -141,6 +141,15 @@ describe("numbers", () => {
     expect(run(`return ${source}`)).toBe(expected);
   });
 
+  test.each([
+    ["tonumber('3')", 30_000],
+    ["tonumber('0003', 16)", 25_000],
+    ["math.max(1, 3)", 12_000],
+    ["math.min(3, 5)", 12_000],
+  ])("are converted and compared in few steps: %s", (source, times) => {
+    expect(run(`local sum = 0 for _ = 1, ${times} do sum = sum + ${source} end return sum`)).toBe(3 * times);
+  });
+
   test("are taken apart into a part and an exponent of 2, and put together", () => {
     const source = `local told = {}
       for _, x in ipairs({ 8, 0.3, -5.5, 0, 1e300, 1e-300 }) do
