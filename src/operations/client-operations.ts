@@ -189,13 +189,15 @@ export function createClientOperations(
     emit({ type: "cache.get.started", operation: id, key });
     let found: Found | null;
     try {
-      const held = policy.alone?.get(operation);
-      if (held === undefined) found = await operations.run(operation, policy.get);
-      else {
-        found = held;
-        const turn = turnAlone();
-        if (turn !== null) await turn;
+      let held = policy.alone?.get(operation);
+      const turn = held === undefined ? null : turnAlone();
+      if (turn !== null) {
+        await turn;
+        // It may have ended while others had their turn, and may have been replaced before.
+        const expireAtMs = held?.expireAtMs ?? Number.POSITIVE_INFINITY;
+        if (ttl.remainingMs({ expireAtMs }) <= 0) held = policy.alone?.get(operation);
       }
+      found = held === undefined ? await operations.run(operation, policy.get) : held;
       if (found !== null && !isPlain(found.value)) found = await unlessDeleted(operation, found);
     } catch (thrown) {
       return failed(operation, explain(operation, thrown));

@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from "vitest";
-import { policyNamed } from "../../../src/index.ts";
+import type { Clock } from "@phyxius/clock";
+import { createCache, policyNamed } from "../../../src/index.ts";
 import { STORED } from "../../../src/operations/writes.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
 
@@ -47,4 +48,20 @@ test("a node stores at once what no other node owns, with all that is told of a 
   const writing = cache.set("k", "w");
   expect(writing).not.toBe(STORED);
   await cluster.await(writing);
+});
+
+test("a node gives no value that has ended while others had their turn", async () => {
+  let isBusy = false;
+  const giveWay = () => (isBusy ? Promise.resolve().then(() => cluster.clock.advanceBy(200)) : null);
+  cluster = createCluster(1, {
+    policy: policyNamed("paxos"),
+    create: (setup) => createCache({ ...setup, clock: { ...(setup.clock as Clock), giveWay } }),
+  });
+  const cache = cluster.node("n1");
+  await cluster.await(cache.set("k", "v", 100));
+  isBusy = true;
+  const { monoMs } = cluster.clock.now();
+  let value: unknown;
+  while (cluster.clock.now().monoMs === monoMs) value = await cache.get("k");
+  expect(value).toBeUndefined();
 });
