@@ -70,6 +70,8 @@ export interface ClientOperations {
   readonly read: Read;
   /** What a get finds, if it is a value that is fresh, or the word that there is none. Counted nowhere. */
   look(operation: PendingOperation): Promise<Found | null>;
+  /** Whether what was found has neither ended nor become stale. */
+  isFresh(found: Found): boolean;
   /** The near copy, if there is one that may be served. Counted, and nothing else: it is no operation. */
   readNear<T>(key: string): Hit<T> | undefined;
   /** For how long the near copy may still be served. */
@@ -158,6 +160,10 @@ export function createClientOperations(
     state.swap(countHit);
     emit({ type: "cache.get.hit", operation: id, key, source, version });
     return { status: "hit", value, source, version };
+  }
+
+  function isFresh({ value, expireAtMs }: Found): boolean {
+    return expireAtMs === undefined || ttl.remainingMs({ expireAtMs }) > decodeStored(value).staleMs;
   }
 
   /** What was found, unless one of its tags was deleted since it was written. */
@@ -299,10 +305,10 @@ export function createClientOperations(
     async look(operation) {
       const first = await operations.run(operation, policy.get);
       const found = first === null ? null : await unlessDeleted(operation, first);
-      if (found?.expireAtMs === undefined) return found;
-      const isFresh = ttl.remainingMs({ expireAtMs: found.expireAtMs }) > decodeStored(found.value).staleMs;
-      return isFresh ? found : null;
+      return found !== null && isFresh(found) ? found : null;
     },
+
+    isFresh,
 
     readNear: (key) => near?.read(key),
 

@@ -193,6 +193,8 @@ export function createLoading(node: CacheNode, client: ClientOperations, options
       );
       if (end === undefined) return undefined;
       const { json, ttlMs, isStored, found } = end;
+      // What was found in the cache may have ended while this caller waited for something else.
+      if (found !== undefined && !client.isFresh(found)) return undefined;
       // Whoever began the load may always have what it gave.
       if (flight.overMonoMs === Number.POSITIVE_INFINITY)
         flight.overMonoMs = flight.startMonoMs + (ttlMs || 1);
@@ -252,7 +254,7 @@ export function createLoading(node: CacheNode, client: ClientOperations, options
           const ending = () => (flight === other ? sharedEnd(flight, request) : flight.end);
           const loaded = await waitFor<T>(request, flight, ending, endMs);
           if (loaded === undefined) {
-            // The caller may know of the deletion, so nobody shares it any more.
+            // It has ended, or the caller may know of the deletion, so nobody shares it any more.
             if (interest.flight === flight) interest.flight = null;
           } else if (caller.sinceMonoMs < flight.overMonoMs) return loaded;
         }

@@ -1,6 +1,15 @@
 import { afterEach, describe, expect, test } from "vitest";
 import { ms } from "@phyxius/clock";
-import { type CacheOptions, policyNamed } from "../../../src/index.ts";
+import {
+  type Cache,
+  type CacheOptions,
+  type CacheSetup,
+  createCache,
+  policyNamed,
+  type Transport,
+} from "../../../src/index.ts";
+import { tagKeyOf } from "../../../src/local/key-names.ts";
+import { createCodec } from "../../../src/wire/codec.ts";
 import { createCluster, type Cluster } from "./cluster.ts";
 
 let cluster: Cluster;
@@ -10,7 +19,7 @@ const LOAD_MS = 300;
 const options = { ttlMs: 60_000, waitForOthersMs: 1000 };
 
 /** A source that is slow, and counts. */
-function start(given: Partial<CacheOptions> = {}) {
+function start(given: Partial<CacheOptions> & { create?: (setup: CacheSetup) => Cache } = {}) {
   cluster = createCluster(5, { latencyMs: 3, ...given });
   const loads: string[] = [];
   const load = (name: string, more: object = {}, lastsMs = LOAD_MS) =>
@@ -43,6 +52,35 @@ describe("a load that others are waited for", () => {
       expect(cluster.clock.now().monoMs - startedMs).toBeLessThan(LOAD_MS + 150);
     },
   );
+
+  test("gives no value that has ended while a caller who shares it waited for its tags", async () => {
+    const codec = createCodec({ frameBytesMax: 65_536 });
+    const slow = new Set<number>();
+    let isSlow = false;
+    const create = ({ transport, ...setup }: CacheSetup) => {
+      const plain = transport as Transport;
+      const send: Transport["send"] = (to, frame) => {
+        const message = codec.decode(frame);
+        const isOfTag = plain.self === "n2" && message.type === "read" && message.key === tagKeyOf("t");
+        if (isOfTag && isSlow) slow.add(message.request);
+        if (!isOfTag || !slow.has(message.request)) plain.send(to, frame);
+        else void cluster.clock.sleep(ms(2 * LOAD_MS)).then(() => plain.send(to, frame));
+      };
+      return createCache({ ...setup, transport: { ...plain, send } });
+    };
+    const { load } = start({ create });
+    const tagged = { tags: ["t"], ttlMs: 2 * LOAD_MS };
+    void load("n1", tagged);
+    await cluster.pass(50);
+    const first = load("n2", tagged);
+    await cluster.pass(100);
+    isSlow = true;
+    const second = load("n2", tagged);
+    await cluster.pass(50);
+    isSlow = false;
+    expect(await cluster.await(first)).toMatchObject({ status: "hit", value: "from n1" });
+    expect(await cluster.await(second)).toMatchObject({ status: "loaded", value: "from n2" });
+  });
 
   test("is one for each node without the option", async () => {
     const { loads, load } = start();
