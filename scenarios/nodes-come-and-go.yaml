@@ -35,8 +35,8 @@ changes:
 faults:
   - { kind: partition, shape: [isolate-one, random-split], count: 0..2, lasts: 200ms..1s, between: 2s..8s }
   - { kind: crash, disk: kept, count: 0..8, lasts: 50ms..1500ms, between: 2s..9s }
-  # A container keeps its name and loses its folder.
-  - { kind: crash, disk: lost, count: 0..1, lasts: 50ms..1500ms, between: 2s..9s }
+  # A container keeps its name and loses its folder. It has caught up before n4 is lost, or two owners of a key would be.
+  - { kind: crash, disk: lost, count: 0..1, lasts: 50ms..1500ms, between: 2s..7s }
   - { kind: slow, factor: 10..100, count: 0..1, lasts: 500ms..2s, between: 2s..8s }
 
 # Room is always short, so deleted records are forgotten within seconds, and nobody waits for a node that is gone.

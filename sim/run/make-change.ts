@@ -68,11 +68,16 @@ export function makeChange(
       over(false, "no answer"),
     );
     if (kernel.isTracing) kernel.trace("operator.call", machine, change);
+    const latestEpoch = Math.max(...up.map((other) => machines.node(other)?.members?.()?.epoch ?? 0));
+    function answered(problem: string | null): void {
+      // A machine that has missed the last change may find nothing to do.
+      const isBehind = problem === null && (node?.members?.()?.epoch ?? latestEpoch) < latestEpoch;
+      over(problem === null && !isBehind, isBehind ? "it has missed a change" : problem);
+    }
     machines.enter(machine, () => {
-      node.administer?.(isLast ? { ...change, withinMs: givesUpMs } : change).then(
-        (problem) => over(problem === null, problem),
-        (error: unknown) => over(false, `threw: ${String(error)}`),
-      );
+      node
+        .administer?.(isLast ? { ...change, withinMs: givesUpMs } : change)
+        .then(answered, (error: unknown) => over(false, `threw: ${String(error)}`));
     });
   }
 

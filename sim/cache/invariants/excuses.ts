@@ -1,6 +1,8 @@
+import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { disturbancesOf } from "../../check/disturbances.ts";
 import { time } from "../../text/time-text.ts";
 import type { Invariant } from "../../contract/invariant.ts";
+import type { Plan } from "../../contract/plan.ts";
 
 /**
  * A policy may make promises until something happens to it, such as a failover. That must have a cause: a policy that
@@ -18,7 +20,7 @@ export const excuses: Invariant = {
     if (given.length === 0) return [];
     const firstUs = Math.min(...disturbancesOf(plan).map(({ fromUs }) => fromUs));
     return given
-      .filter(({ atUs }) => atUs < firstUs)
+      .filter(({ atUs }) => atUs < firstUs && atUs >= startingUs(plan))
       .map(({ probe, atUs }) => ({
         invariant: "excuses",
         key: null,
@@ -28,3 +30,9 @@ export const excuses: Invariant = {
       }));
   },
 };
+
+/** A node hears nothing while it opens its journal. Where one lost ping is enough, others suspect it until it has answered some. */
+function startingUs({ cluster, thresholds, timing }: Plan): number {
+  if (cluster.durability !== "journal" || thresholds?.["suspectedAfter"] !== 1) return 0;
+  return 3 * (timing?.["healthMs"] ?? DEFAULT_TIMING.healthMs) * 1000;
+}
