@@ -85,7 +85,9 @@ function differencesIn(
     if (agree(statesOf(copies, holders, owners))) continue;
     history ??= byKey(run.history);
     const operations = history.get(key) ?? [];
-    if (operations.some((operation) => mayWriteAfter(writtenUntilUs, operation))) continue;
+    // A key that no operation names may have been written by any call.
+    const writers = operations.length > 0 ? operations : run.history.filter(({ kind }) => kind === "call");
+    if (writers.some((operation) => mayWriteAfter(writtenUntilUs, operation))) continue;
     const sets = operations.filter(({ kind }) => kind === "set");
     const states = statesOf(withoutExpired(copies, operations, atUs + allowanceUs), holders, owners);
     if (!agree(states)) violations.push(describe(key, states, sets, when));

@@ -13,7 +13,7 @@ function problemsIn(
 ): readonly string[] {
   let monoMs = 0;
   let end = (): void => {};
-  const call = { isOver: false, epoch: 1, resend() {} };
+  const call = { isOver: false, epoch: 1, request: { request: 1 }, resend() {} };
   const kit = {
     self: "n1",
     clock: { now: () => ({ monoMs }) },
