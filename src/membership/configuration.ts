@@ -108,7 +108,8 @@ export function membersAfter(
 /** A member as a program names it. @param refusal makes the error for a zone that is no text */
 export function memberOf(member: string | Member, refusal: (zone: unknown, id: string) => Error): Member {
   if (typeof member === "string") return { id: member, zone: null };
-  const { id, zone = null } = member;
+  const { id } = member;
+  const zone = member.zone ?? null;
   if (zone === null || typeof zone === "string") return { id, zone };
   throw refusal(zone, id);
 }

@@ -33,7 +33,7 @@ export function createReads(
     return hit;
   }
 
-  function end({ remainingMs }: PendingOperation, { status }: Lookup<unknown>, onFound?: OnFound): void {
+  function end({ remainingMs }: PendingOperation, { status }: Lookup, onFound?: OnFound): void {
     count(endOf(status));
     if (status === "hit") onFound?.(remainingMs ?? Number.POSITIVE_INFINITY);
   }

@@ -79,8 +79,8 @@ export function checkUsualDeadlines(pick: Pick): Promise<string | null> {
 export function checkLateHits(pick: Pick): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);
   // The owners of a key may answer before those of its namespace or its tag.
-  const slow = shuffled(pick, FIVE).slice(0, oneOf(pick, [0, 2, 3]));
-  links.delayOf = (from) => (slow.includes(from) ? 3 * ONE_WAY_MS : ONE_WAY_MS);
+  const slow = new Set(shuffled(pick, FIVE).slice(0, oneOf(pick, [0, 2, 3])));
+  links.delayOf = (from) => (slow.has(from) ? 3 * ONE_WAY_MS : ONE_WAY_MS);
   const ttlMode = oneOf(pick, ["absolute", "relative"] as const);
   const options = {
     policy: oneOf(pick, POLICIES),
