@@ -33,7 +33,8 @@ export function requireVersion(version: unknown): asserts version is string | nu
   );
 }
 
-const LONE_SURROGATE = /\p{Surrogate}/u;
+/** Half a surrogate pair has no UTF-8, so other nodes and the journal would get another text. */
+export const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export function requireTtl(ttlMs: unknown, limits: Limits): asserts ttlMs is number {
   if (ttlMs === Number.POSITIVE_INFINITY) return;

@@ -7,6 +7,7 @@
  * like the text of a serializer that they do not have, or that refuses it.
  */
 import { isUint8Array } from "node:util/types";
+import { LONE_SURROGATE } from "../arguments.ts";
 import { InvalidArgumentError, messageOf, UnreadableValueError } from "../errors.ts";
 import { describe } from "../names.ts";
 import type { Limits } from "../options.ts";
@@ -43,7 +44,6 @@ class KeptValue {
 const MARK = "=";
 /** Then follows Base64. */
 const BYTES = "=\u0000bytes:";
-const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export function createValues(serializer: Serializer | undefined, limits: Limits): Values {
   function textOf(value: unknown): string {
@@ -60,7 +60,6 @@ export function createValues(serializer: Serializer | undefined, limits: Limits)
     if (typeof text !== "string") {
       throw refusal(`the serializer must make a text of the value, and gave ${describe(text)}`);
     }
-    // Half a surrogate pair has no UTF-8, so other nodes and the journal would get another text.
     if (LONE_SURROGATE.test(text)) {
       throw refusal(
         "the text of the serializer is not well-formed Unicode (a lone surrogate): let it escape these, as JSON does",

@@ -142,12 +142,12 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
   /**
    * @param work gets the options for the time that is left
    * @param onUnknown what becomes of it when the present generation cannot be found out
-   * @param aged the result after it has waited so long for that answer
+   * @param aged corrects a result that has waited so long for the present generation
    */
   async function inPresent<A, Options extends OperationOptions>(
     options: Options | undefined,
     work: (reads: Reads, options: Options | undefined, onFound?: OnFound) => Promise<A>,
-    onUnknown: (error: UnavailableError, attempt: Promise<A>) => Promise<A>,
+    onUnknown: (error: UnavailableError) => Promise<A>,
     aged: (result: A, waitedMs: number) => A = (result) => result,
   ): Promise<A> {
     const untilMs = clock.now().monoMs + (options?.deadlineMs ?? usualMs);
@@ -166,14 +166,14 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
       try {
         now = await present(left?.deadlineMs);
       } catch (error) {
-        if (error instanceof UnavailableError) return onUnknown(error, attempt);
+        if (error instanceof UnavailableError) return onUnknown(error);
         throw error;
       }
       const waitedMs = clock.now().monoMs - found.atMs;
       if (now === tried && waitedMs <= 0) return attempt;
       if (now === tried && waitedMs < found.remainingMs) return aged(await attempt, waitedMs);
       const deadlineMs = Math.floor(untilMs - clock.now().monoMs);
-      if (deadlineMs < 1) return onUnknown(new UnavailableError(TOO_LATE), attempt);
+      if (deadlineMs < 1) return onUnknown(new UnavailableError(TOO_LATE));
       left = { ...(options as Options), deadlineMs };
       // The value has ended meanwhile. That is no miss: it may have been replaced before.
       if (now === tried) return work(tried.uncounted, left);
