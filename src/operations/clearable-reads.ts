@@ -1,0 +1,121 @@
+/**
+ * Reads of one key in a namespace that can be cleared. A read goes to the keys of the generation that is known, and asks at the same
+ * time which one is the present one. If it is another, it begins again.
+ */
+import { InvalidArgumentError, NotSupportedError, UnavailableError } from "../errors.ts";
+import { type GenerationViews, TOO_LATE, type View } from "./generation-views.ts";
+import type { CountEnd, KeyedOperations, KeyedParts, OperationOptions } from "./keyed-operations.ts";
+import type { OnFound, Reads } from "./reads.ts";
+import { endOf, type Lookup } from "./results.ts";
+
+type ClearableReads = Pick<KeyedOperations, keyof Reads>;
+
+async function refuse(error: UnavailableError): Promise<never> {
+  throw error;
+}
+
+export function createClearableReads(
+  { clock, resolved }: KeyedParts,
+  { latest, present, mayBeOutdated, unknown }: GenerationViews,
+  count: CountEnd,
+): ClearableReads {
+  const { deadlineMs: usualMs } = resolved.timing;
+
+  /** Counts a read once, however often it has begun. What was refused is no read. */
+  async function counted<A>(reading: Promise<A>, isFound: (result: A) => boolean): Promise<A> {
+    try {
+      const result = await reading;
+      count(isFound(result) ? "hits" : "misses");
+      return result;
+    } catch (error) {
+      const isRefused = error instanceof InvalidArgumentError || error instanceof NotSupportedError;
+      if (!isRefused) count("getErrors");
+      throw error;
+    }
+  }
+
+  /**
+   * @param work gets the options for the time that is left
+   * @param onUnknown what becomes of it when the present generation cannot be found out
+   * @param aged corrects a result that has waited so long for the present generation
+   */
+  async function inPresent<A, Options extends OperationOptions>(
+    options: Options | undefined,
+    work: (reads: Reads, options: Options | undefined, onFound?: OnFound) => Promise<A>,
+    onUnknown: (error: UnavailableError) => Promise<A>,
+    aged: (result: A, waitedMs: number) => A = (result) => result,
+  ): Promise<A> {
+    const untilMs = clock.now().monoMs + (options?.deadlineMs ?? usualMs);
+    let left = options;
+    for (;;) {
+      const tried = latest();
+      const found = { atMs: Number.POSITIVE_INFINITY, remainingMs: 0 };
+      const attempt = work(tried.uncounted, left, (remainingMs) => {
+        found.atMs = clock.now().monoMs;
+        found.remainingMs = remainingMs;
+      });
+      // What cannot be is refused before anything is asked. Of the rest somebody hears below, or nobody has to.
+      await Promise.race([attempt, Promise.resolve()]);
+      attempt.catch(() => {});
+      let now: View;
+      try {
+        now = await present(left?.deadlineMs);
+      } catch (error) {
+        if (error instanceof UnavailableError) return onUnknown(error);
+        throw error;
+      }
+      const waitedMs = clock.now().monoMs - found.atMs;
+      if (now === tried && waitedMs <= 0) return attempt;
+      if (now === tried && waitedMs < found.remainingMs) return aged(await attempt, waitedMs);
+      const deadlineMs = Math.floor(untilMs - clock.now().monoMs);
+      if (deadlineMs < 1) return onUnknown(new UnavailableError(TOO_LATE));
+      left = { ...(options as Options), deadlineMs };
+      // The value has ended meanwhile. That is no miss: it may have been replaced before.
+      if (now === tried) return work(tried.uncounted, left);
+    }
+  }
+
+  const reads: ClearableReads = {
+    peek: (key) => (mayBeOutdated() ? latest().keyed : unknown).peek(key),
+
+    async lookup<T>(key: string, options?: OperationOptions): Promise<Lookup<T>> {
+      if (mayBeOutdated()) return latest().keyed.lookup<T>(key, options);
+      const found = await inPresent(
+        options,
+        (view, left, onFound) => view.lookup<T>(key, left, onFound),
+        async (error): Promise<Lookup<T>> => ({ status: "unavailable", error }),
+      );
+      count(endOf(found.status));
+      return found;
+    },
+
+    async get<T>(key: string, options?: OperationOptions): Promise<T | undefined> {
+      const result = await reads.lookup<T>(key, options);
+      if (result.status === "unavailable") throw result.error;
+      return result.status === "hit" ? result.value : undefined;
+    },
+
+    read: <T>(key: string, options?: OperationOptions) =>
+      counted(
+        inPresent(
+          options,
+          (view, left, onFound) => view.read<T>(key, left, onFound),
+          refuse,
+          (entry, waitedMs) => ({ ...entry, remainingMs: entry.remainingMs - waitedMs }),
+        ),
+        ({ value }) => value !== undefined,
+      ),
+
+    remainingMs: (key, options) =>
+      counted(
+        inPresent(
+          options,
+          (view, left, onFound) => view.remainingMs(key, left, onFound),
+          refuse,
+          (remainingMs, waitedMs) => remainingMs && remainingMs - waitedMs,
+        ),
+        (remainingMs) => remainingMs !== undefined,
+      ),
+  };
+  return reads;
+}
