@@ -3,10 +3,10 @@ import { createGlob } from "../glob.ts";
 import { type Host, namespaceOf } from "../host.ts";
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import { clientKeyOf, optionOf, type Text, wordOf } from "../text.ts";
-import { syntaxError } from "./failures.ts";
+import { failureOf, syntaxError } from "./failures.ts";
 import { countOf } from "./numbers.ts";
 import type { PlainCommands } from "./plain-command.ts";
-import { changeEach } from "./several-changes.ts";
+import { changeEach, failureAmong } from "./several-changes.ts";
 
 const CONCURRENCY = 64;
 /** So many places a listing may begin at. */
@@ -83,8 +83,14 @@ async function flush(host: Host, database: number): Promise<void> {
     await host.cache.namespace(namespace).clear();
     return;
   }
-  for await (const keys of pagesOf(host, database)) {
-    await changeEach(keys, CONCURRENCY, (key) => host.cache.delete(key).then(() => OK));
+  let hasDeleted = false;
+  try {
+    for await (const keys of pagesOf(host, database)) {
+      await changeEach(keys, CONCURRENCY, (key) => host.cache.delete(key).then(() => OK));
+      hasDeleted ||= keys.length > 0;
+    }
+  } catch (error) {
+    throw hasDeleted ? failureAmong([OK, failureOf(error)]) : error;
   }
 }
 

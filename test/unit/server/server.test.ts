@@ -440,6 +440,19 @@ describe("a change of several keys", () => {
     expect(await client.ask("DEL", "bad", "bad")).toMatch(/^-CLUSTERDOWN /);
   });
 
+  test("does not say so either if FLUSHDB cannot list its second page", async () => {
+    await start();
+    const client = await connect();
+    await client.ask("MSET", "first", "0", "second", "0");
+    const listKeys: Cache["listKeys"] = ({ from } = {}) =>
+      from === 0
+        ? Promise.resolve({ keys: ["first"], next: 1 })
+        : Promise.reject(new UnavailableError("cut off"));
+    Object.assign(cluster.caches[0] as Cache, { listKeys });
+    expect(await client.ask("FLUSHDB")).toMatch(/^-UNCERTAIN .*cut off/);
+    expect(await client.ask("EXISTS", "first", "second")).toBe(":1\r\n");
+  });
+
   test("that has failed changes nothing after its reply", async () => {
     await start(3, { limits: { valueBytesMax: 100 } });
     const client = await connect();
