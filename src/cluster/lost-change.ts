@@ -3,7 +3,7 @@
  * confirmed; when more of these have lost their memory since the change began than a key can spare, nobody can say any more what that
  * was, and no key is served. Only a new beginning helps: whoever runs, or has a journal, tells the others of the change.
  */
-import { majorityOf } from "../membership/placement.ts";
+import { neededOf } from "../replication/catch-up.ts";
 import type { MemberChangesOptions } from "./member-changes.ts";
 
 /** Nodes that catch up count as empty until they have. */
@@ -12,8 +12,8 @@ const PATIENCE_MS = 15_000;
 /** Call what it returns every now and then. */
 export function createLostChange(options: MemberChangesOptions): () => void {
   const { clock, self, terms, cache, neighbours, onProblem } = options;
-  // However few copies there are, one member alone can catch up with the others.
-  const spare = Math.max(1, terms.replication - majorityOf(terms.replication));
+  // So many empty owners of a key can catch up with its other owners.
+  const spare = terms.replication - neededOf(terms.replication);
   let sinceMs: number | null = null;
 
   function emptyMembers(): readonly string[] {

@@ -266,7 +266,7 @@ export function createCatchUp(
 }
 
 /** Of a group in which majorities confirm: from how many others a member must have taken over all. */
-function neededOf(groupSize: number): number {
+export function neededOf(groupSize: number): number {
   return Math.min(Math.ceil(groupSize / 2), groupSize - 1);
 }
 

@@ -442,6 +442,27 @@ describe("a cluster", () => {
     },
   );
 
+  test("does not give up on two members of four that take long to catch up during a change", async () => {
+    const options = { replication: 4, expect: 4 };
+    const [a, b, c, d] = start([1, 2, 3, 4], options) as [Machine, Machine, Machine, Machine];
+    await ready([a, b, c, d]);
+    await write(a);
+    const [e] = start([5], options) as [Machine];
+    expect(await machines.until(() => c.cache?.members().previous !== null, 10_000)).toBe(true);
+    for (const machine of [a, b]) {
+      machine.kill();
+      machines.internet.cut(machine.address, d.address);
+    }
+    const again = start([1, 2], options);
+    await machines.pass(20_000);
+    expect(c.cache?.members().previous).not.toBeNull();
+    machines.internet.heal();
+    const all = [...again, c, d, e];
+    await ready(all, 30_000);
+    await expectAll(again[0]);
+    expect(all.flatMap(({ problems }) => problems.map(({ code }) => code))).not.toContain("lost-memory");
+  });
+
   test("makes room for new keys though a node was killed while it left", async () => {
     const options = { limits: { recordsMax: 40 }, timing: { expiryMs: 100, graceMs: 600_000 } };
     const [a, b, c] = start([1, 2, 3], options) as [Machine, Machine, Machine];
