@@ -185,6 +185,8 @@ export const SMALL_WORLD: SmallWorld = {
     ...SMALL_SIZES,
     // There is always room, and a node counts only what is limited.
     bytesMax: { min: BYTES_OF_NO_RUN, max: 2 * BYTES_OF_NO_RUN },
+    // Who finds no place asks again after `retryMs`. With one place, the readers of a key would not all get a turn before their deadline.
+    requestsWaiting: { min: 2, max: 3 },
     hintsMax: { min: 1, max: 3 },
     logSlackBytes: { min: 1, max: 300 },
     workPerTurn: { min: 1, max: 3 },
