@@ -5,7 +5,7 @@ import type { Data } from "./recorded-history.ts";
 const MARK = "\u0000";
 
 /** Texts, which are passed over, and whole numbers with more digits than are exact. */
-const TEXTS_AND_LONG = /"(?:[^"\\]|\\.)*"|-?\d{16,}(?![\d.eE])/g;
+const TEXTS_AND_LONG = /"(?:[^"\\]|\\.)*"|(?<![\d.])-?\d{16,}(?![\d.eE])/g;
 
 /** One JSON object, in which no whole number was rounded. */
 export interface ExactFields {

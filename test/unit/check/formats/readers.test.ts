@@ -285,6 +285,11 @@ describe("events as JSON", () => {
     ]);
   });
 
+  test("may have fractions with many digits", async () => {
+    const event = { process: 0, type: "invoke", f: "write", value: 0.1 + 0.2 };
+    expect(await read(JSON.stringify(event))).toMatchObject([{ input: 0.30000000000000004 }]);
+  });
+
   test.each([
     [
       "a value beyond the exact numbers",
