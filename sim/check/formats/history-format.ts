@@ -140,7 +140,7 @@ function guessName(text: string): string {
   if (/^(?:\{\s*[:"]|[[(;#])/.test(text))
     return /:f\s+:(?:get|put|append)\b/.test(text) ? "porcupine" : "edn";
   // A log may begin with anything; a line of it, or of history.txt, is like no other.
-  return /^(?:.*\bjepsen\.util(?: -|:)?\s.*|\s*(?:"[^"\n]*"|\S+|[^\t\n"]+\t)\s*:(?:invoke|info)\s+:\S.*)$/m.test(
+  return /^(?:.*\bjepsen\.(?:util|print)(?: -|:)?\s.*|\s*(?:"[^"\n]*"|\S+|[^\t\n"]+\t)\s*:(?:invoke|info)\s+:\S.*)$/m.test(
     text,
   )
     ? "jepsen"

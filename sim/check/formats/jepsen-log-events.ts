@@ -8,7 +8,7 @@ import type { Piece } from "./split-lines.ts";
  * An operation as Jepsen prints it: `3<tab>:ok<tab>:cas<tab>[1 2]`, then perhaps an error. In a log it follows the name
  * of its logger; in history.txt it stands alone.
  */
-const LOGGER = "jepsen.util";
+const LOGGER = /jepsen\.(?:util|print)/;
 const LOGGED = /^(?: -|:)?\s+("(?:[^"\\]|\\.)*"|\S+)\s+:(\w+)\s+:(\S+)\s*(.*)$/;
 const ALONE = /^\s*("(?:[^"\\]|\\.)*"|[^\s"]+|[^\t"]+(?=\t))\s+:(invoke|ok|fail|info)\s+:(\S+)\s*(.*)$/;
 
@@ -53,12 +53,12 @@ export function jepsenLogEvents(): EventParser {
 
   return (piece) => {
     const { text, line, isUnended } = piece;
-    const loggerAt = text.indexOf(LOGGER);
-    const logged = loggerAt === -1 ? null : LOGGED.exec(text.slice(loggerAt + LOGGER.length));
+    const logger = LOGGER.exec(text);
+    const logged = logger === null ? null : LOGGED.exec(text.slice(logger.index + logger[0].length));
     const printed = logged ?? ALONE.exec(text);
     if (printed !== null) return operation(printed, piece);
     if (ENTRY.test(text)) mayGoOn = true;
-    if (isUnended && (!mayGoOn || loggerAt !== -1)) throw cutOff(text, line);
+    if (isUnended && (!mayGoOn || logger !== null)) throw cutOff(text, line);
     if (mayGoOn) return null;
     throw new HistoryProblem(
       line,

@@ -74,6 +74,14 @@ describe("the log of Jepsen", () => {
       operations.map((line) => `INFO [2019-04-17 17:38:16,855] jepsen worker 0 - jepsen.util ${line}\n`),
     ],
     ["a terminal of today", operations.map((line) => `INFO\t[jepsen worker 0] jepsen.util: ${line}\n`)],
+    [
+      "a log in which jepsen.print logs the operations",
+      today(...operations).map((line) => line.replace("jepsen.util", "jepsen.print")),
+    ],
+    [
+      "a terminal in which it does",
+      operations.map((line) => `INFO [2026-03-01 00:02:11,247] jepsen worker 0 - jepsen.print ${line}\n`),
+    ],
     ["what was copied from one", operations.map((line) => `${line.replaceAll("\t", "   ")}\n`)],
     ["history.txt", operations.map((line) => `${line}\n`)],
   ])("may be %s", async (_, lines) => {
