@@ -46,18 +46,25 @@ export function createEventClock(name: string) {
 
 /** Null for what is no time. */
 function createClock(): (text: string) => number | null {
+  /** Long and short numbers count from the same moment, or they could not be compared. */
   let originNs: bigint | null = null;
-  const sinceFirst = (ns: bigint): number => {
-    originNs ??= ns;
-    return Number(ns - originNs);
-  };
+  let firstDateNs: bigint | null = null;
   return (text) => {
     const plain = text.replace(/^"(.*)"$/, "$1");
-    if (LONG.test(plain)) return sinceFirst(BigInt(plain));
+    if (LONG.test(plain)) {
+      originNs ??= BigInt(plain);
+      return Number(BigInt(plain) - originNs);
+    }
     const ns = plain === "" ? Number.NaN : Number(plain.replace(/[NM]$/, ""));
-    if (Number.isFinite(ns)) return ns >= 0 ? ns : null;
+    if (Number.isFinite(ns)) {
+      if (ns < 0) return null;
+      originNs ??= 0n;
+      return ns - Number(originNs);
+    }
     const dateNs = nsOfDate(text);
-    return dateNs === null ? null : sinceFirst(dateNs);
+    if (dateNs === null) return null;
+    firstDateNs ??= dateNs;
+    return Number(dateNs - firstDateNs);
   };
 }
 

@@ -330,6 +330,14 @@ describe("Porcupine's operations", () => {
     }
   });
 
+  test("keep their order where their times grow from 15 digits to 16", async () => {
+    const early = put.replace(":100", ":999999999999000").replace(":190", ":999999999999900");
+    const late = get.replace(":190", ":1000000000000100").replace(/92\d+/, "1000000000000900");
+    for (const text of [`${early}\n${late}\n`, `${late}\n${early}\n`]) {
+      expect((await read(text)).map(brief)).toEqual(['0 put x "3" null ok 0..1', '1 get x null "4" ok 2..3']);
+    }
+  });
+
   test.each([
     ["an operation that is a number", put.replace('"put"', "1"), "1:1 expected an Input with Op, a name"],
     ["an input that nobody knows", put.replace('"Key"', '"Range"'), "1:1 expected an Input with Op"],
