@@ -1,4 +1,4 @@
-import { createReadStream, readdirSync, statSync } from "node:fs";
+import { createReadStream, readdirSync, type Stats, statSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { readVerdictTable, VERDICT_TABLE, verdictTableFile } from "../../check/verdict-table.ts";
 import type { RecordedVerdict } from "../../check/check-recording.ts";
@@ -80,10 +80,19 @@ function withoutCopies(files: readonly string[]): readonly string[] {
 }
 
 function fileSource(file: string, expected: RecordedVerdict | null): CheckSource {
-  const { size = 0 } = statSync(file, { throwIfNoEntry: false }) ?? {};
+  const { size = 0 } = statsOf(file) ?? {};
   return { file, expected, bytes: size, open: () => unpack(createReadStream(file)) };
 }
 
 function isFolder(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
+  return statsOf(path)?.isDirectory() ?? false;
+}
+
+/** Undefined for a path that leads nowhere: opening it then says why. */
+function statsOf(path: string): Stats | undefined {
+  try {
+    return statSync(path);
+  } catch {
+    return undefined;
+  }
 }

@@ -39,6 +39,7 @@ async function check(args: readonly string[]) {
 test.each([
   [[], /FILE/],
   [["@nowhere.log"], /^nowhere\.log: no such file: expected a history/],
+  [["@bad.log/history.edn"], /^bad\.log\/history\.edn: no such file: expected a history/],
   [["@bad.log"], /^bad\.log:1:1: process 0 returns from read, which it has not called/],
   [["@bad.log", "--model", "regster"], /^--model: .*did you mean "register"/],
   [["@bad.log", "--format", "enn"], /^--format: .*did you mean "edn"/],
