@@ -6,6 +6,7 @@ import {
   type HistoryFormat,
   historyFormats,
 } from "../../check/formats/history-format.ts";
+import { parseExactJson } from "../../check/formats/exact-json.ts";
 import { HistoryProblem } from "../../check/formats/history-problem.ts";
 import { HISTORY_BYTES_MAX } from "../../check/formats/text-chunks.ts";
 import { parseEdn } from "../../check/formats/parse-edn.ts";
@@ -200,12 +201,21 @@ function levelCalled(name: string): IsolationLevel {
 
 /** A value as JSON or EDN has it: `0`, `"a"`, `[1, 2]`, `nil`. */
 function valueOf(flag: string, text: string): Data {
-  if (text === "null") return null;
   try {
-    return parseEdn(text, 1);
+    // JSON comes first: to EDN the `:1` of `{"a":1}` is a keyword, and `null` a symbol.
+    return isJson(text) ? parseExactJson(`{"value":${text}}`, 1).value("value") : parseEdn(text, 1);
   } catch (error) {
     if (!(error instanceof HistoryProblem)) throw error;
     throw new UsageError([visible(`${flag} ${JSON.stringify(text)}: ${error.message}`)]);
+  }
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
   }
 }
 

@@ -6,6 +6,7 @@ import { run } from "@stricli/core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { app } from "../../../sim/cli/app.ts";
 import type { CliProcess } from "../../../sim/cli/context.ts";
+import { sequence } from "../check/check-text.ts";
 
 /** What `cache-sim check` says of mistakes. In this process: it takes a tenth of the time. */
 
@@ -68,4 +69,13 @@ test.each([
   expect(lines).toEqual([expect.stringContaining(flag)]);
   // The parser's own code, which `main` turns into 2.
   expect(code).toBeLessThan(0);
+});
+
+test("--initial takes a map as JSON writes it, or as EDN does", async () => {
+  writeFileSync(join(folder, "bank.edn"), sequence("read -> {0 60, 1 40}"));
+  for (const initial of ['{"0":70,"1":30}', '{"0": 70, "1": 30}', "{0 70, 1 30}"]) {
+    expect(await check(["@bank.edn", "--initial", initial])).toMatchObject({ code: 0 });
+  }
+  expect(await check(["@bank.edn", "--initial", '{"0":70,"1":31}'])).toMatchObject({ code: 1 });
+  expect(await check(["@bank.edn", "--initial", "9007199254740993"])).toMatchObject({ code: 2 });
 });
