@@ -55,7 +55,9 @@ export function checkSources(
     const all = readdirSync(word, { recursive: true, encoding: "utf8" }).toSorted();
     const reports = clientReports(word, all);
     if (reports.length > 0) return reports;
-    const histories = withoutCopies(all).filter((file) => EXTENSIONS.includes(extensionOf(file)));
+    const histories = withoutMachineLogs(withoutCopies(all), all).filter((file) =>
+      EXTENSIONS.includes(extensionOf(file)),
+    );
     const files = histories.length > 0 ? histories : all.filter((file) => extensionOf(file) === PERHAPS);
     if (files.length > 0) return files.map((file) => fileSource(join(word, file), null));
     throw new UsageError([
@@ -77,6 +79,16 @@ function withoutCopies(files: readonly string[]): readonly string[] {
     (file) =>
       !folders.has(dirname(file)) || !["history.txt", "jepsen.log", "results.edn"].includes(basename(file)),
   );
+}
+
+/** In the folders within a run Jepsen keeps the logs of the machines, and what its checkers explain. */
+function withoutMachineLogs(files: readonly string[], all: readonly string[]): readonly string[] {
+  const present = new Set(all);
+  const isRun = (folder: string): boolean =>
+    ["history.edn", "jepsen.log"].every((name) => present.has(join(folder, name)));
+  const isWithinRun = (folder: string): boolean =>
+    folder !== "." && (isRun(dirname(folder)) || isWithinRun(dirname(folder)));
+  return files.filter((file) => basename(file) === "history.edn" || !isWithinRun(dirname(file)));
 }
 
 function fileSource(file: string, expected: RecordedVerdict | null): CheckSource {

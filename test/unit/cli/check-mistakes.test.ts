@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { PassThrough } from "node:stream";
 import { run } from "@stricli/core";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -78,4 +78,20 @@ test("--initial takes a map as JSON writes it, or as EDN does", async () => {
   }
   expect(await check(["@bank.edn", "--initial", '{"0":70,"1":31}'])).toMatchObject({ code: 1 });
   expect(await check(["@bank.edn", "--initial", "9007199254740993"])).toMatchObject({ code: 2 });
+});
+
+test("the logs of the machines in a run of Jepsen are no histories", async () => {
+  for (const file of ["history.edn", "other.edn", "independent/1/history.edn"]) {
+    mkdirSync(dirname(join(folder, "store", "run", file)), { recursive: true });
+    writeFileSync(join(folder, "store", "run", file), sequence("write 1"));
+  }
+  for (const file of ["jepsen.log", "results.edn", "n1/etcd.log", "elle/G1c.txt"]) {
+    mkdirSync(dirname(join(folder, "store", "run", file)), { recursive: true });
+    writeFileSync(join(folder, "store", "run", file), "started\n");
+  }
+  for (const path of ["@store", "@store/run"]) {
+    const { code, stdout, lines } = await check([path]);
+    expect([code, lines]).toEqual([0, [""]]);
+    expect(stdout).toContain("3 histories: 3 linearizable");
+  }
 });
