@@ -86,7 +86,7 @@ export async function dealOut(
     );
   }
   // Operations that turned out to be about one thing were dealt out all the same.
-  if (isLackingKeys && keysIn === "none" && sizes.filter((size) => size > 0).length > 1) {
+  if (isLackingKeys && keysIn !== "pairs" && sizes.filter((size) => size > 0).length > 1) {
     throw new HistoryProblem(firstLine, tooLarge(null, spill));
   }
   return {

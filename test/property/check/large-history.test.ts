@@ -5,6 +5,7 @@ import { placeByTime } from "../../../sim/check/formats/place-by-time.ts";
 import type { RecordedOperation } from "../../../sim/check/formats/recorded-history.ts";
 import { historyWriters } from "../../../sim/check/formats/write-history.ts";
 import { checkLarge, type Spill } from "../../../sim/check/large-history.ts";
+import { sequence } from "../../unit/check/check-text.ts";
 import { anyHistory, genuineHistory } from "./unique-values.ts";
 
 function spillInMemory(partCount: number, partBytesMax = Number.POSITIVE_INFINITY): Spill {
@@ -106,4 +107,12 @@ test("operations of one process out of order are refused with a word", async () 
     "2: process p calls read at 30, before its read of line 1: in a history of this size the operations of each " +
       "process must be in the order of their calls, so sort them",
   );
+});
+
+test("a register whose values are pairs is not judged as if each had a key", async () => {
+  const stale = sequence("write [1 1]", "write [2 2]", "read -> [1 1]");
+  expect(await checkBytes(inPieces(stale), "a", {})).toMatchObject({
+    value: { report: { verdict: "violation" } },
+  });
+  expect(await problemOf([stale], spillInMemory(2))).toMatch(/its operations are all about one thing/);
 });
