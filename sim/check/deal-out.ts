@@ -1,4 +1,5 @@
 import type { CheckBytesOptions } from "./check-bytes.ts";
+import { streamWithoutBystanders } from "./formats/bystanders.ts";
 import type { HistoryFormat } from "./formats/history-format.ts";
 import { HistoryProblem } from "./formats/history-problem.ts";
 import { createOverlapCheck } from "./formats/jsonl-history.ts";
@@ -38,7 +39,7 @@ export async function dealOut(
   format: HistoryFormat,
   text: AsyncIterable<string>,
   spill: Spill,
-  { order, keys: givenKeys }: CheckBytesOptions,
+  { order, keys: givenKeys, model }: CheckBytesOptions,
   remarks: Remarks,
 ): Promise<Dealt> {
   const sizes = Array.from({ length: spill.partCount }, () => 0);
@@ -53,7 +54,8 @@ export async function dealOut(
   let isLackingKeys = false;
   let hasKeys = false;
   let hasTimes = true;
-  for await (const item of format.stream(text, { order, remarks })) {
+  const items = format.stream(text, { order, remarks });
+  for await (const item of streamWithoutBystanders(items, model, remarks)) {
     if ("clockSkewMs" in item) {
       ({ clockSkewMs } = item);
       continue;

@@ -1,5 +1,6 @@
 import { isKnownOperation } from "../models/index.ts";
 import type { Model } from "../models/model.ts";
+import type { HistoryItem } from "./jsonl-history.ts";
 import type { RecordedOperation } from "./recorded-history.ts";
 import type { Remarks } from "./remarks.ts";
 
@@ -12,15 +13,43 @@ export function withoutBystanders(
   model: Model | undefined,
   remarks: Remarks | undefined,
 ): RecordedOperation[] {
-  const isKnown = (f: string): boolean =>
-    model === undefined ? isKnownOperation(f) : Object.hasOwn(model.names, f);
-  const isStrange = ({ process, f, result }: RecordedOperation): boolean =>
-    result === "indeterminate" && !/^\d+$/.test(process) && !isKnown(f);
   const clients = new Set(
-    operations.filter((operation) => !isStrange(operation)).map(({ process }) => process),
+    operations.filter((operation) => !isStrange(operation, model)).map(({ process }) => process),
   );
   const left = operations.filter(({ process }) => clients.has(process));
   if (left.length === 0 || left.length === operations.length) return operations;
   if (remarks !== undefined) remarks.asideCount += 2 * (operations.length - left.length);
   return left;
+}
+
+/** The same for operations that come one by one. Those that may be a bystander's wait until that is known. */
+export async function* streamWithoutBystanders(
+  items: AsyncIterable<HistoryItem>,
+  model: Model | undefined,
+  remarks: Remarks,
+): AsyncGenerator<HistoryItem> {
+  const clients = new Set<string>();
+  const heldOf = new Map<string, RecordedOperation[]>();
+  for await (const item of items) {
+    if (!("clockSkewMs" in item) && !clients.has(item.process)) {
+      const held = heldOf.get(item.process) ?? [];
+      if (isStrange(item, model)) {
+        held.push(item);
+        heldOf.set(item.process, held);
+        continue;
+      }
+      clients.add(item.process);
+      heldOf.delete(item.process);
+      yield* held;
+    }
+    yield item;
+  }
+  const left = [...heldOf.values()].flat();
+  if (clients.size === 0) yield* left;
+  else remarks.asideCount += 2 * left.length;
+}
+
+function isStrange({ process, f, result }: RecordedOperation, model: Model | undefined): boolean {
+  if (result !== "indeterminate" || /^\d+$/.test(process)) return false;
+  return !(model === undefined ? isKnownOperation(f) : Object.hasOwn(model.names, f));
 }

@@ -5,7 +5,7 @@ import { placeByTime } from "../../../sim/check/formats/place-by-time.ts";
 import type { RecordedOperation } from "../../../sim/check/formats/recorded-history.ts";
 import { historyWriters } from "../../../sim/check/formats/write-history.ts";
 import { checkLarge, type Spill } from "../../../sim/check/large-history.ts";
-import { sequence } from "../../unit/check/check-text.ts";
+import { edn, sequence } from "../../unit/check/check-text.ts";
 import { anyHistory, genuineHistory } from "./unique-values.ts";
 
 function spillInMemory(partCount: number, partBytesMax = Number.POSITIVE_INFINITY): Spill {
@@ -115,4 +115,15 @@ test("a register whose values are pairs is not judged as if each had a key", asy
     value: { report: { verdict: "violation" } },
   });
   expect(await problemOf([stale], spillInMemory(2))).toMatch(/its operations are all about one thing/);
+});
+
+test("who only does what no model knows, and gets no answer, is left out in parts as at once", async () => {
+  const text =
+    edn("killer invoke kill", "killer info kill") +
+    sequence("write [1 1]", "write [2 2]", "read [1 nil] -> [1 1]");
+  const inParts = await checkLarge(inPieces(text), "a", {}, spillInMemory(2));
+  expect(inParts).toMatchObject({ value: { report: { verdict: "linearizable" } } });
+  expect(inParts).toEqual(await checkBytes(inPieces(text), "a", {}));
+  const ofClient = text.replaceAll(":process 0", ":process killer");
+  expect(await checkLarge(inPieces(ofClient), "a", {}, spillInMemory(2))).toMatchObject({ ok: false });
 });
