@@ -22,9 +22,9 @@ export function checkAccounts(
 ): TransactionReport {
   const reads = operations.filter((operation) => operation.f === "read" && isAnswered(operation));
   const [first] = reads;
-  const total = initial ?? null;
-  const expectedTotal = typeof total === "number" ? total : sumOf(total ?? first?.output ?? {});
-  const accounts = Object.keys(balancesOf(total) ?? balancesOf(first?.output ?? null) ?? {});
+  const beginning = initial ?? first?.output ?? {};
+  const expectedTotal = sumOf(typeof beginning === "number" ? { all: beginning } : beginning);
+  const accounts = Object.keys(balancesOf(beginning) ?? balancesOf(first?.output ?? null) ?? {});
   const counts = new Map<string, number>();
   const findings: TransactionFinding[] = [];
   for (const read of reads) {
@@ -55,11 +55,7 @@ interface Flaw {
   readonly summary: string;
 }
 
-function flawOf(
-  { output, line }: RecordedOperation,
-  accounts: readonly string[],
-  total: number,
-): Flaw | null {
+function flawOf({ output, line }: RecordedOperation, accounts: readonly string[], total: Sum): Flaw | null {
   const balances = balancesOf(output);
   if (balances === null) throw new HistoryProblem(line, "expected a read of balances, as in {0 60, 1 40}");
   const stranger = Object.keys(balances).find((account) => !accounts.includes(account));
@@ -73,8 +69,11 @@ function flawOf(
   if (missing !== undefined)
     return { anomaly: "missing-balance", summary: `T1 found no balance of account ${missing}` };
   const sum = sumOf(balances);
-  if (sum === total) return null;
-  return { anomaly: "wrong-total", summary: `the balances that T1 read add up to ${sum}, not to ${total}` };
+  if (Math.abs(sum.amount - total.amount) <= sum.rounding + total.rounding) return null;
+  return {
+    anomaly: "wrong-total",
+    summary: `the balances that T1 read add up to ${sum.amount}, not to ${total.amount}`,
+  };
 }
 
 function findingOf(
@@ -101,9 +100,17 @@ function balancesOf(value: Data): Balances | null {
   return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as Balances) : null;
 }
 
-function sumOf(value: Data): number {
-  return Object.values(balancesOf(value) ?? {}).reduce<number>(
-    (sum, balance) => sum + (typeof balance === "number" ? balance : 0),
-    0,
-  );
+interface Sum {
+  readonly amount: number;
+  /** How far floating-point numbers may have put it off: 0.1 + 0.2 is not 0.3. Whole numbers are exact. */
+  readonly rounding: number;
+}
+
+function sumOf(value: Data): Sum {
+  const balances = Object.values(balancesOf(value) ?? {}).filter((balance) => typeof balance === "number");
+  const size = balances.reduce((sum, balance) => sum + Math.abs(balance), 0);
+  return {
+    amount: balances.reduce((sum, balance) => sum + balance, 0),
+    rounding: balances.every(Number.isInteger) ? 0 : Number.EPSILON * balances.length * size,
+  };
 }

@@ -67,3 +67,14 @@ test("a set may have elements in the beginning, which may be lost as all others"
   expect(await check([1, 2], "[1 3]")).toBe("violation");
   expect(await check(1, "[1 3]")).toBe("--initial: expected a list of values, as [1 2], got 1");
 });
+
+test("balances with cents add up, though their floating-point sums differ", async () => {
+  const reads = ["read -> {0 0.30M, 1 0}", "read -> {0 0.10M, 1 0.20M}", "read -> {0 1000.40M, 1 -1000.10M}"];
+  expect(await judge(sequence(...reads))).toMatchObject({ verdict: "valid" });
+  expect(await judge(sequence(...reads.toReversed()))).toMatchObject({ verdict: "valid" });
+  expect(await judge(sequence(...reads, "read -> {0 0.10M, 1 0.21M}"))).toMatchObject({
+    anomalies: { "wrong-total": 1 },
+  });
+  const large = sequence("read -> {0 4000000000000000, 1 1}", "read -> {0 4000000000000000, 1 0}");
+  expect(await judge(large)).toMatchObject({ verdict: "violation" });
+});
