@@ -109,7 +109,7 @@ export function judgingOf(history: RecordedHistory, options: CheckHistoryOptions
 }
 
 /** Each key in the order of its first operation. */
-function byObject(
+export function byObject(
   operations: readonly RecordedOperation[],
 ): ReadonlyMap<string | null, readonly RecordedOperation[]> {
   const objects = new Map<string | null, RecordedOperation[]>();

@@ -121,11 +121,12 @@ async function checkStream(
 async function checkAll(
   kind: Exclude<SeveralKind, "transactions">,
   { chosen, text }: OpenedHistory,
-  { order, initial, isDrawn }: CheckRecordingOptions,
+  { order, initial, isDrawn, keys: givenKeys }: CheckRecordingOptions,
   expect: IsolationLevel,
   remarks: Remarks,
 ): Promise<Checked> {
-  const read = await readOperations(chosen, text, { order, keys: "none", remarks, allowsUnnamed: true });
+  const keys = kind === "written-values" ? givenKeys : "none";
+  const read = await readOperations(chosen, text, { order, keys, remarks, allowsUnnamed: true });
   const { operations } = read.history;
   const found =
     kind === "accounts"
@@ -138,7 +139,8 @@ async function checkAll(
         ? { transactions: checkLogs(operations, initial), drawing: null, notes: [] }
         : judged(logWrittenValues(operations, initial), expect, isDrawn);
   const clientCount = new Set(operations.map(({ process }) => process)).size;
-  return { ...found, operationCount: operations.length, keyCount: 1, clientCount };
+  const keyCount = new Set(operations.flatMap(({ key }) => key ?? [])).size || 1;
+  return { ...found, operationCount: operations.length, keyCount, clientCount };
 }
 
 function judged(

@@ -1,5 +1,6 @@
 import { HistoryProblem } from "./formats/history-problem.ts";
 import type { HistoryFormat } from "./formats/history-format.ts";
+import { isPair } from "./formats/keyed-values.ts";
 import type { Data, RecordedOperation } from "./formats/recorded-history.ts";
 import { isTransaction } from "./formats/transaction-parts.ts";
 import { isLogValue } from "./workloads/read-log-operation.ts";
@@ -36,7 +37,8 @@ export async function findKind(
       names.add(f);
       if (f === "transfer" && isTransfer(input)) return "accounts";
       if (f === "read" && isBalances(output)) hasBalances = true;
-      if (f === "read" && typeof output === "number") hasCounts = true;
+      if (f === "read" && typeof (isPair(input) && isPair(output) ? output[1] : output) === "number")
+        hasCounts = true;
       if (f === "read" && isListOfValues(output)) hasListedValues = true;
       if (f === "write" && typeof input === "object") return "objects";
     }

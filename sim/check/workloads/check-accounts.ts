@@ -1,3 +1,4 @@
+import { byObject } from "../check-history.ts";
 import { isAnswered } from "../find-kind.ts";
 import { HistoryProblem } from "../formats/history-problem.ts";
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
@@ -11,7 +12,7 @@ const ACCOUNTS_SHOWN_MAX = 12;
 
 /**
  * Whether the balances of accounts add up in each read, as Jepsen's test of a bank has it: transfers move money and
- * neither make nor lose any. A read that saw half of a transfer has another total.
+ * neither make nor lose any. A read that saw half of a transfer has another total. Each key is a bank of its own.
  *
  * @param initial the balances in the beginning, or their total; the total of the first read without it
  */
@@ -21,18 +22,20 @@ export function checkAccounts(
   initial: Data | undefined,
 ): TransactionReport {
   const reads = operations.filter((operation) => operation.f === "read" && isAnswered(operation));
-  const [first] = reads;
-  const beginning = initial ?? first?.output ?? {};
-  const expectedTotal = sumOf(typeof beginning === "number" ? { all: beginning } : beginning);
-  const accounts = Object.keys(balancesOf(beginning) ?? balancesOf(first?.output ?? null) ?? {});
   const counts = new Map<string, number>();
   const findings: TransactionFinding[] = [];
-  for (const read of reads) {
-    const flaw = flawOf(read, accounts, expectedTotal);
-    if (flaw === null) continue;
-    const count = (counts.get(flaw.anomaly) ?? 0) + 1;
-    counts.set(flaw.anomaly, count);
-    if (count <= FINDINGS_MAX) findings.push(findingOf(read, flaw, expected));
+  for (const own of byObject(reads).values()) {
+    const first = own[0]?.output ?? null;
+    const beginning = initial ?? first;
+    const total = sumOf(typeof beginning === "number" ? { all: beginning } : beginning);
+    const accounts = Object.keys(balancesOf(beginning) ?? balancesOf(first) ?? {});
+    for (const read of own) {
+      const flaw = flawOf(read, accounts, total);
+      if (flaw === null) continue;
+      const count = (counts.get(flaw.anomaly) ?? 0) + 1;
+      counts.set(flaw.anomaly, count);
+      if (count <= FINDINGS_MAX) findings.push(findingOf(read, flaw, expected));
+    }
   }
   return {
     expected: expected.name,

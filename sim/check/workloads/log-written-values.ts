@@ -1,3 +1,4 @@
+import { byObject } from "../check-history.ts";
 import { isAnswered } from "../find-kind.ts";
 import { HistoryProblem } from "../formats/history-problem.ts";
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
@@ -27,14 +28,13 @@ const IN_THE_BEGINNING: RecordedOperation = {
  * reverse), and so does a value that was lost.
  *
  * Values that nobody wrote were there before; only a set that things are added to has nothing in the beginning, or what
- * the user says.
+ * the user says. Where all operations have keys, each key has values of its own.
  *
  * @param initial a list of what is there in the beginning
  * @throws HistoryProblem when there are too many of them
  */
 export function logWrittenValues(operations: readonly RecordedOperation[], initial?: Data): TransactionLog {
   const { add, log } = createTransactionLog();
-  const written = new Map<string, Data>();
   const beginning = initial ?? [];
   if (!Array.isArray(beginning)) {
     throw new HistoryProblem(
@@ -42,21 +42,36 @@ export function logWrittenValues(operations: readonly RecordedOperation[], initi
       `--initial: expected a list of values, as [1 2], got ${JSON.stringify(initial)}`,
     );
   }
-  for (const value of beginning) written.set(canonicalText(value), value);
-  if (beginning.length > 0) {
-    const parts = beginning.map((key): Part => ({ f: "write", key, value: true }));
-    add(IN_THE_BEGINNING, { group: null, parts });
+  const hasKeys = operations.every(({ key }) => key !== null);
+  const objectOf = ({ key }: RecordedOperation): string | null => (hasKeys ? key : null);
+  const objects = hasKeys ? byObject(operations) : new Map([[null, operations]]);
+  const registerOf = (object: string | null, value: Data): Data =>
+    objects.size > 1 ? [object, value] : value;
+  const writtenTo = new Map<string | null, Map<string, Data>>();
+  let partCount = 0;
+  for (const [object, own] of objects) {
+    const values = [...beginning, ...own.filter(({ f }) => f !== "read").map(({ input }) => input)];
+    const written = new Map(values.map((value: Data) => [canonicalText(value), value]));
+    writtenTo.set(object, written);
+    const readCount = own.filter(isAnswered).length;
+    partCount += readCount * written.size;
+    if (partCount > PARTS_MAX) {
+      throw new HistoryProblem(1, `${readCount} reads of ${written.size} values are too many to compare`);
+    }
+    const parts = beginning.map((value): Part => ({
+      f: "write",
+      key: registerOf(object, value),
+      value: true,
+    }));
+    if (parts.length > 0) add(IN_THE_BEGINNING, { group: null, parts });
   }
   const isSet = operations.some(({ f }) => f === "add");
-  for (const { f, input } of operations) if (f !== "read") written.set(canonicalText(input), input);
-  const readCount = operations.filter(isAnswered).length;
-  if (readCount * written.size > PARTS_MAX) {
-    throw new HistoryProblem(1, `${readCount} reads of ${written.size} values are too many to compare`);
-  }
   for (const operation of operations) {
     const { f, input, output, line } = operation;
+    const object = objectOf(operation);
+    const written = writtenTo.get(object) as Map<string, Data>;
     const parts: Part[] = [];
-    if (f !== "read") parts.push({ f: "write", key: input, value: true });
+    if (f !== "read") parts.push({ f: "write", key: registerOf(object, input), value: true });
     else if (isAnswered(operation)) {
       if (!Array.isArray(output)) throw new HistoryProblem(line, "expected a read of a list");
       const found = new Set(output.map(canonicalText));
@@ -67,8 +82,10 @@ export function logWrittenValues(operations: readonly RecordedOperation[], initi
         );
       }
       const strange = isSet ? output.filter((each) => !written.has(canonicalText(each))) : [];
-      for (const key of strange) parts.push({ f: "read", key, value: true });
-      for (const [text, key] of written) parts.push({ f: "read", key, value: found.has(text) ? true : null });
+      for (const value of strange) parts.push({ f: "read", key: registerOf(object, value), value: true });
+      for (const [text, value] of written) {
+        parts.push({ f: "read", key: registerOf(object, value), value: found.has(text) ? true : null });
+      }
     }
     add(operation, { group: null, parts });
   }

@@ -78,3 +78,31 @@ test("balances with cents add up, though their floating-point sums differ", asyn
   const large = sequence("read -> {0 4000000000000000, 1 1}", "read -> {0 4000000000000000, 1 0}");
   expect(await judge(large)).toMatchObject({ verdict: "violation" });
 });
+
+/** The same events, each with a key. */
+const about = (key: string, ...calls: readonly string[]) =>
+  sequence(...calls).replaceAll("{:process", `{:key :${key}, :process`);
+
+test("sets and banks with keys are judged each by itself", async () => {
+  const strict = { expect: levelNamed("strict serializable") };
+  const one = about("a", "add 1", "read -> [1]");
+  expect(await judge(one + about("b", "add 2", "read -> [2]"), strict)).toMatchObject({ verdict: "valid" });
+  expect(await judge(one + about("b", "add 2", "read -> [1 2]"), strict)).toMatchObject({
+    anomalies: { "garbage-read": 1 },
+  });
+  const paired = (found: string) => sequence("add [:a 1]", "add [:b 2]", `read [:a nil] -> [:a ${found}]`);
+  expect(await judge(paired("[1]"), strict)).toMatchObject({ verdict: "valid" });
+  expect(await judge(paired("[]"), strict)).toMatchObject({ verdict: "violation" });
+  // Counters.
+  expect(await judge(paired("1"), strict)).toMatchObject({ verdict: "linearizable" });
+  // Where reads ask for no key, that of an add is only its name.
+  expect(await judge(about("a", "add 1") + sequence("read -> [1]"), strict)).toMatchObject({
+    verdict: "valid",
+  });
+
+  const banks = about("a", "read -> {0 60, 1 40}") + about("b", "read -> {0 5, 1 5}");
+  expect(await judge(banks)).toMatchObject({ verdict: "valid" });
+  expect(await judge(banks + about("b", "read -> {0 5, 1 4}"))).toMatchObject({
+    anomalies: { "wrong-total": 1 },
+  });
+});
