@@ -47,12 +47,12 @@ export async function checkRecording(
 ): Promise<Loaded<CheckedRecording>> {
   try {
     const chunks = textChunks(bytes, spill === null ? HISTORY_BYTES_MAX : Number.POSITIVE_INFINITY);
-    const opened = await openHistory(chunks, options.format);
+    const begun = await openHistory(chunks, options.format);
     // Whoever brings a model of their own knows what the operations do.
     const isOwn = options.model !== undefined && !models.includes(options.model);
-    const kind = isOwn
-      ? "objects"
-      : await findKind(opened.chosen, opened.beginning, options.expect !== undefined);
+    const { kind, opened } = isOwn
+      ? ({ kind: "objects", opened: begun } as const)
+      : await findKind(begun, options.expect !== undefined, spill === null);
     const isNamed = options.model !== undefined && kind !== "transactions";
     if (kind !== "objects" && !isNamed) {
       return { ok: true, value: await checkSeveral(kind, opened, options) };

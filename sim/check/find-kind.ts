@@ -1,6 +1,9 @@
+import { isStrange } from "./formats/bystanders.ts";
 import { HistoryProblem } from "./formats/history-problem.ts";
 import type { HistoryFormat } from "./formats/history-format.ts";
 import { isPair } from "./formats/keyed-values.ts";
+import { peekText } from "./formats/peek-text.ts";
+import type { OpenedHistory } from "./formats/read-history.ts";
 import type { Data, RecordedOperation } from "./formats/recorded-history.ts";
 import { isTransaction } from "./formats/transaction-parts.ts";
 import { isLogValue } from "./workloads/read-log-operation.ts";
@@ -15,15 +18,33 @@ export type HistoryKind = "transactions" | "accounts" | "logs" | "written-values
 const CUT_TRANSACTION = /[[:"](?:value|input)"?\s*:?\s*\[\s*\[\s*:?"?(?:append|w|r)\b/;
 
 /**
- * Finds it out from what a text begins with.
+ * Finds it out from what a text begins with. Values that are written one by one take all of it: their only read may come
+ * last, and so may an operation of another kind.
  *
  * @param hasLevel whether an isolation level is expected: then what is added to a set counts as written, too
+ * @param canBeHeld whether all of the text fits into memory
+ * @returns the history too, of which nothing is lost
  */
 export async function findKind(
+  opened: OpenedHistory,
+  hasLevel: boolean,
+  canBeHeld: boolean,
+): Promise<{ readonly kind: HistoryKind; readonly opened: OpenedHistory }> {
+  let whole = opened;
+  let kind = await kindOf(opened.chosen, opened.beginning, hasLevel);
+  if (canBeHeld && (kind === "unread-values" || kind === "written-values")) {
+    whole = { ...opened, ...(await peekText(opened.text, Number.POSITIVE_INFINITY)) };
+    kind = await kindOf(whole.chosen, whole.beginning, hasLevel);
+  }
+  return { kind: kind === "unread-values" ? "objects" : kind, opened: whole };
+}
+
+/** `unread-values`: so far values are only written. */
+async function kindOf(
   format: HistoryFormat,
   beginning: string,
   hasLevel: boolean,
-): Promise<HistoryKind> {
+): Promise<HistoryKind | "unread-values"> {
   const names = new Set<string>();
   let hasListedValues = false;
   let hasBalances = false;
@@ -34,7 +55,7 @@ export async function findKind(
       const { f, input, output } = item;
       if (isTransaction(input) || isTransaction(output)) return "transactions";
       if (isLogValue(input) || isLogValue(output)) return "logs";
-      names.add(f);
+      if (!isStrange(item, undefined)) names.add(f);
       if (f === "transfer" && isTransfer(input)) return "accounts";
       if (f === "read" && isBalances(output)) hasBalances = true;
       if (f === "read" && typeof (isPair(input) && isPair(output) ? output[1] : output) === "number")
@@ -49,7 +70,9 @@ export async function findKind(
   if (names.size === 0) return CUT_TRANSACTION.test(beginning) ? "transactions" : "objects";
   if (hasBalances && names.size === 1) return "accounts";
   const isSet = hasLevel && names.has("add") && !hasCounts;
-  const isWritten = isSet || ((names.has("write") || names.has("insert")) && hasListedValues);
+  const hasWrites = names.has("write") || names.has("insert");
+  if (names.size === 1 && (isSet || hasWrites)) return "unread-values";
+  const isWritten = isSet || (hasWrites && hasListedValues);
   return names.size === 2 && names.has("read") && isWritten ? "written-values" : "objects";
 }
 

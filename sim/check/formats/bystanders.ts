@@ -49,7 +49,8 @@ export async function* streamWithoutBystanders(
   else remarks.asideCount += 2 * left.length;
 }
 
-function isStrange({ process, f, result }: RecordedOperation, model: Model | undefined): boolean {
+/** Whether an operation may be a bystander's. */
+export function isStrange({ process, f, result }: RecordedOperation, model: Model | undefined): boolean {
   if (result !== "indeterminate" || /^\d+$/.test(process)) return false;
   return !(model === undefined ? isKnownOperation(f) : Object.hasOwn(model.names, f));
 }

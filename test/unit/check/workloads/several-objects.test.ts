@@ -106,3 +106,22 @@ test("sets and banks with keys are judged each by itself", async () => {
     anomalies: { "wrong-total": 1 },
   });
 });
+
+test("what a history is about does not depend on how late its first read comes", async () => {
+  const values = Array.from({ length: 900 }, (_, value) => value);
+  const all = (f: string) => values.map((value) => `${f} ${value}`);
+  const withoutLast = `read -> [${values.slice(0, -1).join(" ")}]`;
+  const serializable = { expect: levelNamed("serializable") };
+  expect(await judge(sequence(...all("add"), withoutLast), serializable)).toMatchObject({ verdict: "valid" });
+  expect(await judge(sequence(...all("write"), withoutLast), serializable)).toMatchObject({
+    verdict: "valid",
+  });
+  // A remove is no add.
+  const removed = sequence("read -> []", ...all("add"), "remove 899", withoutLast);
+  expect(await judge(removed, { expect: levelNamed("strict serializable") })).toMatchObject({
+    verdict: "linearizable",
+  });
+  const killed = edn("killer invoke kill", "killer info kill");
+  const late = sequence("read -> []", ...all("add")) + killed + sequence(withoutLast);
+  expect(await judge(late, serializable)).toMatchObject({ verdict: "valid" });
+});
