@@ -83,7 +83,9 @@ function checkZones(
   prepared: readonly PreparedOperation[],
   { model, initial, misses = "strict", clockSkewMs }: Judging,
 ): Judgement["finding"] | undefined {
-  const register = model.isRegister ? toRegisterHistory(prepared, initial ?? null) : null;
+  const register = model.isRegister
+    ? toRegisterHistory(prepared, initial ?? null, misses !== "strict")
+    : null;
   if (register === null) {
     const limited = prepared.find(({ recorded }) => recorded.ttlMs !== undefined)?.recorded;
     if (limited === undefined && misses === "strict") return undefined;

@@ -22,17 +22,20 @@ const NOTHING = canonicalText(null);
  * A recorded history as one of a register whose written values are unique; null when it is none, and only a search can
  * judge it: a value is written twice, or a compare-and-set failed.
  *
- * Nothing is a value like any other where a compare-and-set replaces it; then nothing else may write it.
+ * Nothing is a value like any other where a compare-and-set replaces it; then nothing else may write it. But where values
+ * may be lost, such a compare-and-set is a plain write: whatever was there may have been evicted just before it.
  *
  * @param initial what is there in the beginning
+ * @param mayLose whether values may be gone at any time
  */
 export function toRegisterHistory(
   prepared: readonly PreparedOperation[],
   initial: Data,
+  mayLose: boolean,
 ): RegisterHistory | null {
   const isReplacingNothing = prepared.some(({ call }) => call.f === "cas" && replacedBy(call) === NOTHING);
-  const isNothingAbsence = initial === null && !isReplacingNothing;
   const hasTimes = prepared.some(({ recorded }) => recorded.ttlMs !== undefined);
+  const isNothingAbsence = mayLose || (!isReplacingNothing && (initial === null || hasTimes));
   const seen = seenCompareAndSets(prepared);
   const recordedOf = new Map<Operation, RecordedOperation>();
   const operations: RegisterOperation[] = [];
@@ -44,7 +47,7 @@ export function toRegisterHistory(
     return true;
   }
 
-  if (!isNothingAbsence) {
+  if (initial !== null || !isNothingAbsence) {
     const value = canonicalText(initial);
     written.add(value);
     operations.push({ ...beginning(prepared), value });
@@ -62,7 +65,8 @@ export function toRegisterHistory(
       if (!call.isAnswered && !seen.has(call)) continue;
       const value = canonicalText(pairOf(call.input, recorded.line)[1]);
       if (!isWrittenOnce(value) || value === NOTHING) return null;
-      operation = { ...base, kind: "set", value, replaces: replacedBy(call) };
+      const replaces = replacedBy(call);
+      operation = { ...base, kind: "set", value, ...(!(mayLose && replaces === NOTHING) && { replaces }) };
     } else {
       const value = call.f === "delete" ? NOTHING : canonicalText(call.input);
       if (value === NOTHING && !isNothingAbsence) return null;

@@ -28,6 +28,7 @@ async function check(bytes: Uint8Array[], options: CheckBytesOptions = {}) {
 
 const write = (input: unknown, more: Partial<Line> = {}): Line => ({ f: "write", input, ...more });
 const read = (output: unknown, more: Partial<Line> = {}): Line => ({ f: "read", output, ...more });
+const add = (value: unknown, more: Partial<Line> = {}): Line => ({ f: "cas", input: [null, value], ...more });
 
 describe("checking a history", () => {
   test("goes key by key, and names the keys that are wrong", async () => {
@@ -83,6 +84,25 @@ describe("checking a history", () => {
     expect((await check(evicted, { misses: "evictable" })).verdict).toBe("linearizable");
     expect((await check(back, { misses: "evictable" })).verdict).toBe("violation");
     expect((await check(back, { misses: "uninformative" })).verdict).toBe("linearizable");
+  });
+
+  test("a value of the beginning may be evicted, and one that replaced it may expire", async () => {
+    const lost = jsonl(read(0), read(null));
+    expect((await check(lost, { initial: 0 })).verdict).toBe("violation");
+    expect((await check(lost, { initial: 0, misses: "evictable" })).verdict).toBe("linearizable");
+    const back = jsonl(read(null), read(0));
+    expect((await check(back, { initial: 0, misses: "evictable" })).verdict).toBe("violation");
+    expect((await check(back, { initial: 0, misses: "uninformative" })).verdict).toBe("linearizable");
+    const expiring = (ttlMs: number) => check(jsonl(write(1, { ttlMs }), read(null)), { initial: 0 });
+    expect((await expiring(5)).verdict).toBe("linearizable");
+    expect((await expiring(50)).verdict).toBe("violation");
+  });
+
+  test("a compare-and-set may find nothing after an eviction", async () => {
+    const twice = jsonl(add(1), read(null), add(2), read(2));
+    expect((await check(twice)).verdict).toBe("violation");
+    expect((await check(twice, { misses: "evictable" })).verdict).toBe("linearizable");
+    expect((await check(jsonl(add(1), add(2), read(1)), { misses: "evictable" })).verdict).toBe("violation");
   });
 
   test("knows times to live, and how wrong clocks may be", async () => {
