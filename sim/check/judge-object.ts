@@ -9,7 +9,11 @@ import type { Model } from "./models/model.ts";
 import { explainConflict, stalenessNotes } from "./register/explain-conflict.ts";
 import { findRegisterConflict, type MissMode } from "./register/register-check.ts";
 import { withEvidence } from "./register/register-evidence.ts";
-import { type PreparedOperation, toRegisterHistory } from "./register/register-history.ts";
+import {
+  findPerhapsExpired,
+  type PreparedOperation,
+  toRegisterHistory,
+} from "./register/register-history.ts";
 
 /** How to judge one object, with everything decided. */
 export interface Judging {
@@ -81,8 +85,9 @@ type Searched = Pick<Judgement, "finding" | "steps">;
 /** Null when the object is right, undefined when zones cannot judge it. */
 function checkZones(
   prepared: readonly PreparedOperation[],
-  { model, initial, misses = "strict", clockSkewMs }: Judging,
+  judging: Judging,
 ): Judgement["finding"] | undefined {
+  const { model, initial, misses = "strict", clockSkewMs } = judging;
   const register = model.isRegister
     ? toRegisterHistory(prepared, initial ?? null, misses !== "strict")
     : null;
@@ -95,8 +100,19 @@ function checkZones(
         "unique, without failed compare-and-sets",
     );
   }
-  const conflict = findRegisterConflict(register.operations, misses, Math.round(2 * clockSkewMs * 1000));
+  const allowanceUs = Math.round(2 * clockSkewMs * 1000);
+  const conflict = findRegisterConflict(register.operations, misses, allowanceUs);
   if (conflict === null) return null;
+  const excused = findPerhapsExpired(register, conflict.operations, allowanceUs);
+  if (excused !== undefined) {
+    const anyway = checkZones(prepared, { ...judging, misses: "uninformative" });
+    if (anyway !== null) return anyway;
+    throw new HistoryProblem(
+      excused.line,
+      `the ${excused.f} found nothing where a value may have expired: that cannot be judged in a register in which a ` +
+        "compare-and-set expects nothing; --misses evictable judges the rest",
+    );
+  }
   const explanation = explainConflict(conflict, register.recordedOf);
   return {
     verdict: "violation",

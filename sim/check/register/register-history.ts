@@ -2,6 +2,7 @@ import type { Operation } from "../../contract/history.ts";
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 import { type Call, canonicalText } from "../models/call.ts";
 import { pairOf } from "../models/register.ts";
+import { effectEndUs, expiresFromUs, mayExpire } from "../operation-times.ts";
 import type { RegisterOperation } from "./register-operation.ts";
 
 /** An operation of a recorded history with what it says to a model. */
@@ -78,6 +79,25 @@ export function toRegisterHistory(
     recordedOf.set(operation, recorded);
   }
   return { operations, recordedOf };
+}
+
+/**
+ * Where nothing counts as a value, it is there only in the beginning. So a conflict proves nothing if one of its
+ * operations found nothing when a value may have expired: this is the first such operation.
+ */
+export function findPerhapsExpired(
+  { operations, recordedOf }: RegisterHistory,
+  conflicting: readonly RegisterOperation[],
+  allowanceUs: number,
+): RecordedOperation | undefined {
+  const fromUs = operations
+    .filter(mayExpire)
+    .reduce((us, write) => Math.min(us, expiresFromUs(write, allowanceUs)), Number.POSITIVE_INFINITY);
+  if (fromUs === Number.POSITIVE_INFINITY) return undefined;
+  const late = conflicting.find(
+    (each) => (each.kind === "get" ? each.value : each.replaces) === NOTHING && effectEndUs(each) >= fromUs,
+  );
+  return late === undefined ? undefined : recordedOf.get(late);
 }
 
 /** Those whose value was read, or replaced in turn: these must have happened. */

@@ -115,6 +115,14 @@ describe("checking a history", () => {
     expect((await check([header, ...early])).verdict).toBe("linearizable");
   });
 
+  test("calls a lease that is taken twice wrong only if the first cannot have expired", async () => {
+    expect((await check(jsonl(add(1, { ttlMs: 50 }), add(2)))).verdict).toBe("violation");
+    await expect(check(jsonl(add(1, { ttlMs: 5 }), add(2)))).rejects.toThrow("may have expired");
+    await expect(check(jsonl(add(1, { ttlMs: 5 }), read(null)))).rejects.toThrow("may have expired");
+    expect((await check(jsonl(add(1, { ttlMs: 5 }), read(1)))).verdict).toBe("linearizable");
+    expect((await check(jsonl(add(1, { ttlMs: 5 }), add(2), read(1)))).verdict).toBe("violation");
+  });
+
   test("refuses to judge what it cannot: times to live where values repeat", async () => {
     await expect(check(jsonl(write(1, { ttlMs: 15 }), write(1)))).rejects.toThrow("unique");
     await expect(check(jsonl(write(1), write(1)), { misses: "evictable" })).rejects.toThrow("unique");
