@@ -35,8 +35,9 @@ export function toRegisterHistory(
   mayLose: boolean,
 ): RegisterHistory | null {
   const isReplacingNothing = prepared.some(({ call }) => call.f === "cas" && replacedBy(call) === NOTHING);
-  const hasTimes = prepared.some(({ recorded }) => recorded.ttlMs !== undefined);
-  const isNothingAbsence = mayLose || (!isReplacingNothing && (initial === null || hasTimes));
+  const hasTtls = prepared.some(({ recorded }) => recorded.ttlMs !== undefined);
+  const hasTimes = hasTtls && prepared.every(({ recorded }) => recorded.callUs !== undefined);
+  const isNothingAbsence = mayLose || (!isReplacingNothing && (initial === null || hasTtls));
   const seen = seenCompareAndSets(prepared);
   const recordedOf = new Map<Operation, RecordedOperation>();
   const operations: RegisterOperation[] = [];
@@ -138,7 +139,8 @@ function baseOf(recorded: RecordedOperation, hasTimes: boolean): Omit<Operation,
     machine: "",
     key: key ?? "",
     value: null,
-    ttlMs: ttlMs ?? null,
+    // Without times nobody knows how long it took from one line to the next: a value may expire at once.
+    ttlMs: ttlMs === undefined ? null : hasTimes ? ttlMs : 0,
     // Only a time to live needs times; otherwise the order says all, and more exactly.
     callUs: hasTimes ? (recorded.callUs ?? 0) : recorded.callAt,
     returnUs: hasTimes ? (recorded.returnUs ?? Number.POSITIVE_INFINITY) : recorded.returnAt,

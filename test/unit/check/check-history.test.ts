@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { checkBytes, type CheckBytesOptions } from "../../../sim/check/check-bytes.ts";
 import { readVerdictTable } from "../../../sim/check/verdict-table.ts";
+import { sequence } from "./check-text.ts";
 
 interface Line {
   readonly f: string;
@@ -121,6 +122,16 @@ describe("checking a history", () => {
     await expect(check(jsonl(add(1, { ttlMs: 5 }), read(null)))).rejects.toThrow("may have expired");
     expect((await check(jsonl(add(1, { ttlMs: 5 }), read(1)))).verdict).toBe("linearizable");
     expect((await check(jsonl(add(1, { ttlMs: 5 }), add(2), read(1)))).verdict).toBe("violation");
+  });
+
+  test("goes by the order of the lines where values expire and events have no times", async () => {
+    const verdictOf = async (...calls: readonly string[]) => {
+      const text = sequence(...calls).replace("}", ", :ttl-ms 5000}");
+      return (await check([new TextEncoder().encode(text)], { dialect: { nilRead: "absent" } })).verdict;
+    };
+    expect(await verdictOf("write 1", "write 2", "read -> 1")).toBe("violation");
+    expect(await verdictOf("write 1", "read -> nil")).toBe("linearizable");
+    expect(await verdictOf("write 1", "write 2", "read -> nil")).toBe("violation");
   });
 
   test("refuses to judge what it cannot: times to live where values repeat", async () => {
