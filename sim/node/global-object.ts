@@ -57,10 +57,18 @@ function share(name: PropertyKey): void {
   });
 }
 
-/** After a run. */
-export function forgetGlobals(): void {
-  for (const name of shared) delete real[name];
+/**
+ * When a run ends or pauses.
+ *
+ * @returns shares the same names again
+ */
+export function forgetGlobals(): () => void {
+  const names = [...shared];
+  for (const name of names) delete real[name];
   shared.clear();
+  return () => {
+    for (const name of names) share(name);
+  };
 }
 
 /** @param own what is another for each life; an accessor may make it when it is asked for */

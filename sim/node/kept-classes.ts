@@ -26,22 +26,48 @@ function isObject(value: unknown): value is Owner {
   return typeof value === "object" && value !== null;
 }
 
-/** @returns puts back what has been changed since */
-export function keepClasses(): () => void {
+/** A property of a class, as it is or was. Undefined where there is none. */
+type State = readonly [owner: Owner, name: PropertyKey, property: PropertyDescriptor | undefined];
+
+/** @returns puts back what has been changed since, and returns how to make these changes again */
+export function keepClasses(): () => () => void {
   const kept = [...owners].map((owner) => [owner, Object.getOwnPropertyDescriptors(owner)] as const);
   const { defaultMaxListeners } = events;
   return () => {
-    for (const [owner, before] of kept) putBack(owner, before);
+    const old = kept.flatMap(([owner, before]) => changedSince(owner, before));
+    const changed = old.map(([owner, name]): State => [
+      owner,
+      name,
+      Object.getOwnPropertyDescriptor(owner, name),
+    ]);
+    const chosen = events.defaultMaxListeners;
+    restore(old);
     events.defaultMaxListeners = defaultMaxListeners;
+    return () => {
+      restore(changed);
+      events.defaultMaxListeners = chosen;
+    };
   };
 }
 
-function putBack(owner: Owner, before: Readonly<Record<PropertyKey, PropertyDescriptor>>): void {
-  for (const name of Reflect.ownKeys(owner)) if (!Object.hasOwn(before, name)) delete owner[name];
+/** @returns the properties that differ, as they were */
+function changedSince(owner: Owner, before: Readonly<Record<PropertyKey, PropertyDescriptor>>): State[] {
+  const states: State[] = [];
+  for (const name of Reflect.ownKeys(owner))
+    if (!Object.hasOwn(before, name)) states.push([owner, name, undefined]);
   for (const name of Reflect.ownKeys(before)) {
     const old = before[name] as PropertyDescriptor;
     const now = Object.getOwnPropertyDescriptor(owner, name);
-    const isSame = now !== undefined && now.value === old.value && now.get === old.get && now.set === old.set;
-    if (!isSame) Object.defineProperty(owner, name, old);
+    const isSame =
+      now !== undefined && Object.is(now.value, old.value) && now.get === old.get && now.set === old.set;
+    if (!isSame) states.push([owner, name, old]);
+  }
+  return states;
+}
+
+function restore(states: readonly State[]): void {
+  for (const [owner, name, property] of states) {
+    if (property === undefined) delete owner[name];
+    else Object.defineProperty(owner, name, property);
   }
 }

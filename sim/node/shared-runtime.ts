@@ -46,13 +46,16 @@ function failed(tell: (life: NodeLife) => void, error: unknown): void {
 /** Takes the place of the tripwire: programs have nothing of the real world to touch. */
 export function createSharedRuntime(): Tripwire {
   let others: readonly (readonly [event: string, others: readonly Listener[]])[] | null = null;
-  let putBack = (): void => {};
+  let putBack: ReturnType<typeof keepClasses>;
+  /** A long run pauses now and then. Afterwards its programs find again what they have changed. */
+  let redoings: readonly (() => void)[] = [];
   return {
     leaks: [],
     engage() {
       if (others !== null) return;
       putBack = keepClasses();
       for (const replacement of replacements) replacement.install();
+      for (const redo of redoings) redo();
       // A test runner has listeners of its own.
       others = Object.entries(listeners).map(([event, listener]) => {
         const found = process.listeners(event as "exit") as Listener[];
@@ -63,14 +66,14 @@ export function createSharedRuntime(): Tripwire {
     },
     release() {
       if (others === null) return;
+      // Classes come first: a program may have put a function of its own in place of a replacement.
+      redoings = [putBack(), forgetGlobals()];
       for (const replacement of replacements) replacement.remove();
-      putBack();
       for (const [event, found] of others) {
         process.off(event, listeners[event] as Listener);
         for (const listener of found) process.on(event, listener);
       }
       others = null;
-      forgetGlobals();
       setRunningLife(null);
     },
   };

@@ -94,6 +94,13 @@ test("what a program adds to a class of the language works for all, and is over 
   }
 });
 
+test("what a program changes of classes and of the global object lasts through a long run", async () => {
+  const machines = createMachines({ programs: { one: await fixture("lasting-changer.mjs") } });
+  await machines.kernel.run(SECOND_US);
+  expect(textOf(machines, "one")).toBe("hello 50\n");
+  expect(["of" in Promise, "greeting" in globalThis]).toEqual([false, false]);
+});
+
 test.each([
   ["yes", "data \nend \nclose \n"],
   ["no", "data \nerror ECONNRESET\nclose \n"],
