@@ -10,6 +10,7 @@ import net from "node:net";
 import stream from "node:stream";
 import tls from "node:tls";
 import zlib from "node:zlib";
+import { type Replacement, replaceMethod } from "./replacement.ts";
 
 type Owner = Record<PropertyKey, unknown>;
 
@@ -25,6 +26,43 @@ const owners: ReadonlySet<Owner> = new Set(
 function isObject(value: unknown): value is Owner {
   return typeof value === "object" && value !== null;
 }
+
+type Define = (owner: Owner, ...rest: unknown[]) => unknown;
+
+/** The same property, but one that can be taken away again. */
+function removable(owner: Owner, name: unknown, property: unknown): unknown {
+  const isFixed = Object.getOwnPropertyDescriptor(owner, name as PropertyKey)?.configurable === false;
+  return isFixed || !isObject(property)
+    ? property
+    : Object.create(property, { configurable: { value: true } });
+}
+
+const removableOne = (owner: Owner, [name, property]: unknown[]): unknown[] => [
+  name,
+  removable(owner, name, property),
+];
+
+function removableAll(owner: Owner, [all]: unknown[]): unknown[] {
+  if (!isObject(all)) return [all];
+  const own = { ...all };
+  for (const name of Reflect.ownKeys(own)) own[name] = removable(owner, name, own[name]);
+  return [own];
+}
+
+const defining = (holder: object, name: string, change: typeof removableOne): Replacement =>
+  replaceMethod(holder, name, (original: Define): Define => {
+    return new Proxy(original, {
+      apply: (define, _self, [owner, ...rest]: [Owner, ...unknown[]]) =>
+        define(owner, ...(owners.has(owner) ? change(owner, rest) : rest)),
+    });
+  });
+
+/** A property that a program defines is there for good by default. Neither its next life nor the next run could define it again. */
+export const definingReplacements: readonly Replacement[] = [
+  defining(Object, "defineProperty", removableOne),
+  defining(Reflect, "defineProperty", removableOne),
+  defining(Object, "defineProperties", removableAll),
+];
 
 /** A property of a class, as it is or was. Undefined where there is none. */
 type State = readonly [owner: Owner, name: PropertyKey, property: PropertyDescriptor | undefined];

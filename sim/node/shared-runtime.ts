@@ -6,7 +6,7 @@ import type { Tripwire } from "../kernel/tripwire.ts";
 import { dnsReplacements } from "./dns/dns.ts";
 import { forgetGlobals } from "./global-object.ts";
 import { httpReplacements } from "./http/http-replacements.ts";
-import { keepClasses } from "./kept-classes.ts";
+import { definingReplacements, keepClasses } from "./kept-classes.ts";
 import { runningLife, setRunningLife } from "./life.ts";
 import { netReplacements } from "./net/net-replacements.ts";
 import { processReplacements } from "./process/process-replacements.ts";
@@ -25,6 +25,7 @@ const replacements = [
   ...localTimeReplacements,
   ...tickReplacements,
   ...processReplacements,
+  ...definingReplacements,
 ];
 
 type Listener = (...args: unknown[]) => void;

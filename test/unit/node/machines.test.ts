@@ -94,6 +94,14 @@ test("what a program adds to a class of the language works for all, and is over 
   }
 });
 
+test("each program may define a property of a class, which is gone after the run", async () => {
+  const definer = await fixture("definer.mjs");
+  const machines = createMachines({ programs: { one: definer, two: definer } });
+  await machines.kernel.run(SECOND_US);
+  expect([textOf(machines, "one"), textOf(machines, "two")]).toEqual(["1 2 []\n", "1 2 []\n"]);
+  expect(["first" in Set.prototype, "one" in Set, "two" in Set]).toEqual([false, false, false]);
+});
+
 test("what a program changes of classes and of the global object lasts through a long run", async () => {
   const machines = createMachines({ programs: { one: await fixture("lasting-changer.mjs") } });
   await machines.kernel.run(SECOND_US);
