@@ -9,6 +9,7 @@ import https from "node:https";
 import net from "node:net";
 import stream from "node:stream";
 import tls from "node:tls";
+import { inspect } from "node:util";
 import zlib from "node:zlib";
 import { type Replacement, replaceMethod } from "./replacement.ts";
 
@@ -16,7 +17,9 @@ type Owner = Record<PropertyKey, unknown>;
 
 const language = { Array, Error, Function, JSON, Map, Number, Object, Promise, RegExp, Set, String, Symbol };
 
-const classes = [language, { events }, dgram, http, https, net, stream, tls, zlib]
+const values = { BigInt, Boolean, Buffer, Date, Uint8Array, URL, URLSearchParams };
+
+const classes = [language, values, { events }, dgram, http, https, net, stream, tls, zlib]
   .flatMap((module): unknown[] => Object.values(module))
   .filter((value): value is Owner => typeof value === "function" || value === JSON);
 const owners: ReadonlySet<Owner> = new Set(
@@ -70,7 +73,7 @@ type State = readonly [owner: Owner, name: PropertyKey, property: PropertyDescri
 /** @returns puts back what has been changed since, and returns how to make these changes again */
 export function keepClasses(): () => () => void {
   const kept = [...owners].map((owner) => [owner, Object.getOwnPropertyDescriptors(owner)] as const);
-  const { defaultMaxListeners } = events;
+  const usual = keepSettings();
   return () => {
     const old = kept.flatMap(([owner, before]) => changedSince(owner, before));
     const changed = old.map(([owner, name]): State => [
@@ -78,13 +81,30 @@ export function keepClasses(): () => () => void {
       name,
       Object.getOwnPropertyDescriptor(owner, name),
     ]);
-    const chosen = events.defaultMaxListeners;
+    const chosen = keepSettings();
     restore(old);
-    events.defaultMaxListeners = defaultMaxListeners;
+    usual();
     return () => {
       restore(changed);
-      events.defaultMaxListeners = chosen;
+      chosen();
     };
+  };
+}
+
+/**
+ * The defaults that Node has once for the whole process.
+ *
+ * @returns sets them as they are now
+ */
+function keepSettings(): () => void {
+  const { defaultMaxListeners, captureRejections } = events;
+  const [bytes, objects] = [stream.getDefaultHighWaterMark(false), stream.getDefaultHighWaterMark(true)];
+  const options = { ...inspect.defaultOptions };
+  return () => {
+    Object.assign(events, { defaultMaxListeners, captureRejections });
+    stream.setDefaultHighWaterMark(false, bytes);
+    stream.setDefaultHighWaterMark(true, objects);
+    inspect.defaultOptions = options;
   };
 }
 

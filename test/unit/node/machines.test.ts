@@ -94,6 +94,15 @@ test("what a program adds to a class of the language works for all, and is over 
   }
 });
 
+test("what a program changes of Node's defaults and of the classes of values is over with the run", async () => {
+  const programs = { one: await fixture("default-changer.mjs") };
+  for (const _run of [1, 2]) {
+    const machines = createMachines({ programs });
+    await machines.kernel.run(SECOND_US);
+    expect(textOf(machines, "one")).toBe("16 2 false\n");
+  }
+});
+
 test("each program may define a property of a class, which is gone after the run", async () => {
   const definer = await fixture("definer.mjs");
   const machines = createMachines({ programs: { one: definer, two: definer } });
