@@ -8,6 +8,7 @@ export type SystemProblem =
   | SocketProblem
   | "EACCES"
   | "EBADF"
+  | "ECANCELED"
   | "EDESTADDRREQ"
   | "EMSGSIZE"
   | "EINVAL"

@@ -237,7 +237,10 @@ export class TcpHandle extends WritingStream {
     this.hold.end();
     this.life.connections.delete(this);
     this.letGo();
-    tellClosed(this.life, () => closed?.call(this));
+    tellClosed(this.life, () => {
+      this.completeWrites(statusOf("ECANCELED"));
+      closed?.call(this);
+    });
   }
 
   getsockname(end: NamedEnd): number {

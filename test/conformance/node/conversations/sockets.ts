@@ -13,6 +13,9 @@ function refused({ note }: Place, call: () => unknown): void {
   }
 }
 
+/** No operating system takes so many bytes at once. */
+const MORE_THAN_ROOM = 20_000_000;
+
 const quiet = (socket: net.Socket): void => void socket.resume();
 
 /** More sockets: how they read, write, end and are told of it. */
@@ -171,6 +174,18 @@ export const socketConversations: Readonly<Record<string, Conversation>> = {
         });
       },
     ),
+
+  "writes that wait for room when their socket is destroyed": async (place) => {
+    const server = place.net.createServer({ pauseOnConnect: true });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const client = place.net.connect((server.address() as net.AddressInfo).port, "127.0.0.1");
+    const [[socket]] = await Promise.all([once(server, "connection"), once(client, "connect")]);
+    place.watch("client", client, "error close");
+    client.write(Buffer.alloc(MORE_THAN_ROOM), () => place.note("client", "told of the first"));
+    client.write("more", () => place.note("client", "told of the second"));
+    await closed(client.destroy());
+    await closed((socket as net.Socket).destroy(), server.close());
+  },
 
   "a copy of a lot, there and back": (place) =>
     talk(
