@@ -169,32 +169,7 @@ export class TcpHandle extends WritingStream {
     this.noteActivity();
     if (this.unread !== null) nextTurn(this.life, () => this.readOn());
     else if (this.isOpen) connection.resume();
-    else {
-      this.isOpen = true;
-      connection.open({
-        bytes: (bytes) => this.enter(() => this.read(bytes)),
-        drained: () => this.enter(() => this.completeWrites()),
-        ended: () => {
-          this.hasEnded = true;
-          this.enter(() => this.emitEOF());
-          this.noteActivity();
-        },
-        closed: (problem) => {
-          this.connection = null;
-          this.noteActivity();
-          if (problem === null) return;
-          this.enter(() => {
-            // Nobody reads any more, so only whoever writes learns of it.
-            if (this.hasEnded) {
-              this.completeWrites(statusOf("EPIPE"));
-              return;
-            }
-            noteReadError(statusOf(problem));
-            this.reader.onread?.();
-          });
-        },
-      });
-    }
+    else this.open(connection);
     return 0;
   }
 
@@ -289,6 +264,33 @@ export class TcpHandle extends WritingStream {
     return request === null ? waiting : 0;
   }
 
+  private open(connection: Connection): void {
+    this.isOpen = true;
+    connection.open({
+      bytes: (bytes) => this.enter(() => this.read(bytes)),
+      drained: () => this.enter(() => this.completeWrites()),
+      ended: () => {
+        this.hasEnded = true;
+        this.enter(() => this.emitEOF());
+        this.noteActivity();
+      },
+      closed: (problem) => {
+        this.connection = null;
+        this.noteActivity();
+        if (problem === null) return;
+        this.enter(() => {
+          // Nobody reads any more, so only whoever writes learns of it.
+          if (this.hasEnded) {
+            this.completeWrites(statusOf("EPIPE"));
+            return;
+          }
+          noteReadError(statusOf(problem));
+          this.reader.onread?.();
+        });
+      },
+    });
+  }
+
   private enter(work: () => void): void {
     this.life.enter(work, this.context);
   }
@@ -319,6 +321,12 @@ export class TcpHandle extends WritingStream {
   }
 
   private wait(request: Request): void {
+    const { connection } = this;
+    // Only an open connection says when there is room, and the program may never read.
+    if (connection !== null && !this.isOpen) {
+      this.open(connection);
+      connection.pause();
+    }
     this.waiting.push(request);
     this.noteActivity();
   }

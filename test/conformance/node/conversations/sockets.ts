@@ -187,6 +187,14 @@ export const socketConversations: Readonly<Record<string, Conversation>> = {
     await closed((socket as net.Socket).destroy(), server.close());
   },
 
+  "a lot from a server that never reads": (place) =>
+    talk(
+      place,
+      { pauseOnConnect: true },
+      (socket) => void socket.end(Buffer.alloc(MORE_THAN_ROOM), () => socket.destroy()),
+      (client) => void client.removeAllListeners("data").resume(),
+    ),
+
   "a copy of a lot, there and back": (place) =>
     talk(
       place,
