@@ -58,7 +58,7 @@ export function listenAt(
 /** @returns the port that a path stands for */
 export function portAt(life: Life, path: string): number | SystemProblem {
   const place = createTreeWalk(life).find(path);
-  if (typeof place === "string") return "ENOTDIR";
+  if (typeof place === "string") return place === "ENOTDIR" ? place : "ENOENT";
   if (place.entry === null) return "ENOENT";
   if ((place.entry.attributes.mode & constants.S_IWUSR) === 0) return "EACCES";
   const owner = owners.get(place.entry);

@@ -46,6 +46,7 @@ export const oneMachineConversations: Readonly<Record<string, Conversation>> = {
     server.close();
     await once(server, "close");
     await failure(place, "nobody any more", place.net.connect({ path: PATH }));
+    await failure(place, "nobody in no folder", place.net.connect(join(PATH, "nowhere", "socket")));
     await failure(place, "no folder", place.net.createServer().listen(join(PATH, "nowhere", "socket")));
   },
 
