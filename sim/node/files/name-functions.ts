@@ -69,7 +69,7 @@ export function createNameFunctions(life: Life, walk: TreeWalk) {
       ) as { readonly recursive?: boolean; readonly mode?: number | string };
       const mode = modeOf(given, 0o777);
       const name = pathOf(path);
-      if (!recursive) {
+      if (!recursive || name === "") {
         makeFolder(name, mode);
         return undefined;
       }

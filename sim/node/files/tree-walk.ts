@@ -42,6 +42,8 @@ export function createTreeWalk(life: Life): TreeWalk {
   }
 
   function find(given: string): Place | FileProblem {
+    // It would resolve to the working folder.
+    if (given === "") return "ENOENT";
     const path = resolve(life.folder, given);
     const names = path.split(sep).slice(1);
     let place: Place = { folder: tree.root, name: "", entry: tree.root };
