@@ -152,7 +152,9 @@ export function createNameFunctions(life: Life, walk: TreeWalk) {
       }
       const { entry } = place;
       if (!(entry instanceof StoredFile)) throw fileError("EISDIR", "copyfile", source, target);
-      const { folder, name, entry: old } = placeOf(target, "copyfile", target);
+      const into = walk.find(target);
+      if (typeof into === "string") throw fileError(into, "copyfile", source, target);
+      const { folder, name, entry: old } = into;
       if (old instanceof Folder) throw fileError("EISDIR", "copyfile", source, target);
       if (old !== null && (mode & fs.constants.COPYFILE_EXCL) !== 0) {
         throw fileError("EEXIST", "copyfile", source, target);
