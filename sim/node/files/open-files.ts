@@ -111,7 +111,7 @@ export function createOpenFiles(life: Life, { tree, find }: TreeWalk): OpenFiles
       if (position === null) file.position = at + bytes.length;
       return bytes.length;
     },
-    truncate: (fd, length) => resize(fileFor(fd, "ftruncate").entry, length),
+    truncate: (fd, length) => resize(fileFor(fd, "ftruncate").entry, Math.max(0, length)),
     close(fd) {
       get(fd, "close");
       opened.delete(fd);
