@@ -38,7 +38,8 @@ export function createEntryFunctions(life: Life, walk: TreeWalk) {
     Object.assign(walk.entryAt(pathOf(path), "utime").attributes, times);
   };
   const chmod = (path: unknown, mode: number | string): void => {
-    walk.entryAt(pathOf(path), "chmod").attributes.mode = modeOf(mode, 0);
+    const { attributes } = walk.entryAt(pathOf(path), "chmod");
+    attributes.mode = (attributes.mode & fs.constants.S_IFMT) | modeOf(mode, 0);
   };
   const chown = (path: unknown): void => void walk.entryAt(pathOf(path), "chown");
 

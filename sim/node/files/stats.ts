@@ -1,11 +1,14 @@
 import fs from "node:fs";
 import type { Entry } from "../../world/disks/file-tree.ts";
 
-const FILE = fs.constants.S_IFREG;
-const FOLDER = fs.constants.S_IFDIR;
+const { S_IFMT, S_IFREG, S_IFDIR, S_IFSOCK } = fs.constants;
 const BLOCK_BYTES = 4096;
 const UNIT_BYTES = 512;
 const NS_PER_MS = 1_000_000n;
+
+/** The mode of a special file, such as a socket, says what it is. */
+const kindOf = ({ kind, attributes }: Entry): number =>
+  attributes.mode & S_IFMT || (kind === "file" ? S_IFREG : S_IFDIR);
 
 /** What Node tells of a file, as an object of its own class. */
 export function statsOf(entry: Entry, { bigint = false }: { readonly bigint?: boolean } = {}): fs.Stats {
@@ -14,7 +17,7 @@ export function statsOf(entry: Entry, { bigint = false }: { readonly bigint?: bo
   const times = { atimeMs: accessedMs, mtimeMs: modifiedMs, ctimeMs: modifiedMs, birthtimeMs: createdMs };
   const numbers = {
     dev: 1,
-    mode: (entry.kind === "file" ? FILE : FOLDER) | mode,
+    mode: kindOf(entry) | mode,
     nlink: 1,
     uid: 1000,
     gid: 1000,
@@ -49,17 +52,17 @@ const BIG_SAMPLE = fs.statSync("/", { bigint: true });
 /** As `readdir` gives it with `withFileTypes`. */
 export function direntOf(name: string, folder: string, entry: Entry): fs.Dirent {
   const own = Object.create(fs.Dirent.prototype) as fs.Dirent;
-  const isFolder = entry.kind === "folder";
+  const kind = kindOf(entry);
   const no = (): boolean => false;
   return Object.assign(own, {
     name,
     parentPath: folder,
     path: folder,
-    isFile: () => !isFolder,
-    isDirectory: () => isFolder,
+    isFile: () => kind === S_IFREG,
+    isDirectory: () => kind === S_IFDIR,
     isSymbolicLink: no,
     isFIFO: no,
-    isSocket: no,
+    isSocket: () => kind === S_IFSOCK,
     isBlockDevice: no,
     isCharacterDevice: no,
   });
