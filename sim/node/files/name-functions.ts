@@ -5,6 +5,7 @@ import { type Entry, Folder, GONE, type Renaming } from "../../world/disks/file-
 import { StoredFile } from "../../world/disks/stored-file.ts";
 import type { Life } from "../life.ts";
 import { modeOf, pathOf } from "./arguments.ts";
+import { Device } from "./devices.ts";
 import { fileError, folderError } from "./file-error.ts";
 import type { Place, TreeWalk } from "./tree-walk.ts";
 
@@ -159,8 +160,8 @@ export function createNameFunctions(life: Life, walk: TreeWalk) {
       if (old !== null && (mode & fs.constants.COPYFILE_EXCL) !== 0) {
         throw fileError("EEXIST", "copyfile", source, target);
       }
-      if (old === entry || life.isOver) return;
-      const { mode: permissions } = entry.attributes;
+      if (old === entry || old instanceof Device || life.isOver) return;
+      const permissions = modeOf(entry.attributes.mode, 0);
       // A file that is there is written anew, so a crash may leave a part of the copy, and nothing of what was there.
       const copy = old ?? new StoredFile(tree.attributes(permissions, nowMs()));
       if (old === null) change({ folder, name, entry: copy });

@@ -4,6 +4,7 @@ import type { DiskPort } from "../../world/disks/disk-port.ts";
 import { type Entry, Folder } from "../../world/disks/file-tree.ts";
 import { type Attributes, StoredFile } from "../../world/disks/stored-file.ts";
 import type { Life } from "../life.ts";
+import { Device } from "./devices.ts";
 import { fileError, type FileProblem } from "./file-error.ts";
 import type { TreeWalk } from "./tree-walk.ts";
 
@@ -94,7 +95,10 @@ export function createOpenFiles(life: Life, { tree, find }: TreeWalk): OpenFiles
     },
     read(fd, into, position) {
       const file = fileFor(fd, "read");
-      const bytes = file.entry.read(position ?? file.position, into.length);
+      const bytes =
+        file.entry instanceof Device
+          ? file.entry.source(into.length, () => life.machine.random())
+          : file.entry.read(position ?? file.position, into.length);
       into.set(bytes);
       noteReading(file.entry.attributes, timers.now().wallMs);
       if (position === null) file.position += bytes.length;
@@ -103,6 +107,7 @@ export function createOpenFiles(life: Life, { tree, find }: TreeWalk): OpenFiles
     write(fd, bytes, position) {
       const file = fileFor(fd, "write");
       const { entry, flags } = file;
+      if (entry instanceof Device) return bytes.length;
       const at = (flags & O_APPEND) !== 0 ? entry.length : (position ?? file.position);
       const grown = at + bytes.length - entry.length;
       if (grown > 0) takeRoom(disk, grown, "write");

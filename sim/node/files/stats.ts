@@ -1,7 +1,7 @@
 import fs from "node:fs";
 import type { Entry } from "../../world/disks/file-tree.ts";
 
-const { S_IFMT, S_IFREG, S_IFDIR, S_IFSOCK } = fs.constants;
+const { S_IFMT, S_IFREG, S_IFDIR, S_IFSOCK, S_IFCHR } = fs.constants;
 const BLOCK_BYTES = 4096;
 const UNIT_BYTES = 512;
 const NS_PER_MS = 1_000_000n;
@@ -64,6 +64,6 @@ export function direntOf(name: string, folder: string, entry: Entry): fs.Dirent 
     isFIFO: no,
     isSocket: () => kind === S_IFSOCK,
     isBlockDevice: no,
-    isCharacterDevice: no,
+    isCharacterDevice: () => kind === S_IFCHR,
   });
 }

@@ -2,6 +2,7 @@
 import { join, resolve, sep } from "node:path";
 import { type Entry, type FileTree, Folder, GONE } from "../../world/disks/file-tree.ts";
 import type { Life } from "../life.ts";
+import { Device, DEVICE_MODE, DEVICES } from "./devices.ts";
 import { type FileProblem, fileError } from "./file-error.ts";
 import { createProjectFiles, PROJECT_MS, ProjectFile } from "./project-files.ts";
 
@@ -31,14 +32,18 @@ export function createTreeWalk(life: Life): TreeWalk {
   function entryIn(folder: Folder, name: string, path: string): Entry | null {
     const entry = folder.entries.get(name);
     if (entry !== undefined) return entry === GONE ? null : entry;
-    const found = folder.isOpen ? project.find(path) : null;
+    const own = folder.isOpen ? firstEntryAt(path) : null;
+    if (own !== null) folder.entries.set(name, own);
+    return own;
+  }
+
+  function firstEntryAt(path: string): Entry | null {
+    const source = DEVICES.get(path);
+    if (source !== undefined) return new Device(source, tree.attributes(DEVICE_MODE, PROJECT_MS));
+    const found = project.find(path);
     if (found === null) return null;
     const attributes = tree.attributes(found.mode & 0o777, PROJECT_MS);
-    const own = found.isDirectory()
-      ? new Folder(true, attributes)
-      : new ProjectFile(path, found.size, attributes);
-    folder.entries.set(name, own);
-    return own;
+    return found.isDirectory() ? new Folder(true, attributes) : new ProjectFile(path, found.size, attributes);
   }
 
   function find(given: string): Place | FileProblem {
