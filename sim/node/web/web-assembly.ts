@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { isArrayBuffer } from "node:util/types";
 
 interface RealWebAssembly {
   readonly Module: new (bytes: Uint8Array) => object;
@@ -10,7 +11,8 @@ const real = (globalThis as unknown as { readonly WebAssembly: RealWebAssembly }
 /** Compiled once a thread: the bytes decide what a module is. */
 const compiled = new Map<string, object>();
 
-function compileNow(bytes: Uint8Array): object {
+function compileNow(source: Uint8Array | ArrayBuffer): object {
+  const bytes = isArrayBuffer(source) ? new Uint8Array(source) : source;
   const key = createHash("sha1").update(bytes).digest("base64");
   let module = compiled.get(key);
   if (module === undefined) compiled.set(key, (module = new real.Module(bytes)));
@@ -20,7 +22,7 @@ function compileNow(bytes: Uint8Array): object {
 /** The real one compiles in other threads, and is done when it is done. This one is done at once. */
 export const simulatedWebAssembly: object = Object.create(Object.prototype, {
   ...Object.getOwnPropertyDescriptors(real),
-  compile: { value: async (bytes: Uint8Array) => compileNow(bytes) },
+  compile: { value: async (source: Uint8Array | ArrayBuffer) => compileNow(source) },
   instantiate: {
     async value(source: object, imports?: object) {
       if (source instanceof real.Module) return new real.Instance(source, imports);
