@@ -26,7 +26,8 @@ export function createOutput(life: Life, told: Output): ProgramOutput {
         done();
       },
     });
-    return Object.assign(writable, { fd });
+    // Streams of the old kind end no destination with this mark.
+    return Object.assign(writable, { fd, _isStdio: true });
   };
   const stdout = create("stdout", 1);
   const stderr = create("stderr", 2);

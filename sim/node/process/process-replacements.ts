@@ -1,4 +1,5 @@
 /** What Node's own modules ask the real `process` for, on behalf of a simulated program. */
+import { Readable } from "node:stream";
 import { runningLife } from "../life.ts";
 import { type Replacement, replaceMethod } from "../replacement.ts";
 
@@ -10,9 +11,18 @@ export const commandFolder = process.cwd.bind(process);
 
 type EmitWarning = (warning: string | Error, ...rest: readonly unknown[]) => void;
 
+type Pipe = (this: Readable, to: { readonly _isStdio?: boolean } | undefined, options?: object) => unknown;
+
 export const processReplacements: readonly Replacement[] = [
   // `path.resolve` begins there.
   replaceMethod(process, "cwd", (original: () => string) => () => runningLife()?.folder ?? original()),
+
+  // A pipe leaves the standard output and error open, and knows only those of the real process.
+  replaceMethod(Readable.prototype, "pipe", (original: Pipe): Pipe => {
+    return function pipe(to, options) {
+      return original.call(this, to, to?._isStdio === true ? { ...options, end: false } : options);
+    };
+  }),
 
   replaceMethod(process, "emitWarning", (original: EmitWarning): EmitWarning => (warning, ...rest) => {
     const life = runningLife();
