@@ -34,6 +34,8 @@ export interface EndOfProgram {
 }
 
 const SIGNAL_NUMBERS: Readonly<Record<string, number>> = constants.signals;
+/** An operating system keeps one byte of an exit code. */
+const CODE_BITS = 0xff;
 const UNCAUGHT = 1;
 const HANDLER_FAILED = 7;
 const NEVER_EVALUATED = 13;
@@ -53,7 +55,7 @@ export function createEndOfProgram({ life, process, isEvaluated, ended }: EndOpt
   function exit(code: number, error?: unknown): void {
     if (life.isOver) return;
     if (error !== undefined) process().stderr.write(`Uncaught ${inspect(error)}\n`);
-    ended({ code, signal: null, ...(error !== undefined && { error }) });
+    ended({ code: code & CODE_BITS, signal: null, ...(error !== undefined && { error }) });
   }
 
   /** Tells its listeners of its end, once. */
