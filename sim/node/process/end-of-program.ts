@@ -163,5 +163,5 @@ function rejectionError(reason: unknown): Error {
 /** As the engine names a value, without asking it. */
 function nameOf(value: unknown): string {
   if (typeof value !== "object" || value === null) return String(value);
-  return `#<${(Object.getPrototypeOf(value) as object | null)?.constructor.name ?? "Object"}>`;
+  return `#<${(Object.getPrototypeOf(value) as object | null)?.constructor?.name ?? "Object"}>`;
 }
