@@ -12,6 +12,7 @@ import { netReplacements } from "./net/net-replacements.ts";
 import { processReplacements } from "./process/process-replacements.ts";
 import { tlsReplacements } from "./tls/tls-replacements.ts";
 import { compressionReplacements } from "./work/compression.ts";
+import { dateClassReplacement } from "./time/date.ts";
 import { localTimeReplacements } from "./time/local-time.ts";
 import { tickReplacements } from "./ticks.ts";
 import type { NodeLife } from "./start-life.ts";
@@ -22,6 +23,7 @@ const replacements = [
   ...httpReplacements,
   ...dnsReplacements,
   ...compressionReplacements,
+  dateClassReplacement,
   ...localTimeReplacements,
   ...tickReplacements,
   ...processReplacements,

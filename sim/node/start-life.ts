@@ -12,6 +12,7 @@ import { createOutput, type Output } from "./process/output.ts";
 import { createProcess, type ProgramProcess } from "./process/process.ts";
 import { ownPlace } from "./program/places.ts";
 import type { Program } from "./program/program.ts";
+import { useDateClass } from "./time/date.ts";
 import { createWatch } from "./time/watch.ts";
 
 /** What others may not do with new files, unless a program says something else. */
@@ -60,6 +61,7 @@ export function startLife(machine: MachineEnv, options: StartOptions): NodeLife 
     enter(work, context = new AsyncResource("SimulatedEvent")) {
       if (isOver) return;
       setRunningLife(own);
+      useDateClass(globals.Date);
       try {
         context.runInAsyncScope(work);
       } catch (error) {

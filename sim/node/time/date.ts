@@ -1,3 +1,4 @@
+import type { Replacement } from "../replacement.ts";
 import { parseLocal } from "./local-time.ts";
 import { momentOf, zoneOf } from "./zone.ts";
 
@@ -31,3 +32,12 @@ export function createDate(life: Present): DateConstructor {
   MachineDate.prototype = Date.prototype as unknown;
   return Object.assign(MachineDate, { now: nowMs, parse, UTC: Date.UTC }) as unknown as DateConstructor;
 }
+
+/** All lives share the prototype of dates. Packages that copy or compare values ask whether `value.constructor === Date`. */
+export function useDateClass(own: unknown): void {
+  // oxlint-disable-next-line no-extend-native -- it is put back after the run
+  Date.prototype.constructor = own as DateConstructor;
+}
+
+/** Each life puts its own class there when it has its turn. */
+export const dateClassReplacement: Replacement = { install() {}, remove: () => useDateClass(Date) };
