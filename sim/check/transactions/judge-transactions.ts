@@ -1,6 +1,6 @@
 import { createDirectFindings, type DirectAnomaly, type DirectFindings } from "./anomalies.ts";
 import { at } from "./columns.ts";
-import type { Cycle } from "./cycle.ts";
+import { type Cycle, ORDERS } from "./cycle.ts";
 import { createGraph, type DependencyGraph } from "./dependency-graph.ts";
 import { type Evidence, gatherEvidence } from "./evidence.ts";
 import { findCycles } from "./find-cycles.ts";
@@ -126,16 +126,16 @@ function isRuledOut(
 
 const CYCLES_KEPT_MAX = 20;
 
-/** Leaves out cycles that need an order and rule out nothing that is not ruled out without them. */
+/** The first few cycles that need no order, and each other one that rules out a level which those before it leave. */
 function telling(cycles: readonly Cycle[], direct: Counts): Cycle[] {
-  const kept = cycles.filter(({ order }) => order === "none");
-  for (const order of ["process", "realtime"]) {
+  const kept: Cycle[] = [];
+  for (const order of ORDERS) {
     for (const cycle of cycles.filter((each) => each.order === order)) {
-      const isNews = isolationLevels.some(
-        (level) => forbidsCycle(level, cycle) && !isRuledOut(level, direct, kept),
-      );
-      if (isNews) kept.push(cycle);
+      const isKept =
+        (order === "none" && kept.length < CYCLES_KEPT_MAX) ||
+        isolationLevels.some((level) => forbidsCycle(level, cycle) && !isRuledOut(level, direct, kept));
+      if (isKept) kept.push(cycle);
     }
   }
-  return kept.slice(0, CYCLES_KEPT_MAX);
+  return kept;
 }

@@ -234,3 +234,18 @@ test("a level that nobody knows gets a hint", () => {
   expect(levelNamed("serialized")).toBeUndefined();
   expect(whyNoLevel("serializble")).toMatch(/got "serializble"; did you mean "serializable"\?$/);
 });
+
+test("a cycle counts however many milder ones come before it or after it", async () => {
+  const skews = Array.from({ length: 25 }, (_, n) => [
+    `a${n}& append x${n} 1, r y${n} nil`,
+    `b${n}& append y${n} 1, r x${n} nil`,
+  ]).flat();
+  const circular = ["c& append v 1, r w [1]", "d& append w 1, r v [1]"];
+  for (const lines of [
+    [...skews, ...circular],
+    [...circular, ...skews],
+  ]) {
+    const { verdict, anomalies } = await judge(lines, { expect: levelNamed("read-committed") });
+    expect([verdict, anomalies["G1c"]]).toEqual(["violation", 1]);
+  }
+});
