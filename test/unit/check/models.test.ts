@@ -189,6 +189,15 @@ test.each([
   expect(steps).toBe(0);
 });
 
+test("a counter adds fractions as decimals or in floating point, and in no other way", () => {
+  const verdict = (...lines: readonly string[]) => check("counter", lines).verdict;
+  expect(verdict("add 0.1", "add 0.2", "read -> 0.3")).toBe("linearizable");
+  expect(verdict("add 0.1", "add 0.2", "read -> 0.30000000000000004")).toBe("linearizable");
+  expect(verdict("add 0.1", "add 0.2", "dec 0.3", "read -> 0")).toBe("linearizable");
+  expect(verdict("add 0.1", "add 0.2", "read -> 0.3000001")).toBe("violation");
+  expect(verdict("add 1000", "add 1e-9", "read -> 1000")).toBe("violation");
+});
+
 describe("dialects", () => {
   test("a read of nil found nothing to Jepsen's log, and says nothing in Knossos' EDN", () => {
     const lines = ["write 1", "read -> null", "write 1"];
