@@ -3,7 +3,7 @@ import { excerpt, HistoryProblem } from "./history-problem.ts";
 /** More digits than a number has exactly. */
 const LONG = /^-?\d{16,}$/;
 
-/** What else programs call the time of an event. It is one if it reads like a time; then only its order counts. */
+/** What else programs call the time of an event. It is one if it reads like a time. */
 export const OTHER_TIME_NAMES: readonly string[] =
   "timestamp ts at t time-ns time_ns time-ms time_ms wall-time wall_time".split(" ");
 
@@ -37,11 +37,19 @@ export function createEventClock(name: string) {
     if (own !== undefined) return own;
     for (const other of OTHER_TIME_NAMES) {
       const text = textOf(other);
-      const ns = text === "" ? null : toNsOfOther(text);
+      const ns = text === "" ? null : toNsOfOther(other.endsWith("ms") ? nsTextOfMs(text) : text);
       if (ns !== null) return ns;
     }
     return undefined;
   };
+}
+
+/** Milliseconds with all the digits of their nanoseconds. What is no number stays as it is. */
+function nsTextOfMs(text: string): string {
+  const [, whole, fraction = ""] = /^"?(\d+)(?:\.(\d*))?[NM"]?$/.exec(text) ?? [];
+  if (whole !== undefined) return whole + fraction.padEnd(6, "0").slice(0, 6);
+  const ms = Number(text);
+  return Number.isFinite(ms) ? `${Math.round(ms * 1_000_000)}` : text;
 }
 
 /** Null for what is no time. */

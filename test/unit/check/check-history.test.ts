@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { checkBytes, type CheckBytesOptions } from "../../../sim/check/check-bytes.ts";
 import { readVerdictTable } from "../../../sim/check/verdict-table.ts";
-import { sequence } from "./check-text.ts";
+import { edn, sequence } from "./check-text.ts";
 
 interface Line {
   readonly f: string;
@@ -132,6 +132,25 @@ describe("checking a history", () => {
     expect(await verdictOf("write 1", "write 2", "read -> 1")).toBe("violation");
     expect(await verdictOf("write 1", "read -> nil")).toBe("linearizable");
     expect(await verdictOf("write 1", "write 2", "read -> nil")).toBe("violation");
+  });
+
+  test.each([
+    ["time_ms", 0],
+    ["time-ms", 1_740_000_000_001],
+  ])("takes %s for milliseconds", async (name, from) => {
+    const verdictOf = async (missMs: number) => {
+      const text = edn(
+        `0 invoke write 1 @${from}`,
+        `0 ok write 1 @${from + 1}`,
+        `0 invoke read @${from + missMs - 1}`,
+        `0 ok read @${from + missMs}`,
+      )
+        .replaceAll(":time", `:${name}`)
+        .replace("}", ", :ttl-ms 100}");
+      return (await check([new TextEncoder().encode(text)], { dialect: { nilRead: "absent" } })).verdict;
+    };
+    expect(await verdictOf(100)).toBe("linearizable");
+    expect(await verdictOf(99)).toBe("violation");
   });
 
   test("refuses to judge what it cannot: times to live where values repeat", async () => {
