@@ -37,6 +37,7 @@ export function toRegisterHistory(
   const isReplacingNothing = prepared.some(({ call }) => call.f === "cas" && replacedBy(call) === NOTHING);
   const hasTtls = prepared.some(({ recorded }) => recorded.ttlMs !== undefined);
   const hasTimes = hasTtls && prepared.every(({ recorded }) => recorded.callUs !== undefined);
+  const times = hasTimes ? timesInOrder(prepared) : null;
   const isNothingAbsence = mayLose || (!isReplacingNothing && (initial === null || hasTtls));
   const seen = seenCompareAndSets(prepared);
   const recordedOf = new Map<Operation, RecordedOperation>();
@@ -55,7 +56,7 @@ export function toRegisterHistory(
     operations.push({ ...beginning(prepared), value });
   }
   for (const { recorded, call } of prepared) {
-    const base = baseOf(recorded, hasTimes);
+    const base = baseOf(recorded, times);
     let operation: RegisterOperation;
     if (call.f === "read") {
       const value = canonicalText(call.output);
@@ -131,19 +132,60 @@ function replacedBy(call: Call): string {
   return canonicalText(pairOf(call.input, 0)[0]);
 }
 
-function baseOf(recorded: RecordedOperation, hasTimes: boolean): Omit<Operation, "kind"> {
+interface Times {
+  callUs: number;
+  returnUs: number;
+}
+
+/**
+ * The times of operations, of which those are put off that contradict the order of the calls and returns: that order
+ * says what came first, and times only say what may have expired.
+ */
+function timesInOrder(prepared: readonly PreparedOperation[]): ReadonlyMap<RecordedOperation, Times> {
+  const times = new Map<RecordedOperation, Times>();
+  const moments = prepared.flatMap(({ recorded }) => {
+    const { callAt, returnAt, callUs = 0, returnUs = Number.POSITIVE_INFINITY } = recorded;
+    const own = { callUs, returnUs };
+    times.set(recorded, own);
+    const called = { at: callAt, isReturn: false, own };
+    const hasEnd = returnAt < Number.POSITIVE_INFINITY && returnUs < Number.POSITIVE_INFINITY;
+    return hasEnd ? [called, { at: returnAt, isReturn: true, own }] : [called];
+  });
+  let calledUs = Number.NEGATIVE_INFINITY;
+  let returnedUs = Number.NEGATIVE_INFINITY;
+  for (const { isReturn, own } of moments.sort((a, b) => a.at - b.at)) {
+    if (isReturn) {
+      own.returnUs = Math.max(own.returnUs, calledUs);
+      returnedUs = Math.max(returnedUs, own.returnUs);
+    } else {
+      // Operations that touch would be concurrent.
+      if (own.callUs <= returnedUs) own.callUs = returnedUs + 1;
+      calledUs = Math.max(calledUs, own.callUs);
+    }
+  }
+  return times;
+}
+
+function baseOf(
+  recorded: RecordedOperation,
+  times: ReadonlyMap<RecordedOperation, Times> | null,
+): Omit<Operation, "kind"> {
   const { process, key, line, result, ttlMs } = recorded;
+  const own = times?.get(recorded);
+  // A value whose call was put off lives no longer for that. Without times nobody knows how long it took from one line
+  // to the next: a value may expire at once.
+  const lateMs =
+    own === undefined ? Number.POSITIVE_INFINITY : Math.ceil(own.callUs - (recorded.callUs ?? 0)) / 1000;
   return {
     id: `${process}@${line}`,
     client: process,
     machine: "",
     key: key ?? "",
     value: null,
-    // Without times nobody knows how long it took from one line to the next: a value may expire at once.
-    ttlMs: ttlMs === undefined ? null : hasTimes ? ttlMs : 0,
+    ttlMs: ttlMs === undefined ? null : Math.max(0, ttlMs - lateMs),
     // Only a time to live needs times; otherwise the order says all, and more exactly.
-    callUs: hasTimes ? (recorded.callUs ?? 0) : recorded.callAt,
-    returnUs: hasTimes ? (recorded.returnUs ?? Number.POSITIVE_INFINITY) : recorded.returnAt,
+    callUs: own?.callUs ?? recorded.callAt,
+    returnUs: own?.returnUs ?? recorded.returnAt,
     deadlineUs: Number.POSITIVE_INFINITY,
     result,
     error: null,

@@ -25,6 +25,30 @@ describe("what came first", () => {
     });
   });
 
+  test("is decided in the same way where values expire", async () => {
+    const withTtl = (...lines: readonly string[]) =>
+      edn(...lines).replace(":f :write", ":ttl-ms 5000, :f :write");
+    const joined = withTtl(...first, ...second);
+    expect(await check(joined)).toMatch(/say --order lines or --order times$/);
+    expect(await check(joined, { order: "lines" })).toMatchObject({ verdict: "violation" });
+    expect(await check(joined, { order: "times" })).toMatchObject({ verdict: "linearizable" });
+    // Of events with one time the lines tell the order.
+    const coarse = [...first, ...second].map((line) => line.replace(/@\d+/, "@1000"));
+    expect(await check(withTtl(...coarse))).toMatchObject({ verdict: "violation" });
+    // The times still say when a value may be gone.
+    const options = { order: "lines", dialect: { nilRead: "absent" } } as const;
+    const missed = (ns: number) =>
+      withTtl(
+        "1 invoke read @9000",
+        "1 ok read @9500",
+        ...first.slice(0, 2),
+        "1 invoke read @3000",
+        `1 ok read @${ns}`,
+      );
+    expect(await check(missed(5_000_000_000), options)).toMatchObject({ verdict: "violation" });
+    expect(await check(missed(5_000_001_000), options)).toMatchObject({ verdict: "linearizable" });
+  });
+
   test("matters as well where the lines alone would let a violation pass", async () => {
     const joined = edn(...stale, ...first).replace(":value 1, :time 8000", ":value nil, :time 8000");
     expect(await check(joined, { dialect: { nilRead: "absent" } })).toMatch(
