@@ -1,9 +1,10 @@
+import { canonicalText } from "../models/call.ts";
 import { excerpt, HistoryProblem } from "./history-problem.ts";
 import type { Data } from "./recorded-history.ts";
 
 /**
  * EDN (https://github.com/edn-format/edn) as plain data. Keywords and symbols become texts without their colon, lists
- * and sets become lists, tags are read over, and so is what `#_` takes out.
+ * become lists and sets sorted lists, tags are read over, and so is what `#_` takes out.
  */
 
 const DEPTH_MAX = 64;
@@ -211,7 +212,7 @@ function createReader() {
       if (/^#(?:object\b|[<'#])/.test(text.slice(at, at + 8)))
         fail("not a value, but what Clojure prints for one");
       at++;
-      if (text.charAt(at) === "{") return sequence("}", depth);
+      if (text.charAt(at) === "{") return sortedMembers(sequence("}", depth));
       token();
       return form(depth + 1);
     }
@@ -364,4 +365,14 @@ const CUT_OFF = "cut off: the value is not complete";
 
 function nameOf(name: Data): string {
   return typeof name === "string" ? name : JSON.stringify(name);
+}
+
+/** Equal sets become equal lists: first the numbers by their size, then the rest by its text. */
+function sortedMembers(members: readonly Data[]): Data[] {
+  const numbers = members.filter((member) => typeof member === "number").sort((a, b) => a - b);
+  const others = members
+    .filter((member) => typeof member !== "number")
+    .map((member) => ({ member, text: canonicalText(member) }))
+    .sort((a, b) => (a.text < b.text ? -1 : Number(a.text > b.text)));
+  return [...numbers, ...others.map(({ member }) => member)];
 }

@@ -204,6 +204,14 @@ describe("EDN", () => {
     ]);
   });
 
+  test("has sets, whose members are in no order", async () => {
+    const inputOf = async (value: string) =>
+      (await read(`{:process 0 :type :invoke :f :write :value ${value}}`))[0]?.input;
+    expect(await inputOf("#{10 9 :a #{2 1}}")).toEqual(await inputOf("#{#{1 2} :a 9 10}"));
+    expect(await inputOf("#{10 9 -1}")).toEqual([-1, 9, 10]);
+    expect(await inputOf("[10 9]")).toEqual([10, 9]);
+  });
+
   test("has clients with names, and times with more digits than numbers hold", async () => {
     const at = (ns: string) => `:time 17000000000000${ns}`;
     const text = `{:process "till-2" :type :invoke :f :read ${at("00100")}}
