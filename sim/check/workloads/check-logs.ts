@@ -20,7 +20,8 @@ const DID_LENGTH_MAX = 100;
 
 /**
  * Whether logs such as those of Kafka hold what was sent to them, after the definitions of Jepsen's test: each key has one
- * log, in which each offset has one message, and each message one offset.
+ * log, in which each offset has one message, and each message one offset. A value that was sent several times is as
+ * many messages.
  *
  * @param initial the messages that are there in the beginning, as a poll returns them: `{1 [[0 "a"]]}`
  */
@@ -36,9 +37,10 @@ export function checkLogs(operations: readonly RecordedOperation[], initial?: Da
   const logOf = (key: string): Log => {
     const log = logs.get(key) ?? {
       senders: new Map(),
+      failedSenders: new Map(),
       atOffset: new Map(),
-      offsetOf: new Map(),
-      polled: new Set(),
+      placesOf: new Map(),
+      polledSomewhere: new Set(),
     };
     logs.set(key, log);
     return log;
@@ -47,7 +49,11 @@ export function checkLogs(operations: readonly RecordedOperation[], initial?: Da
   const read = all.map((operation) => ({ operation, parts: readLogOperation(operation) }));
   for (const { operation, parts } of read) {
     for (const { key, value } of parts.flatMap((part) => (part.isSend ? part.messages : []))) {
-      logOf(key).senders.set(canonicalText(value), operation);
+      const { senders, failedSenders } = logOf(key);
+      const text = canonicalText(value);
+      if (operation.result === "fail") failedSenders.set(text, operation);
+      else if (senders.has(text)) senders.get(text)?.push(operation);
+      else senders.set(text, [operation]);
     }
   }
   for (const { operation, parts } of read) {
@@ -58,17 +64,19 @@ export function checkLogs(operations: readonly RecordedOperation[], initial?: Da
   return { expected: "one log for each key", levels: [], anomalies: Object.fromEntries(counts), findings };
 
   function place(operation: RecordedOperation, { isSend }: LogPart, { key, offset, value }: Message): void {
-    const { senders, atOffset, offsetOf, polled } = logOf(key);
+    const { senders, failedSenders, atOffset, placesOf, polledSomewhere } = logOf(key);
     const text = canonicalText(value);
+    const sent = senders.get(text) ?? [];
     if (!isSend) {
-      polled.add(text);
-      const sender = senders.get(text);
+      if (offset === null) polledSomewhere.add(text);
+      const failed = failedSenders.get(text);
       const found = `T1 polled ${text} from key ${key}`;
-      if (sender === undefined) report("unexpected-message", `${found}, which nobody had sent`, [operation]);
-      else if (sender.result === "fail")
-        report("aborted-read", `${found}, but T2 had failed to send it`, [operation, sender]);
-      else if (sender === operation)
-        report("precommitted-read", `${found}, which it was sending itself`, [operation]);
+      if (sent.length > 0) {
+        if (sent.every((sender) => sender === operation))
+          report("precommitted-read", `${found}, which it was sending itself`, [operation]);
+      } else if (failed === undefined)
+        report("unexpected-message", `${found}, which nobody had sent`, [operation]);
+      else report("aborted-read", `${found}, but T2 had failed to send it`, [operation, failed]);
     }
     if (offset === null) return;
     const there = atOffset.get(offset);
@@ -77,9 +85,15 @@ export function checkLogs(operations: readonly RecordedOperation[], initial?: Da
       const summary = `offset ${offset} of key ${key} has ${there.text} for T1 and ${text} for T2`;
       report("inconsistent-offsets", summary, [there.operation, operation]);
     }
-    const known = offsetOf.get(text);
-    if (known === undefined) offsetOf.set(text, { offset, operation });
-    else if (known.offset !== offset) {
+    const places = placesOf.get(text) ?? new Map<number, Place>();
+    placesOf.set(text, places);
+    if (!places.has(offset) && places.size < Math.max(1, sent.length)) {
+      places.set(offset, { offset, operation, isPolled: false });
+    }
+    const known = (places.get(offset) ?? places.values().next().value) as Place;
+    if (!isSend) known.isPolled = true;
+    else if (known.offset === offset && operation.result === "ok") known.sender = operation;
+    if (known.offset !== offset) {
       const summary = `${text} is in the log of key ${key} at offset ${known.offset} for T1, and at ${offset} for T2`;
       report("duplicate", summary, [known.operation, operation]);
     }
@@ -114,12 +128,20 @@ export function checkLogs(operations: readonly RecordedOperation[], initial?: Da
   }
 
   /** What was sent below the highest offset that anybody polled, and polled by nobody. */
-  function checkLost(key: string, { polled, offsetOf, senders }: Log): void {
-    let highest = -1;
-    for (const text of polled) highest = Math.max(highest, offsetOf.get(text)?.offset ?? -1);
-    for (const [text, { offset }] of offsetOf) {
-      const sender = senders.get(text);
-      if (offset > highest || polled.has(text) || sender?.result !== "ok") continue;
+  function checkLost(key: string, { placesOf, polledSomewhere }: Log): void {
+    const placed = [...placesOf].flatMap(([text, places]) =>
+      Array.from(places.values(), (each) => ({
+        ...each,
+        text,
+        isPolled: each.isPolled || polledSomewhere.has(text),
+      })),
+    );
+    const highest = placed.reduce(
+      (most, { offset, isPolled }) => (isPolled ? Math.max(most, offset) : most),
+      -1,
+    );
+    for (const { text, offset, isPolled, sender } of placed) {
+      if (offset > highest || isPolled || sender === undefined) continue;
       const summary = `T1 sent ${text} to offset ${offset} of key ${key}; others polled up to offset ${highest}, and nobody got it`;
       report("lost-write", summary, [sender]);
     }
@@ -150,10 +172,23 @@ function sentBefore(initial: Data): RecordedOperation {
 }
 
 interface Log {
-  readonly senders: Map<string, RecordedOperation>;
+  /** By value: one for each send that did not fail. */
+  readonly senders: Map<string, RecordedOperation[]>;
+  readonly failedSenders: Map<string, RecordedOperation>;
   readonly atOffset: Map<number, { readonly text: string; readonly operation: RecordedOperation }>;
-  readonly offsetOf: Map<string, { readonly offset: number; readonly operation: RecordedOperation }>;
-  readonly polled: Set<string>;
+  /** By value, then by offset: no more of them than it had senders, or else one. */
+  readonly placesOf: Map<string, Map<number, Place>>;
+  /** Values that a poll returned without an offset. */
+  readonly polledSomewhere: Set<string>;
+}
+
+interface Place {
+  readonly offset: number;
+  /** The first that had the value there. */
+  readonly operation: RecordedOperation;
+  /** Who was told that it had sent the value there. */
+  sender?: RecordedOperation;
+  isPolled: boolean;
 }
 
 function findingOf(

@@ -69,3 +69,17 @@ test("a log may have messages in the beginning, which nobody has to poll", async
     "--initial: expected the messages of each key",
   );
 });
+
+test("a value may be in a log as often as it was sent", async () => {
+  const failed = edn("0 invoke send [[:send 1 5]]", "0 fail send [[:send 1 5]]");
+  expect(await anomaliesOf(sequence(send(1, 5, 0)) + failed + sequence(poll("[0 5]")))).toEqual([]);
+  expect(await anomaliesOf(sequence(send(1, 5, 0), send(1, 6, 1), poll("[1 6]")) + failed)).toEqual([
+    "lost-write",
+  ]);
+  const twice = [send(1, 5, 0), send(1, 5, 1)];
+  expect(await anomaliesOf(sequence(...twice, poll("[0 5] [1 5]")))).toEqual([]);
+  expect(await anomaliesOf(sequence(...twice, poll("[1 5]")))).toEqual(["lost-write"]);
+  expect(await anomaliesOf(sequence(...twice, poll("[0 5] [1 5] [2 5]")))).toEqual(["duplicate"]);
+  const again = "txn [[:poll] [:send 1 5]] -> [[:poll {1 [[0 5]]}] [:send 1 [1 5]]]";
+  expect(await anomaliesOf(sequence(send(1, 5, 0), again))).toEqual([]);
+});
