@@ -33,6 +33,9 @@ interface Checked {
 
 const INITIAL_NOTE =
   "what nobody wrote may have been there in the beginning: --initial 0 says that it was 0.";
+const KEY_NOTE =
+  "the key of an event is not read, since a transaction names its own keys: to keep groups of transactions apart, " +
+  "write each value as a pair, as in [7 [[:r x nil]]].";
 const TOTAL_NOTE = "the total of the balances is that of the first read; --initial 100 says that it is 100.";
 
 const NAMES: Readonly<Record<SeveralKind, string>> = {
@@ -104,7 +107,14 @@ async function checkStream(
   remarks: Remarks,
 ): Promise<Checked> {
   const items = chosen.stream(text, { order, isSorting: order === "times", remarks });
-  const log = await logTransactions(items, initial);
+  let hasKeys = false;
+  async function* noted(): typeof items {
+    for await (const item of items) {
+      hasKeys ||= "key" in item && item.key !== null;
+      yield item;
+    }
+  }
+  const log = await logTransactions(noted(), initial);
   if (order === undefined && remarks.disorder !== null) compareOrders(log, expect, remarks.disorder);
   const found = judged(log, expect, isDrawn);
   const mayHaveBegun =
@@ -114,7 +124,7 @@ async function checkStream(
     operationCount: log.count,
     keyCount: log.keyNames.length,
     clientCount: log.clientNames.length,
-    notes: [...found.notes, ...(mayHaveBegun ? [INITIAL_NOTE] : [])],
+    notes: [...found.notes, ...(mayHaveBegun ? [INITIAL_NOTE] : []), ...(hasKeys ? [KEY_NOTE] : [])],
   };
 }
 

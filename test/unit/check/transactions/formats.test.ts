@@ -129,3 +129,16 @@ test("where lines and times contradict each other the user decides, if it matter
     value: { report: { verdict: "valid" } },
   });
 });
+
+test("a note says that the key of a transaction's event is not read", async () => {
+  const text = lines(
+    (process, type, value) =>
+      `{:process ${process}, :type :${type}, :f :txn, :value ${value}, :key ${process}}`,
+  );
+  expect(await checkRecording([new TextEncoder().encode(text)], "h", {})).toMatchObject({
+    value: {
+      report: { verdict: "violation" },
+      notes: [expect.stringMatching(/^the key of an event is not read/)],
+    },
+  });
+});
