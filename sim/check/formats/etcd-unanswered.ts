@@ -37,11 +37,12 @@ export function settleUnanswered(
     const { revision } = change;
     changesAt.set(revision, [...(changesAt.get(revision) ?? []), change]);
   }
+  const read = findRead(operations);
   return settled.flatMap((operation) => {
     const { request, response } = operation;
     if (response !== null || hasLeases(request)) return operation;
     const within = free.filter((revision) => mayHaveMade(request, changesAt.get(revision)));
-    return within.length === 0 ? [] : { ...operation, request: { ...withoutValues(request), within } };
+    return within.length === 0 ? [] : { ...operation, request: { ...withoutUnread(request, read), within } };
   });
 }
 
@@ -54,8 +55,21 @@ function mayHaveMade({ then, else: otherwise = [] }: EtcdRequest, changes: reado
 }
 
 /** What nobody read may have been anything: then requests are alike, and a search has fewer to choose from. */
-function withoutValues({ then, ...request }: EtcdRequest): EtcdRequest {
-  return { ...request, then: then.map((step) => (step.f === "put" ? { ...step, value: UNREAD } : step)) };
+function withoutUnread({ then, ...request }: EtcdRequest, read: ReadonlySet<string>): EtcdRequest {
+  const steps = then.map((step) =>
+    step.f === "put" && !read.has(nameOf(step.key, step.value)) ? { ...step, value: UNREAD } : step,
+  );
+  return { ...request, then: steps };
+}
+
+/** Each key and value that an answer has. */
+function findRead(operations: readonly EtcdOperation[]): ReadonlySet<string> {
+  const results = operations.flatMap(({ response }) => response?.results ?? []);
+  return new Set(
+    results.flatMap((result) =>
+      typeof result === "number" ? [] : result.map(([key, value]) => nameOf(key, value)),
+    ),
+  );
 }
 
 /** Leases change without a revision. */

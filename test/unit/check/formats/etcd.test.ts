@@ -140,3 +140,12 @@ test("long values are compared by their hashes, and what is no request is refuse
     /^\d+: Input\.Type: expected range, txn, .*got "watch"$/,
   );
 });
+
+test("a request without an answer may have written a value that others wrote too", async () => {
+  const before: [object, object][] = [
+    [put("x", "1"), done(2)],
+    [put("x", "1"), failed],
+  ];
+  expect(await verdictOf(...before, [range("x"), found(3, ["x", "1", 3])])).toBe("linearizable");
+  expect(await verdictOf(...before, [range("x"), found(3, ["x", "2", 3])])).toBe("violation");
+});
