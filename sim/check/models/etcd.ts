@@ -48,8 +48,9 @@ export const etcd: Model = defineModel<State>({
     if (!isAnswered) return request.within?.includes(after.revision) === false ? undefined : after;
     const response = output as unknown as EtcdResponse;
     if (response.revision !== undefined && response.revision !== after.revision) return undefined;
-    const isPast = request.at !== undefined && request.at !== state.revision;
-    if (response.results === undefined || isPast) return after;
+    const { at = state.revision } = request;
+    if (at > state.revision) return undefined;
+    if (response.results === undefined || at < state.revision) return after;
     const isSame = canonicalText(response.results) === canonicalText(results);
     return isSame && (response.isElse === true) === isElse ? after : undefined;
   },

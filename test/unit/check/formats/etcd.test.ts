@@ -149,3 +149,16 @@ test("a request without an answer may have written a value that others wrote too
   expect(await verdictOf(...before, [range("x"), found(3, ["x", "1", 3])])).toBe("linearizable");
   expect(await verdictOf(...before, [range("x"), found(3, ["x", "2", 3])])).toBe("violation");
 });
+
+test("a read may ask for a revision of the past, and for none that is yet to come", async () => {
+  const before: [object, object][] = [
+    [put("x", "1"), done(2)],
+    [put("x", "2"), done(3)],
+  ];
+  expect(await verdictOf(...before, [range("x", { Revision: 2 }), found(3, ["x", "1", 2])])).toBe(
+    "linearizable",
+  );
+  expect(await verdictOf(...before, [range("x", { Revision: 4 }), found(3, ["x", "2", 3])])).toBe(
+    "violation",
+  );
+});
