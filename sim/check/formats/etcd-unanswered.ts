@@ -131,8 +131,8 @@ function withSeen(operation: EtcdOperation, seen: ReadonlyMap<string, Seen>): Et
   return operation;
 }
 
-/** Whether an answered request made a revision. */
+/** Whether an answered request certainly made a revision. */
 function hasChanged({ then, else: otherwise = [] }: EtcdRequest, { results, isElse }: EtcdResponse): boolean {
   const done = isElse === true ? otherwise : then;
-  return done.some(({ f }, place) => f === "put" || (f === "delete" && results?.[place] !== 0));
+  return done.some(({ f }, place) => f === "put" || (f === "delete" && (results?.[place] ?? 0) !== 0));
 }

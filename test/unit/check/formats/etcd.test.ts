@@ -162,3 +162,15 @@ test("a read may ask for a revision of the past, and for none that is yet to com
     "violation",
   );
 });
+
+test("an answer without results does not say that its request made the revision", async () => {
+  const partial = { PartialResponse: true, Revision: 3 };
+  const remove = txn([step("delete", "x")]);
+  const operations: [object, object][] = [
+    [put("y", "1"), done(2)],
+    [put("z", "2"), failed],
+    [remove, partial],
+  ];
+  expect(await verdictOf(...operations)).toBe("linearizable");
+  expect(await verdictOf([put("y", "1"), done(2)], [remove, partial])).toBe("violation");
+});
