@@ -1,17 +1,19 @@
 /** The tests of etcd report what each client did, and what it watched, in a folder of its own: `client-3/operations.json`. */
 import { createReadStream, readdirSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
+import { unpack } from "../../files/unpack.ts";
 import { UsageError } from "../usage-error.ts";
 import type { CheckSource } from "./check-sources.ts";
 
-const REPORT = /^(?:(.*)[/\\])?client-\d+[/\\](?:operations|watch)\.json$/;
+const REPORT = /^(?:(.*)[/\\])?client-\d+[/\\](?:operations|watch)\.json(?:\.gz)?$/;
 
 /** One history for each folder with the folders of clients. */
 export function clientReports(folder: string, files: readonly string[]): CheckSource[] {
   const parts = new Map<string, string[]>();
   for (const file of files) {
     const found = REPORT.exec(file);
-    if (found === null) continue;
+    // `gzip --keep` leaves both.
+    if (found === null || (file.endsWith(".gz") && files.includes(file.slice(0, -".gz".length)))) continue;
     const [, parent = ""] = found;
     const own = parts.get(parent) ?? [];
     own.push(join(folder, file));
@@ -19,7 +21,7 @@ export function clientReports(folder: string, files: readonly string[]): CheckSo
   }
   return [...parts].map(([parent, own]): CheckSource => {
     const inOrder = ["operations.json", "watch.json"].flatMap((name) =>
-      own.filter((file) => basename(file) === name),
+      own.filter((file) => basename(file, ".gz") === name),
     );
     return {
       file: join(folder, parent),
@@ -32,7 +34,7 @@ export function clientReports(folder: string, files: readonly string[]): CheckSo
 }
 
 async function* oneAfterTheOther(files: readonly string[]): AsyncGenerator<Uint8Array> {
-  for (const file of files) yield* createReadStream(file) as AsyncIterable<Uint8Array>;
+  for (const file of files) yield* unpack(createReadStream(file));
 }
 
 /**

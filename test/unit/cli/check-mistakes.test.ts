@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { PassThrough } from "node:stream";
+import { gzipSync } from "node:zlib";
 import { run } from "@stricli/core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { app } from "../../../sim/cli/app.ts";
@@ -94,4 +95,33 @@ test("the logs of the machines in a run of Jepsen are no histories", async () =>
     expect([code, lines]).toEqual([0, [""]]);
     expect(stdout).toContain("3 histories: 3 linearizable");
   }
+});
+
+/** A report of etcd in which one client reads what the other one wrote. */
+function writeReport(name: string, ...files: readonly (readonly [client: 1 | 2, file: string])[]): void {
+  const pair = { Key: "x", Value: { Value: "1" } };
+  const Txn = { OperationsOnSuccess: [{ Type: "put-operation", Put: pair }] };
+  const operations = {
+    1: { Input: { Type: "txn", Txn }, Output: { Txn: { Results: [{}] }, Revision: 2 }, Call: 1, Return: 2 },
+    2: {
+      Input: { Type: "range", Range: { Start: "x" }, LeaseGrant: null },
+      Output: { Range: { KVs: [{ ...pair, ModRevision: 2 }] }, Revision: 2 },
+      Call: 3,
+      Return: 4,
+    },
+  };
+  for (const [client, file] of files) {
+    const text = JSON.stringify({ ClientId: client, ...operations[client] });
+    mkdirSync(join(folder, name, `client-${client}`), { recursive: true });
+    writeFileSync(join(folder, name, `client-${client}`, file), file.endsWith(".gz") ? gzipSync(text) : text);
+  }
+}
+
+test("a report of etcd is one history even if its files are packed, and a packed copy does not count", async () => {
+  writeReport("packed", [1, "operations.json.gz"], [2, "operations.json"], [2, "operations.json.gz"]);
+  const { code, stdout } = await check(["@packed"]);
+  expect(code).toBe(0);
+  expect(stdout).toContain("2 operations");
+  const { lines } = await check(["@packed/client-2/operations.json.gz"]);
+  expect(lines).toEqual([expect.stringContaining("one client of 2")]);
 });
