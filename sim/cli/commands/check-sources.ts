@@ -59,6 +59,7 @@ export function checkSources(
       EXTENSIONS.includes(extensionOf(file)),
     );
     const files = histories.length > 0 ? histories : all.filter((file) => extensionOf(file) === PERHAPS);
+    for (const file of files) refusePart(join(word, file));
     if (files.length > 0) return files.map((file) => fileSource(join(word, file), null));
     throw new UsageError([
       `${word}: no history in this folder: expected ${VERDICT_TABLE}, or files called ${[...EXTENSIONS, PERHAPS].join(", ")}`,

@@ -125,3 +125,9 @@ test("a report of etcd is one history even if its files are packed, and a packed
   const { lines } = await check(["@packed/client-2/operations.json.gz"]);
   expect(lines).toEqual([expect.stringContaining("one client of 2")]);
 });
+
+test("the folder of one of etcd's clients is refused as its file is", async () => {
+  writeReport("report", [1, "operations.json"], [2, "operations.json"]);
+  const { code, lines } = await check(["@report/client-2"]);
+  expect([code, lines]).toEqual([2, [expect.stringContaining("one client of 2")]]);
+});
