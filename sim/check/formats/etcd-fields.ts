@@ -132,6 +132,7 @@ export function listOf(value: Data | undefined): readonly Data[] {
 }
 
 export function numberOf(value: Data | undefined): number {
+  if (typeof value === "string" && /^\d+$/.test(value)) return Number(value);
   return typeof value === "number" ? value : 0;
 }
 

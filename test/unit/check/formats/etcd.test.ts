@@ -174,3 +174,13 @@ test("an answer without results does not say that its request made the revision"
   expect(await verdictOf(...operations)).toBe("linearizable");
   expect(await verdictOf([put("y", "1"), done(2)], [remove, partial])).toBe("violation");
 });
+
+test("numbers may be written as texts, as the JSON of etcd's own gateway has them", async () => {
+  const quoted = (revision: number) =>
+    report([put("x", "1"), done(2)], [range("x"), found(revision, ["x", "1", 2])]).replaceAll(
+      /: (\d+)/g,
+      ': "$1"',
+    );
+  expect(await check(quoted(2))).toMatchObject({ verdict: "linearizable" });
+  expect(await check(quoted(3))).toMatchObject({ verdict: "violation" });
+});
