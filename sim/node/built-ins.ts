@@ -19,7 +19,7 @@ import { createDns } from "./dns/dns.ts";
 import type { StandardStreams } from "./files/byte-functions.ts";
 import { createDiagnosticsChannel } from "./diagnostics-channel.ts";
 import { createFs } from "./files/fs.ts";
-import { createHttp, createHttps } from "./http/http.ts";
+import { httpOf, httpsOf } from "./http/http.ts";
 import type { Life } from "./life.ts";
 import { addonError, unknownBuiltIn } from "./loading-errors.ts";
 import { createNet } from "./net/net.ts";
@@ -95,12 +95,12 @@ export function createRequireOf(life: Life, parts: BuiltInParts): NodeJS.Require
     domain: () => refusedOnUse("domain", DOMAIN),
     fs: () => createFs(life, parts.process),
     "fs/promises": () => (load("fs") as { readonly promises: object }).promises,
-    http: createHttp,
+    http: () => httpOf(life),
     _http_agent() {
       const { globalAgent } = load("http") as typeof http;
       return changedModule(realRequire("node:_http_agent") as object, { globalAgent });
     },
-    https: createHttps,
+    https: () => httpsOf(life),
     module: () =>
       changedModule(realRequire("node:module") as object, {
         createRequire,

@@ -22,3 +22,19 @@ export function replaceMethod<T extends (...args: never[]) => unknown>(
     },
   };
 }
+
+/** Puts an accessor in the place of a property, or where there is none. */
+export function replaceProperty(
+  owner: object,
+  property: PropertyKey,
+  accessor: Pick<PropertyDescriptor, "get" | "set">,
+): Replacement {
+  const original = Object.getOwnPropertyDescriptor(owner, property);
+  return {
+    install: () => void Object.defineProperty(owner, property, { ...accessor, configurable: true }),
+    remove() {
+      if (original === undefined) Reflect.deleteProperty(owner, property);
+      else Object.defineProperty(owner, property, original);
+    },
+  };
+}

@@ -5,6 +5,7 @@
 import type { Tripwire } from "../kernel/tripwire.ts";
 import { dnsReplacements } from "./dns/dns.ts";
 import { forgetGlobals } from "./global-object.ts";
+import { agentReplacements } from "./http/http.ts";
 import { httpReplacements } from "./http/http-replacements.ts";
 import { definingReplacements, keepClasses } from "./kept-classes.ts";
 import { runningLife, setRunningLife } from "./life.ts";
@@ -21,6 +22,7 @@ const replacements = [
   ...netReplacements,
   ...tlsReplacements,
   ...httpReplacements,
+  ...agentReplacements,
   ...dnsReplacements,
   ...compressionReplacements,
   dateClassReplacement,

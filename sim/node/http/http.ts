@@ -1,40 +1,56 @@
 /** `node:http` and `node:https` of one life: Node's own, each with an agent that no other machine shares. */
 import http from "node:http";
 import https from "node:https";
+import { createRequire } from "node:module";
 import { changedModule } from "../changed-module.ts";
+import { type Life, runningLife } from "../life.ts";
+import { type Replacement, replaceProperty } from "../replacement.ts";
 
-type Ask = (...args: unknown[]) => http.ClientRequest;
-
-export function createHttp(): typeof http {
-  return withOwnAgent(http, new http.Agent({ ...optionsOf(http.globalAgent) }));
+interface WithAgent {
+  globalAgent: http.Agent;
 }
 
-export function createHttps(): typeof https {
-  return withOwnAgent(https, new https.Agent({ ...optionsOf(https.globalAgent) }));
-}
+/** @param holder where Node's code looks for the agent of a request that names none */
+function withOwnAgents<T extends typeof http | typeof https>(real: T, holder: WithAgent) {
+  const modules = new WeakMap<Life, T>();
+  const outside: WithAgent = { globalAgent: holder.globalAgent };
+  const { options } = outside.globalAgent as unknown as { readonly options: http.AgentOptions };
 
-function optionsOf(agent: http.Agent): http.AgentOptions {
-  return (agent as unknown as { readonly options: http.AgentOptions }).options;
-}
+  function moduleOf(life: Life): T {
+    let module = modules.get(life);
+    if (module === undefined) {
+      module = changedModule(real, { globalAgent: new real.Agent({ ...options }) });
+      modules.set(life, module);
+    }
+    return module;
+  }
 
-function withOwnAgent<T extends typeof http | typeof https>(real: T, globalAgent: http.Agent): T {
-  const shared = real as { globalAgent: http.Agent };
-  /** Node's functions look for the agent in their own module. */
-  const withAgent =
-    (ask: Ask): Ask =>
-    (...args) => {
-      const before = shared.globalAgent;
-      shared.globalAgent = module.globalAgent;
-      try {
-        return ask(...args);
-      } finally {
-        shared.globalAgent = before;
-      }
-    };
-  const module = changedModule(real, {
-    globalAgent,
-    request: withAgent(real.request as Ask),
-    get: withAgent(real.get as Ask),
+  function running(): WithAgent {
+    const life = runningLife();
+    return life === null ? outside : moduleOf(life);
+  }
+
+  const accessor = replaceProperty(holder, "globalAgent", {
+    get: () => running().globalAgent,
+    set: (agent: http.Agent) => void (running().globalAgent = agent),
   });
-  return module;
+  // A test may have put an agent of its own there.
+  const replacement: Replacement = {
+    install() {
+      outside.globalAgent = holder.globalAgent;
+      accessor.install();
+    },
+    remove() {
+      accessor.remove();
+      holder.globalAgent = outside.globalAgent;
+    },
+  };
+  return { moduleOf, replacement };
 }
+
+const plain = withOwnAgents(http, createRequire(import.meta.url)("_http_agent") as WithAgent);
+const secure = withOwnAgents(https, https);
+
+export const httpOf = plain.moduleOf;
+export const httpsOf = secure.moduleOf;
+export const agentReplacements: readonly Replacement[] = [plain.replacement, secure.replacement];

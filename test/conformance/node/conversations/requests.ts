@@ -303,6 +303,16 @@ export const requestConversations: Readonly<Record<string, Conversation>> = {
     await close();
   },
 
+  "a request that is made with its class": async (place) => {
+    const { to, close } = await serve(place, hello);
+    const request = new place.http.ClientRequest(to).end();
+    place.note("client", "has the usual agent", Reflect.get(request, "agent") === place.http.globalAgent);
+    request.on("response", (response) => response.resume());
+    await closed(request);
+    place.http.globalAgent.destroy();
+    await close();
+  },
+
   "requests that are refused at once": async (place) => {
     for (const options of [
       { path: "/a b" },
