@@ -142,11 +142,13 @@ export class Names {
   }
 
   private addressesOf(host: string): readonly string[] {
-    if (host === "localhost") return [LOOPBACK];
+    if (isLocal(host)) return [LOOPBACK];
     if (ADDRESS.test(host)) return [host];
     const name = host === EVERY_MACHINE && !this.places.knows(host) ? ANYWHERE : host;
     const outdated = new Set([...this.impairments.values()].map((each) => each.outdated));
     const machines = this.groups.get(name) ?? machinesAt(this.places, [name]);
+    // Capitals make no difference in a name.
+    if (machines.length === 0 && host !== host.toLowerCase()) return this.addressesOf(host.toLowerCase());
     return machines.map((machine) => {
       const former = outdated.has(machine) ? this.former.get(machine) : undefined;
       return former ?? this.addressOf(machine);
@@ -174,5 +176,9 @@ export class Names {
 
 /** Whether the host needs no look-up. */
 function isPlain(host: string): boolean {
-  return host === "localhost" || ADDRESS.test(host);
+  return isLocal(host) || ADDRESS.test(host);
+}
+
+function isLocal(host: string): boolean {
+  return host.toLowerCase() === "localhost";
 }

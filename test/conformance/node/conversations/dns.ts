@@ -26,6 +26,7 @@ export const dnsConversations: Readonly<Record<string, Conversation>> = {
 
   "this computer's own name": async (place) => {
     await lookup(place, "localhost", 4);
+    await lookup(place, "LOCALHOST", 4);
     await lookup(place, "localhost", { family: "IPv4" });
     await lookup(place, "localhost", { family: 4, all: true });
   },
