@@ -21,6 +21,12 @@ interface Owner {
 /** Who listens on a file. */
 const owners = new WeakMap<Entry, Owner>();
 
+/** Linux has names that begin with a zero. They are no files, and end with their program. */
+const isAbstract = (path: string): boolean => path.startsWith("\0");
+
+/** The ports that such names stand for. */
+const abstractPorts = new WeakMap<Life, Map<string, number>>();
+
 export interface PathListening extends Listening {
   /** Lets all users do what these bits say. */
   readonly permit: (mode: number) => void;
@@ -31,6 +37,7 @@ export function listenAt(
   path: string,
   accept: (socket: Socket) => void,
 ): PathListening | SystemProblem {
+  if (isAbstract(path)) return listenAtName(life, path, accept);
   const { tree, find } = createTreeWalk(life);
   const place = find(path);
   // Node says so of a folder that is not there.
@@ -55,8 +62,29 @@ export function listenAt(
   };
 }
 
+function listenAtName(
+  life: Life,
+  name: string,
+  accept: (socket: Socket) => void,
+): PathListening | SystemProblem {
+  const ports = abstractPorts.get(life) ?? new Map<string, number>();
+  if (ports.has(name)) return "EADDRINUSE";
+  const listening = life.machine.sockets.listen({ address: LOOPBACK, port: 0 }, accept);
+  if (typeof listening === "string") return listening;
+  abstractPorts.set(life, ports.set(name, listening.at.port));
+  return {
+    at: listening.at,
+    permit() {},
+    close() {
+      listening.close();
+      ports.delete(name);
+    },
+  };
+}
+
 /** @returns the port that a path stands for */
 export function portAt(life: Life, path: string): number | SystemProblem {
+  if (isAbstract(path)) return abstractPorts.get(life)?.get(path) ?? "ECONNREFUSED";
   const place = createTreeWalk(life).find(path);
   if (typeof place === "string") return place === "ENOTDIR" ? place : "ENOENT";
   if (place.entry === null) return "ENOENT";

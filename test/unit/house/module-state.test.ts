@@ -44,6 +44,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/node/ticks.ts changed": "weak, and by the parser",
   "sim/node/net/attempts.ts others": "weak, and by the socket",
   "sim/node/net/net.ts choices": "weak, and by the life",
+  "sim/node/net/unix-sockets.ts abstractPorts": "weak, and by the life",
   "sim/node/net/unix-sockets.ts owners": "weak, and by the file on a disk of the run",
   "sim/node/process/process.ts captures": "weak, and by the life's own process",
   "sim/node/time/zone.ts formats": "by the name of the zone",

@@ -50,6 +50,19 @@ export const oneMachineConversations: Readonly<Record<string, Conversation>> = {
     await failure(place, "no folder", place.net.createServer().listen(join(PATH, "nowhere", "socket")));
   },
 
+  "a name that is no file": async (place) => {
+    // Only Linux has them.
+    if (process.platform !== "linux") return;
+    const name = `\0cache-sim/${process.pid}`;
+    await failure(place, "nobody", place.net.connect(name));
+    const server = place.net.createServer((socket) => void socket.end("here"));
+    await once(server.listen(name), "listening");
+    await failure(place, "second", place.net.createServer().listen(name));
+    await closed(place.watch("client", place.net.connect(name), SOCKET));
+    await closed(server.close());
+    await failure(place, "nobody any more", place.net.connect(name));
+  },
+
   "one port on several addresses": async (place) => {
     const { server, to, end } = await serve(place, {}, (socket) => void socket.end());
     const { port } = to;
