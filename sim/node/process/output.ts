@@ -25,6 +25,11 @@ export function createOutput(life: Life, told: Output): ProgramOutput {
         told(stream, isText ? chunk : decoder.write(Buffer.from(chunk as string, encoding)));
         done();
       },
+      // It tells that it is closed, and stays open.
+      destroy(error, done) {
+        done(error);
+        (this as Writable & { _undestroy(): void })._undestroy();
+      },
     });
     // Streams of the old kind end no destination with this mark.
     return Object.assign(writable, { fd, _isStdio: true });
