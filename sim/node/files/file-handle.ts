@@ -1,7 +1,7 @@
 /** What `fs.promises.open` gives. */
 import { EventEmitter } from "node:events";
 import { createInterface, type Interface } from "node:readline";
-import { Readable } from "node:stream";
+import { Readable, Writable } from "node:stream";
 import { fileError } from "./file-error.ts";
 
 type Later = (...args: readonly unknown[]) => Promise<unknown>;
@@ -33,6 +33,7 @@ const PART_BYTES = 16_384;
 export class FileHandle extends EventEmitter {
   fd: number;
   private readonly parts: HandleParts;
+  private readonly streams = new Set<Readable | Writable>();
   private closing: Promise<void> | null = null;
 
   constructor(fd: number, parts: HandleParts) {
@@ -67,15 +68,19 @@ export class FileHandle extends EventEmitter {
   }
 
   close(): Promise<void> {
-    return (this.closing ??= this.closeOnce());
+    if (this.closing !== null) return this.closing;
+    this.closing = this.closeOnce();
+    for (const stream of [...this.streams].filter((each) => !isWriting(each))) stream.destroy();
+    this.emit("close");
+    return this.closing;
   }
 
   createReadStream(options: object = {}): object {
-    return this.parts.createReadStream(null, { ...options, ...this.forStream() });
+    return this.parts.createReadStream(null, { ...options, fd: this });
   }
 
   createWriteStream(options: object = {}): object {
-    return this.parts.createWriteStream(null, { ...options, ...this.forStream() });
+    return this.parts.createWriteStream(null, { ...options, fd: this });
   }
 
   readableWebStream(): object {
@@ -102,10 +107,17 @@ export class FileHandle extends EventEmitter {
     return { fd: this.fd, fs: { ...this.parts.callbacks, close } };
   }
 
+  /** The stream ends with the handle, since the next file gets its number. */
+  adopt(stream: Readable | Writable): void {
+    this.streams.add(stream);
+  }
+
   private async closeOnce(): Promise<void> {
+    // What they were given is still written.
+    const writers = [...this.streams].filter(isWriting);
+    if (writers.length > 0) await Promise.all(writers.map(finish));
     await this.call("close");
     this.fd = -1;
-    this.emit("close");
   }
 
   private call(name: string, ...args: readonly unknown[]): Promise<unknown> {
@@ -117,3 +129,12 @@ export class FileHandle extends EventEmitter {
 /** Where to begin may be left open. */
 const rangeOf = ([offset, ...rest]: readonly unknown[]): readonly unknown[] =>
   rest.length > 0 ? [offset ?? 0, ...rest] : [offset];
+
+const isWriting = (stream: Readable | Writable): stream is Writable =>
+  stream instanceof Writable && !stream.writableFinished && !stream.destroyed && stream.errored === null;
+
+async function finish(stream: Writable): Promise<void> {
+  const error = await new Promise((resolve) => stream.end(resolve));
+  // One that has failed tells its error itself.
+  if (!(error instanceof Error)) stream.destroy();
+}

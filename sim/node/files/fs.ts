@@ -222,7 +222,9 @@ function streamOf(Stream: StreamClass, own: () => object): StreamClass {
     }
     const { fd } = Object(all) as { readonly fd?: unknown };
     const used = fd instanceof FileHandle ? { ...all, ...fd.forStream() } : all;
-    return Reflect.apply(Stream as unknown as Work, this, [path, used]) as undefined;
+    Reflect.apply(Stream as unknown as Work, this, [path, used]);
+    if (fd instanceof FileHandle) fd.adopt(this as fs.ReadStream | fs.WriteStream);
+    return undefined;
   }
   Object.defineProperty(OwnStream, "name", { value: Stream.name });
   OwnStream.prototype = Object.create(Stream.prototype as object, {
