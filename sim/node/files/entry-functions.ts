@@ -7,7 +7,7 @@ import { modeOf, optionsOf, pathOf, timeOf } from "./arguments.ts";
 import { fileError } from "./file-error.ts";
 import { ProjectFile } from "./project-files.ts";
 import { direntOf, statsOf } from "./stats.ts";
-import type { TreeWalk } from "./tree-walk.ts";
+import { isNothing, type TreeWalk } from "./tree-walk.ts";
 
 interface StatOptions {
   readonly bigint?: boolean;
@@ -23,8 +23,8 @@ export function createEntryFunctions(life: Life, walk: TreeWalk) {
   const stat = (path: unknown, options: StatOptions = {}, syscall = "stat"): unknown => {
     const name = pathOf(path);
     const place = walk.find(name);
-    const isThere = typeof place !== "string" && place.entry !== null;
-    if (!isThere && options?.throwIfNoEntry === false) return undefined;
+    const isMissing = isNothing(place) || (place === "ENOTDIR" && QUIET_BELOW_FILES.has(syscall));
+    if (isMissing && options?.throwIfNoEntry === false) return undefined;
     return statsOf(walk.entryAt(name, syscall), options ?? {});
   };
 
@@ -116,3 +116,14 @@ const FILE_SYSTEM = {
   ffree: 4_000_000,
 };
 const FILE_SYSTEM_CLASS = Object.getPrototypeOf(fs.statfsSync("/")) as object;
+
+/** Those for which a path below a file is one where nothing is. Versions of Node differ. */
+const QUIET_BELOW_FILES: ReadonlySet<string> = new Set(
+  (["stat", "lstat"] as const).filter((name) => {
+    try {
+      return fs[`${name}Sync`](`${process.execPath}/nowhere`, { throwIfNoEntry: false }) === undefined;
+    } catch {
+      return false;
+    }
+  }),
+);

@@ -7,7 +7,7 @@ import type { Life } from "../life.ts";
 import { modeOf, pathOf } from "./arguments.ts";
 import { Device } from "./devices.ts";
 import { fileError, folderError } from "./file-error.ts";
-import type { Place, TreeWalk } from "./tree-walk.ts";
+import { isNothing, type Place, type TreeWalk } from "./tree-walk.ts";
 
 interface FolderOptions {
   readonly recursive?: boolean;
@@ -115,8 +115,7 @@ export function createNameFunctions(life: Life, walk: TreeWalk) {
 
     rm(path: unknown, { recursive = false, force = false }: FolderOptions = {}): void {
       const name = pathOf(path);
-      const place = walk.find(name);
-      if (force && (typeof place === "string" || place.entry === null)) return;
+      if (force && isNothing(walk.find(name))) return;
       const entry = walk.entryAt(name, "lstat");
       if (entry instanceof Folder && !recursive) throw folderError("rm", name);
       remove(name, "rm");

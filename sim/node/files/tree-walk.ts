@@ -24,6 +24,10 @@ export interface TreeWalk {
   list(folder: Folder, path: string): string[];
 }
 
+/** Whether nothing is there, and nothing else is wrong. */
+export const isNothing = (place: Place | FileProblem): boolean =>
+  typeof place === "string" ? place === "ENOENT" : place.entry === null;
+
 export function createTreeWalk(life: Life): TreeWalk {
   const tree = life.machine.disk.files;
   const project = createProjectFiles(life.home);

@@ -45,7 +45,7 @@ export function createLateModules(
   const cache: Record<string, Module | undefined> = Object.create(null) as Record<string, Module>;
 
   function isFile(path: string): boolean {
-    return files().statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+    return files().existsSync(path) && files().statSync(path).isFile();
   }
 
   function findFile(path: string): string | null {
