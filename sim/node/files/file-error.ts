@@ -2,7 +2,17 @@ import { constants } from "node:os";
 import { getSystemErrorMap } from "node:util";
 
 export type FileProblem =
-  "EACCES" | "EBADF" | "EEXIST" | "EINVAL" | "EIO" | "EISDIR" | "ENOENT" | "ENOSPC" | "ENOTDIR" | "ENOTEMPTY";
+  | "EACCES"
+  | "EBADF"
+  | "EEXIST"
+  | "EINVAL"
+  | "EIO"
+  | "EISDIR"
+  | "ENAMETOOLONG"
+  | "ENOENT"
+  | "ENOSPC"
+  | "ENOTDIR"
+  | "ENOTEMPTY";
 
 /** Node does not take a folder away, or copy it, unless it is told to take all that is in it. */
 export function folderError(syscall: "rm" | "cp", path: string): Error {

@@ -7,7 +7,7 @@ import type { Life } from "../life.ts";
 import { modeOf, pathOf } from "./arguments.ts";
 import { Device } from "./devices.ts";
 import { fileError, folderError } from "./file-error.ts";
-import { isNothing, type Place, type TreeWalk } from "./tree-walk.ts";
+import { isNothing, namesFolder, type Place, type TreeWalk } from "./tree-walk.ts";
 
 interface FolderOptions {
   readonly recursive?: boolean;
@@ -54,7 +54,10 @@ export function createNameFunctions(life: Life, walk: TreeWalk) {
   }
 
   function makeFolder(path: string, mode: number): void {
-    const { folder, name, entry } = placeOf(path, "mkdir");
+    // A file of that name is in the way, also with a slash after it.
+    const place = walk.find(path.replace(/(?<=[^/])\/+$/, ""));
+    if (typeof place === "string") throw fileError(place, "mkdir", path);
+    const { folder, name, entry } = place;
     if (entry !== null) throw fileError("EEXIST", "mkdir", path);
     change({ folder, name, entry: new Folder(false, tree.attributes(mode & ~life.umask, nowMs())) });
   }
@@ -129,6 +132,7 @@ export function createNameFunctions(life: Life, walk: TreeWalk) {
       const { entry } = old;
       if (entry === null) throw fileError("ENOENT", "rename", source, target);
       if (place.entry === entry) return;
+      if (namesFolder(target) && entry.kind === "file") throw fileError("ENOTDIR", "rename", source, target);
       if (place.entry !== null) {
         const isFolder = entry instanceof Folder;
         if (!(place.entry instanceof Folder)) {
@@ -155,7 +159,7 @@ export function createNameFunctions(life: Life, walk: TreeWalk) {
       const into = walk.find(target);
       if (typeof into === "string") throw fileError(into, "copyfile", source, target);
       const { folder, name, entry: old } = into;
-      if (old instanceof Folder) throw fileError("EISDIR", "copyfile", source, target);
+      if (old instanceof Folder || namesFolder(target)) throw fileError("EISDIR", "copyfile", source, target);
       if (old !== null && (mode & fs.constants.COPYFILE_EXCL) !== 0) {
         throw fileError("EEXIST", "copyfile", source, target);
       }

@@ -6,7 +6,7 @@ import { type Attributes, StoredFile } from "../../world/disks/stored-file.ts";
 import type { Life } from "../life.ts";
 import { Device } from "./devices.ts";
 import { fileError, type FileProblem } from "./file-error.ts";
-import type { TreeWalk } from "./tree-walk.ts";
+import { namesFolder, type TreeWalk } from "./tree-walk.ts";
 
 const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_DIRECTORY } = constants;
 
@@ -61,6 +61,7 @@ export function createOpenFiles(life: Life, { tree, find }: TreeWalk): OpenFiles
     const isWriting = (flags & (O_WRONLY | O_RDWR)) !== O_RDONLY;
     if (entry === null) {
       if ((flags & O_CREAT) === 0) return "ENOENT";
+      if (namesFolder(path)) return "EISDIR";
       const nowMs = timers.now().wallMs;
       const created = new StoredFile(tree.attributes(mode & ~life.umask, nowMs));
       tree.change([{ folder, name, entry: created }]);

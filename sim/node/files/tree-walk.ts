@@ -1,5 +1,5 @@
 /** Finds files and folders by their path: those on the machine's disk, and below them those of the project. */
-import { join, resolve, sep } from "node:path";
+import { isAbsolute, join, resolve, sep } from "node:path";
 import { type Entry, type FileTree, Folder, GONE } from "../../world/disks/file-tree.ts";
 import type { Life } from "../life.ts";
 import { Device, DEVICE_MODE, DEVICES } from "./devices.ts";
@@ -23,6 +23,11 @@ export interface TreeWalk {
   /** The names in a folder, in order. */
   list(folder: Folder, path: string): string[];
 }
+
+const NAME_BYTES_MAX = 255;
+
+/** With a slash at its end, a path cannot be that of a file. */
+export const namesFolder = (path: string): boolean => path.endsWith(sep);
 
 /** Whether nothing is there, and nothing else is wrong. */
 export const isNothing = (place: Place | FileProblem): boolean =>
@@ -53,19 +58,24 @@ export function createTreeWalk(life: Life): TreeWalk {
   function find(given: string): Place | FileProblem {
     // It would resolve to the working folder.
     if (given === "") return "ENOENT";
-    const path = resolve(life.folder, given);
-    const names = path.split(sep).slice(1);
+    const names = (isAbsolute(given) ? given : life.folder + sep + given).split(sep);
+    const above: Place[] = [];
     let place: Place = { folder: tree.root, name: "", entry: tree.root };
     let at = "/";
     for (const name of names) {
-      if (name === "") break;
+      if (name === "") continue;
       const { entry } = place;
       if (entry === null) return "ENOENT";
       if (entry.kind === "file") return "ENOTDIR";
+      if (Buffer.byteLength(name) > NAME_BYTES_MAX) return "ENAMETOOLONG";
       at = join(at, name);
-      place = { folder: entry, name, entry: entryIn(entry, name, at) };
+      if (name === "..") place = above.pop() ?? place;
+      else if (name !== ".") {
+        above.push(place);
+        place = { folder: entry, name, entry: entryIn(entry, name, at) };
+      }
     }
-    return place;
+    return namesFolder(given) && place.entry?.kind === "file" ? "ENOTDIR" : place;
   }
 
   return {
