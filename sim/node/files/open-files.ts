@@ -71,7 +71,11 @@ export function createOpenFiles(life: Life, { tree, find }: TreeWalk): OpenFiles
     if ((flags & O_CREAT) !== 0 && (flags & O_EXCL) !== 0) return "EEXIST";
     if (entry instanceof Folder) return isWriting ? "EISDIR" : entry;
     if ((flags & O_DIRECTORY) !== 0) return "ENOTDIR";
-    if (isWriting && (flags & O_TRUNC) !== 0 && entry.length > 0) resize(entry, 0);
+    if (isWriting && (flags & O_TRUNC) !== 0 && !(entry instanceof Device)) {
+      // The disk has nothing to do for one that is empty.
+      if (entry.length > 0) resize(entry, 0);
+      else entry.attributes.modifiedMs = timers.now().wallMs;
+    }
     return entry;
   }
 
