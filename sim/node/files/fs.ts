@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { changedModule } from "../changed-module.ts";
 import { type Life, nextTurn } from "../life.ts";
 import { refusal } from "../unsimulated-error.ts";
-import { optionsOf } from "./arguments.ts";
+import { optionsOf, pathOf } from "./arguments.ts";
 import { type ByteOptions, createByteFunctions, type StandardStreams } from "./byte-functions.ts";
 import { createCopying } from "./copying.ts";
 import { createEntryFunctions } from "./entry-functions.ts";
@@ -197,6 +197,8 @@ export function createFs(life: Life, streams: StandardStreams): typeof fs {
     FileWriteStream: WriteStream,
     exists,
     existsSync,
+    openAsBlob: async (path: unknown, { type = "" } = {}) =>
+      new Blob([bytes.now.readFile(pathOf(path))], { type }),
     promises,
   });
   return module;
