@@ -3,6 +3,7 @@ import { createRequireOf } from "./built-ins.ts";
 import { createChance, createMath } from "./chance/chance.ts";
 import { createGlobalObject } from "./global-object.ts";
 import type { Life } from "./life.ts";
+import { createStructuredClone } from "./process/environment.ts";
 import type { ProgramOutput } from "./process/output.ts";
 import type { ProgramProcess } from "./process/process.ts";
 import { createFunction } from "./program/made-functions.ts";
@@ -56,6 +57,7 @@ export function createGlobals(
     FinalizationRegistry: SimulatedFinalizationRegistry,
     WebAssembly: simulatedWebAssembly,
     ...createChannels(life),
+    structuredClone: createStructuredClone(life),
     fetch: (...args: readonly unknown[]): unknown =>
       (web().fetch as (...args: readonly unknown[]) => unknown)(...args),
     Function: createFunction(GLOBAL_NAMES, (name) => object[name]),

@@ -24,6 +24,14 @@ export function createEnvironment(values: Readonly<Record<string, string>>): Env
   );
 }
 
+/** `structuredClone` of one life. Node's own takes no proxy, which `process.env` is here. */
+export function createStructuredClone(life: Life): typeof structuredClone {
+  return new Proxy(structuredClone, {
+    apply: (clone, self, given: unknown[]): unknown =>
+      Reflect.apply(clone, self, given[0] === life.env ? given.with(0, { ...life.env }) : given),
+  });
+}
+
 /** `process.loadEnvFile` of one life. What is there already stays as it is. */
 export function createLoadEnvFile(life: Life, files: () => typeof fs) {
   return function loadEnvFile(path: string | URL | Buffer = ".env"): void {

@@ -56,6 +56,7 @@ export const GLOBAL_NAMES = [
   "WebAssembly",
   "MessageChannel",
   "BroadcastChannel",
+  "structuredClone",
   "fetch",
   "Function",
   ...WEB_CLASSES,
