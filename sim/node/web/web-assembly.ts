@@ -19,6 +19,17 @@ function compileNow(source: Uint8Array | ArrayBuffer): object {
   return module;
 }
 
+async function compileResponse(source: Response | Promise<Response>): Promise<object> {
+  const response = await source;
+  const refuse = (why: string): never => {
+    throw Object.assign(new TypeError(`WebAssembly response ${why}`), { code: "ERR_WEBASSEMBLY_RESPONSE" });
+  };
+  const type = response.headers.get("content-type");
+  if (type !== "application/wasm") refuse(`has unsupported MIME type '${type}'`);
+  if (!response.ok) refuse(`has status code ${response.status}`);
+  return compileNow(await response.arrayBuffer());
+}
+
 /** The real one compiles in other threads, and is done when it is done. This one is done at once. */
 export const simulatedWebAssembly: object = Object.create(Object.prototype, {
   ...Object.getOwnPropertyDescriptors(real),
@@ -27,6 +38,14 @@ export const simulatedWebAssembly: object = Object.create(Object.prototype, {
     async value(source: object, imports?: object) {
       if (source instanceof real.Module) return new real.Instance(source, imports);
       const module = compileNow(source as Uint8Array);
+      return { module, instance: new real.Instance(module, imports) };
+    },
+  },
+  // The real ones do not know the class `Response` of a life.
+  compileStreaming: { value: compileResponse },
+  instantiateStreaming: {
+    async value(source: Response | Promise<Response>, imports?: object) {
+      const module = await compileResponse(source);
       return { module, instance: new real.Instance(module, imports) };
     },
   },
