@@ -14,6 +14,7 @@ import { processReplacements } from "./process/process-replacements.ts";
 import { tlsReplacements } from "./tls/tls-replacements.ts";
 import { compressionReplacements } from "./work/compression.ts";
 import { dateClassReplacement } from "./time/date.ts";
+import { lineEndReplacements } from "./time/line-ends.ts";
 import { localTimeReplacements } from "./time/local-time.ts";
 import { tickReplacements } from "./ticks.ts";
 import type { NodeLife } from "./start-life.ts";
@@ -27,6 +28,7 @@ const replacements = [
   ...compressionReplacements,
   dateClassReplacement,
   ...localTimeReplacements,
+  ...lineEndReplacements,
   ...tickReplacements,
   ...processReplacements,
   ...definingReplacements,

@@ -40,6 +40,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/node/datagrams/exchange.ts exchanges": "weak, and by the life",
   "sim/node/dns/dns.ts modules": "weak, and by the life",
   "sim/node/life.ts running": "nobody's again after each run",
+  "sim/node/time/line-ends.ts returns": "weak, and by the reader of lines",
   "sim/node/time/timers.ts starters": "weak, and by the life",
   "sim/node/ticks.ts changed": "weak, and by the parser",
   "sim/node/net/attempts.ts others": "weak, and by the socket",

@@ -173,6 +173,17 @@ export const streamConversations: Readonly<Record<string, Conversation>> = {
       },
     ),
 
+  "the end of a line that comes in two parts": async ({ note, timers }) => {
+    for (const crlfDelay of [100, Infinity]) {
+      const input = new PassThrough();
+      const lines = createInterface({ input, crlfDelay }).on("line", (line) => note("reader", "line", line));
+      input.write("one\r");
+      await new Promise((resolve) => timers.setTimeout(resolve, 150));
+      input.end("\ntwo\n");
+      await once(lines, "close");
+    }
+  },
+
   "two halves in one": async (place) => {
     const both = Duplex.from({ readable: Readable.from(["r"]), writable: new PassThrough().resume() });
     place.watch("both", both, "data end finish close error");
