@@ -24,11 +24,26 @@ export function trustOf(
 ): Trust {
   const isPartial = (options as { allowPartialTrustChain?: boolean }).allowPartialTrustChain === true;
   if (ca) return { authorities: [ca].flat().flatMap((each) => certificatesIn(each.toString())), isPartial };
-  const file = life.env["NODE_EXTRA_CA_CERTS"];
-  const extra = file ? certificatesIn(readFileSync(resolve(life.folder, file), "utf8")) : [];
+  const extra = extraAuthorities(life);
   // OpenSSL has those that Node brings.
   for (const each of [publicAuthority(), ...extra]) context.addCACert(each);
   return { authorities: [...usualAuthorities(), ...extra], isPartial };
+}
+
+/** Lives that have been told that their file cannot be read. */
+const warned = new WeakSet<Life>();
+
+function extraAuthorities(life: Life): readonly string[] {
+  const file = life.env["NODE_EXTRA_CA_CERTS"];
+  if (!file) return [];
+  try {
+    return certificatesIn(readFileSync(resolve(life.folder, file), "utf8"));
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (!warned.has(life)) life.warn(`Ignoring extra certs from \`${file}\`, load failed: ${code}`);
+    warned.add(life);
+    return [];
+  }
 }
 
 function certificatesIn(pem: string): readonly string[] {

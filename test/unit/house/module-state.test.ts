@@ -55,6 +55,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/node/tls/tls-replacements.ts warned": "weak, and by the life",
   "sim/node/tls/tls.ts modules": "weak, and by the life",
   "sim/node/tls/tls-replacements.ts trusts": "weak, and by the context",
+  "sim/node/tls/trust.ts warned": "weak, and by the life",
   "sim/node/web/web-assembly.ts compiled": "by the bytes that were compiled",
   "sim/node/web/web.ts compiled": "Node's own text, which each life runs anew",
   "sim/node/work/compression.ts told": "weak, and by the handle",

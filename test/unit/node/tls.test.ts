@@ -32,6 +32,12 @@ test("the program's environment adds authorities, and can turn all checks off", 
   expect(careless.warnings.match(/Warning: Setting the NODE_TLS_REJECT_UNAUTHORIZED/g)).toHaveLength(1);
 });
 
+test("a file of authorities that is not there is worth a warning only", async () => {
+  const { text, warnings } = await talk({ NODE_EXTRA_CA_CERTS: "nowhere.pem" });
+  expect(text).toBe((await talk({})).text);
+  expect(warnings).toContain("Warning: Ignoring extra certs from `nowhere.pem`");
+});
+
 test("how long signatures happen to be changes nothing, also where each byte takes time", async () => {
   const network = { loss: 0.1, bytesPerSecond: 10_000 };
   const first = await talk({}, network);
