@@ -21,7 +21,7 @@ type WrapHandle = (
   handle: object | undefined,
   ...rest: unknown[]
 ) => TlsHandle;
-type CreateContext = (options?: tls.SecureContextOptions) => SecureContext;
+type CreateContext = (options?: tls.SecureContextOptions | null) => SecureContext;
 type Connect = (...args: unknown[]) => tls.TLSSocket;
 
 /** Whom each context trusts: OpenSSL does not tell. */
@@ -67,11 +67,11 @@ export const tlsReplacements: readonly Replacement[] = [
   }),
 
   replaceMethod(tls, "createSecureContext", (original: CreateContext): CreateContext => {
-    return (options = {}) => {
+    return (options) => {
       const life = runningLife();
       if (life === null) return original(options);
       const context = withDefaults(life, () => original(options));
-      trusts.set(context, trustOf(life, options, context));
+      trusts.set(context, trustOf(life, options ?? {}, context));
       return context;
     };
   }),

@@ -57,6 +57,10 @@ async function talk(place: Place, options: TalkOptions): Promise<void> {
 export const tlsConversations: Readonly<Record<string, Conversation>> = {
   "an echo": (place) => talk(place, {}),
 
+  "a context without options": async ({ tls, note }) => {
+    note("context", "made", tls.createSecureContext(null as never));
+  },
+
   "an older version": (place) => talk(place, { client: { maxVersion: "TLSv1.2" } }),
 
   "no version in common": (place) =>
