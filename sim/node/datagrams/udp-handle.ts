@@ -4,7 +4,7 @@ import { isIP } from "node:net";
 import type { SocketAddress } from "../../world/sockets/port.ts";
 import { Hold, Holder } from "../hold.ts";
 import type { Life } from "../life.ts";
-import { ANY, describeEnd, type NamedEnd } from "../net/addresses.ts";
+import { ANY, ANY_6, describeEnd, type NamedEnd } from "../net/addresses.ts";
 import { statusOf } from "../net/system-errors.ts";
 import { type Exchange, exchangeOf, isGroup, type Receiver } from "./exchange.ts";
 import type { Packet } from "./packet.ts";
@@ -86,7 +86,7 @@ export class UdpHandle extends Holder implements Receiver {
     const { remote } = this;
     if (remote !== null && remote.port !== from.port) return;
     const sender: Sender = {};
-    describeEnd(sender, from, "plain");
+    describeEnd(sender, from, this.at.address === ANY_6 ? "mapped" : "plain");
     this.life.enter(() => this.onmessage(bytes.length, this, bytes, sender), this.context);
   }
 

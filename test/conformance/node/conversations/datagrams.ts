@@ -33,6 +33,19 @@ export const datagramConversations: Readonly<Record<string, Conversation>> = {
     await once(server, "close");
   },
 
+  "a socket for IPv6 that hears of IPv4": async ({ dgram, note }) => {
+    const [server, client] = [dgram.createSocket("udp6"), dgram.createSocket("udp4")];
+    server.on("message", (message, from) => {
+      note("server", "message", message, from.address, from.family);
+      server.send("back", from.port, from.address);
+    });
+    client.send("hello", await bound(server, 0, "::"), "127.0.0.1");
+    const [answer, from] = (await once(client, "message")) as [Buffer, dgram.RemoteInfo];
+    note("client", "message", answer, from.address, from.family);
+    client.close();
+    await once(server.close(), "close");
+  },
+
   "a socket with one partner": async (place) => {
     const server = place.dgram.createSocket("udp4");
     const client = place.watch("client", place.dgram.createSocket("udp4"), "connect error close");
