@@ -5,6 +5,7 @@ import type { Executor } from "./executor.ts";
 import { countSeeds, type Job, type SeedRange, SEEDS_MAX } from "../registry/job.ts";
 import { type CampaignRow, createLedger, type Ledger, type SeedResults, type RowTiming } from "./ledger.ts";
 import { createLocalExecutor } from "./local-executor.ts";
+import { hasFailed } from "./run-batch.ts";
 import type { Schedule } from "./schedule.ts";
 import { shareBudget } from "./share-budget.ts";
 import { tallyError } from "./tally.ts";
@@ -26,6 +27,8 @@ export interface CampaignOptions {
    * count as they come.
    */
   readonly failuresMax?: number | undefined;
+  /** The identities of the failures of a baseline. They do not count for `failuresMax`. */
+  readonly known?: ReadonlySet<string> | undefined;
   /** Ends the campaign after this much real time, which the jobs share. */
   readonly timeBudgetMs?: number | undefined;
   /** Ends a run after this much real time, and counts it as an error. Default: 60 s. */
@@ -106,7 +109,7 @@ const STOP_PATIENCE_MS = 3000;
 /** Runs every job with every seed. */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignReport> {
   const { jobs, seeds, slice = seeds, isStrict = false, failuresMax = null } = options;
-  const { signal, timeBudgetMs } = options;
+  const { signal, timeBudgetMs, known } = options;
   const seedCount = countSeeds(slice);
   if (!(seedCount >= 1 && countSeeds(seeds) <= SEEDS_MAX)) {
     throw new RangeError(`a campaign has 1 to ${SEEDS_MAX} seeds, not ${countSeeds(seeds)}`);
@@ -183,7 +186,19 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
       failures += results.failedSeeds.length;
       if (schedule !== null && failures >= (failuresMax ?? Infinity)) stopper.stop("failures");
     };
-    const workshop = { jobs, seeds, queue, executor, ledger, add, watchdog, stopper, isStrict, batchMs };
+    const workshop = {
+      jobs,
+      seeds,
+      queue,
+      executor,
+      ledger,
+      add,
+      watchdog,
+      stopper,
+      isStrict,
+      known,
+      batchMs,
+    };
     const slots = Array.from({ length: slotCount }, (_, slot) => runSlot(slot, workshop));
     await Promise.race([Promise.all(slots), stopper.isOverdue]);
     if (ledger.cut !== null && stopper.reason === "failures") await finishAtCut(workshop);
@@ -214,6 +229,7 @@ interface Workshop {
   readonly watchdog: Watchdog;
   readonly stopper: Stopper;
   readonly isStrict: boolean;
+  readonly known: ReadonlySet<string> | undefined;
   readonly batchMs: number;
 }
 
@@ -234,12 +250,12 @@ async function runSlot(slot: number, workshop: Workshop): Promise<void> {
  * that it was running gets an error, and the other seeds go back to the queue.
  */
 async function runOne(slot: number, batch: Batch, workshop: Workshop): Promise<readonly SeedResults[]> {
-  const { jobs, seeds: campaign, queue, executor, watchdog, isStrict, batchMs } = workshop;
+  const { jobs, seeds: campaign, queue, executor, watchdog, isStrict, known, batchMs } = workshop;
   const job = jobs[batch.jobIndex] as Job;
   const { first, last } = batch.seeds;
   const generations = queue.generationsOf(batch);
   try {
-    const task = { job, seeds: batch.seeds, generations, campaign, slot, isStrict, budgetMs: batchMs };
+    const task = { job, seeds: batch.seeds, generations, campaign, slot, isStrict, known, budgetMs: batchMs };
     const { tally, busyMs, failedSeeds } = await executor.execute(task, watchdog.watch(slot, job));
     if (tally.seedCount === 0) return [];
     const next = first + tally.seedCount;
@@ -259,7 +275,8 @@ async function runOne(slot: number, batch: Batch, workshop: Workshop): Promise<r
         ? tallyError(seed, "WorkerDied", `the worker died: ${message}`)
         : tallyError(seed, "RunTooLong", `${tooLong.summary}: ${tooLong.advice}`, tooLong.summary);
     queue.putBack(without(batch, place));
-    return [{ seeds: { first: place, last: place }, tally, busyMs: 0, failedSeeds: [place] }];
+    const failedSeeds = hasFailed({ job, known }, tally, () => false) ? [place] : [];
+    return [{ seeds: { first: place, last: place }, tally, busyMs: 0, failedSeeds }];
   }
 }
 

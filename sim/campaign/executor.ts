@@ -15,6 +15,8 @@ export interface BatchTask {
   readonly slot: number;
   /** Any violation is a failure, whatever the policy promises. */
   readonly isStrict: boolean;
+  /** The identities of the failures of a baseline. A seed that has only these has not failed. */
+  readonly known?: ReadonlySet<string> | undefined;
   /** After this much real time the batch ends with the present seed. */
   readonly budgetMs: number;
 }

@@ -71,6 +71,16 @@ export function findingIdentity(finding: Fingerprinted): string {
   return fingerprintIdentity({ ...finding, shape: isOwn ? null : comparableShape(finding.shape) });
 }
 
+/** The identities of a finding: its own, and the one that it has in reports without fingerprints. */
+export function identitiesOf(finding: Finding): string[] {
+  return [findingIdentity(finding), findingIdentity({ ...finding, shape: null })];
+}
+
+/** @param known the identities of the findings of an earlier report */
+export function isKnownIn(known: ReadonlySet<string>, finding: Finding): boolean {
+  return identitiesOf(finding).some((identity) => known.has(identity));
+}
+
 /** The findings of a row, with the seeds of all fingerprints of an invariant added up. */
 export function seedsByName(
   findings: readonly Finding[],

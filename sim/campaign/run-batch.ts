@@ -8,7 +8,8 @@ import type { Violation } from "../contract/invariant.ts";
 import { runTwice } from "../trace/determinism.ts";
 import type { Control } from "../threads/control.ts";
 import type { BatchTask } from "./executor.ts";
-import { expectedViolations, type IsExpected, rowFindings, verdictOf } from "./findings.ts";
+import { isKnownIn } from "./finding-groups.ts";
+import { expectedViolations, type IsExpected, rowFindings } from "./findings.ts";
 import { guidedSeed } from "./guided/guide.ts";
 import { type Registry, optionsFor, planOf } from "../registry/registry.ts";
 import { isRerun, type Job } from "../registry/job.ts";
@@ -56,7 +57,7 @@ async function runSeeds(task: BatchTask, registry: Registry, control: Control): 
     const planSeed = generations === undefined ? seed : guidedSeed(seed, generations);
     const done = await (isRerun(seed, campaign) ? runSeedTwice : runSeed)(context, planSeed);
     if (done === "stopped") return result(false);
-    if (hasFailed(job, done.tally, isExpected)) failedSeeds.push(seed);
+    if (hasFailed(task, done.tally, isExpected)) failedSeeds.push(seed);
     tally = mergeTallies(tally, planSeed === seed ? done.tally : learnedAt(seed, done.tally));
     busyMs += done.busyMs;
     if (performance.now() - startedMs >= task.budgetMs) return result(seed === seeds.last);
@@ -70,14 +71,20 @@ function learnedAt(seed: number, tally: JobTally): JobTally {
   return { ...tally, behaviour: { ...tally.behaviour, transitions } };
 }
 
-function hasFailed({ scenario, policy }: Job, tally: JobTally, isExpected: IsExpected): boolean {
+/** Whether the tally of a seed has a problem that is neither expected nor known. */
+export function hasFailed(
+  { job, known = new Set() }: Pick<BatchTask, "job" | "known">,
+  tally: JobTally,
+  isExpected: IsExpected,
+): boolean {
+  const { scenario, policy } = job;
   const { errors, mismatches, violations, excused, gates } = tally;
   if (errors.length + mismatches.length + violations.length + excused.length + gates.length === 0) {
     return false;
   }
   const { replication } = scenario.cluster;
   const row = { scenario: scenario.name, policy, replication, tally, isComplete: true };
-  return verdictOf(rowFindings(row, isExpected)) === "failed";
+  return rowFindings(row, isExpected).some((finding) => !finding.isExpected && !isKnownIn(known, finding));
 }
 
 function expectationsOf({ scenario, policy }: Job): readonly Expectation[] {

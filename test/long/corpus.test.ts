@@ -62,3 +62,16 @@ test("a corpus keeps what failed once, fails the nights that do not find it, and
   expect(plans()).toEqual(["README.md", "old.plan.json"]);
   expect(mended.stdout).toMatch(/old\.plan\.json: cannot be read; replay it to see why/);
 });
+
+test("failures of the baseline do not end a campaign before it finds a new one", async () => {
+  const cwd = project();
+  cpSync(join(root, "scenarios/crash-restart.yaml"), join(cwd, "scenarios/crash-restart.yaml"));
+  const run = (...words: string[]) =>
+    cli(["run", ...words, "--policy", "./mine.mjs", "--seeds", "1..2", "--workers", "1"], { cwd });
+  expect((await run("calm", "--output", "json=known.json")).code).toBe(1);
+  const text = policyText(true).replace('"linearizable"', '$&, "replicas-converge"');
+  writeFileSync(join(cwd, "mine.mjs"), text);
+  const { code, stdout } = await run("calm", "crash-restart", "--baseline", "known.json", "--fail-fast");
+  expect(stdout).toMatch(/^crash-restart .* FAILED/m);
+  expect(code).toBe(1);
+});

@@ -1,5 +1,11 @@
 import { policyIdentity } from "../../contract/policy-names.ts";
-import { type FindingGroup, findingIdentity, groupFindings } from "../finding-groups.ts";
+import {
+  type FindingGroup,
+  findingIdentity,
+  groupFindings,
+  identitiesOf,
+  isKnownIn,
+} from "../finding-groups.ts";
 import type { Finding } from "../findings.ts";
 import { type CampaignDocument, documentFindings } from "./document.ts";
 import { type Shift, shiftsIn } from "./shifted.ts";
@@ -30,9 +36,8 @@ export function compareWith(
   const found = unexpected(document);
   const earlier = baseline === null ? [] : unexpected(baseline);
   const identities = new Set(found.flatMap(identitiesOf));
-  const knownIdentities = new Set(earlier.map(findingIdentity));
-  const isKnown = (finding: Finding): boolean =>
-    identitiesOf(finding).some((identity) => knownIdentities.has(identity));
+  const knownIdentities = knownIn(baseline);
+  const isKnown = (finding: Finding): boolean => isKnownIn(knownIdentities, finding);
   const wasRun = new Set(
     document.rows
       .filter(({ isComplete }) => isComplete)
@@ -53,9 +58,9 @@ function unexpected(document: CampaignDocument): Finding[] {
   return documentFindings(document).filter(({ isExpected }) => !isExpected);
 }
 
-/** The identities of a finding: its own, and the one that it has in reports without fingerprints. */
-function identitiesOf(finding: Finding): string[] {
-  return [findingIdentity(finding), findingIdentity({ ...finding, shape: null })];
+/** The identities of the failures that a report has. */
+export function knownIn(baseline: CampaignDocument | null): ReadonlySet<string> {
+  return new Set(baseline === null ? [] : unexpected(baseline).map(findingIdentity));
 }
 
 function jobName({ scenario, policy }: Pick<Finding, "scenario" | "policy">): string {

@@ -19,6 +19,8 @@ export interface CampaignParts {
   /** Null if there are more shards than seeds, and this shard has none. */
   readonly slice: SeedRange | null;
   readonly regressions: readonly LoadedRegression[];
+  /** The identities of the failures of the baseline. */
+  readonly known: ReadonlySet<string>;
   readonly executor: Executor;
   readonly text: CampaignText;
   /** Saves the results so far, in case the process is killed. */
@@ -41,7 +43,7 @@ export async function printedCampaign(
   parts: CampaignParts,
 ): Promise<Ran> {
   const { process, takeOver } = context;
-  const { jobs, slice, regressions, executor, text, keep } = parts;
+  const { jobs, slice, regressions, known, executor, text, keep } = parts;
   const printRow = (...row: TimedRow): void => printLines(process.stdout, text.row(...row));
   const { seeds, corpus } = flags;
   const progress = createProgress(process.stderr, text.isShort ? shortProgressText : progressText);
@@ -61,6 +63,7 @@ export async function printedCampaign(
             slice,
             isStrict: flags.strict,
             failuresMax: flags.failFast ? 1 : flags.maxFailures,
+            known,
             timeBudgetMs: flags.timeBudget,
             runLimitMs: flags.runLimit,
             workers: executor.workerCount,

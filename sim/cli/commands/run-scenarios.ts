@@ -4,7 +4,7 @@ import { isFailure } from "../../report/campaign/verdict.ts";
 import type { Executor } from "../../campaign/executor.ts";
 import { expectedViolations } from "../../campaign/findings.ts";
 import { seedsOfShard } from "../../registry/job.ts";
-import { compareWith } from "../../campaign/document/baseline.ts";
+import { compareWith, knownIn } from "../../campaign/document/baseline.ts";
 import { type CampaignDocument, documentFindings, documentOf } from "../../campaign/document/document.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -75,6 +75,7 @@ export async function runScenarios(
     jobs,
     slice,
     regressions,
+    known: knownIn(baseline),
     executor,
     text,
     keep: (soFar) => checkpoints.write(soFar),
