@@ -4,7 +4,7 @@ import type { Plan } from "../contract/plan.ts";
 import { isPolicyFile } from "../contract/policy-file.ts";
 import { RUN_LIMIT_MS } from "./campaign.ts";
 import { builtModule } from "../files/package-files.ts";
-import { startThreads } from "../threads/worker-threads.ts";
+import { isDeath, startThreads } from "../threads/worker-threads.ts";
 
 export interface RequireEndOptions {
   /** The time limit of the run, in real time. Default: one minute. */
@@ -28,13 +28,14 @@ export async function requireEnd(
   const limit = AbortSignal.timeout(limitMs);
   try {
     await thread.perform(plan, AbortSignal.any([signal, limit]));
-  } catch {
+  } catch (error) {
     if (signal.aborted) throw new AbortedError("the run was stopped");
     if (limit.aborted) {
       throw new RunawayError(
         `the run had not ended after ${limitMs / 1000} s of real time, and was stopped: something loops without waiting`,
       );
     }
+    if (isDeath(error)) throw new RunawayError(`the thread of the run died: ${error.message}`);
     // Other errors occur again in the thread of the caller, with more details.
   } finally {
     await thread.close();

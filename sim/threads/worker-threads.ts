@@ -15,6 +15,13 @@ export interface WorkerThreads<Task, Result> {
   close(): Promise<void>;
 }
 
+const deaths = new WeakSet<Error>();
+
+/** Whether a task was rejected because its thread died, for example out of memory, and not because it threw. */
+export function isDeath(error: unknown): error is Error {
+  return error instanceof Error && deaths.has(error);
+}
+
 /**
  * Starts worker threads. They load their code at once, so a caller that knows their number can start them
  * before anything else.
@@ -52,6 +59,7 @@ export function startThreads<Task, Result>(
     thread.once("message", () => (isReady = true));
     thread.once("error", (error) => {
       hasFailed = true;
+      if (error instanceof Error) deaths.add(error);
       if (!isReady && closing === undefined) giveUp(new WorkerStartError(entry, error));
     });
     thread.once("exit", (code) => {

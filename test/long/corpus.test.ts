@@ -75,3 +75,16 @@ test("failures of the baseline do not end a campaign before it finds a new one",
   expect(stdout).toMatch(/^crash-restart .* FAILED/m);
   expect(code).toBe(1);
 });
+
+/** A policy that does this as soon as a machine boots. */
+function bootingPolicy(statement: string): string {
+  return policyText(false).replace("promises:", `create() { ${statement} }, promises:`);
+}
+
+test("the replay of a plan whose policy ends the process fails, and says so", async () => {
+  const cwd = project();
+  writeFileSync(join(cwd, "mine.mjs"), bootingPolicy("process.exit(0);"));
+  const { code, stdout } = await cli(["replay", "calm", "--policy", "./mine.mjs", "--seed", "1"], { cwd });
+  expect(stdout).toMatch(/the thread of the run died/);
+  expect(code).toBe(1);
+});
