@@ -7,8 +7,14 @@ import { withFilesOfPlan } from "../registry/with-files.ts";
 // The first element belongs to the thread pool.
 const [, systemsModule] = workerData as [unknown, string];
 
-/** Runs one plan in a worker thread. @returns the digest of the run */
-export default async function work(plan: Plan): Promise<string> {
+export interface PlanTask {
+  readonly plan: Plan;
+  /** False to load only the files that the plan needs. */
+  readonly isRun: boolean;
+}
+
+/** Runs one plan in a worker thread. */
+export default async function work({ plan, isRun }: PlanTask): Promise<void> {
   const registry = await withFilesOfPlan(await loadRegistry(systemsModule), plan);
-  return (await run(plan, optionsFor(registry, plan))).digest;
+  if (isRun) await run(plan, optionsFor(registry, plan));
 }

@@ -4,7 +4,8 @@ import type { Plan } from "../contract/plan.ts";
 import { isPolicyFile } from "../contract/policy-file.ts";
 import { RUN_LIMIT_MS } from "./campaign.ts";
 import { builtModule } from "../files/package-files.ts";
-import { isDeath, startThreads } from "../threads/worker-threads.ts";
+import { isDeath, startThreads, type WorkerThreads } from "../threads/worker-threads.ts";
+import type { PlanTask } from "./plan-worker.ts";
 
 export interface RequireEndOptions {
   /** The time limit of the run, in real time. Default: one minute. */
@@ -19,25 +20,44 @@ export interface RequireEndOptions {
  *
  * @throws RunawayError, AbortedError
  */
-export async function requireEnd(
-  plan: Plan,
-  { limitMs = RUN_LIMIT_MS, signal }: RequireEndOptions,
-): Promise<void> {
-  if (!isPolicyFile(plan.policy) && !plan.invariants.some(isInvariantFile)) return;
-  const thread = startThreads<Plan, string>(builtModule("plan-worker"), 1, builtModule("systems").href);
-  const limit = AbortSignal.timeout(limitMs);
+export async function requireEnd(plan: Plan, options: RequireEndOptions): Promise<void> {
+  const check = createEndCheck(options);
   try {
-    await thread.perform(plan, AbortSignal.any([signal, limit]));
-  } catch (error) {
-    if (signal.aborted) throw new AbortedError("the run was stopped");
-    if (limit.aborted) {
-      throw new RunawayError(
-        `the run had not ended after ${limitMs / 1000} s of real time, and was stopped: something loops without waiting`,
-      );
-    }
-    if (isDeath(error)) throw new RunawayError(`the thread of the run died: ${error.message}`);
-    // Other errors occur again in the thread of the caller, with more details.
+    await check.requireEnd(plan);
   } finally {
-    await thread.close();
+    await check.close();
   }
+}
+
+/** Does the same for one plan after the other. They share a thread, which starts with the first that needs it. */
+export interface EndCheck {
+  requireEnd(plan: Plan): Promise<void>;
+  close(): Promise<void>;
+}
+
+export function createEndCheck({ limitMs = RUN_LIMIT_MS, signal }: RequireEndOptions): EndCheck {
+  let thread: WorkerThreads<PlanTask, void> | undefined;
+  return {
+    async requireEnd(plan) {
+      if (!isPolicyFile(plan.policy) && !plan.invariants.some(isInvariantFile)) return;
+      thread ??= startThreads(builtModule("plan-worker"), 1, builtModule("systems").href);
+      let limit: AbortSignal | undefined;
+      try {
+        // The limit is for the run, not for loading its code.
+        await thread.perform({ plan, isRun: false }, AbortSignal.any([signal]));
+        limit = AbortSignal.timeout(limitMs);
+        await thread.perform({ plan, isRun: true }, AbortSignal.any([signal, limit]));
+      } catch (error) {
+        if (signal.aborted) throw new AbortedError("the run was stopped");
+        if (limit?.aborted === true) {
+          throw new RunawayError(
+            `the run had not ended after ${limitMs / 1000} s of real time, and was stopped: something loops without waiting`,
+          );
+        }
+        if (isDeath(error)) throw new RunawayError(`the thread of the run died: ${error.message}`);
+        // Other errors occur again in the thread of the caller, with more details.
+      }
+    },
+    close: async () => thread?.close(),
+  };
 }

@@ -88,3 +88,23 @@ test("the replay of a plan whose policy ends the process fails, and says so", as
   expect(stdout).toMatch(/the thread of the run died/);
   expect(code).toBe(1);
 });
+
+test.each([
+  { what: "ends the process", statement: "process.exit(0);", told: "the thread of the run died" },
+  { what: "never waits", statement: "for (;;);", told: "had not ended after 1 s" },
+])("a kept plan whose policy $what fails, and the campaign goes on", async ({ statement, told }) => {
+  const cwd = project();
+  const drawn = await cli(["plan", "calm", "--policy", "./mine.mjs", "--seed", "1"], { cwd });
+  const regression = { story: "Kept.", expected: "passes", invariant: "linearizable", shape: ["set ok"] };
+  for (const folder of ["corpus", "scenarios/regressions"]) mkdirSync(join(cwd, folder));
+  writeFileSync(join(cwd, "corpus/kept.plan.json"), drawn.stdout);
+  const kept = JSON.stringify({ ...JSON.parse(drawn.stdout), regression });
+  writeFileSync(join(cwd, "scenarios/regressions/kept.json"), kept);
+  writeFileSync(join(cwd, "mine.mjs"), bootingPolicy(statement));
+  const words = "run calm --policy naive --seeds 1 --run-limit 1s --corpus corpus --output json=out.json";
+  expect((await cli(words.split(" "), { cwd })).code).toBe(1);
+  expect(JSON.parse(readFileSync(join(cwd, "out.json"), "utf8"))).toMatchObject({
+    isComplete: true,
+    keptPlans: ["regressions", "corpus"].map((from) => ({ from, summary: expect.stringContaining(told) })),
+  });
+});

@@ -8,6 +8,7 @@ import { readPlan } from "../../plan/load/load-file.ts";
 import { run } from "../../run/run.ts";
 import { findingIdentity } from "../../campaign/finding-groups.ts";
 import { type Finding, reasonOf } from "../../campaign/findings.ts";
+import type { EndCheck } from "../../campaign/require-end.ts";
 import { fingerprintOf } from "../../shrink/signature.ts";
 import { namesOf, optionsFor } from "../../registry/registry.ts";
 import { planFileName } from "../../campaign/plan-files.ts";
@@ -37,6 +38,7 @@ export async function runCorpus(
   folder: string,
   isStrict: boolean,
   signal: AbortSignal,
+  endCheck: EndCheck,
 ): Promise<readonly CorpusFailure[]> {
   const page = pageFor(process.stdout, process.env);
   const files = await plansIn(folder);
@@ -44,7 +46,7 @@ export async function runCorpus(
   let fixedCount = 0;
   for (const file of files) {
     if (signal.aborted) break;
-    const verdict = await verdictOn(join(folder, file), isStrict, signal);
+    const verdict = await verdictOn(join(folder, file), isStrict, signal, endCheck);
     if (verdict === "stopped") break;
     if (verdict === null) {
       const problem = takeOut(join(folder, file));
@@ -74,6 +76,7 @@ async function verdictOn(
   file: string,
   isStrict: boolean,
   signal: AbortSignal,
+  endCheck: EndCheck,
 ): Promise<CorpusFailure | "stopped" | null> {
   const failure = (summary: string, identities: readonly string[] = []): CorpusFailure => {
     return { file, summary, identities };
@@ -86,6 +89,7 @@ async function verdictOn(
       invariants: plan.invariants,
       releases: [plan.releases],
     });
+    await endCheck.requireEnd(plan);
     const options = { ...optionsFor(registry, plan), isAborted: () => signal.aborted };
     const { violations, record } = await run(plan, options);
     const whyExpected = reasonOf(registry, plan, isStrict);

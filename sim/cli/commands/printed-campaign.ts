@@ -2,6 +2,7 @@ import { type CampaignReport, runCampaign } from "../../campaign/campaign.ts";
 import type { Executor } from "../../campaign/executor.ts";
 import type { SeedRange } from "../../registry/job.ts";
 import type { TimedRow } from "../../campaign/ledger.ts";
+import { createEndCheck } from "../../campaign/require-end.ts";
 import { builtModule } from "../../files/package-files.ts";
 import type { KeptPlan } from "../../campaign/document/document.ts";
 import { type CliContext, printLines } from "../context.ts";
@@ -48,11 +49,13 @@ export async function printedCampaign(
   const { seeds, corpus } = flags;
   const progress = createProgress(process.stderr, text.isShort ? shortProgressText : progressText);
   const interrupt = catchInterrupt(process, takeOver);
+  const endCheck = createEndCheck({ limitMs: flags.runLimit, signal: interrupt.signal });
   let rowsPrinted = 0;
   try {
-    const wrong = await runRegressions(context, regressions, interrupt.signal, text.isShort);
+    const wrong = await runRegressions(context, regressions, interrupt.signal, endCheck, text.isShort);
     const failing =
-      corpus === undefined ? [] : await runCorpus(context, corpus, flags.strict, interrupt.signal);
+      corpus === undefined ? [] : await runCorpus(context, corpus, flags.strict, interrupt.signal, endCheck);
+    await endCheck.close();
     printLines(process.stdout, text.header);
     const report =
       slice === null
@@ -91,6 +94,7 @@ export async function printedCampaign(
   } finally {
     progress.clear();
     interrupt.release();
+    await endCheck.close();
   }
 }
 

@@ -10,6 +10,7 @@ import {
 } from "../../regressions/regressions.ts";
 import type { Registry } from "../../registry/registry.ts";
 import type { KeptPlan } from "../../campaign/document/document.ts";
+import type { EndCheck } from "../../campaign/require-end.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { registry as known } from "../known.ts";
 import { loadedOrThrow } from "../usage-error.ts";
@@ -50,6 +51,7 @@ export async function runRegressions(
   { process }: CliContext,
   regressions: readonly LoadedRegression[],
   signal: AbortSignal,
+  endCheck: EndCheck,
   isShort: boolean,
 ): Promise<readonly KeptPlan[]> {
   if (regressions.length === 0) return [];
@@ -58,6 +60,7 @@ export async function runRegressions(
     const name = basename(file, ".json");
     const command = commandLine(["npx", "cache-sim", "replay", file]);
     try {
+      await endCheck.requireEnd(plan);
       const result = await replayRegression(plan, registry, { isAborted: () => signal.aborted });
       rows.push({ file, name, command, result });
     } catch (error) {
