@@ -108,3 +108,17 @@ test.each([
     keptPlans: ["regressions", "corpus"].map((from) => ({ from, summary: expect.stringContaining(told) })),
   });
 });
+
+test("a new plan does not replace one of the same seed that still fails", async () => {
+  const cwd = project();
+  await night(cwd, "1");
+  const [name = ""] = readdirSync(join(cwd, "corpus"));
+  const kept = readFileSync(join(cwd, "corpus", name), "utf8");
+  // The scenario changes, and its first seed now breaks another promise too.
+  const scenario = readFileSync(join(root, "scenarios/crash-restart.yaml"), "utf8");
+  writeFileSync(join(cwd, "scenarios/calm.yaml"), scenario.replace("name: crash-restart", "name: calm"));
+  writeFileSync(join(cwd, "mine.mjs"), policyText(true).replace('"linearizable"', '$&, "replicas-converge"'));
+  await night(cwd, "1");
+  expect(readFileSync(join(cwd, "corpus", name), "utf8")).toBe(kept);
+  expect(readdirSync(join(cwd, "corpus"))).toHaveLength(2);
+});

@@ -1,4 +1,4 @@
-import { readdirSync, rmSync, statSync } from "node:fs";
+import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { AbortedError } from "../../kernel/kernel.ts";
 import { commandLine } from "../../report/text/command-line.ts";
@@ -127,8 +127,9 @@ export function isInCorpus(failing: readonly CorpusFailure[]): (finding: Finding
 
 /** Adds plans to a folder. @returns a line for the user when that was not possible */
 export async function addToCorpus(folder: string, found: readonly FoundPlan[]): Promise<string | null> {
-  for (const { plan } of found) {
-    const file = join(folder, planFileName(plan));
+  // One plan may show several findings.
+  for (const [name, plan] of new Map(found.map((each) => [planFileName(each.plan), each.plan]))) {
+    const file = freePath(join(folder, name));
     try {
       await writeFileWhole(file, planText(plan));
     } catch (error) {
@@ -136,6 +137,13 @@ export async function addToCorpus(folder: string, found: readonly FoundPlan[]): 
     }
   }
   return null;
+}
+
+/** After a change of its scenario, a seed stands for another plan than the one that the folder has under its name. */
+function freePath(wanted: string): string {
+  let path = wanted;
+  for (let number = 2; existsSync(path); number++) path = wanted.replace(/\.plan\.json$/, `.${number}$&`);
+  return path;
 }
 
 async function plansIn(folder: string): Promise<string[]> {
