@@ -144,3 +144,18 @@ test("a campaign that is killed leaves what it had found on disk", async () => {
   expect(known()).toBeGreaterThan(0);
   expect(JSON.parse(readFileSync(file, "utf8"))).toMatchObject({ isComplete: false, stoppedBy: "signal" });
 });
+
+test("a campaign that is killed while it shrinks has written its report and its corpus", async () => {
+  const cwd = scenarioFolder();
+  const words =
+    "run partition-heal --policy naive --strict --seeds 1 --shrink --corpus corpus --output json=out.json";
+  const { code } = await cli(words.split(" "), {
+    cwd,
+    onOutput(child, stdout) {
+      if (stdout.includes("npx cache-sim replay")) child.kill("SIGKILL");
+    },
+  });
+  expect(code).toBeNull();
+  expect(JSON.parse(readFileSync(join(cwd, "out.json"), "utf8"))).toMatchObject({ isComplete: true });
+  expect(readdirSync(join(cwd, "corpus"))).toHaveLength(1);
+});

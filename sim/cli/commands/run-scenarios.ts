@@ -86,6 +86,15 @@ export async function runScenarios(
   const comparison = compareWith(document, baseline);
   const findings = documentFindings(document);
   const plans = findingPlans(registry, jobs, findings);
+  if (flags.corpus !== undefined) {
+    const problem = await addToCorpus(flags.corpus, plansOfFailures(plans, isInCorpus(ran.corpus)));
+    if (problem !== null) printLines(stderr, [problem]);
+  }
+  // Pages and shrinking may take minutes, in which a build server may end the process.
+  if (flags.html || flags.shrink) {
+    checkpoints.write(ran);
+    await checkpoints.end();
+  }
   printLines(stdout, text.result({ document, comparison, plans }));
   const saved = await saveFindings(context, plans, flags);
   printLines(stdout, [
@@ -93,10 +102,6 @@ export async function runScenarios(
     ...saved,
     campaignSummary(ran.report, { ...comparison, keptPlans: document.keptPlans }, page),
   ]);
-  if (flags.corpus !== undefined) {
-    const problem = await addToCorpus(flags.corpus, plansOfFailures(plans, isInCorpus(ran.corpus)));
-    if (problem !== null) printLines(stderr, [problem]);
-  }
   const pageFolders = flags.html ? [flags.reports] : [];
   const isWritten = await writeOutputs(context, flags.output ?? [], { document, comparison, pageFolders });
   if (ran.exitCode !== null) return ran.exitCode;
