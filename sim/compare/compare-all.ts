@@ -1,5 +1,5 @@
 import { countSeeds, type Job, type SeedRange } from "../registry/job.ts";
-import type { WorkerThreads } from "../threads/worker-threads.ts";
+import { isDeath, type WorkerThreads } from "../threads/worker-threads.ts";
 import type { Builds } from "./both-plans.ts";
 import type { CompareTask } from "./compare-worker.ts";
 import type { Compared } from "./compared.ts";
@@ -54,7 +54,13 @@ async function compareSeed<J extends Job>(
     return await threads.perform({ job, seed, builds: buildsOf(job) }, AbortSignal.any([signal, tooLong]));
   } catch (error) {
     if (signal.aborted) return null;
+    if (isDeath(error))
+      return { kind: "checks", summary: `the thread of the runs died: ${error.message}`, endsThread: true };
     if (!tooLong.aborted) throw error;
-    return { kind: "checks", summary: `one of the runs did not end within ${limitMs / 1000} s` };
+    return {
+      kind: "checks",
+      summary: `one of the runs did not end within ${limitMs / 1000} s`,
+      endsThread: true,
+    };
   }
 }

@@ -16,7 +16,12 @@ export const DIFFERENCE_KINDS = Object.keys(DIFFERENCES) as readonly DifferenceK
 
 /** A difference between the runs of a plan with two builds. Plain data. */
 export type Difference =
-  | { readonly kind: "checks" | "inside"; readonly summary: string }
+  | {
+      readonly kind: "checks" | "inside";
+      readonly summary: string;
+      /** Set if the runs killed their thread or never left it. No other thread should repeat them. */
+      readonly endsThread?: true;
+    }
   /** The first operation that differs. Null if that build did not call it. */
   | {
       readonly kind: "answers" | "times";

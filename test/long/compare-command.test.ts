@@ -1,5 +1,6 @@
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import { cli, emptyFolder, linesOf, root } from "../e2e/cli.ts";
 
@@ -68,4 +69,21 @@ test("a build that cannot be compared is refused, with the way out", async () =>
   );
   expect(await refused()).toMatch(/^expected BUILD, and nothing was given/);
   expect(await refused(root, "calm", "--fail-on", "answer")).toMatch(/did you mean "?answers"?/);
+});
+
+test.each([
+  { what: "throws", statement: "Math.random();", told: "now it ended with NondeterminismError" },
+  { what: "ends its thread", statement: "process.exit(0);", told: "the thread of the runs died" },
+  { what: "never waits", statement: "for (;;);", told: "did not end within 5 s" },
+])("a single run that $what is a difference, and no defect of the command", async ({ statement, told }) => {
+  const cwd = emptyFolder();
+  const module = JSON.stringify(pathToFileURL(join(root, "dist/src/policies/naive.js")).href);
+  const policy = (first: string): string => `import { naive } from ${module};
+export const policy = { ...naive, name: "mine", create(kit) { ${first} return naive.create(kit); } };`;
+  writeFileSync(join(cwd, "before.mjs"), policy(""));
+  writeFileSync(join(cwd, "now.mjs"), policy(statement));
+  const words = "./before.mjs calm --policy ./now.mjs --seeds 1 --workers 1 --run-limit 5s";
+  const { code, stdout, stderr } = await compare(cwd, ...words.split(" "));
+  expect(stdout).toContain(told);
+  expect({ code, stderr }).toEqual({ code: 1, stderr: "" });
 });

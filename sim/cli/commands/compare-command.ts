@@ -95,7 +95,12 @@ async function compareBuilds(
     printLines(stdout, renderCompared(rows, { commandOf, isPartial }, page));
     if (interrupt.exitCode !== null) return interrupt.exitCode;
     const [only, ...others] = compared;
-    if (only !== undefined && only.difference !== null && others.length === 0) {
+    if (
+      only !== undefined &&
+      only.difference !== null &&
+      !("endsThread" in only.difference) &&
+      others.length === 0
+    ) {
       const { job, seed } = only;
       printLines(stdout, ["", ...(await comparedEvents(registry, job, seed, buildsOf(job), page))]);
     }

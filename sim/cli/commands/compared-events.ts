@@ -18,7 +18,10 @@ export async function comparedEvents(
   const both = await bothPlans(registry, plan, builds);
   const traces: NamedTrace[] = [];
   for (const [index, own] of both.plans.entries()) {
-    const { events, traceHash } = await replayWithinRoom(own, optionsFor(both.registry, own));
+    const replayed = await replayWithinRoom(own, optionsFor(both.registry, own)).catch(() => null);
+    if (replayed === null)
+      return ["no events to compare: one of the runs cannot end, or is too large to record"];
+    const { events, traceHash } = replayed;
     const trace = { plan, events, traceHash, code: packageVersion(), node: process.version };
     traces.push({ name: index === 0 ? "before" : "now", trace });
   }
