@@ -70,6 +70,13 @@ describe("plans of findings", () => {
     expect(JSON.parse(await readFile(files[1] as string, "utf8"))).toEqual(toyPlan({ seed: 2 }));
   });
 
+  test("are all written when several writers make the same folders at once", async () => {
+    const target = join(folder, "a", "b", "c");
+    const seeds = [1, 2, 3, 4, 5, 6, 7, 8];
+    await Promise.all(seeds.map((seed) => writePlans([finding("x", seed)], target, () => toyPlan({ seed }))));
+    expect(await readdir(target)).toHaveLength(seeds.length);
+  });
+
   test("are left out when not even the plan can be drawn", async () => {
     expect(await writePlans([finding("x", 1)], folder, () => null)).toEqual({ files: [], problem: null });
   });
