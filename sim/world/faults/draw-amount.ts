@@ -1,9 +1,16 @@
 import type { Draw } from "../../kernel/draw.ts";
 import type { Range } from "../quantities/quantity-text.ts";
 
-/** Draws the probability that a fault has an effect, in steps of a thousandth. */
+/** Draws the probability that a fault has an effect, in steps of a thousandth unless the range needs finer ones. */
 export function drawShare(draw: Draw, { min, max }: Range): number {
-  return Math.round(draw.between("share", min, max) * 1000) / 1000;
+  const share = draw.between("share", min, max);
+  const rounded = Math.round(share * 1000) / 1000;
+  const fits = fine(min) <= rounded && rounded <= fine(max) && max >= 0.001;
+  return fits ? rounded : fine(share);
+}
+
+function fine(share: number): number {
+  return Number(share.toPrecision(6));
 }
 
 /**

@@ -374,3 +374,15 @@ test("an unknown kind of fault is a bug of whoever built the scenario", () => {
   };
   expect(() => draw(broken)).toThrow('no fault is called "quake"');
 });
+
+test.each([
+  { share: "0.01%", min: 0.0001, max: 0.0001 },
+  { share: "0.15%", min: 0.0015, max: 0.0015 },
+  { share: "99.99%", min: 0.9999, max: 0.9999 },
+  { share: "0%..0.04%", min: Number.MIN_VALUE, max: 0.0004 },
+])("a fault keeps a share of $share, which thousandths cannot express", ({ share, min, max }) => {
+  const [fault] = draw(scenario({ faults: [{ kind: "loss", count: 1, share }] })).faults;
+  if (fault?.kind !== "loss") throw new Error("expected a loss");
+  expect(fault.share).toBeGreaterThanOrEqual(min);
+  expect(fault.share).toBeLessThanOrEqual(max);
+});
