@@ -118,7 +118,8 @@ export function createAttempts(first: Outcome, options: AttemptOptions): Attempt
       const outcome = await finish(candidate);
       if (outcome === null) return false;
       const found = matching(outcome, fingerprint);
-      if (found === null) {
+      // A smaller plan in which the promise has ended no longer shows that the policy breaks it.
+      if (found === null || (found.endedBy !== undefined && violation.endedBy === undefined)) {
         if (outcome.violations.length === 0) counts.passed++;
         else counts.failedOtherwise++;
         return false;

@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { Invariant } from "../../../sim/contract/invariant.ts";
 import { clusterOf, type Plan, type PlanOperation } from "../../../sim/contract/plan.ts";
 import type { Operation } from "../../../sim/contract/history.ts";
+import type { System } from "../../../sim/contract/system.ts";
 import { fingerprintOf, fingerprintText } from "../../../sim/shrink/signature.ts";
 import { planOf } from "../../../sim/registry/registry.ts";
 import { isFair } from "../../../sim/shrink/fair.ts";
@@ -9,6 +10,7 @@ import { rounderNumbers } from "../../../sim/shrink/round-numbers.ts";
 import { shrink } from "../../../sim/shrink/shrink.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { cachePlan } from "../../support/cache-plan.ts";
+import { toySystem } from "../../support/toy-system.ts";
 import { invariants, systems, toyScenario } from "./toy-harness.ts";
 
 const registry = { systems, invariants };
@@ -127,6 +129,23 @@ describe("shrinking stops", () => {
     if (shrinking.kind !== "shrunk") throw new Error(shrinking.kind);
     expect(shrinking.plan.operations.map(({ f }) => f)).toEqual(Array(6).fill("set"));
     expect(shrinking.plan.cluster.machines).toHaveLength(1);
+  });
+
+  test("before the promise that was broken ends", async () => {
+    const system: System = {
+      ...toySystem,
+      policies: [{ name: "promising", summary: "", promises: [], promisesUntil: { idle: ["few-sets"] } }],
+      hooks: { detours: {}, probes: { idle: "There is little to do." }, crashpoints: {} },
+      boot(env, plan) {
+        if (plan.operations.length < 8) env.hooks.sometimes("idle");
+        return toySystem.boot(env, plan);
+      },
+    };
+    const plan = { ...(await firstFailing("promising")), system: system.name };
+    const shrinking = await shrink(plan, { registry: { systems: [system], invariants } });
+    if (shrinking.kind !== "shrunk") throw new Error(shrinking.kind);
+    expect(shrinking.violation.endedBy).toBeUndefined();
+    expect(shrinking.plan.operations).toHaveLength(8);
   });
 
   test("at once, when the plan passes", async () => {
