@@ -16,6 +16,7 @@ const KEYS = ["one", "two", "\u{1f352}", ""];
 /** Numbers take one byte, several, or more than 32 bits. */
 const NUMBERS = [1, 127, 128, 300, 2_147_483_648, 4_294_967_299, Number.MAX_SAFE_INTEGER];
 const VERSIONS_MAX = 3;
+const LEFT_BYTES_MAX = 40;
 
 /** @returns what is wrong, or null */
 export async function checkEntries(pick: Pick): Promise<string | null> {
@@ -42,11 +43,28 @@ export async function checkEntries(pick: Pick): Promise<string | null> {
     else votes.add(record.key);
   }
   const bytes = Buffer.concat(entries);
-  const read = async (offset: number, bytesMax: number) => bytes.subarray(offset, offset + bytesMax);
-  const found = await readLog({ read } as never, format, 1 + pick(bytes.length + 1));
+  const found = await readInPieces(pick, bytes);
   const written = { status: "whole", life, records, votes, droppedBytes: 0, problem: null };
-  if (isDeepStrictEqual(found, written)) return null;
+  if (isDeepStrictEqual(found, written)) return checkZeros(pick, entries);
   return `a journal had ${textOf(written)}, and was read as ${textOf(found)}`;
+}
+
+function readInPieces(pick: Pick, bytes: Uint8Array): ReturnType<typeof readLog> {
+  const read = async (offset: number, bytesMax: number) => bytes.subarray(offset, offset + bytesMax);
+  return readLog({ read } as never, createLogFormat(), 1 + pick(bytes.length + 1));
+}
+
+/** A crash may leave zeros in place of the last entries. Zeros with anything after them are damage. */
+async function checkZeros(pick: Pick, entries: readonly Uint8Array[]): Promise<string | null> {
+  const bytes = Buffer.concat(entries);
+  const from = Buffer.concat(entries.slice(0, 1 + pick(entries.length))).length;
+  const until = bytes.length - Math.min(bytes.length - from, pick(2) * pick(LEFT_BYTES_MAX));
+  if (bytes.subarray(from, until).every((byte) => byte === 0)) return null;
+  bytes.fill(0, from, until);
+  const expected = bytes.subarray(until).some((byte) => byte !== 0) ? "damaged" : "whole";
+  const { status } = await readInPieces(pick, bytes);
+  if (status === expected) return null;
+  return `a journal of ${bytes.length} bytes had zeros from ${from} to ${until}, and was found ${status}`;
 }
 
 function drawVersion(pick: Pick, counter = numberFrom(pick)): Version {

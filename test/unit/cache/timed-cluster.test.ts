@@ -65,6 +65,7 @@ import { checkSilentMembers } from "../../../sim/cache/errands/edges/silent-memb
 import { checkIdleNodes } from "../../../sim/cache/errands/edges/idle-nodes.ts";
 import { checkMovingKeys } from "../../../sim/cache/errands/edges/moving-keys.ts";
 import { checkSilentOwners } from "../../../sim/cache/errands/edges/silent-owners.ts";
+import { checkRivalLoads } from "../../../sim/cache/errands/edges/rival-loads.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -240,6 +241,7 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkSilentMembers, findsAlways(undefined), "a new node did not find a value"],
   [checkMovingKeys, findsAlways(1), "members changed"],
   [checkSilentOwners, () => ({ lookup: async () => ({ status: "miss" }) }), 'and a lookup with "miss"'],
+  [checkRivalLoads, () => ({ get: async <T>() => "from a" as T }), "and then it was from a"],
 ];
 
 test("checkIdleNodes notices a cache that waits in the foreground", async () => {

@@ -36,6 +36,7 @@ import { START_MS } from "./own-time.ts";
 import { checkChangedZones, checkPlannedMembers } from "./planned-members.ts";
 import { checkRepeatedRequests } from "./repeated-requests.ts";
 import { checkRetryWaits } from "./retry-waits.ts";
+import { checkRivalLoads } from "./rival-loads.ts";
 import { checkCosts, checkHedgedReads } from "./round-trips.ts";
 import { checkSettledOrder } from "./settled-order.ts";
 import { checkLongSearches, checkShortSteps } from "./short-steps.ts";
@@ -135,6 +136,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkIdleNodes,
   checkMovingKeys,
   checkSilentOwners,
+  checkRivalLoads,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */

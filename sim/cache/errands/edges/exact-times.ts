@@ -70,7 +70,9 @@ export function checkLongLoads(pick: Pick): Promise<string | null> {
       const value = pick(3) === 0 ? undefined : key;
       const lifeMs = 2 * quarterMs + pick(quarterMs);
       const times =
-        value === undefined ? { negativeTtlMs: lifeMs } : { ttlMs: oneOf(pick, [lifeMs, () => lifeMs]) };
+        value === undefined
+          ? { negativeTtlMs: lifeMs, staleMs: pick(2) * LIFE_MS }
+          : { ttlMs: oneOf(pick, [lifeMs, () => lifeMs]) };
       if (pick(2) === 0) await any().delete(key);
       const more = { tags: oneOf(pick, [[], [key]]), waitForOthersMs: pick(2) * LIFE_MS };
       const loader = () => pass(tookMs).then(() => value);
