@@ -2,6 +2,7 @@
  * Plans that made a test fail. They are in a folder beside the test, and run first until they pass. If the
  * folder is committed, other developers run them too.
  */
+import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { commandLine } from "../report/text/command-line.ts";
@@ -11,19 +12,26 @@ import { planText } from "../plan/plan-text.ts";
 const FOLDER = "failing-plans";
 export const EXTENSION = ".plan.json";
 const NAME_LENGTH_MAX = 80;
+const DIGEST_LENGTH = 8;
+/** No name of a test leaves a full stop in that of its folder, so this ending is always a digest. */
+const DIGEST = new RegExp(`\\.[0-9a-f]{${DIGEST_LENGTH}}$`);
 
-/** The folder for the plans of a test. */
+/** The folder for the plans of a test. It ends with a digest of the name, unless that is short and in ASCII. */
 export function keptFolder(testFile: string, testName: string): string {
-  const name = testName
-    .toLowerCase()
-    .replaceAll(/[^a-z0-9]+/g, "-")
-    .slice(0, NAME_LENGTH_MAX)
-    .replaceAll(/^-+|-+$/g, "");
-  return join(dirname(testFile), FOLDER, name === "" ? "unnamed" : name);
+  const words = testName.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-");
+  const name = words.slice(0, NAME_LENGTH_MAX).replaceAll(/^-+|-+$/g, "");
+  const folder = join(dirname(testFile), FOLDER, name === "" ? "unnamed" : name);
+  if (words.length <= NAME_LENGTH_MAX && /^\p{ASCII}*$/u.test(testName)) return folder;
+  return `${folder}.${createHash("sha256").update(testName).digest("hex").slice(0, DIGEST_LENGTH)}`;
+}
+
+/** The plans of a test, with those that earlier versions kept in the folder without the digest. */
+export function keptPlans(folder: string): string[] {
+  return [...new Set([folder, folder.replace(DIGEST, "")])].flatMap(plansIn);
 }
 
 /** Sorted by name. Empty if the folder does not exist. */
-export function keptPlans(folder: string): string[] {
+function plansIn(folder: string): string[] {
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return [];
   return readdirSync(folder)
     .filter((name) => name.toLowerCase().endsWith(EXTENSION))

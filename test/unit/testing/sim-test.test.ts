@@ -106,6 +106,22 @@ describe("a scenario with many seeds", () => {
   });
 });
 
+describe("the folder of a test", () => {
+  test("is its own, in any script and with a name of any length", () => {
+    const long = "keeps its promises ".repeat(5);
+    const names = ["分区", "崩溃", "abd: сбой", "abd: пауза", "abd", `${long}abd`, `${long}paxos`];
+    expect(new Set(names.map((name) => keptFolder("a.test.ts", name))).size).toBe(names.length);
+    expect(keptFolder("a.test.ts", "ABD, split!")).toBe(join("failing-plans", "abd-split"));
+  });
+
+  test("still has the plans that were kept under the ASCII part of its name", async () => {
+    const own = keptFolder(join(folder, "a.test.ts"), "abd: сбой");
+    await checkScenario(registry, join(folder, "failing-plans", "abd"), "partition-heal", broken);
+    const again = await checkScenario(registry, own, "calm", { isStrict: true, seeds: 1 });
+    expect(again).toContain("partition-heal with seed 1 breaks");
+  });
+});
+
 describe("expect(outcome).toSatisfyInvariants()", () => {
   const { runPlan, toSatisfyInvariants } = createSimTesting(registry);
   const broken = () =>
