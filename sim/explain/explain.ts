@@ -11,7 +11,7 @@ import { type NoReturn, noReturn } from "./no-return.ts";
 import { notingChoices, redrawnAfter, type TakenChoice } from "./taken-choices.ts";
 import { type Fingerprint, fingerprintOf } from "../shrink/signature.ts";
 import { type Registry, optionsFor, systemOf } from "../registry/registry.ts";
-import { matching } from "../shrink/attempts.ts";
+import { isExcusedUnlike, matching } from "../shrink/attempts.ts";
 
 /**
  * Why a plan fails: what led to the failure, when it was decided, and which parts of the plan it needs. Plain
@@ -76,20 +76,21 @@ export async function explain(plan: Plan, options: ExplainOptions): Promise<Fail
   const eventsMax = outcome.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;
 
   let runsDone = 0;
-  async function fails(
+  const fails = async (
     candidate: Plan,
     chooser?: (usual: Chooser, nowUs: () => number) => Chooser,
-  ): Promise<boolean> {
+  ): Promise<boolean> => {
     if (isAborted()) throw new AbortedError("stopped");
     options.onProgress?.(runsDone++);
     try {
       const ended = await run(candidate, { ...optionsFor(registry, plan), eventsMax, isAborted, chooser });
-      return matching(ended, fingerprint) !== null;
+      const same = matching(ended, fingerprint);
+      return same !== null && !isExcusedUnlike(same, violation);
     } catch (error) {
       if (error instanceof AbortedError) throw error;
       return false;
     }
-  }
+  };
 
   const found = await noReturn(taken, runs, (choiceCount, seed) =>
     fails(plan, redrawnAfter(choiceCount, createSeededChooser(seed))),

@@ -118,8 +118,7 @@ export function createAttempts(first: Outcome, options: AttemptOptions): Attempt
       const outcome = await finish(candidate);
       if (outcome === null) return false;
       const found = matching(outcome, fingerprint);
-      // A smaller plan in which the promise has ended no longer shows that the policy breaks it.
-      if (found === null || (found.endedBy !== undefined && violation.endedBy === undefined)) {
+      if (found === null || isExcusedUnlike(found, violation)) {
         if (outcome.violations.length === 0) counts.passed++;
         else counts.failedOtherwise++;
         return false;
@@ -161,4 +160,9 @@ export function matching({ plan, record, violations }: Outcome, wanted: Fingerpr
     violation.invariant === wanted.invariant &&
     isSameFingerprint(fingerprintOf(plan.policy, violation, record.history), wanted);
   return violations.find(isWanted) ?? null;
+}
+
+/** A run in which the promise has ended no longer shows that the policy breaks it. */
+export function isExcusedUnlike(found: Violation, original: Violation): boolean {
+  return found.endedBy !== undefined && original.endedBy === undefined;
 }

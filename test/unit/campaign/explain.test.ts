@@ -7,6 +7,10 @@ import type { Plan } from "../../../sim/contract/plan.ts";
 import { explain, type FailureExplanation } from "../../../sim/explain/explain.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { tellCache } from "../../../sim/cache/cache-words.ts";
+import type { System } from "../../../sim/contract/system.ts";
+import { planOf } from "../../../sim/registry/registry.ts";
+import { toySystem } from "../../support/toy-system.ts";
+import * as toy from "./toy-harness.ts";
 
 /** A slow link keeps a machine busy with one operation, and the answer to the next is damaged. */
 const plan: Plan = {
@@ -111,4 +115,25 @@ describe("why a plan fails", () => {
       "No single moment decides it: the odds change little by little.",
     );
   });
+});
+
+test("a broken promise needs the parts without which the promise ends", async () => {
+  const drawn = planOf(toy, { scenario: toy.toyScenario("toy"), policy: "promising" }, 1);
+  const system: System = {
+    ...toySystem,
+    policies: [{ name: "promising", summary: "", promises: [], promisesUntil: { idle: ["never"] } }],
+    hooks: { detours: {}, probes: { idle: "There is little to do." }, crashpoints: {} },
+    boot(env, given) {
+      if (given.operations.length < drawn.operations.length) env.hooks.sometimes("idle");
+      return toySystem.boot(env, given);
+    },
+  };
+  const violation = { invariant: "never", key: null, summary: "broken", operations: [], notes: [] };
+  const never = { name: "never", summary: "", check: () => [violation] };
+  const found = await explain(
+    { ...drawn, system: system.name, invariants: ["never"] },
+    { registry: { systems: [system], invariants: [never] }, runs: 1 },
+  );
+  const needed = found?.parts.filter(({ part, isNecessary }) => part === "operation" && isNecessary);
+  expect(needed).toHaveLength(drawn.operations.length);
 });
