@@ -122,3 +122,21 @@ test("a new plan does not replace one of the same seed that still fails", async 
   expect(readFileSync(join(cwd, "corpus", name), "utf8")).toBe(kept);
   expect(readdirSync(join(cwd, "corpus"))).toHaveLength(2);
 });
+
+test("a campaign without --strict leaves what a strict one has kept", async () => {
+  const cwd = project();
+  const plans = (): string[] => readdirSync(join(cwd, "corpus"));
+  writeFileSync(join(cwd, "mine.mjs"), policyText(false));
+  expect((await night(cwd, "1", "--strict")).code).toBe(1);
+  const kept = plans();
+  expect(kept).not.toEqual([]);
+  expect((await night(cwd, "2")).code).toBe(0);
+  expect(plans()).toEqual(kept);
+
+  // Without operations it breaks nothing, so any campaign removes it.
+  for (const file of kept.map((name) => join(cwd, "corpus", name))) {
+    writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, "utf8")), operations: [] }));
+  }
+  await night(cwd, "2");
+  expect(plans()).toEqual([]);
+});

@@ -29,6 +29,9 @@ export interface CorpusFailure {
   readonly identities: readonly string[];
 }
 
+/** The name of a plan that a campaign with `--strict` has added. */
+const STRICT_NAME = /\.strict(\.\d+)?\.plan\.json$/;
+
 /**
  * A folder of plans that failed, kept from one campaign to the next: they are run first, and those that pass by now
  * are taken out. @returns those that still fail
@@ -48,6 +51,7 @@ export async function runCorpus(
     if (signal.aborted) break;
     const verdict = await verdictOn(join(folder, file), isStrict, signal, endCheck);
     if (verdict === "stopped") break;
+    if (verdict === "strict only") continue;
     if (verdict === null) {
       const problem = takeOut(join(folder, file));
       if (problem === null) fixedCount++;
@@ -71,13 +75,13 @@ export async function runCorpus(
   return failing;
 }
 
-/** Why a plan fails; null if it passes. */
+/** Why a plan fails; null if it passes, and "strict only" if it would still fail the strict campaign that added it. */
 async function verdictOn(
   file: string,
   isStrict: boolean,
   signal: AbortSignal,
   endCheck: EndCheck,
-): Promise<CorpusFailure | "stopped" | null> {
+): Promise<CorpusFailure | "stopped" | "strict only" | null> {
   const failure = (summary: string, identities: readonly string[] = []): CorpusFailure => {
     return { file, summary, identities };
   };
@@ -95,7 +99,7 @@ async function verdictOn(
     const whyExpected = reasonOf(registry, plan, isStrict);
     const failures = violations.filter((violation) => whyExpected(violation) === null);
     const [first] = failures;
-    if (first === undefined) return null;
+    if (first === undefined) return violations.length > 0 && STRICT_NAME.test(file) ? "strict only" : null;
     const { policy, scenario } = plan;
     const identities = failures.map((each) => {
       const { invariant: name, shape } = fingerprintOf(policy, each, record.history);
@@ -126,10 +130,14 @@ export function isInCorpus(failing: readonly CorpusFailure[]): (finding: Finding
 }
 
 /** Adds plans to a folder. @returns a line for the user when that was not possible */
-export async function addToCorpus(folder: string, found: readonly FoundPlan[]): Promise<string | null> {
+export async function addToCorpus(
+  folder: string,
+  found: readonly FoundPlan[],
+  isStrict: boolean,
+): Promise<string | null> {
   // One plan may show several findings.
   for (const [name, plan] of new Map(found.map((each) => [planFileName(each.plan), each.plan]))) {
-    const file = freePath(join(folder, name));
+    const file = freePath(join(folder, isStrict ? name.replace(/\.plan\.json$/, ".strict$&") : name));
     try {
       await writeFileWhole(file, planText(plan));
     } catch (error) {

@@ -87,7 +87,11 @@ export async function runScenarios(
   const findings = documentFindings(document);
   const plans = findingPlans(registry, jobs, findings);
   if (flags.corpus !== undefined) {
-    const problem = await addToCorpus(flags.corpus, plansOfFailures(plans, isInCorpus(ran.corpus)));
+    const problem = await addToCorpus(
+      flags.corpus,
+      plansOfFailures(plans, isInCorpus(ran.corpus)),
+      flags.strict,
+    );
     if (problem !== null) printLines(stderr, [problem]);
   }
   // Pages and shrinking may take minutes, in which a build server may end the process.
