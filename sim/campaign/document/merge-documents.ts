@@ -82,6 +82,8 @@ function mergeRows(
           : {
               row: {
                 ...other.row,
+                // Shards may have run with different files of invariants.
+                mustHold: [...new Set([...other.row.mustHold, ...row.mustHold])],
                 tally: mergeTallies(other.row.tally, row.tally),
                 isComplete: other.row.isComplete && row.isComplete,
               },

@@ -2,7 +2,11 @@ import { expect, test } from "vitest";
 import { compareWith } from "../../../sim/campaign/document/baseline.ts";
 import { documentSchema } from "../../../sim/campaign/document/document-schema.ts";
 import { documentText } from "../../../sim/campaign/document/document-text.ts";
-import type { CampaignDocument, DocumentRow } from "../../../sim/campaign/document/document.ts";
+import {
+  type CampaignDocument,
+  documentFindings,
+  type DocumentRow,
+} from "../../../sim/campaign/document/document.ts";
 import { mergeDocuments } from "../../../sim/campaign/document/merge-documents.ts";
 import type { Operation } from "../../../sim/contract/history.ts";
 import { emptyTally, type JobTally } from "../../../sim/campaign/tally.ts";
@@ -55,6 +59,13 @@ test("what only a missing shard can show is not gone", () => {
   const vanished = (missing: readonly number[]) =>
     compareWith(mergeDocuments({ parts: [part(1, both)], missing }), baseline).vanished.length;
   expect([vanished([]), vanished([2])]).toEqual([1, 0]);
+});
+
+test("an invariant that only a later shard has checked must hold", () => {
+  const example = { invariant: "./own.ts", key: null, summary: "broken", operations: [], notes: [] };
+  const violations = [{ name: "./own.ts", seedCount: 1, seed: 2, example }];
+  const parts = [part(1, [row("a")]), part(2, [{ ...row("a", { violations }), mustHold: ["./own.ts"] }])];
+  expect(documentFindings(mergeDocuments({ parts, missing: [] }))).toMatchObject([{ isExpected: false }]);
 });
 
 test("a report can be read though a check of the user's own names thousands of operations", () => {
