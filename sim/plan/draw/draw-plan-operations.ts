@@ -80,7 +80,7 @@ function drawOperation(
  * time after their previous answer.
  */
 function drawTime(
-  { think }: Scenario["workload"],
+  { think, beginsMs = 0 }: Scenario["workload"],
   draw: Draw,
   { startMs, lengthMs }: Round,
   recorded: TraceRow | undefined,
@@ -88,7 +88,7 @@ function drawTime(
   if (recorded?.atMs !== undefined) return { atMs: recorded.atMs };
   return think === undefined
     ? { atMs: wholeMicros(startMs + draw.between("at", 0, lengthMs)) }
-    : { atMs: 0, afterMs: wholeMicros(draw.between("think", think.min, think.max)) };
+    : { atMs: beginsMs, afterMs: wholeMicros(draw.between("think", think.min, think.max)) };
 }
 
 /** Mostly a small part of the usual time, so that some end at each step of the protocol. */

@@ -27,7 +27,7 @@ export interface TraceExcerpt {
  * @returns null if the workload has no recorded trace
  */
 export function drawTraceExcerpt({ workload, phases }: Scenario, draw: Draw): TraceExcerpt | null {
-  const { trace, clients, operations } = workload;
+  const { trace, clients, operations, beginsMs = 0 } = workload;
   if (trace === undefined) return null;
   const { recording } = trace;
   if (recording === undefined) {
@@ -38,7 +38,7 @@ export function drawTraceExcerpt({ workload, phases }: Scenario, draw: Draw): Tr
   const count = clients * operations;
   const first = draw.int("first", 0, recording.count - count);
   const places = new Set(recording.keyOf.subarray(first, first + count));
-  const timeOf = scaledTimes(recording, first, count, phases.safetyMs + phases.settleMs / 2);
+  const timeOf = scaledTimes(recording, first, count, beginsMs, phases.safetyMs + phases.settleMs / 2);
   return {
     keys: Array.from(places, (place) => recording.keys[place] as string),
     operationAt(place) {
@@ -58,10 +58,14 @@ function scaledTimes(
   { times }: RecordedTrace,
   first: number,
   count: number,
-  activeMs: number,
+  fromMs: number,
+  untilMs: number,
 ): ((row: number) => number) | null {
   if (times === null) return null;
   const start = times[first] as number;
   const length = (times[first + count - 1] as number) - start;
-  return (row) => (length === 0 ? 0 : wholeMicros((((times[row] as number) - start) / length) * activeMs));
+  return (row) =>
+    length === 0
+      ? fromMs
+      : wholeMicros(fromMs + (((times[row] as number) - start) / length) * (untilMs - fromMs));
 }

@@ -84,6 +84,12 @@ describe("clients that act after a recorded trace", () => {
     expect(new Set(own.map(({ atMs }) => atMs)).size).toBe(20);
   });
 
+  test("do not act before the workload begins", async () => {
+    const { operations } = await planAfter(FOUR_BY_FIVE.replace("{", "{ begins: 2s,"), 1);
+    const times = operations.filter(({ client }) => !client.startsWith("audit")).map(({ atMs }) => atMs);
+    expect([Math.min(...times), Math.max(...times)]).toEqual([2000, 12_500]);
+  });
+
   test("break nothing of a sound policy", async () => {
     const plan = await planAfter(FOUR_BY_FIVE, 5);
     const { violations } = await run(plan, optionsFor(registry, plan));

@@ -120,6 +120,13 @@ describe("clients that think", () => {
     }
   });
 
+  test("do not act before the workload begins", async () => {
+    const scenario = scenarioWith("{ operations: 2, think: 5ms, begins: 2s }");
+    const plan = planOf(registry, { scenario, policy: "abd" }, 1);
+    const { record } = await run(plan, { system: cacheSystem, invariants });
+    expect(Math.min(...record.history.map(({ callUs }) => callUs))).toBe(2_000_000);
+  });
+
   test("have no rounds, and have to be done in time", () => {
     expect(messageOf("{ think: 5ms, gap: 10ms }")).toContain("take gap out, or think");
     expect(messageOf("{ operations: 1000, think: 1s }")).toContain("let the clients think less");
