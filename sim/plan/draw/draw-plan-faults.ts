@@ -1,7 +1,7 @@
 import type { Draw } from "../../kernel/draw.ts";
 import { type AnyFaultKind, type Fault, faultKind, outagesOf } from "../../world/faults/index.ts";
 import type { Outage } from "../../world/faults/fault-kind.ts";
-import { createPlaces, machinesAt } from "../../world/network/places.ts";
+import { ANYWHERE, createPlaces, machinesAt } from "../../world/network/places.ts";
 import { drawStep, type StepNames } from "../../world/faults/when.ts";
 import { wholeMicros } from "../../world/quantities/quantity-text.ts";
 import { clockBandMs, clockDriftPpmMax, newTimeMsOf } from "../clock-band.ts";
@@ -97,7 +97,8 @@ function drawSpec(
     if (awaited === null) return fault;
     // A partition cuts off the machines on its left, whose message is then the last one.
     const hit = "left" in fault ? fault.left : kind.machines(fault);
-    const machine = at.pick("when", hit.length > 0 ? hit : cluster.machines);
+    const ends = machinesAt(places, [spec.from ?? ANYWHERE, spec.to ?? ANYWHERE]);
+    const machine = at.pick("when", hit.length > 0 ? hit : ends);
     return { ...fault, when: { machine, ...awaited.step, lastsMs: wholeMicros(lastsMs) } };
   });
 }

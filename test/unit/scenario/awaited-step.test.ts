@@ -40,6 +40,11 @@ describe("a seed draws", () => {
     }
   });
 
+  test("a machine at one end of the links that the fault affects", () => {
+    const faults = faultsOf({ kind: "loss", share: 1, from: "n1", to: "n2", when: { sends: "store" } });
+    expect(new Set(faults.map(({ when }) => when?.machine))).toEqual(new Set(["n1", "n2"]));
+  });
+
   test("one step of which several kinds of messages count", () => {
     const [fault] = faultsOf({ when: { sends: ["vote", "store", "policy-reply"] } });
     expect(fault?.when?.sends).toEqual(["store", "vote"]);
