@@ -5,7 +5,7 @@ import { requestText, resultText } from "../run/certificate.ts";
 import { eventsAround, mostTelling } from "../run/event-log.ts";
 import { eventText } from "../run/event-text.ts";
 import { instant } from "../../text/time-text.ts";
-import { cut } from "../text/visible.ts";
+import { visibleAtMost } from "../text/visible.ts";
 
 /**
  * A Mermaid sequence diagram of what is around the first violation (or of the beginning, where there is none), short
@@ -96,5 +96,5 @@ function messageText(event: TraceEvent): string {
 
 /** Text in which nothing means anything to Mermaid: it has entity codes for its own signs. */
 function label(text: string): string {
-  return cut(text, TEXT_LENGTH_MAX).replaceAll(/[#;<>{}%]/g, (sign) => `#${sign.codePointAt(0)};`);
+  return visibleAtMost(text, TEXT_LENGTH_MAX).replaceAll(/[#;<>{}%]/g, (sign) => `#${sign.codePointAt(0)};`);
 }

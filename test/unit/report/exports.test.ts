@@ -135,6 +135,15 @@ describe("a Mermaid diagram", () => {
     expect(arrows.length).toBeGreaterThan(5);
     expect(arrows.length).toBeLessThanOrEqual(500);
   });
+
+  test("gets no lines from the id of an operation", async () => {
+    const plan = splitPlan();
+    const operations = plan.operations.map((each) => ({ ...each, id: `${each.id}\nend` }));
+    const odd = await replayCache({ ...plan, operations });
+    const text = [...exportLines("mermaid", odd, { code: "1.2.3", node: "v20.19.0" })].join("");
+    expect(text).toContain("\\nend");
+    expect(text).not.toContain("\nend");
+  });
 });
 
 interface OtlpSpan {
