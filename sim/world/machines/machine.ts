@@ -220,6 +220,7 @@ class SimulatedMachine implements Machine {
 
   crash(keepsDisk: boolean, isSilent = false): void {
     this.endLife("machine.crash", isSilent, () => {
+      this.stopCalculating();
       this.ownDisk?.crash(keepsDisk);
       if (!isSilent) this.network().announceCrash(this);
       this.usedSockets?.crash(this, isSilent);
@@ -319,6 +320,15 @@ class SimulatedMachine implements Machine {
       this.rest = null;
       processor.lift(this);
     });
+  }
+
+  /** What a program had left to calculate does not delay the next one. */
+  private stopCalculating(): void {
+    if (this.rest === null) return;
+    this.kernel.cancel(this.rest);
+    this.rest = null;
+    this.busyUntilUs = 0;
+    this.processor.lift(this);
   }
 
   private socketsOf(life: Life): SocketsPort {

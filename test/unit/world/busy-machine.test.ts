@@ -21,6 +21,14 @@ function clockOf(registry: WorldHarness): Clock {
   return registry.env("n2").clock;
 }
 
+test("a program that calculates no longer keeps its machine busy after a crash", async () => {
+  const registry = worldHarness(MACHINES);
+  registry.at(1, () => registry.env("n2").keepBusy(3_000_000));
+  injure(registry, "crash", { startMs: 100, endMs: 200, machine: "n2" });
+  await registry.kernel.run(10_000_000);
+  expect(registry.world.machine("n2").bootedAtUs).toBe(200_000);
+});
+
 describe("a pause", () => {
   test("lets what comes wait, and at its end run at once, in the order in which it came", async () => {
     const registry = worldHarness(MACHINES);
