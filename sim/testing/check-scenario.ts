@@ -2,6 +2,7 @@ import { readPlan } from "../plan/load/load-file.ts";
 import { shown, valueOf } from "../plan/load/load-problem.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { ReleasePaths } from "../contract/release.ts";
+import type { Outcome } from "../run/outcome.ts";
 import { run } from "../run/run.ts";
 import { alternatives } from "../text/suggest.ts";
 import { type Registry, namesOf, optionsFor, planOf } from "../registry/registry.ts";
@@ -12,7 +13,7 @@ import { keepPage } from "./kept-page.ts";
 import { forgetPlan, keepPlan, keptPlans, replayLineOf } from "./kept-plans.ts";
 import { completeScenarioOf, type ScenarioGiven } from "./scenario-of.ts";
 import { seedsOf } from "./seeds-of.ts";
-import { failureText, unexpectedIn } from "./verdict.ts";
+import { errorText, failureText, unexpectedIn } from "./verdict.ts";
 
 export interface CheckScenarioOptions {
   /** As for `cache-sim run --policy`. Default: `abd`. */
@@ -71,7 +72,14 @@ export async function checkScenario(
   const registry = await withFilesOf(among, job);
 
   async function failureOf(plan: Plan, keep: () => string | null): Promise<string | null> {
-    const outcome = await run(plan, optionsFor(await withReleases(registry, plan.releases), plan));
+    const runOptions = optionsFor(await withReleases(registry, plan.releases), plan);
+    let outcome: Outcome;
+    try {
+      outcome = await run(plan, runOptions);
+    } catch (error) {
+      const file = keep();
+      return errorText(plan, error, file === null ? null : replayLineOf(file));
+    }
     const unexpected = unexpectedIn(outcome, registry, isStrict);
     if (unexpected.length === 0) return null;
     const file = keep();

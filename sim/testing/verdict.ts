@@ -1,6 +1,7 @@
 import { renderViolation } from "../report/run/certificate.ts";
 import { plainPage } from "../report/text/page.ts";
 import type { Violation } from "../contract/invariant.ts";
+import type { Plan } from "../contract/plan.ts";
 import type { Outcome } from "../run/outcome.ts";
 import { reasonOf } from "../campaign/findings.ts";
 import type { Registry } from "../registry/registry.ts";
@@ -31,5 +32,18 @@ export function failureText(
     ...unexpected.flatMap((violation) => ["", ...renderViolation(violation, null, plainPage)]),
     ...(replayLine === null ? [] : ["", "See it again, event by event:"]),
     ...[page, replayLine].flatMap((way) => (way === null ? [] : [`  ${way}`])),
+  ].join("\n");
+}
+
+/** The message of a test whose run ended with an error. */
+export function errorText(
+  { scenario, seed, policy }: Plan,
+  error: unknown,
+  replayLine: string | null,
+): string {
+  return [
+    `${scenario} with seed ${seed} could not end under ${policy}:`,
+    `  ${String(error)}`,
+    ...(replayLine === null ? [] : ["", "See it again:", `  ${replayLine}`]),
   ].join("\n");
 }

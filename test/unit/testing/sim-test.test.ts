@@ -49,6 +49,17 @@ describe("a scenario with many seeds", () => {
     expect(kept).toMatchObject({ ok: true, value: { scenario: "partition-heal", policy: "naive", seed: 1 } });
   });
 
+  test("names the seed of a run that cannot end, and keeps its plan", async () => {
+    const check = (): never => {
+      throw new Error("no verdict");
+    };
+    const own = { systems, invariants: [{ name: "throwing", summary: "", check }] };
+    const failure = await checkScenario(own, folder, calm, { seeds: { first: 7, last: 8 } });
+    expect(failure).toMatch(/^calm with seed 7 could not end under abd:\n.*no verdict/);
+    expect(failure).toMatch(/npx cache-sim replay \S+seed-7\.plan\.json$/);
+    expect(files()).toEqual(["seed-7.plan.json"]);
+  });
+
   test("takes a recorded trace from beside the scenario's file, or says why not", async () => {
     const file = join(root, "recorded.yaml");
     const workload = "{ clients: 2, operations: 5, trace: { file: r.csv, columns: { key: 1 } } }";
