@@ -66,6 +66,8 @@ import { checkIdleNodes } from "../../../sim/cache/errands/edges/idle-nodes.ts";
 import { checkMovingKeys } from "../../../sim/cache/errands/edges/moving-keys.ts";
 import { checkSilentOwners } from "../../../sim/cache/errands/edges/silent-owners.ts";
 import { checkRivalLoads } from "../../../sim/cache/errands/edges/rival-loads.ts";
+import { checkLeftReaders } from "../../../sim/cache/errands/edges/left-readers.ts";
+import { checkFarClocks } from "../../../sim/cache/errands/edges/far-clocks.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -242,6 +244,8 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkMovingKeys, findsAlways(1), "members changed"],
   [checkSilentOwners, () => ({ lookup: async () => ({ status: "miss" }) }), 'and a lookup with "miss"'],
   [checkRivalLoads, () => ({ get: async <T>() => "from a" as T }), "and then it was from a"],
+  [checkLeftReaders, () => ({ get: async () => undefined }), "a change of members lost a value"],
+  [checkFarClocks, () => ({ remainingMs: async () => 1 }), "a new value had 1 ms left"],
 ];
 
 test("checkIdleNodes notices a cache that waits in the foreground", async () => {

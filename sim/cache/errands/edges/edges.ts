@@ -10,6 +10,7 @@ import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "./ended-g
 import { checkSums } from "./exact-sums.ts";
 import { checkLongLoads, checkPauses, checkWaitingWrites } from "./exact-times.ts";
 import { checkFailingPrimaries } from "./failing-primaries.ts";
+import { checkFarClocks } from "./far-clocks.ts";
 import { checkFolderRace } from "./folder-races.ts";
 import { checkFollowedOutages } from "./followed-outages.ts";
 import { checkFollowedRestart } from "./followed-restarts.ts";
@@ -20,6 +21,7 @@ import { checkIdleNodes } from "./idle-nodes.ts";
 import { checkKeptPromises } from "./kept-promises.ts";
 import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
 import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "./late-generations.ts";
+import { checkLeftReaders } from "./left-readers.ts";
 import { checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
 import { checkLineCosts, checkLoadLines } from "./load-lines.ts";
 import { checkRefusedRecords, checkSlowRounds } from "./made-room.ts";
@@ -137,6 +139,8 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkMovingKeys,
   checkSilentOwners,
   checkRivalLoads,
+  checkLeftReaders,
+  checkFarClocks,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */
