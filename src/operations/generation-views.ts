@@ -22,11 +22,11 @@ export interface View {
 
 export interface GenerationViews {
   /** The keys of the generation that anybody has met here last. */
-  latest(): View;
+  readonly latest: () => View;
   /** The keys of the generation that is the present one at some moment after the call. */
-  present(deadlineMs?: number, waitsForGone?: boolean): Promise<View>;
+  readonly present: (deadlineMs?: number, waitsForGone?: boolean) => Promise<View>;
   /** Whether `latest` will do: with near copies a read may be as old as these. */
-  mayBeOutdated(): boolean;
+  readonly mayBeOutdated: () => boolean;
   /** Where nothing is ever stored: for when the generation cannot be found out. */
   readonly unknown: KeyedOperations;
 }
