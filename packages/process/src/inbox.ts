@@ -27,6 +27,10 @@ export class Inbox<Item extends Numbered<Item>> extends Mailbox<Item> {
     this.scheduled.put(item);
   }
 
+  dropScheduled(): void {
+    this.scheduled = undefined;
+  }
+
   takeNext(): Item | undefined {
     const own = this.scheduled?.first;
     const { first } = this;

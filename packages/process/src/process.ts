@@ -344,6 +344,8 @@ export class Process<TMsg, TState, TCtx> implements Child {
     this.life = undefined;
     if (ended === undefined) return done();
     this.isBusy = true;
+    // The next life schedules its own: a tick that stayed would double them.
+    this.mailbox.dropScheduled();
     ended.end(
       (state) => this.behavior.onStop(state, reason),
       (error) => this.reportFailure(error),

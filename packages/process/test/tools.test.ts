@@ -89,6 +89,35 @@ describe("schedule", () => {
     await ref.stop();
   });
 
+  it("does not leave the next life a message that was due and still waited", async () => {
+    const { supervisor, clock, advance } = createHarness();
+    const gate = createGate();
+    const seen: string[] = [];
+    const ref = supervisor.spawn(
+      {
+        name: "p",
+        init: (_ctx: object, tools) => void tools.schedule(10, "tick"),
+        async handle(_state: void, msg: string, tools) {
+          if (msg === "crash") {
+            await gate.promise;
+            throw new Error("crash");
+          }
+          seen.push(`${msg} at ${clock.now().monoMs}`);
+          if (msg === "tick") tools.schedule(10, "tick");
+        },
+        supervision: { type: "one-for-one" },
+      },
+      {},
+    );
+    ref.send("crash");
+    await advance(15);
+    ref.send("sent");
+    gate.open();
+    await advance(20);
+    expect(seen).toEqual(["sent at 15", "tick at 25", "tick at 35"]);
+    await ref.stop();
+  });
+
   it("makes a process that keeps its own time, also through failures", async () => {
     const { supervisor, clock, advance } = createHarness();
     const ticks: number[] = [];
