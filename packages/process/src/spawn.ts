@@ -87,16 +87,19 @@ export function createSupervisor(options: SupervisorOptions = {}): HandlerSuperv
 /** Processes that are stopped together. */
 function createNursery(surroundings: Surroundings) {
   const children = new LinkedList<Child>();
+  /** Set before the first process hears of the stop: its `onStop` may run before there is a promise. */
+  let isClosed = false;
   let stopped: Promise<void> | undefined;
   return {
     start: <TMsg, TState, TCtx>(behavior: Behavior<TMsg, TState, TCtx>): ProcessRef<TMsg> => {
-      if (stopped !== undefined)
+      if (isClosed)
         throw new ProcessError("The supervisor is stopped: it cannot spawn", createProcessId(behavior.name));
       const process = new Process(behavior, surroundings, children);
       process.start();
       return process.ref;
     },
     stop: (reason: StopReason = "shutdown"): Promise<void> => {
+      isClosed = true;
       stopped ??= Promise.all(
         children
           .items()

@@ -376,6 +376,16 @@ describe("a supervisor", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
+  it("starts none for a process that it is stopping", async () => {
+    const { supervisor, ofType } = createHarness();
+    supervisor.spawn({ ...counter, onStop: () => void supervisor.spawn(counter, {}) }, {});
+    await supervisor.stop();
+    expect(ofType("process:start")).toHaveLength(1);
+    expect(ofType("process:fail")).toMatchObject([
+      { error: { message: "The supervisor is stopped: it cannot spawn" } },
+    ]);
+  });
+
   it("gives the same identifiers in identical runs, or those of a generator", () => {
     const clock = createControlledClock(0);
     const ids = (options = {}) => {
