@@ -381,8 +381,11 @@ export class Process<TMsg, TState, TCtx> implements Child {
   private enqueue(msg: TMsg, ask: PendingAsk | undefined): boolean {
     const { id, mailbox } = this;
     if (this.isDown || this.stopping !== undefined) return false;
-    if (mailbox.isFull && this.isWatched)
+    if (mailbox.isFull && this.isWatched) {
       this.report({ type: "process:mailbox:full", id, policy: mailbox.policy, size: mailbox.size });
+      // Whoever heard of it may have stopped the process.
+      if (this.stopping !== undefined) return false;
+    }
     const item = new Item(msg, ++this.sequence, ask);
     const left = mailbox.put(item);
     if (left === item) return false;

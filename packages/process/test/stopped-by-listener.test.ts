@@ -61,3 +61,15 @@ it.each(["process:msg:error", "process:fail", "supervisor:restart"] as const)(
 it("a process that is stopped when its next life begins ends that life too", async () => {
   expect(await stopAt("process:start")).toEqual(["init", "work", "fail", "cleaned up", "init", ...END]);
 });
+
+it("a process that is stopped at its process:mailbox:full does not take the message", async () => {
+  const supervisor = createRootSupervisor({
+    clock: createControlledClock(0),
+    emit(event: ProcessEvent) {
+      if (event.type === "process:mailbox:full") void ref.stop();
+    },
+  });
+  const ref: ProcessRef<string> = supervisor.spawn({ name: "p", maxInbox: 1, init() {}, handle() {} }, {});
+  expect([ref.send("first"), ref.send("second")]).toEqual([true, false]);
+  await ref.stop();
+});
