@@ -131,13 +131,18 @@ export class OperationContext implements RunContext {
     this.own = setOwn(this.own, key, value);
   }
 
-  private async runWithin<A>(ms: number, work: Work<A>): Promise<A> {
-    // The operation answers for the promise from now on, also if it ends without having waited for it.
-    if (isPromiseLike(work)) work.then(undefined, ignore);
-    requireDuration("ms", ms);
-    const fn = isPromiseLike(work) ? async () => work : work;
-    requireFunction("work", fn);
-    return this.operation.runWithin(this, ms, fn);
+  /** Not `async`: that would wrap the promise of the nested run in one whose interruption is an unhandled rejection. */
+  private runWithin<A>(ms: number, work: Work<A>): Promise<A> {
+    try {
+      // The operation answers for the promise from now on, also if it ends without having waited for it.
+      if (isPromiseLike(work)) work.then(undefined, ignore);
+      requireDuration("ms", ms);
+      const fn = isPromiseLike(work) ? async () => work : work;
+      requireFunction("work", fn);
+      return this.operation.runWithin(this, ms, fn);
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   /** The same operation, with finalizers of its own. */

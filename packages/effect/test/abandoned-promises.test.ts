@@ -22,3 +22,10 @@ it("a promise that was to be bounded may reject when nobody waits for it any mor
     "InterruptedError",
   ]);
 });
+
+it("bounded work that nobody waits for ends with its operation, and alarms nobody", async () => {
+  const clock = createControlledClock(0);
+  await runEffect((own) => void own.timeout(10, () => new Promise(() => {})), { clock });
+  await clock.flush();
+  expect(clock.getPendingTimerCount()).toBe(0);
+});
