@@ -201,7 +201,8 @@ export abstract class Operation implements Waiter {
     this.removeChild(child);
     child.owner = heir;
     heir?.addChild(child);
-    if (heir !== undefined && !heir.admitsChildren) child.interrupt();
+    // Only if the heir is ending this operation: one that it has started since is part of its clean-up.
+    if (heir?.isInterrupted === true && heir.own.ending?.has(this) === true) child.interrupt();
   }
 
   /** How it ends is decided: nothing that comes later changes it. */

@@ -47,6 +47,30 @@ describe("acquireUseRelease", () => {
       expect(await acquireUseRelease(succeed(1), () => succeed(2), release).run()).toBe(2);
   });
 
+  it("lets a release fork and join after an interrupt", async () => {
+    const clock = createControlledClock(0);
+    const joined: unknown[] = [];
+    const release = effect(async (env) => {
+      const fiber = await sleep(5)
+        .map(() => "flushed")
+        .fork()
+        .run(env);
+      joined.push(await fiber.join().unsafeRunPromise(env));
+    });
+    const run = acquireUseRelease(
+      succeed("r"),
+      () => sleep(100),
+      () => release,
+    )
+      .timeout(10)
+      .unsafeRunPromise({ clock });
+    clock.advanceBy(10);
+    await clock.flush();
+    clock.advanceBy(5);
+    expect(await run).toEqual({ _tag: "Err", error: { _tag: "Timeout" } });
+    expect(joined).toEqual([{ _tag: "Ok", value: "flushed" }]);
+  });
+
   it("releases nested resources from the inside out", async () => {
     const steps: string[] = [];
     const resource = (name: string, use: () => Effect<unknown, unknown>) =>
