@@ -28,6 +28,8 @@ class Belongings {
   declare deadline: Deadline | undefined;
   /** Only the root's is used, unless it was promoted to be a root of its own. */
   declare shared: Shared | undefined;
+  /** For it and all it starts. */
+  declare generateId: IdGenerator | undefined;
 
   constructor() {
     this.youngestChild = undefined;
@@ -38,6 +40,7 @@ class Belongings {
     this.id = undefined;
     this.deadline = undefined;
     this.shared = undefined;
+    this.generateId = undefined;
   }
 }
 
@@ -52,7 +55,6 @@ interface Deadline {
 
 /** What all operations of one run share. */
 class Shared {
-  generateId: IdGenerator | undefined;
   idCount = 0;
   systemClock: Clock | undefined;
 }
@@ -77,7 +79,7 @@ export abstract class Operation implements Waiter {
     this.isInterrupted = false;
     this.olderSibling = undefined;
     this.youngerSibling = undefined;
-    if (generateId !== undefined) this.shared.generateId = generateId;
+    if (generateId !== undefined) this.own.generateId = generateId;
     owner?.addChild(this);
   }
 
@@ -136,8 +138,8 @@ export abstract class Operation implements Waiter {
   }
 
   makeId(kind: string): string {
-    const { shared } = this;
-    return shared.generateId === undefined ? `${kind}-${++shared.idCount}` : shared.generateId();
+    const { generateId } = this;
+    return generateId === undefined ? `${kind}-${++this.shared.idCount}` : generateId();
   }
 
   /** The clock of last resort: made when a wait first needs one and none was given. */
@@ -198,6 +200,7 @@ export abstract class Operation implements Waiter {
   promote(child: Operation): void {
     const heir = this.owner;
     if (heir === undefined) child.own.shared = this.shared;
+    child.own.generateId ??= this.belongings?.generateId;
     this.removeChild(child);
     child.owner = heir;
     heir?.addChild(child);
@@ -256,6 +259,13 @@ export abstract class Operation implements Waiter {
     this.phase = cause;
     this.owner?.removeChild(this);
     done();
+  }
+
+  /** Its own, or that of the nearest operation around it that has one. */
+  private get generateId(): IdGenerator | undefined {
+    for (let operation: Operation | undefined = this; operation !== undefined; operation = operation.owner)
+      if (operation.belongings?.generateId !== undefined) return operation.belongings.generateId;
+    return undefined;
   }
 
   private get shared(): Shared {

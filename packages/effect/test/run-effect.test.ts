@@ -387,6 +387,22 @@ describe("what an operation started", () => {
     expect(causes).toEqual(["interrupted"]);
   });
 
+  it("keeps its generator of identifiers to itself and its children", async () => {
+    const ids: string[] = [];
+    const note = (context: { cancel: { id: string } }) => void ids.push(context.cancel.id);
+    await runEffect(
+      async (context) => {
+        await runEffect((inner) => runEffect(note, { context: inner }), {
+          context,
+          generateId: () => "inner",
+        });
+        await runEffect(note, { context });
+      },
+      { generateId: () => "outer" },
+    );
+    expect(ids).toEqual(["inner", "outer"]);
+  });
+
   it("reports its events", async () => {
     const clock = createControlledClock(7);
     const events: unknown[] = [];
