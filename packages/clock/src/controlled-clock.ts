@@ -121,6 +121,10 @@ export function createControlledClock(options: number | ControlledClockOptions =
       fromMono: monoMs,
       toMono: targetMonoMs,
     });
+    fireUntil(targetMonoMs);
+  }
+
+  function fireUntil(targetMonoMs: number): void {
     for (;;) {
       const timer = nextTimer();
       if (timer === undefined) break;
@@ -152,7 +156,10 @@ export function createControlledClock(options: number | ControlledClockOptions =
     },
     tick() {
       const timer = nextTimer();
-      if (timer !== undefined) runUntil(dueMonoMs(timer));
+      if (timer === undefined) return;
+      const dueMs = dueMonoMs(timer);
+      if (dueMs > monoMs) runUntil(dueMs);
+      else fireUntil(monoMs);
     },
     jumpWallTime(wallMs) {
       requireFinite(wallMs, "wallMs");

@@ -178,6 +178,21 @@ describe("advancing", () => {
 });
 
 describe("tick", () => {
+  it("fires what is still due now after an emit hook threw", () => {
+    let throwsLeft = 1;
+    const clock = createControlledClock({
+      emit(event) {
+        if (event.type === "time:sleep:end" && throwsLeft-- > 0) throw new Error("hook");
+      },
+    });
+    void clock.sleep(ms(5));
+    void clock.sleep(ms(5));
+    expect(() => clock.tick()).toThrow("hook");
+    clock.tick();
+    expect(clock.getPendingTimerCount()).toBe(0);
+    expect(clock.now().monoMs).toBe(5);
+  });
+
   it("goes to the next due time and fires all that is due then", async () => {
     const clock = createControlledClock();
     const woken: string[] = [];
