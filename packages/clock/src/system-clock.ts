@@ -64,7 +64,8 @@ export function createSystemClock(options: SystemClockOptions = {}): Clock {
 
   function arm(timer: SystemTimer): void {
     const delayMaxMs = timer.track === "mono" ? DELAY_MAX_MS : WALL_RECHECK_MS;
-    const delayMs = Math.min(Math.ceil(remainingMs(timer)), delayMaxMs);
+    // It may be overdue by now, and newer versions of Node warn of a negative delay.
+    const delayMs = Math.min(Math.max(0, Math.ceil(remainingMs(timer))), delayMaxMs);
     timer.handle = time.startTimer(check, delayMs, timer, timer.keepsAlive);
   }
 

@@ -103,6 +103,14 @@ describe("the system clock", () => {
     expect(failures).toEqual([new Error("tick 1"), new Error("tick 2"), new Error("tick 3")]);
   });
 
+  it("asks for no negative delay when the process is held up while it sets a timer", () => {
+    const setTimer = vi.spyOn(globalThis, "setTimeout");
+    void createSystemClock({ emit: () => void vi.advanceTimersByTime(5) }).sleep(ms(1));
+    const delays = setTimer.mock.calls.map(([, delayMs]) => delayMs);
+    setTimer.mockRestore();
+    expect(delays).toEqual([0]);
+  });
+
   it("keeps the cadence and piles up no ticks after the process was held up", async () => {
     let heldUpMs = 0;
     const monotonic = performance.now.bind(performance);
