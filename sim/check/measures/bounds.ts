@@ -55,13 +55,13 @@ export function parseBound(text: string, ending?: Ending): Bound | { readonly pr
       return { problem: `expected ${oneOf(what, known)}, got "${within}"${didYouMean(within, known)}` };
     }
   }
-  const given = Number(number);
+  const exponent = unit === "s" ? 3 : unit === "%" ? -2 : 0;
   return {
     text: text.trim(),
     measure: name,
     operator: operator as Bound["operator"],
-    // A division, so that 99.9% is the number that 999 of 1000 are.
-    limit: unit === "s" ? given * 1000 : unit === "%" ? given / 100 : given,
+    // This rounds only once, so 99.9% is the number that 999 of 1000 are. 99.9 / 100 is a little more.
+    limit: Number(`${number}e${exponent}`),
     within,
   };
 }

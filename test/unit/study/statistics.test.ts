@@ -94,6 +94,17 @@ describe("intervals of a sample", () => {
 });
 
 describe("a bound", () => {
+  test.each([
+    ["availability >= 99.9%", 999 / 1000, true],
+    ["stale-hits < 1.1%", 11 / 1000, false],
+    ["recovery < 4.03s", 4030, false],
+    ["recovery <= 2.01s", 2010, true],
+  ])("has exactly the limit that it says: %s", (text, value, isMet) => {
+    const bound = parseBound(text);
+    if ("problem" in bound) throw new Error(bound.problem);
+    expect(meets(bound, value)).toBe(isMet);
+  });
+
   test("is met by values on its side, and by none that was not measured", () => {
     const bound = parseBound("availability >= 99.5% in crash", {
       word: "in",
