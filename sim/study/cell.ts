@@ -146,6 +146,7 @@ function figuresOf(outcome: Outcome, names: readonly string[]): Figure[] {
   return names.map((name) => {
     const measure = measureByName(name);
     if (measure === undefined) throw new RangeError(`no measure is called "${name}"`);
+    if (measure.isEndless?.(outcome) === true) return { kind: "value", value: null, isEndless: true };
     const figure = known.get(measure.figure) ?? measure.figure(outcome);
     known.set(measure.figure, figure);
     return figure;

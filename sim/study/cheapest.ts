@@ -26,7 +26,7 @@ export interface Unseen {
 
 export interface JudgedCandidate {
   readonly policy: string;
-  /** The mean over the conditions. */
+  /** The mean over the conditions. Null if nothing was measured, or if it never ended in some run. */
   readonly cost: number | null;
   /** The first bound that it does not meet. Null if it meets all. */
   readonly eliminatedBy: Elimination | null;
@@ -37,6 +37,8 @@ export interface Elimination {
   readonly bound: string | null;
   readonly condition: string;
   readonly value: number | null;
+  /** The number of runs that exceed the bound because what is measured never ended, if there are any. */
+  readonly endlessCount?: number;
   /** False if the interval includes the limit. More seeds may then change the result. */
   readonly isCertain: boolean;
 }
@@ -50,7 +52,9 @@ export function searchCheapest(study: Study, rows: readonly StudyRow[]): BoundVe
   const candidates = study.candidates.map(({ name }): JudgedCandidate => {
     const own = rows.filter((row) => row.policy === name);
     const costs = own.flatMap((row) => row.estimates[costIndex]?.value ?? []);
-    const cost = costs.length === 0 ? null : costs.reduce((sum, each) => sum + each, 0) / costs.length;
+    const isEndless = own.some((row) => row.estimates[costIndex]?.endlessCount !== undefined);
+    const cost =
+      costs.length === 0 || isEndless ? null : costs.reduce((sum, each) => sum + each, 0) / costs.length;
     return { policy: name, cost, eliminatedBy: unfinishedOf(own) ?? eliminationOf(study, own) };
   });
   const left = candidates
@@ -92,10 +96,12 @@ function eliminationOf(study: Study, rows: readonly StudyRow[]): Elimination | n
     for (const row of rows.filter(
       ({ parts, condition }) => isAbout(bound, parts) && measurable.has(condition),
     )) {
-      const verdict = judge(bound, row, study.measures.indexOf(bound.measure));
-      if (verdict === "met") continue;
-      const value = row.estimates[study.measures.indexOf(bound.measure)]?.value ?? null;
+      const index = study.measures.indexOf(bound.measure);
+      const { value = null, endlessCount } = row.estimates[index] ?? {};
       const found = { bound: bound.text, condition: row.condition, value };
+      if (endlessCount !== undefined) return { ...found, endlessCount, isCertain: true };
+      const verdict = judge(bound, row, index);
+      if (verdict === "met") continue;
       if (verdict === "crossed") return { ...found, isCertain: true };
       doubtful ??= { ...found, isCertain: false };
     }

@@ -32,6 +32,7 @@ export function dominancesOf(report: StudyReport): Dominance[] {
 
 function compare(name: string, a: StudyRow, b: StudyRow, index: number): "better" | "worse" | "equal" {
   const [ours, theirs] = [a.estimates[index], b.estimates[index]];
+  if ((ours?.endlessCount ?? 0) > (theirs?.endlessCount ?? 0)) return "worse";
   if (ours === undefined || theirs === undefined || ours.value === null || theirs.value === null) {
     return "equal";
   }

@@ -9,6 +9,8 @@ export interface Estimate {
   readonly high: number;
   /** For a quantile with too few samples: all of them may be below it, so it may be above `high`. */
   readonly isOpen?: true;
+  /** The number of runs in which what is measured never ended, if there are any. The value leaves them out. */
+  readonly endlessCount?: number;
 }
 
 const RESAMPLES = 400;
@@ -49,10 +51,17 @@ export function createSampler(runCount: number): Sampler {
   return {
     estimate(measure, figures, worst) {
       const value = estimate(measure, figures);
-      if (value === null) return { value, low: Number.NaN, high: Number.NaN };
+      const endlessCount = figures.filter((each) => each.kind === "value" && each.isEndless === true).length;
+      const endless = endlessCount > 0 && { endlessCount };
+      if (value === null) return { value, low: Number.NaN, high: Number.NaN, ...endless };
       const rare = ofNoneOrAll(measure, figures, worst);
       const interval = rare ?? percentiles(resampled(measure, figures));
-      return { value, ...interval, ...(hasTooFew(measure, figures) && { isOpen: true as const }) };
+      return {
+        value,
+        ...interval,
+        ...endless,
+        ...(hasTooFew(measure, figures) && { isOpen: true as const }),
+      };
     },
     difference(measure, figures, others) {
       const value = estimate(measure, figures);

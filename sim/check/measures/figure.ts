@@ -7,8 +7,11 @@ export type Figure =
   | { readonly kind: "ratio"; readonly part: number; readonly whole: number }
   /** Single values of equal weight, rising. Runs together: all of them, of which quantiles are taken. */
   | { readonly kind: "samples"; readonly values: readonly number[] }
-  /** One value, or null when the run says nothing of it. Runs together: the mean of those that do. */
-  | { readonly kind: "value"; readonly value: number | null };
+  /**
+   * One value, or null when the run says nothing of it. Runs together: the mean of those that do. Studies set
+   * `isEndless` if there is no value because what is measured never ended.
+   */
+  | { readonly kind: "value"; readonly value: number | null; readonly isEndless?: true };
 
 export function ratio(part: number, whole: number): Figure {
   return { kind: "ratio", part, whole };

@@ -2,7 +2,7 @@ import { type Conduct, lossesOf } from "../../study/conduct.ts";
 import type { JudgedCandidate } from "../../study/cheapest.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { counted } from "../text/units.ts";
-import { measured } from "./figures.ts";
+import { endlessText, measured } from "./figures.ts";
 import { lossText } from "./promises.ts";
 
 /** The cheapest policy that meets all bounds, and what became of the others; each with what it gives up. */
@@ -39,13 +39,13 @@ export function cheapestTexts(report: StudyReport, conducts: readonly Conduct[])
 
 function eliminatedText(
   policy: string,
-  { bound, condition, value, isCertain }: NonNullable<JudgedCandidate["eliminatedBy"]>,
+  { bound, condition, value, endlessCount, isCertain }: NonNullable<JudgedCandidate["eliminatedBy"]>,
   seeds: number,
 ): string {
   if (bound === null)
     return `${policy} is out: it could not finish ${counted(value ?? 0, "run")} (${condition}).`;
   const name = bound.split(/\s|[<>=]/)[0] ?? "";
-  const found = `${measured(name, value)} (${condition})`;
+  const found = `${endlessCount === undefined ? measured(name, value) : endlessText(endlessCount)} (${condition})`;
   return isCertain
     ? `${policy} is out by "${bound}": ${found}.`
     : `${policy} is out by "${bound}" until it is better known: ${found}, with an interval from ${counted(seeds, "seed")} that reaches beyond.`;

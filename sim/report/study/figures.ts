@@ -1,5 +1,6 @@
 import { measureByName } from "../../check/measures/index.ts";
 import type { Estimate } from "../../study/statistics.ts";
+import { counted } from "../text/units.ts";
 
 /** A value of a measure with its unit, to three digits; "-" for what was not measured. */
 export function measured(name: string, value: number | null): string {
@@ -38,10 +39,17 @@ export function valueText(name: string, estimate: Estimate): string {
 
 /** The value and how far its 95% interval reaches: `12.3ms [11.9ms, 12.8ms]`. */
 export function withInterval(name: string, estimate: Estimate): string {
-  const { value, low, high, isOpen } = estimate;
+  const { value, low, high, isOpen, endlessCount } = estimate;
   const text = valueText(name, estimate);
-  if (value === null || extremeOf(name, estimate) !== null) return text;
-  return `${text} [${measured(name, low)}, ${isOpen === true ? "or more" : measured(name, high)}]`;
+  const endless = endlessCount === undefined ? null : endlessText(endlessCount);
+  if (value === null || extremeOf(name, estimate) !== null) return endless ?? text;
+  const interval = `[${measured(name, low)}, ${isOpen === true ? "or more" : measured(name, high)}]`;
+  return endless === null ? `${text} ${interval}` : `${text} ${interval}, ${endless}`;
+}
+
+/** Says in how many runs what is measured never ended. */
+export function endlessText(runCount: number): string {
+  return `no end in ${counted(runCount, "run")}`;
 }
 
 /** A difference, with its sign; "=" where its interval has zero in it. */

@@ -132,6 +132,7 @@ function widthOf(column: readonly Cell[]): number {
 
 function withShortInterval(name: string, row: StudyRow, index: number): string {
   const estimate = row.estimates[index];
+  if (estimate?.endlessCount !== undefined) return withInterval(name, estimate);
   if (estimate === undefined || estimate.value === null) return "-";
   const { value, low, high, isOpen } = estimate;
   const [below, above] = [value - low, high - value];

@@ -1,10 +1,13 @@
 import { describe, expect, test } from "vitest";
+import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { knownNames } from "../../../sim/cli/known.ts";
 import { renderProblem } from "../../../sim/plan/load/load-problem.ts";
+import { withInterval } from "../../../sim/report/study/figures.ts";
 import { summaryOf } from "../../../sim/report/study/summary.ts";
+import { runCell } from "../../../sim/study/cell.ts";
 import { type BoundVerdict, searchCheapest } from "../../../sim/study/cheapest.ts";
 import { conductsOf } from "../../../sim/study/conduct.ts";
-import type { StudyReport, StudyRow } from "../../../sim/study/explore.ts";
+import { explore, type StudyReport, type StudyRow } from "../../../sim/study/explore.ts";
 import { loadStudy } from "../../../sim/study/load-study.ts";
 import type { Estimate } from "../../../sim/study/statistics.ts";
 import { conditionName, type Study } from "../../../sim/study/study.ts";
@@ -123,6 +126,46 @@ function reportOf(
   };
 }
 const sentences = (report: StudyReport): string[] => summaryOf(report, conductsOf(report));
+
+describe("runs that never recover", () => {
+  test("exceed a bound on recovery, however soon the others recover", async () => {
+    const text = `name: s
+story: Why.
+scenario:
+  cluster: { machines: 3 }
+  workload: { clients: 3, operations: 8, keys: 2, deadline: 100ms }
+  network: { loss: 35% }
+  phases: { safety: 2s, settle: 1s, audit: 1s }
+  faults: [{ kind: partition, count: 1, lasts: 200ms }]
+policies: [abd]
+measures: [recovery]
+bounds: [recovery < 60s]
+seeds: 12
+`;
+    const loaded = loadStudy(text, "s.yaml", knownNames);
+    if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
+    const registry = { systems: [cacheSystem], invariants: [] };
+    const report = await explore(loaded.value, {
+      pool: { slotCount: 1, perform: (task) => runCell(task, registry), close: async () => undefined },
+    });
+    expect(report.search?.cheapest).toBeNull();
+    expect(sentences(report)).toContainEqual(
+      expect.stringMatching(/^abd is out by "recovery < 60s": no end in \d+ runs? \(all\)\.$/),
+    );
+    expect(withInterval("recovery", report.rows[0]?.estimates[0] ?? NOTHING)).toMatch(
+      /^\d+ms \[\d+ms, \d+ms\], no end in \d+ runs?$/,
+    );
+  });
+
+  test("keep a policy from dominating another, and from being the cheapest by its recovery", () => {
+    const recovery = (policy: string) =>
+      policy === "abd" ? about(900, 10) : { ...about(100, 10), endlessCount: 3 };
+    const report = reportOf("recovery < 2s", recovery);
+    expect(sentences(report).at(-1)).toBe("No policy is dominated.");
+    const asked = { ...study("recovery < 2s"), bounds: [], cost: "recovery" };
+    expect(searchCheapest(asked, report.rows).cheapest).toBe("abd");
+  });
+});
 
 describe("who dominates whom", () => {
   test("is not decided by a latency that seems a little worse", () => {
