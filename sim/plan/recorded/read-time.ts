@@ -57,7 +57,12 @@ export function timeReader(
     return best.fittingCount === 0 ? (text) => numberOf(text, given.decimal ?? ".") : best.read;
   }
   const other = fitting.find(({ option, times }) => option === first.option && !areAlike(first.times, times));
-  if (other === undefined) return first.read;
+  if (other === undefined) {
+    // Formats that agree may still differ in how many rows they can read.
+    return fitting
+      .filter(({ option }) => option === first.option)
+      .reduce((best, next) => (next.fittingCount > best.fittingCount ? next : best)).read;
+  }
   const at = first.times.findIndex((time, index) => !Object.is(time, other.times[index]));
   const { line, text } = texts[at] ?? { line: 1, text: "" };
   const [doubt, ways] =

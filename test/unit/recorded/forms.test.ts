@@ -69,6 +69,14 @@ describe("a recorded trace is read the same", () => {
     expect(read(text, BY_NUMBER)).toEqual(ROWS);
   });
 
+  test.each([
+    ["the month", (row: number) => `03/${row < 38 ? 12 : 13}/2024 10:${10 + row}`],
+    ["the decimal comma", (row: number) => (row < 38 ? `${row}` : `${row},5`)],
+  ])("when only a few rows show %s", (_, timeOf) => {
+    const rows = Array.from({ length: 40 }, (_row, row) => `${timeOf(row)};get;k${row}`);
+    expect(read(["time;op;key", ...rows].join("\n"), BY_NAME).slice(39)).toEqual(["1.000 get k39"]);
+  });
+
   test("when the month shows only further on", () => {
     const times = ["03/12/2024 23:59:58", "03/12/2024 23:59:59", "", "", "03/13/2024 00:00:02"];
     const text = CLEAN.replaceAll(/100(\d)\.5/g, (_time, digit: string) => times[Number(digit)] ?? "");
