@@ -3,6 +3,7 @@ import type { ScenarioTrace } from "../scenario/scenario-trace.ts";
 import { didYouMean, oneOf } from "../../text/suggest.ts";
 import { createCsvReader, type CsvRecord } from "./csv.ts";
 import { RecordingError } from "./recording.ts";
+import { dateOf, numberOf } from "./time-text.ts";
 
 /** How a CSV file is written. No part of the file states this reliably. */
 export interface CsvDialect {
@@ -173,12 +174,23 @@ function hasCommasInNumbersOnly({ fields }: CsvRecord): boolean {
   );
 }
 
-/** Whether the row has only text, and rows below it have numbers. */
+/** Whether the row has only text, and rows below it have numbers or dates. */
 function isHeader({ fields }: CsvRecord, others: readonly CsvRecord[]): boolean {
   const isNumber = (text = ""): boolean => text.trim() !== "" && Number.isFinite(Number(text));
   if (others.length === 0 || fields.some(isNumber)) return false;
   return fields.some((name, place) => {
-    const numberCount = others.filter((row) => isNumber(row.fields[place])).length;
-    return name.trim() !== "" && numberCount >= others.length * REGULAR_SHARE_MIN;
+    const valueCount = others.filter((row) => isNumberOrDate(row.fields[place])).length;
+    return name.trim() !== "" && !isNumberOrDate(name) && valueCount >= others.length * REGULAR_SHARE_MIN;
   });
+}
+
+/** True in any of the formats that times may have. */
+function isNumberOrDate(text = ""): boolean {
+  const values = [
+    numberOf(text, "."),
+    numberOf(text, ","),
+    dateOf(text, "day-first"),
+    dateOf(text, "month-first"),
+  ];
+  return values.some((value) => !Number.isNaN(value));
 }

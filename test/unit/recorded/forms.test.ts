@@ -77,6 +77,15 @@ describe("a recorded trace is read the same", () => {
     expect(read(["time;op;key", ...rows].join("\n"), BY_NAME).slice(39)).toEqual(["1.000 get k39"]);
   });
 
+  test.each([
+    ["dates", CLEAN.replaceAll(/100(\d)\.5/g, "2024-03-01 10:15:0$1")],
+    ["decimal commas", SEMICOLONS],
+  ])("by the numbers of columns whose names stand above %s", (_, text) => {
+    const keys = ["- - user:5", "- - user:8", "- - user:5"];
+    expect(read(text, { columns: { key: 3 } })).toEqual(keys);
+    expect(read(text.slice(text.indexOf("\n") + 1), { columns: { key: 3 } })).toEqual(keys);
+  });
+
   test("when the month shows only further on", () => {
     const times = ["03/12/2024 23:59:58", "03/12/2024 23:59:59", "", "", "03/13/2024 00:00:02"];
     const text = CLEAN.replaceAll(/100(\d)\.5/g, (_time, digit: string) => times[Number(digit)] ?? "");
