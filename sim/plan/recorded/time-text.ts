@@ -33,7 +33,8 @@ export function dateOf(text: string, order: DateOrder): number {
   const plain = text
     .trim()
     .replace(/^\[(.*)\]$/, "$1")
-    .replace(COMPACT, "$1-$2-$3T$4:$5:$6");
+    .replace(COMPACT, "$1-$2-$3T$4:$5:$6")
+    .replace(TWELVE_HOURS, "1970-01-01 $&");
   if (DURATION.test(plain)) {
     return plain
       .replace(",", ".")
@@ -45,16 +46,18 @@ export function dateOf(text: string, order: DateOrder): number {
   const days = dayOf(day.replace(WEEKDAY, ""), order);
   const hour = half === undefined ? Number(hours) : (Number(hours) % 12) + (/p/i.test(half) ? 12 : 0);
   if (hour > 24 || Number(minutes) > 59 || Number(seconds) > 60) return Number.NaN;
-  const [, sign, zoneHours = "0", zoneMinutes = "0"] = /^([+-])(\d\d):?(\d\d)$/.exec(zone) ?? [];
+  const [, sign, zoneHours = "0", zoneMinutes = "0"] = /^([+-])(\d\d):?(\d\d)?$/.exec(zone) ?? [];
   const offset = (Number(zoneHours) * 60 + Number(zoneMinutes)) * (sign === "-" ? -60 : 60);
   return days * 86_400 + hour * 3600 + Number(minutes) * 60 + Number(`${seconds}.${fraction}`) - offset;
 }
 
 /** `20240131101503` and `20240131T101503Z` */
 const COMPACT = /^((?:19|20)\d\d)(\d\d)(\d\d)[T ]?(\d\d)(\d\d)(\d\d)(?=$|[.,Z+-])/;
+/** `1:15:03 PM` without a date */
+const TWELVE_HOURS = /^\d\d?:\d\d(?::\d\d(?:[.,]\d+)?)? ?[AP]\.?M\.?$/i;
 const DURATION = /^(?:\d+:)?\d+:\d\d(?:[.,]\d+)?$/;
 const DAY_AND_TIME =
-  /^(.*?)(?:[T:]|,? +)(\d{1,2}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)? ?([AP]\.?M\.?)? ?(Z|UTC|GMT|[+-]\d\d:?\d\d)?$/i;
+  /^(.*?)(?:[T:]|,? +)(\d{1,2}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)? ?([AP]\.?M\.?)? ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?$/i;
 const WEEKDAY = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,? +/i;
 const MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 
