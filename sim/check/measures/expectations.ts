@@ -81,6 +81,8 @@ const CRASHES: ReadonlySet<string> = new Set([
   "power-loss",
   "torn-write",
   "bit-rot",
+  "half-open",
+  "stale-dns",
 ]);
 
 const NEEDS: Readonly<Record<Need, { why: string; isMet: (scenario: Measured) => boolean }>> = {

@@ -181,6 +181,14 @@ expect:
     for (const [index, pattern] of expected.entries()) expect(problems[index]).toMatch(pattern);
   });
 
+  test.each(["half-open", "stale-dns"])(
+    "an outage may be bounded under %s, which crashes a machine",
+    (kind) => {
+      const text = `cluster: { transport: connections }\nfaults: [{ kind: ${kind} }]\nexpect: [read-outage < 1s]\n`;
+      expect(problemsIn(text)).toEqual([]);
+    },
+  );
+
   test("bounds are for all policies, for one, or for one with its parameters", () => {
     const loaded = load(`faults: [{ kind: crash }]
 policies: [abd, "quorum(read=1)", quorum]
