@@ -89,6 +89,16 @@ describe("a ShiViz log", () => {
     }
   });
 
+  test.each(["constructor", "world"])("has a clock of its own for a machine named %s", (name) => {
+    const events = replayed.events.map((event) =>
+      event.machine === "n1" ? { ...event, machine: name } : event,
+    );
+    const lines = exportLines("shiviz", { ...replayed, events }, { code: "1.2.3", node: "v20.19.0" });
+    const hostsAndClocks = (log: string) => log.match(/^\S+ \{.*\}$/gm);
+    const usual = exported("shiviz").replaceAll("world", name === "world" ? "_world" : "world");
+    expect(hostsAndClocks([...lines].join(""))).toEqual(hostsAndClocks(usual.replaceAll("n1", name)));
+  });
+
   test("orders two events exactly if a chain of causes or of one host's events leads from one to the other", () => {
     const events = replayed.events.slice(0, 150);
     const clocks = vectorClocks(events);
