@@ -88,6 +88,14 @@ function isNewTime({ direction, corrected }: JumpSpec, { machines }: Setting): b
   return machines.length === 1 && direction === "backward" && !corrected;
 }
 
+/** How far that clock is set back if there is no budget to take a default from. */
+const NEW_TIME_BY: Range = { min: 1000, max: 3_600_000 };
+
+function jumpSizeOf(spec: JumpSpec, setting: Setting): Range {
+  if (!isNewTime(spec, setting)) return sizeOf(spec, setting);
+  return spec.by ?? (setting.clockSkewMs === 0 ? NEW_TIME_BY : sizeOf(spec, setting));
+}
+
 const jumpSchema = z.strictObject({
   kind: z.literal("clock-jump"),
   ...faultWindow,
@@ -117,7 +125,7 @@ export const clockJump = {
   checkSpec: (spec, setting) => (isNewTime(spec, setting) ? [] : checkStep("clock-jump", spec, setting)),
   draw(spec, occasion) {
     const { draw, targets, startMs, endMs } = occasion;
-    const { min, max } = (isNewTime(spec, occasion) && spec.by) || sizeOf(spec, occasion);
+    const { min, max } = jumpSizeOf(spec, occasion);
     return {
       kind: "clock-jump",
       startMs,

@@ -131,6 +131,16 @@ describe("clocks", () => {
     expect(two.map(clocksBeyondSkew)).not.toContain(null);
   });
 
+  test("are set back by a second to an hour if the only one has neither an amount nor a budget", () => {
+    const faults = [{ kind: "clock-jump", count: 1, direction: "backward", corrected: false }];
+    const jumps = faultsOf(plans({ cluster: { machines: 1 }, faults }), "clock-jump");
+    expect(jumps).toHaveLength(SEEDS);
+    for (const { jumpMs } of jumps) {
+      expect(jumpMs).toBeLessThanOrEqual(-1000);
+      expect(jumpMs).toBeGreaterThanOrEqual(-3_600_000);
+    }
+  });
+
   test("are off from the start of the run to the end of the faults, unless a scenario says otherwise", () => {
     const all = plans({ faults: [{ kind: "clock-offset", count: 1 }], budget: { clockSkew: "1s" } });
     for (const { startMs, endMs, offsetMs } of faultsOf(all, "clock-offset")) {
