@@ -68,6 +68,7 @@ import { checkSilentOwners } from "../../../sim/cache/errands/edges/silent-owner
 import { checkRivalLoads } from "../../../sim/cache/errands/edges/rival-loads.ts";
 import { checkLeftReaders } from "../../../sim/cache/errands/edges/left-readers.ts";
 import { checkFarClocks } from "../../../sim/cache/errands/edges/far-clocks.ts";
+import { checkManyKeys } from "../../../sim/cache/errands/edges/many-keys.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -246,6 +247,7 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkRivalLoads, () => ({ get: async <T>() => "from a" as T }), "and then it was from a"],
   [checkLeftReaders, () => ({ get: async () => undefined }), "a change of members lost a value"],
   [checkFarClocks, () => ({ remainingMs: async () => 1 }), "a new value had 1 ms left"],
+  [checkManyKeys, () => ({ countKeys: async () => 63 }), "the node counted 63"],
 ];
 
 test("checkIdleNodes notices a cache that waits in the foreground", async () => {

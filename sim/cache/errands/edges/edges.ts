@@ -25,6 +25,7 @@ import { checkLeftReaders } from "./left-readers.ts";
 import { checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
 import { checkLineCosts, checkLoadLines } from "./load-lines.ts";
 import { checkRefusedRecords, checkSlowRounds } from "./made-room.ts";
+import { checkManyKeys } from "./many-keys.ts";
 import { checkMissedWrites } from "./missed-writes.ts";
 import { checkMovingKeys } from "./moving-keys.ts";
 import { checkLoneMember, checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
@@ -141,6 +142,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkRivalLoads,
   checkLeftReaders,
   checkFarClocks,
+  checkManyKeys,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */
