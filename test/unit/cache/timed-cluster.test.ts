@@ -69,6 +69,7 @@ import { checkRivalLoads } from "../../../sim/cache/errands/edges/rival-loads.ts
 import { checkLeftReaders } from "../../../sim/cache/errands/edges/left-readers.ts";
 import { checkFarClocks } from "../../../sim/cache/errands/edges/far-clocks.ts";
 import { checkManyKeys } from "../../../sim/cache/errands/edges/many-keys.ts";
+import { checkMixedEnds } from "../../../sim/cache/errands/edges/mixed-ends.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -248,6 +249,7 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkLeftReaders, () => ({ get: async () => undefined }), "a change of members lost a value"],
   [checkFarClocks, () => ({ remainingMs: async () => 1 }), "a new value had 1 ms left"],
   [checkManyKeys, () => ({ countKeys: async () => 63 }), "the node counted 63"],
+  [checkMixedEnds, () => ({ get: async <T>() => 1 as T }), "lived longer"],
 ];
 
 test("checkIdleNodes notices a cache that waits in the foreground", async () => {

@@ -27,6 +27,7 @@ import { checkLineCosts, checkLoadLines } from "./load-lines.ts";
 import { checkRefusedRecords, checkSlowRounds } from "./made-room.ts";
 import { checkManyKeys } from "./many-keys.ts";
 import { checkMissedWrites } from "./missed-writes.ts";
+import { checkMixedEnds } from "./mixed-ends.ts";
 import { checkMovingKeys } from "./moving-keys.ts";
 import { checkLoneMember, checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
 import {
@@ -143,6 +144,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkLeftReaders,
   checkFarClocks,
   checkManyKeys,
+  checkMixedEnds,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */
