@@ -24,6 +24,7 @@ export class Life<TMsg, TState, TCtx> {
   declare private readonly children: LinkedList<Child>;
   declare private readonly questions: PendingAsks;
   declare private isOver: boolean;
+  declare private hasScheduled: boolean;
 
   constructor(process: Process<TMsg, TState, TCtx>) {
     this.process = process;
@@ -32,6 +33,7 @@ export class Life<TMsg, TState, TCtx> {
     this.children = new LinkedList();
     this.questions = new PendingAsks();
     this.isOver = false;
+    this.hasScheduled = false;
     this.tools = createTools(this, process.surroundings, process.behavior.ctx);
   }
 
@@ -46,6 +48,9 @@ export class Life<TMsg, TState, TCtx> {
   schedule(after: number, msg: TMsg): () => void {
     requireDuration("after", after);
     if (this.isOver) return ignore;
+    // `init` begins the ticks anew. A tick of the former life that still waits would double them.
+    if (!this.hasScheduled && this.state === undefined) this.process.dropScheduled();
+    this.hasScheduled = true;
     if (after === 0) {
       this.process.deliver(msg);
       return ignore;

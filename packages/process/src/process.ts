@@ -131,6 +131,11 @@ export class Process<TMsg, TState, TCtx> implements Child {
     this.begin();
   }
 
+  /** Takes out of the mailbox what it has scheduled for itself. */
+  dropScheduled(): void {
+    this.mailbox.dropScheduled();
+  }
+
   /** A message that it has scheduled for itself. */
   deliver(msg: TMsg): void {
     if (this.isDown || this.stopping !== undefined) return;
@@ -344,8 +349,6 @@ export class Process<TMsg, TState, TCtx> implements Child {
     this.life = undefined;
     if (ended === undefined) return done();
     this.isBusy = true;
-    // The next life schedules its own: a tick that stayed would double them.
-    this.mailbox.dropScheduled();
     ended.end(
       (state) => this.behavior.onStop(state, reason),
       (error) => this.reportFailure(error),
