@@ -77,7 +77,11 @@ describe("a disk that cannot be written to", () => {
     expect(full.stdout).toMatch(/^FAILED: /m);
     const refused = linesOf(full.stderr);
     expect(refused.length).toBeGreaterThan(1);
-    for (const line of refused) expect(line).toMatch(/^cannot write disk\/.*: the disk is full$/);
+    // The corpus and the reports come first, and leave no room for the plans.
+    const advice = "the commands above work without them; --reports DIR writes them elsewhere";
+    const others = refused.filter((line) => line !== `cannot write disk/plans: the disk is full; ${advice}`);
+    expect(others).toHaveLength(refused.length - 1);
+    for (const line of others) expect(line).toMatch(/^cannot write disk\/.*: the disk is full$/);
     const files = readdirSync(join(cwd, "kept"), { recursive: true, encoding: "utf8" });
     expect(files.filter((file) => file.includes(".tmp"))).toEqual([]);
     const plans = files.filter((file) => file.endsWith(".json"));
