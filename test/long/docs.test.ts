@@ -51,9 +51,10 @@ const SHORTER: readonly (readonly [RegExp, string])[] = [
 vi.setConfig({ testTimeout: 600_000 });
 
 const folders: string[] = [];
+// The folders hold installed packages, and a busy disk takes minutes to remove them.
 afterAll(() => {
   for (const folder of folders) rmSync(folder, { recursive: true, force: true });
-});
+}, 900_000);
 
 /** As after `npm init -y` and `npm install cache-sim`, with the packages that the examples use. */
 function newProject(): string {
