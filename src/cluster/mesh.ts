@@ -12,6 +12,7 @@ import type { Identity } from "./identity.ts";
 import { KnownPeer, type Peer } from "./known-peer.ts";
 import { Link, TICK_MS } from "./link.ts";
 import { createMeetings } from "./meetings.ts";
+import type { Life } from "./notice.ts";
 import type { Problem } from "./problems.ts";
 import { readNotice, type Said, sayNotice } from "./said.ts";
 import type { Connection, Endpoint, Sockets } from "./sockets.ts";
@@ -57,6 +58,8 @@ export interface Mesh {
   calls(): readonly Called[];
   /** A node may be reached there. */
   learn(endpoint: Endpoint): void;
+  /** Another node is sure that this life is over. */
+  readonly noteEnded: (life: Life) => void;
   /** The node has no part in the cluster any more. */
   forget(node: string): void;
   stop(): void;
@@ -181,6 +184,9 @@ export function createMesh(options: MeshOptions, listener: MeshListener): Mesh {
         .sort((a, b) => (a.name < b.name ? -1 : 1)),
     calls: () => calls.report(),
     learn: (endpoint) => calls.learn(endpoint),
+    noteEnded({ name, life }) {
+      if (peers.get(name)?.life === life) noteGone(name);
+    },
     forget(node) {
       if (isLinked(node)) return;
       peers.delete(node);

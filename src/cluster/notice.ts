@@ -48,6 +48,8 @@ export interface Notice {
   readonly addresses: readonly string[];
   /** Members whose last life is over, and who are not back. */
   readonly gone: readonly string[];
+  /** Lives of others than members that have ended lately. Earlier releases do not tell. */
+  readonly ended?: readonly Life[];
   /** Whoever leaves, and everything that it held is here too. */
   readonly taken: readonly Life[];
 }
@@ -56,11 +58,11 @@ const STAGES: ReadonlySet<unknown> = new Set(["seeking", "running", "leaving"]);
 
 /** Null for what is none, as another release might send. */
 export function noticeOf(said: Said): Notice | null {
-  const { order, stage, terms, addresses, gone, taken } = said;
+  const { order, stage, terms, addresses, gone, ended = [], taken } = said;
   const isNotice =
     typeof order === "number" &&
     STAGES.has(stage) &&
     typeof terms === "object" &&
-    [addresses, gone, taken].every(Array.isArray);
+    [addresses, gone, ended, taken].every(Array.isArray);
   return isNotice ? (said as unknown as Notice) : null;
 }

@@ -19,6 +19,8 @@ import { otherOptions, strangersAmong } from "./welcome.ts";
 
 /** How often somebody who waits looks whether it is time. */
 export const LOOK_MS = ms(10);
+/** A notice tells of so many ended lives of nodes that are no members, the latest first. */
+const ENDED_MAX = 16;
 
 export interface UpkeepOptions extends MemberChangesOptions {
   readonly zone: string | null;
@@ -117,6 +119,8 @@ export function createUpkeep(options: UpkeepOptions): Upkeep {
   /** The node knows who is there, and of whom it is certain that they are not. */
   function tellNode({ members, previous }: Configuration): void {
     const parts = nodesOf({ epoch: 0, members, previous }).filter((name) => name !== self.name);
+    // This node may never have reached them at their address, and then cannot find it out.
+    for (const { notice } of neighbours.linked().values()) notice?.ended?.forEach(mesh.noteEnded);
     for (const peer of mesh.peers()) {
       const { name, isLinked } = peer;
       if (!isLinked && !parts.includes(name) && isForgettable(peer)) neighbours.forget(name);
@@ -149,6 +153,7 @@ export function createUpkeep(options: UpkeepOptions): Upkeep {
       else if (strangers.size === 0) changes.begin({ add: [{ id: self.name, zone }] });
     }
     const isPart = new Set(nodesOf(configuration));
+    const gone = mesh.peers().filter(({ isGone }) => isGone);
     neighbours.say({
       stage,
       zone,
@@ -158,7 +163,12 @@ export function createUpkeep(options: UpkeepOptions): Upkeep {
       founders,
       hasCaughtUp: hasCaughtUp(),
       terms,
-      gone: mesh.peers().flatMap(({ name, isGone }) => (isGone && isPart.has(name) ? [name] : [])),
+      gone: gone.flatMap(({ name }) => (isPart.has(name) ? [name] : [])),
+      ended: gone
+        .filter(({ name }) => !isPart.has(name))
+        .sort((a, b) => b.seenMs - a.seenMs)
+        .slice(0, ENDED_MAX)
+        .map(({ name, life }) => ({ name, life })),
       taken: handingOver.taken(),
     });
   }
