@@ -164,7 +164,7 @@ export function leftoversOf(
   cache: Cache,
   holdings: Holdings,
   timers: MachineTimers,
-  { forgetsSoon, replication }: Keeping,
+  { forgetsSoon, replication, fillsDisks }: Keeping,
 ): Gauge[] {
   const stats = cache.getStats();
   const { nodeCount } = stats;
@@ -174,6 +174,9 @@ export function leftoversOf(
     { name: "timers", level: timers.count(), max: maxOf(TIMERS) },
     { name: "nodes last heard of at no time of day", level: heardAtNoTime(cache), max: 0 },
     { name: "restarts after which it has not caught up", level: isBehind(cache) ? 1 : 0, max: 0 },
+    ...(fillsDisks
+      ? []
+      : [{ name: "writes that a full disk refused", level: stats.disk?.refused ?? 0, max: 0 }]),
     ...(forgetsSoon ? [{ name: "deleted records", level: deletedIn(cache), max: 0 }] : []),
     ...(replication === null
       ? []

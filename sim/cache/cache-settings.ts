@@ -223,10 +223,12 @@ export interface Keeping {
   readonly forgetsSoon: boolean;
   /** Null where keys have no fixed owners. */
   readonly replication: number | null;
+  /** Whether a disk may be full at some time. */
+  readonly fillsDisks: boolean;
 }
 
 export function keepingOf(
-  { cluster: { replication }, timing, thresholds }: Plan,
+  { cluster: { replication }, faults, timing, thresholds }: Plan,
   { endsWithOperations = false, hasFixedOwners }: Pick<Policy, "endsWithOperations" | "hasFixedOwners">,
 ): Keeping {
   const { shortPercent = 0 } = thresholds ?? {};
@@ -234,6 +236,7 @@ export function keepingOf(
   return {
     forgetsSoon: endsWithOperations && expiryMs <= SOON_MS && shortPercent > 100 * replication,
     replication: hasFixedOwners ? replication : null,
+    fillsDisks: faults.some(({ kind }) => kind === "full-disk"),
   };
 }
 

@@ -59,13 +59,16 @@ export interface WriteAheadOptions {
   readonly onRefused: () => void;
 }
 
+/** The disk may have room for a record for which the store has none. */
+type KeepEnd = WriteEnd | "store-full";
+
 /** Records on their way to the disk together. */
 interface Batch {
-  readonly waiting: ((end: WriteEnd) => void)[];
+  readonly waiting: ((end: KeepEnd) => void)[];
 }
 
 /** From the best to the worst. */
-const ENDS: readonly WriteEnd[] = ["kept", "full", "failed"];
+const ENDS: readonly KeepEnd[] = ["kept", "store-full", "full", "failed"];
 
 export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
   const { log, store, incarnation, incarnations, catchUp, membership, hooks, failStop } = options;
@@ -75,7 +78,7 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
   hooks.holds?.("records on their way to the disk", () => ahead.size);
 
   /** Writes what is newer than all that is on its way, and waits for that and for what makes up for the rest. */
-  function keep(records: readonly CacheRecord[], done: (end: WriteEnd) => void): void {
+  function keep(records: readonly CacheRecord[], done: (end: KeepEnd) => void): void {
     const own: Batch = { waiting: [] };
     const fresh: CacheRecord[] = [];
     /** Those before it that hold the others; mostly there are none, and then nothing is made for them. */
@@ -102,7 +105,14 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
       // After that, so that it is never in neither place.
       for (const { key } of fresh) if (ahead.get(key)?.batch === own) ahead.delete(key);
       if (end === "kept" && !isRefused && !isHeld(owned)) return;
-      for (const told of own.waiting) told(isRefused ? "full" : end);
+      for (const told of own.waiting) told(isRefused ? "store-full" : end);
+    });
+  }
+
+  function keepOne(record: CacheRecord, done: (end: WriteEnd) => void): void {
+    keep([record], (end) => {
+      if (end === "full") onRefused();
+      done(end === "store-full" ? "full" : end);
     });
   }
 
@@ -117,19 +127,18 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
   }
 
   /** Calls back when all of the batches have ended, as the worst of them did. */
-  function whenAll(batches: ReadonlySet<Batch>, done: (end: WriteEnd) => void): void {
+  function whenAll(batches: ReadonlySet<Batch>, done: (end: KeepEnd) => void): void {
     let worst = 0;
     let open = batches.size;
     for (const { waiting } of batches) {
       waiting.push((end) => {
         worst = Math.max(worst, ENDS.indexOf(end));
-        if (--open === 0) done(ENDS[worst] as WriteEnd);
+        if (--open === 0) done(ENDS[worst] as KeepEnd);
       });
     }
   }
 
   function refusal({ request, incarnation: requester, record }: StoreRequest): ReplyMessage | null {
-    onRefused();
     if (!catchUp.mayVote(record.key)) return null;
     return {
       type: "store-reply",
@@ -150,7 +159,7 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
       switch (request.type) {
         case "store":
           if (!store.wants(request.record) || !admits(request.record)) return answer(from, request);
-          keep([request.record], (end) => {
+          keepOne(request.record, (end) => {
             if (membership.epoch !== epoch) return;
             send(end === "kept" ? answer(from, request) : end === "full" ? refusal(request) : null);
           });
@@ -190,12 +199,7 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
           return answer(from, request);
       }
     },
-    keep(record, done) {
-      keep([record], (end) => {
-        if (end === "full") onRefused();
-        done(end);
-      });
-    },
+    keep: keepOne,
     *underWay() {
       for (const { record } of ahead.values()) yield record;
     },

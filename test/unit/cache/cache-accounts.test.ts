@@ -68,7 +68,7 @@ test("a node that has restarted catches up", () => {
   const leftBehind = (isDone: boolean): boolean => {
     const state = { catchUp: { isDone }, nodes: new Map(), records: new Map() };
     const cache = { getStats: () => ({ nodeCount: 3 }), getStateSnapshot: () => state } as unknown as Cache;
-    const keeping = { forgetsSoon: false, replication: null };
+    const keeping = { forgetsSoon: false, replication: null, fillsDisks: false };
     const gauges = leftoversOf(cache, createHoldings(), { count: () => 0 } as MachineTimers, keeping);
     return gauges.some(({ level, max }) => level > max);
   };

@@ -319,6 +319,17 @@ describe("a disk that is full", () => {
     }
   });
 
+  test("is not blamed when the store has no room", async () => {
+    cluster = createDurableCluster(3, { eviction: "refuse", limits: { recordsMax: 1 } });
+    await cluster.openAll();
+    await cluster.pass(1000);
+    // A store has a small reserve.
+    const writes = ["a", "b", "c"].map((key) => cluster.node("n1").set(key, 1));
+    const ends = await cluster.await(Promise.allSettled(writes));
+    expect(ends.map(({ status }) => status)).toEqual(["fulfilled", "fulfilled", "rejected"]);
+    for (const name of cluster.names) expect(cluster.node(name).getStats().disk?.refused ?? 0).toBe(0);
+  });
+
   test("keeps a node from starting, which may then be tried again", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
