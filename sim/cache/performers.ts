@@ -6,6 +6,7 @@ import type { Plan } from "../contract/plan.ts";
 import type { SystemNode } from "../contract/system.ts";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
 import { perform } from "./cache-operations.ts";
+import { nearCopiesOf } from "./cache-settings.ts";
 import { answerImports } from "./errands/backups.ts";
 import { answerPeers } from "./errands/peer-programs.ts";
 import { runErrand } from "./errands/run-errand.ts";
@@ -65,7 +66,8 @@ export function createPerformers(
       return runErrand(cache, clock, asked, {
         isRegular: asked.f === "near" ? isNearSure : isSure,
         isCalm: isCalmAt(plan, machine.trueUs() / 1000),
-        isUndisturbed,
+        isUndisturbed: isUndisturbed && asked.deadlineMs >= plan.deadlineMs,
+        nearCopiesMax: nearCopiesOf(plan).recordsMax,
         setBackMs,
         policy: policy.name,
         files,

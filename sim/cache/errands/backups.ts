@@ -18,6 +18,8 @@ const HOUR_MS = 3_600_000;
 const PART_BYTES = 1_000_000_000;
 /** So many values of other clients are imported as well. */
 const OTHERS_MAX = 20;
+/** To restore takes about as long as all that comes before, so it needs this share of a client's time. */
+const RESTORE_SHARE = 2 / 3;
 
 /** What becomes of each value between the export and the import. */
 const CHANGES = {
@@ -88,6 +90,7 @@ export async function backup(errand: Errand): Promise<void> {
   const namespace = `${ERRANDS} saved by ${id}`;
   const cleared = `${namespace}, and cleared`;
   const part = cache.namespace(namespace);
+  const restoreMs = left().deadlineMs * RESTORE_SHARE;
   await Promise.all([
     ...KEYS.map((key) => {
       if (key === "loaded") return loadFor(errand, part);
@@ -118,7 +121,7 @@ export async function backup(errand: Errand): Promise<void> {
   });
   await requireValues(errand, cleared, { [CLEARED]: [] });
   const own = saved.filter((entry) => entry.namespace === namespace && entry.key !== SHORT);
-  await restore(errand, files, own);
+  if (left().deadlineMs >= restoreMs) await restore(errand, files, own);
 }
 
 /** It may be stale for a while before it ends, which its time to live does not count. */

@@ -35,8 +35,10 @@ export interface Errand {
   readonly isRegular: boolean;
   /** Whether nothing goes wrong meanwhile, or has lately. */
   readonly isCalm: boolean;
-  /** Whether nothing goes wrong in the whole run, so that nobody has to wait for long. */
+  /** Whether nothing goes wrong in the whole run, so that nobody has to wait for long, and the client has its usual time. */
   readonly isUndisturbed: boolean;
+  /** For how many near copies a node has room, if that is little. */
+  readonly nearCopiesMax?: number | undefined;
   /** By how much clocks are set back for good in the whole run. */
   readonly setBackMs: number;
   /** The rest of the operation's time. */

@@ -11,12 +11,14 @@ const LOOK_MS = 10;
 const KEPT_MS = 1.5 * NEAR_STALE_MS;
 
 /** Nobody changes the value, and nothing goes wrong. The key is in no namespace, since those are asked whether they were cleared. */
-export async function staysNear({ cache, clock, id, isUndisturbed, left }: Errand): Promise<void> {
+export async function staysNear(errand: Errand): Promise<void> {
+  const { cache, clock, id, isUndisturbed, nearCopiesMax = Number.POSITIVE_INFINITY, left } = errand;
   if (!isUndisturbed || cache.getStats().near === undefined) return;
   if (left().deadlineMs < ROUNDS * (MADE_MS + KEPT_MS)) return;
   const key = `near ${id}`;
   // If it ended while the copies of all nodes are compared, some would have it and others not.
   await cache.set(key, id, FOREVER_MS, left());
+  let wasCrowded = false;
   for (let round = 0; round < ROUNDS; round++) {
     await cache.get(key, left());
     await clock.sleep(ms(MADE_MS));
@@ -25,6 +27,7 @@ export async function staysNear({ cache, clock, id, isUndisturbed, left }: Erran
       if (clock.now().monoMs - sinceMs > KEPT_MS) return;
       await clock.sleep(ms(LOOK_MS));
     }
+    wasCrowded ||= (cache.getStats().near?.copies ?? 0) >= nearCopiesMax;
   }
-  must(false, `a node read a value ${ROUNDS} times, and never kept a copy of it`);
+  must(wasCrowded, `a node read a value ${ROUNDS} times, and never kept a copy of it`);
 }

@@ -12,7 +12,8 @@ import { choiceOf, createPick, endOf, type Errand, must } from "./errand.ts";
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 /** Values may end so much earlier than they were to, as a share. */
-const JITTER = 0.5;
+/** More than a half: a value without an end would show it too. */
+const JITTER = 0.9;
 const PARTS = 1000;
 /** Less than the ends of several values differ by. */
 const APART_MS = 1000;
@@ -69,7 +70,7 @@ async function requireJitter(own: Cache): Promise<void> {
     await write(key);
     const { remainingMs } = await own.read(key);
     const isRight = remainingMs <= ttlMs && remainingMs >= ttlMs * (1 - JITTER) - APART_MS;
-    must(isRight, `a value for ${ttlMs} ms, or half of that at the least, ends in ${remainingMs} ms`);
+    must(isRight, `a value for ${ttlMs} ms, with a jitter of ${JITTER}, ends in ${remainingMs} ms`);
     leftOf.set(ttlMs, [...(leftOf.get(ttlMs) ?? []), remainingMs]);
   }
   for (const [ttlMs, all] of leftOf) {

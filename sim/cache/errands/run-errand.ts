@@ -93,7 +93,7 @@ const WITHOUT_PROMISES: ReadonlySet<string> = new Set<ErrandName>(["ask", "load"
 /** What errands know of the run. */
 export type ErrandSurroundings = Pick<
   Errand,
-  "files" | "policy" | "isCalm" | "isRegular" | "isUndisturbed" | "setBackMs"
+  "files" | "policy" | "isCalm" | "isRegular" | "isUndisturbed" | "nearCopiesMax" | "setBackMs"
 >;
 
 /** @throws Error if an answer was wrong */

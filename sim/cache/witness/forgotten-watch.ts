@@ -9,6 +9,10 @@ export function forgottenWatch({ nodes }: ClusterView, key: string): string | nu
     const { id, backing, clock, isUp } = node;
     const copy = isUp && backing !== null ? ask(node, ({ nearCopyOf }) => nearCopyOf?.(key)) : null;
     if (backing === null || copy === null || copy.untilMs <= clock.now().monoMs) continue;
+    const owners = ask(node, ({ members }) => members?.().ownersOf(key));
+    // The only owner asks nobody when it makes a copy, so what others have agreed to was for an earlier one.
+    if (owners?.length === 1 && owners[0] === id && ask(node, ({ heldOf }) => heldOf?.(key)) !== null)
+      continue;
     const epoch = ask(node, ({ standing }) => standing?.().epoch);
     for (const [name, told] of backing.reliedOn(key)) {
       const owner = nodes.get(name);
