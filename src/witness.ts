@@ -113,4 +113,6 @@ export interface Vote {
   readonly record: CacheRecord | null;
   /** If it holds no record: it has forgotten no version with a higher counter. */
   readonly forgotten: number;
+  /** The same for all its lives, as a writer hears it. */
+  readonly forgottenEver?: number;
 }

@@ -52,6 +52,11 @@ export interface Store {
   /** The highest counter of a version that was dropped, here or at whom this node caught up with; 0 for none. */
   forgotten(): number;
   /**
+   * At least as high as `forgotten` ever was, in an earlier life too. A journal does not tell at once what was dropped, and has
+   * those records instead.
+   */
+  forgottenEver(): number;
+  /**
    * The highest counter that this node may have promised or voted for without remembering it; 0 for none. Where owners have
    * dropped a record together, nothing of that kind is lost.
    */
@@ -94,6 +99,9 @@ export function createStore(
     stubsMax = 0,
   } = options;
   const { onChange } = options;
+  const recoveredUpTo = state
+    .deref()
+    .records.reduce((most, { version }) => Math.max(most, version.counter), 0);
   const bytes = createHeldBytes(bytesMax, state.deref().records.values());
   const evictor =
     eviction === "lru" ? createLruEvictor(recordsMax, bytes, state.deref().records, () => ttl.nowMs()) : null;
@@ -320,6 +328,7 @@ export function createStore(
       );
     },
     forgotten: () => state.deref().forgotten,
+    forgottenEver: () => Math.max(state.deref().forgotten, recoveredUpTo),
     promisedUpTo: () => state.deref().promisedUpTo,
     noteForgotten: (counter) => raise(counter, counter),
     notePromised: (counter) => raise(0, counter),

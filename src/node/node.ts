@@ -283,7 +283,8 @@ export function createNode(
       if (isRetired || !catchUp.mayVote(key)) return null;
       const { epoch } = membership;
       const record = state.deref().records.get(key) ?? null;
-      return { epoch, owners: membership.quorumsOf(key), record, forgotten: store.forgotten() };
+      const [forgotten, forgottenEver] = [store.forgotten(), store.forgottenEver()];
+      return { epoch, owners: membership.quorumsOf(key), record, forgotten, forgottenEver };
     },
     heldOf: (key) => state.deref().records.get(key),
     held: () => state.deref().records,

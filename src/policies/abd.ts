@@ -271,7 +271,8 @@ function createAbd(kit: PolicyKit): PolicyNode {
     const wantsRecord = wants === "record";
     const held = record?.version ?? null;
     // A load that found nothing follows what was forgotten then. The next write must come after it, whatever was stored meanwhile.
-    const forgotten = held !== null && wantsRecord ? null : forgottenVersion(store, self, incarnation);
+    const counter = wantsRecord ? store.forgotten() : store.forgottenEver();
+    const forgotten = held !== null && wantsRecord ? null : forgottenVersion(counter, self, incarnation);
     const version = compareMaybeVersions(forgotten, held) > 0 ? forgotten : held;
     // A writer learns from the record that there is no room for a larger one. A message has only one version, which is the record's.
     const isSent = record !== undefined && version !== null && (wantsRecord || isFull);

@@ -232,7 +232,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
       request,
       requester,
       known: incarnations.restarted,
-      version: record === null ? forgottenVersion(store, self, incarnation) : record.version,
+      version: record === null ? forgottenVersion(store.forgotten(), self, incarnation) : record.version,
       record,
       isFull: store.isFull(record ?? undefined),
     };
@@ -274,10 +274,10 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   function newerThan({ key, version }: CacheRecord): Version | null {
     const held = store.get(key)?.version ?? null;
     if (compareMaybeVersions(held, version) > 0) return held;
-    const forgotten = version.revision === undefined ? store.forgotten() : 0;
+    const forgotten = version.revision === undefined ? store.forgottenEver() : 0;
     // After the clocks were set back, what was forgotten before may be ahead of them for long.
     if (forgotten < version.counter || !stamps.observe(forgotten)) return null;
-    return forgottenVersion(store, self, incarnation);
+    return forgottenVersion(forgotten, self, incarnation);
   }
 
   function isInTime({ version }: CacheRecord): boolean {

@@ -51,9 +51,9 @@ export function tooFarAhead(
   const { node, counter } = version;
   // Nobody has written what such a load follows.
   if (node !== "") return null;
-  const owners = enoughOf(nodes, key, writers, ({ record, forgotten }) => {
+  const owners = enoughOf(nodes, key, writers, ({ record, forgotten, forgottenEver = forgotten }) => {
     const heldNothing = record === null || (record.version.node === "" && record.version.counter === counter);
-    return heldNothing && forgotten < counter - 1;
+    return heldNothing && forgottenEver < counter - 1;
   });
   if (owners === null) return null;
   const said = [...owners].map(([owner, { forgotten }]) => `${owner} had forgotten ${forgotten}`);
