@@ -1,5 +1,7 @@
 import { shown } from "../plan/load/load-problem.ts";
 import { type Registry, namesOf } from "../registry/registry.ts";
+import type { Outcome } from "../run/outcome.ts";
+import type { RunOptions } from "../run/run.ts";
 import { invariants, systems } from "../cache/index.ts";
 
 /** The default registry of programs: the cache and its invariants. */
@@ -18,4 +20,19 @@ export function registryGiven(given: Partial<Registry> | undefined): Registry {
   const isKnown = [systems, invariants].every((list) => list === undefined || Array.isArray(list));
   if (isKnown && (systems ?? invariants) !== undefined) return { ...registry, ...given };
   throw new RangeError(`harness: expected { systems, invariants }, each a list, got ${shown(given)}`);
+}
+
+const ranWith = new WeakMap<Outcome, Registry>();
+
+/** Remembers the system and the invariants of a run. They say which of its violations are failures. */
+export function noteSubject(outcome: Outcome, subject: Pick<RunOptions, "system" | "invariants">): void {
+  ranWith.set(outcome, {
+    systems: [subject.system, ...systems],
+    invariants: [...subject.invariants, ...invariants],
+  });
+}
+
+/** The registry that knows the system and the invariants of a run. */
+export function registryOf(outcome: Outcome): Registry {
+  return ranWith.get(outcome) ?? registry;
 }

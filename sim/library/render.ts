@@ -8,7 +8,7 @@ import { htmlPage as pageOf, type PageOptions } from "../report/html/index.ts";
 import { reasonOf } from "../campaign/findings.ts";
 import { packageVersion } from "../files/package-files.ts";
 import type { Replay } from "../trace/replay.ts";
-import { registry } from "./registry.ts";
+import { registryOf } from "./registry.ts";
 
 type Writer = PageOptions["writer"];
 
@@ -33,7 +33,7 @@ export function htmlPage(replay: Replay, options?: Partial<PageOptions>): string
   return pageOf(replay, {
     ...others,
     command: command ?? commandLine(["npx", "cache-sim", "replay", `${plan.scenario}.plan.json`]),
-    whyExpected: whyExpected ?? reasonOf(registry, plan, false),
+    whyExpected: whyExpected ?? reasonOf(registryOf(replay.outcome), plan, false),
     writer: writer ?? thisWriter(),
   });
 }

@@ -11,7 +11,7 @@ import {
 } from "../trace/determinism.ts";
 import { type Replay, replay as replayPlan } from "../trace/replay.ts";
 import { type RunSubject, readyPlan } from "../registry/ready-plan.ts";
-import { registry } from "./registry.ts";
+import { noteSubject, registry } from "./registry.ts";
 
 /** `RunOptions`, all of them optional. By default the plan names its system and invariants. */
 export interface RunChoice extends RunSubject, Omit<RunOptions, keyof RunSubject> {
@@ -49,7 +49,10 @@ export async function replay(
   plan: Plan | Loaded<Plan>,
   options?: Omit<RunChoice, "trace" | "states">,
 ): Promise<Replay> {
-  return replayPlan(...(await argumentsOf("replay", plan, options)));
+  const [ready, subject] = await argumentsOf("replay", plan, options);
+  const replayed = await replayPlan(ready, subject);
+  noteSubject(replayed.outcome, subject);
+  return replayed;
 }
 
 /** Runs a plan twice and compares the runs. Throws as `run` does. */

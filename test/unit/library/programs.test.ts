@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { gunzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import {
   cacheSystem,
@@ -27,6 +28,7 @@ import {
   type System,
 } from "../../../sim/index.ts";
 import { drawPlan as drawFrom } from "../../../sim/plan/draw/draw-plan.ts";
+import type { PagePayload } from "../../../sim/report/page/payload.ts";
 import { plainCache } from "../../support/plain-cache.ts";
 import { namesOf, planOf } from "../../../sim/registry/registry.ts";
 
@@ -112,6 +114,26 @@ test("a failure is made small, explained, shown and exported with nothing but it
   expect(checkHistory(recordedRun(replayed.outcome)).verdict).toBe("violation");
   const regression = readRegression(join(root, "scenarios/regressions/read-takes-one-answer.json"));
   expect(await replayRegression(anything(regression))).toMatchObject({ isAsExpected: true });
+});
+
+const neverHolds: Invariant = {
+  name: "never-holds",
+  summary: "",
+  check: () => [{ invariant: "never-holds", key: null, summary: "Broken.", operations: [], notes: [] }],
+};
+
+test("a page knows what the program's own system and invariants promise", async () => {
+  const reasons = async (...given: Parameters<typeof replay>) => {
+    const [, packed = ""] = /id="payload">([^<]*)</.exec(htmlPage(await replay(...given))) ?? [];
+    const { violations } = JSON.parse(gunzipSync(Buffer.from(packed, "base64")).toString()) as PagePayload;
+    return violations.map(({ expected }) => expected);
+  };
+  const plan = { ...drawPlan(small, { policy: "naive" }), operations: [] };
+  const policies = cacheSystem.policies.map((card) => ({ ...card, promises: [neverHolds.name] }));
+  const system = { ...cacheSystem, policies };
+  expect(await reasons(plan, { system, invariants: [neverHolds] })).toEqual([null]);
+  expect(await reasons(plan, { invariants: [{ ...neverHolds, isUnconditional: true }] })).toEqual([null]);
+  expect(await reasons(plan, { invariants: [neverHolds] })).toEqual(["the policy does not promise this"]);
 });
 
 test("plans are read from a file as they are", async () => {
