@@ -61,7 +61,10 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
   const known = invariantsOf(registry, present).map(({ name }) => name);
   if (typeof system !== "string") {
     requirePolicy(policy, present, drawn.cluster.replication);
-    for (const name of names ?? []) requireInvariant(name, known);
+    for (const invariant of invariants ?? []) {
+      const isOwn = typeof invariant !== "string" && typeof invariant.check === "function";
+      if (!isOwn) requireInvariant(typeof invariant === "string" ? invariant : invariant.name, known);
+    }
   }
   const chosen = {
     ...present,

@@ -136,6 +136,12 @@ test("a page knows what the program's own system and invariants promise", async 
   expect(await reasons(plan, { invariants: [neverHolds] })).toEqual(["the policy does not promise this"]);
 });
 
+test("a plan may be drawn for an invariant of the program's own", async () => {
+  const plan = drawPlan(small, { invariants: [neverHolds] });
+  expect(plan.invariants).toEqual(["never-holds"]);
+  expect((await run(plan, { invariants: [neverHolds] })).violations).toHaveLength(1);
+});
+
 test("plans are read from a file as they are", async () => {
   const folder = mkdtempSync(join(tmpdir(), "cache-sim-library-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
