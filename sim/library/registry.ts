@@ -18,7 +18,9 @@ export function registryGiven(given: Partial<Registry> | undefined): Registry {
   if (given === undefined || given === null) return registry;
   const { systems, invariants } = given;
   const isKnown = [systems, invariants].every((list) => list === undefined || Array.isArray(list));
-  if (isKnown && (systems ?? invariants) !== undefined) return { ...registry, ...given };
+  if (isKnown && (systems ?? invariants) !== undefined) {
+    return { ...given, systems: systems ?? registry.systems, invariants: invariants ?? registry.invariants };
+  }
   throw new RangeError(`harness: expected { systems, invariants }, each a list, got ${shown(given)}`);
 }
 

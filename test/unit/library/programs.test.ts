@@ -142,6 +142,18 @@ test("a plan may be drawn for an invariant of the program's own", async () => {
   expect((await run(plan, { invariants: [neverHolds] })).violations).toHaveLength(1);
 });
 
+test.each([
+  { systems: undefined, invariants },
+  { systems: [cacheSystem], invariants: undefined },
+])("a part of a harness that is undefined is that of the cache: %#", async (harness) => {
+  expect(
+    await explain(
+      { ...drawPlan(small, { policy: "naive" }), operations: [] },
+      { harness: anything(harness) },
+    ),
+  ).toBeNull();
+});
+
 test("plans are read from a file as they are", async () => {
   const folder = mkdtempSync(join(tmpdir(), "cache-sim-library-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
