@@ -6,7 +6,7 @@ import type { Plan } from "../../contract/plan.ts";
 import { planText } from "../../plan/plan-text.ts";
 import type { Replay } from "../../trace/replay.ts";
 import { faultKind } from "../../world/faults/index.ts";
-import { requestText, resultText } from "../run/certificate.ts";
+import { failuresFirst, requestText, resultText } from "../run/certificate.ts";
 import { violationEvent } from "../run/event-log.ts";
 import type { Explanation } from "../run/explanation.ts";
 import {
@@ -47,7 +47,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   const { plan, record, violations } = outcome;
   const { machines } = plan.cluster;
   const changes = pageChanges(plan, events, record.endUs);
-  const shown = violations.slice(0, VIOLATIONS_MAX);
+  const shown = failuresFirst(violations, options.whyExpected).slice(0, VIOLATIONS_MAX);
   const clients = plan.clients.map(({ id }) => id);
   const placeOf = new Map(record.history.map(({ id }, place) => [id, place]));
   const places = (operations: readonly Operation[]): number[] =>
@@ -80,6 +80,8 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
       event: violationEvent(events, violation),
       expected: options.whyExpected(violation),
     })),
+    violationCount: violations.length,
+    brokenCount: violations.filter((violation) => options.whyExpected(violation) === null).length,
     keys: keyHistories(outcome, places),
     states: statePatches(machines, states),
     explanation:

@@ -109,23 +109,21 @@ export function startApplication(model: RunModel): void {
   showDetail(model, states, selection, (event) => select(event));
   table.show(shown, -1);
   const explained = payload.violations[payload.explanation?.violation ?? -1];
-  const worst =
-    explained ?? payload.violations.find(({ expected }) => expected === null) ?? payload.violations[0];
+  const worst = explained ?? payload.violations[0];
   if (worst === undefined) timeline.redraw();
   else lookAt(worst);
 }
 
 function showHead({ payload }: RunModel): void {
-  const { violations, scenario, policy, seed } = payload;
+  const { violationCount, brokenCount: broken, scenario, policy, seed } = payload;
   const verdict = byId("verdict", HTMLElement);
-  const broken = violations.filter(({ expected }) => expected === null).length;
   const many = (count: number): string => `${count} violation${count === 1 ? "" : "s"}`;
-  verdict.className = `verdict ${broken > 0 ? "bad" : violations.length > 0 ? "notable" : "good"}`;
+  verdict.className = `verdict ${broken > 0 ? "bad" : violationCount > 0 ? "notable" : "good"}`;
   verdict.textContent =
     broken > 0
       ? `${many(broken)} of what was promised`
-      : violations.length > 0
-        ? `${many(violations.length)}, all expected`
+      : violationCount > 0
+        ? `${many(violationCount)}, all expected`
         : "No violation";
   byId("name", HTMLElement).textContent = `${scenario} · ${policy} · seed ${seed}`;
   byId("command", HTMLElement).textContent = payload.command;

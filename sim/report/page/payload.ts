@@ -29,7 +29,11 @@ export interface PagePayload {
   readonly absences: readonly PageAbsence[];
   readonly operations: readonly PageOperation[];
   readonly events: EventColumns;
+  /** Broken promises come first. Of very many violations, the last ones are left out. */
   readonly violations: readonly PageViolation[];
+  /** How many violations the run has, and how many of them break a promise. */
+  readonly violationCount: number;
+  readonly brokenCount: number;
   readonly keys: readonly KeyHistory[];
   readonly states: PageStates;
   readonly explanation: PageExplanation | null;

@@ -25,7 +25,7 @@ export function createViolationsView(
     onClick(button, () => actions.look(violation));
     return { violation, button };
   });
-  const hidden = violations.length - choices.length;
+  const hidden = model.payload.violationCount - choices.length;
   const list = element(
     "div",
     { class: "choices", role: "group", "aria-label": "Violations" },

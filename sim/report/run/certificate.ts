@@ -38,6 +38,17 @@ export function renderViolation(violation: Violation, whyExpected: string | null
   ];
 }
 
+/** The violations that are failures, and then the expected ones. */
+export function failuresFirst(
+  violations: readonly Violation[],
+  whyExpected: (violation: Violation) => string | null,
+): Violation[] {
+  return [
+    ...violations.filter((violation) => whyExpected(violation) === null),
+    ...violations.filter((violation) => whyExpected(violation) !== null),
+  ];
+}
+
 /** Operations in time order: who, where, when, what, and how it ended. */
 function operationLines(operations: readonly Operation[], { style }: Page): string[] {
   if (operations.length === 0) return [];

@@ -4,6 +4,7 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { createRunModel, type RunModel } from "../../../sim/report/page/run-model.ts";
 import type { PagePayload } from "../../../sim/report/page/payload.ts";
 import { createStateHistory } from "../../../sim/report/page/states.ts";
+import { pagePayload } from "../../../sim/report/html/page-payload.ts";
 import { statePatches } from "../../../sim/report/html/state-patches.ts";
 import type { Replay } from "../../../sim/trace/replay.ts";
 import { sendOf } from "../../../sim/trace/causality.ts";
@@ -106,6 +107,21 @@ describe("the page of a run", () => {
         expect(found?.state ?? null).toEqual(real === null ? null : JSON.parse(JSON.stringify(real)));
       }
     }
+  });
+
+  test("has a broken promise first, and counts all violations, however many are expected", () => {
+    const usual = { invariant: "usual", key: null, summary: "", operations: [], notes: [] };
+    const violations = [...Array.from({ length: 120 }, () => usual), { ...usual, invariant: "promised" }];
+    const many = pagePayload(
+      { ...replayed, outcome: { ...replayed.outcome, violations } },
+      {
+        command: "",
+        whyExpected: ({ invariant }) => (invariant === "usual" ? "as meant" : null),
+        writer: { code: "1.2.3", node: "v20.19.0" },
+      },
+    );
+    expect(many.violations[0]).toMatchObject({ invariant: "promised", expected: null });
+    expect(many).toMatchObject({ violationCount: 121, brokenCount: 1 });
   });
 
   test("has the violation with its certificate, and why no order of the key's operations is right", () => {
