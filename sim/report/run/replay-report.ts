@@ -4,7 +4,7 @@ import type { RunStatistics } from "../../run/outcome.ts";
 import type { Violation } from "../../contract/invariant.ts";
 import type { Plan } from "../../contract/plan.ts";
 import type { Replay } from "../../trace/replay.ts";
-import { renderViolation } from "./certificate.ts";
+import { failuresFirst, renderViolation } from "./certificate.ts";
 import { alignedLines } from "../text/columns.ts";
 import { eventsAround, LOG_EVENTS_MAX, mostTelling, renderEvents } from "./event-log.ts";
 import { faultTimes } from "./fault-times.ts";
@@ -39,9 +39,10 @@ export function renderReplay(
   const { outcome, traceHash, events } = replay;
   const { violations, plan, digest, statistics } = outcome;
   const { style } = page;
-  const shown = violations.slice(0, VIOLATIONS_SHOWN_MAX);
+  const chosen = failuresFirst(violations, whyExpected).slice(0, VIOLATIONS_SHOWN_MAX);
+  const shown = chosen.toSorted((a, b) => violations.indexOf(a) - violations.indexOf(b));
   const hidden = violations.length - shown.length;
-  const toExplain = violations.find((violation) => whyExpected(violation) === null) ?? violations[0];
+  const [toExplain] = chosen;
   return [
     ...renderPlan(plan, page),
     "",

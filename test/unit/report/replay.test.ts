@@ -294,6 +294,15 @@ describe("a replay", () => {
     expect(first).toMatch(/other events left out; --log all/);
   });
 
+  test("prints a broken promise, however many expected violations come before it", async () => {
+    const usual: Invariant = { ...mostOk, check: () => Array.from({ length: 25 }, () => violation([])) };
+    const replayed = await replay(toyPlan(), { ...options, invariants: [usual, mostOk] });
+    const why = ({ invariant }: Violation) => (invariant === "none-ok" ? null : "as meant");
+    const text = renderReplay(replayed, replayed.outcome.digest, why, "none", plainPage).join("\n");
+    expect(text).toContain("none-ok, key k  UNEXPECTED");
+    expect(text).toContain("and 6 more violations");
+  });
+
   test("prints as much of the log as it is asked to", async () => {
     const replayed = await replay(toyPlan(), options);
     const lines = (log: "all" | "none"): string[] =>
