@@ -78,15 +78,19 @@ export function renderRealSummary(
 ): string[] {
   const outcomes = results.flatMap((result) => ("outcome" in result ? [result.outcome] : []));
   if (outcomes.length === 0) return [];
-  const examples = new Map<string, { readonly violation: Violation; runs: number }>();
+  const examples = new Map<string, { readonly violation: Violation; readonly runs: number }>();
   for (const { violations } of outcomes) {
     const own = new Map(violations.map((violation) => [violation.invariant, violation]));
     // An unexpected one is the better example.
     for (const each of violations) if (whyExpected(each) === null) own.set(each.invariant, each);
     for (const [invariant, violation] of own) {
       const known = examples.get(invariant);
-      if (known === undefined) examples.set(invariant, { violation, runs: 1 });
-      else known.runs++;
+      const isBetter =
+        known === undefined || (whyExpected(known.violation) !== null && whyExpected(violation) === null);
+      examples.set(invariant, {
+        violation: isBetter ? violation : known.violation,
+        runs: (known?.runs ?? 0) + 1,
+      });
     }
   }
   const happened = [...examples.values()].flatMap(({ violation, runs }) => {

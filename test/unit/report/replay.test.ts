@@ -4,7 +4,7 @@ import { eventsAround, mostTelling, renderEvents } from "../../../sim/report/run
 import { eventText } from "../../../sim/report/run/event-text.ts";
 import { plainPage } from "../../../sim/report/text/page.ts";
 import { renderPlan } from "../../../sim/report/run/plan-summary.ts";
-import { renderRealIntro } from "../../../sim/report/run/real-report.ts";
+import { renderRealIntro, renderRealSummary } from "../../../sim/report/run/real-report.ts";
 import { renderFailedReplay, renderReplay } from "../../../sim/report/run/replay-report.ts";
 import { traceLines } from "../../../sim/report/run/trace-lines.ts";
 import type { Operation } from "../../../sim/contract/history.ts";
@@ -363,4 +363,13 @@ test.each([
   const plan = toyPlan({ cluster: { machines, replication: 1 } });
   const run = { plan, leftOut: [], unchecked: [] } as unknown as Parameters<typeof renderRealIntro>[0];
   expect(renderRealIntro(run, undefined, plainPage).join("\n")).toContain(`  ${text}`);
+});
+
+test("the summary of real runs shows a broken promise, though an earlier run had an excuse", async () => {
+  const { outcome } = await replay(toyPlan(), { system: toySystem, invariants: [] });
+  const results = [violation([], { endedBy: "a lost disk" }), violation([])].map((each) => ({
+    outcome: { ...outcome, violations: [each] },
+  }));
+  const text = renderRealSummary(results, ({ endedBy }) => endedBy ?? null, plainPage).join("\n");
+  expect(text).toContain("linearizable, key k  UNEXPECTED  in 2 of 2 runs");
 });
