@@ -51,7 +51,8 @@ export function exportLines(kind: ExportKind, replay: Replay, writer?: Writer): 
       `exportLines: expected ${oneOf("formats", EXPORT_KINDS)}, got ${shown(kind)}${meant}`,
     );
   }
-  return linesOf(kind, replayGiven(replay), writer ?? thisWriter());
+  const { outcome } = replayGiven(replay);
+  return linesOf(kind, replay, writer ?? thisWriter(), reasonOf(registryOf(outcome), outcome.plan, false));
 }
 
 function replayGiven(given: Replay): Replay {

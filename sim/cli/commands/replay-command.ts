@@ -87,7 +87,7 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
   }
   const whyExpected = reasonOf(registry, plan, flags.strict);
   const views = viewLines(replayed, flags, page);
-  if (flags.step) await stepThrough(context.process, replayed);
+  if (flags.step) await stepThrough(context.process, replayed, whyExpected);
   else if (flags.open && views === null) printLines(stdout, [runTitle(replayed, page)]);
   else printLines(stdout, views ?? renderReplay(replayed, plainDigest, whyExpected, flags.log, page));
   printTwice();

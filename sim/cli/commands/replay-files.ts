@@ -42,7 +42,8 @@ export async function writeOutputs(replayed: Replay, outputs: ReplayOutputs): Pr
   await write(flags.trace, () => gzipped(traceLines(replayed, writer)));
   await write(flags.html, () => htmlPage(replayed, { command, whyExpected, writer }));
   const { export: kind } = flags;
-  if (kind !== undefined) await write(exportFile, () => plain(exportLines(kind, replayed, writer)));
+  if (kind !== undefined)
+    await write(exportFile, () => plain(exportLines(kind, replayed, writer, whyExpected)));
   return problems;
 }
 

@@ -1,4 +1,5 @@
 import { emitKeypressEvents } from "node:readline";
+import type { Violation } from "../../contract/invariant.ts";
 import { createStepper, type Stepper } from "../../report/run/stepper.ts";
 import type { Replay } from "../../trace/replay.ts";
 import { type CliProcess, pageFor } from "../context.ts";
@@ -17,9 +18,13 @@ export function requireTerminal({ stdin, stdout }: CliProcess): void {
 }
 
 /** Shows a run event by event, until the user quits. */
-export async function stepThrough(process: CliProcess, replayed: Replay): Promise<void> {
+export async function stepThrough(
+  process: CliProcess,
+  replayed: Replay,
+  whyExpected: (violation: Violation) => string | null,
+): Promise<void> {
   const { stdin, stdout } = process;
-  let stepper: Stepper = createStepper(replayed);
+  let stepper: Stepper = createStepper(replayed, whyExpected);
   const draw = (): void => {
     // Cut to the width of the screen: a wrapped line would push others off it.
     const { style, width } = pageFor(stdout, process.env);

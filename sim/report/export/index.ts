@@ -1,5 +1,6 @@
 import { recordedRun } from "../../check/formats/recorded-run.ts";
 import { type HistoryWriter, historyWriters } from "../../check/formats/write-history.ts";
+import type { Violation } from "../../contract/invariant.ts";
 import type { Replay } from "../../trace/replay.ts";
 import { type Writer, traceLines } from "../run/trace-lines.ts";
 import type { ExportKind } from "./kinds.ts";
@@ -9,14 +10,19 @@ import { perfettoLines } from "./perfetto.ts";
 import { shivizLines } from "./shiviz.ts";
 
 /** A run in another tool's format, as pieces of text that follow one another. */
-export function exportLines(kind: ExportKind, replay: Replay, writer: Writer): Iterable<string> {
+export function exportLines(
+  kind: ExportKind,
+  replay: Replay,
+  writer: Writer,
+  whyExpected: (violation: Violation) => string | null = () => null,
+): Iterable<string> {
   switch (kind) {
     case "perfetto":
       return perfettoLines(replay);
     case "shiviz":
       return shivizLines(replay);
     case "mermaid":
-      return mermaidLines(replay);
+      return mermaidLines(replay, whyExpected);
     case "otlp":
       return otlpLines(replay, writer);
     case "jsonl":

@@ -1,23 +1,27 @@
 import type { TraceEvent } from "../../kernel/trace-sink.ts";
+import type { Violation } from "../../contract/invariant.ts";
 import { sendOf } from "../../trace/causality.ts";
 import type { Replay } from "../../trace/replay.ts";
-import { requestText, resultText } from "../run/certificate.ts";
+import { failuresFirst, requestText, resultText } from "../run/certificate.ts";
 import { eventsAround, mostTelling } from "../run/event-log.ts";
 import { eventText } from "../run/event-text.ts";
 import { instant } from "../../text/time-text.ts";
 import { visibleAtMost } from "../text/visible.ts";
 
 /**
- * A Mermaid sequence diagram of what is around the first violation (or of the beginning, where there is none), short
- * enough for where such diagrams are shown: Mermaid refuses more than 50,000 characters and 500 arrows.
+ * A Mermaid sequence diagram of what is around the first broken promise, or else the first violation, or else the
+ * beginning. It is short enough to be shown: Mermaid refuses more than 50,000 characters and 500 arrows.
  */
 const EVENTS_MAX = 120;
 const TEXT_LENGTH_MAX = 80;
 export const MERMAID_CHARACTERS_MAX = 50_000;
 
-export function* mermaidLines({ outcome, events }: Replay): Generator<string> {
+export function* mermaidLines(
+  { outcome, events }: Replay,
+  whyExpected: (violation: Violation) => string | null,
+): Generator<string> {
   const { plan, record, violations } = outcome;
-  const [violation] = violations;
+  const [violation] = failuresFirst(violations, whyExpected);
   const around = violation === undefined ? events.slice(0, 10 * EVENTS_MAX) : eventsAround(events, violation);
   const shown = mostTelling(
     around.filter(({ kind }) => isDrawn(kind)),

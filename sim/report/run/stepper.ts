@@ -1,7 +1,9 @@
 import type { TraceEvent } from "../../kernel/trace-sink.ts";
+import type { Violation } from "../../contract/invariant.ts";
 import { eventKeys } from "../../trace/event-keys.ts";
 import { diffJson } from "../../trace/json-diff.ts";
 import type { Replay } from "../../trace/replay.ts";
+import { failuresFirst } from "./certificate.ts";
 import { renderEvents, violationEvent } from "./event-log.ts";
 import { changeLines, outline } from "../text/json-text.ts";
 import type { Page } from "../text/page.ts";
@@ -53,8 +55,11 @@ interface Place {
   readonly note: string;
 }
 
-export function createStepper(replay: Replay): Stepper {
-  const [violation] = replay.outcome.violations;
+export function createStepper(
+  replay: Replay,
+  whyExpected: (violation: Violation) => string | null = () => null,
+): Stepper {
+  const [violation] = failuresFirst(replay.outcome.violations, whyExpected);
   const goal = violation === undefined ? null : violationEvent(replay.events, violation);
   const walk = { replay, keys: eventKeys(replay.events), goal };
   return stepperAt(walk, { event: 0, isHelp: false, isStateShown: true, note: "" });

@@ -146,6 +146,17 @@ describe("a Mermaid diagram", () => {
     expect(arrows.length).toBeLessThanOrEqual(500);
   });
 
+  test("is about the broken promise, though an expected violation comes first", () => {
+    const { outcome } = replayed;
+    const operations = outcome.record.history.slice(0, 1);
+    const usual = { invariant: "usual", key: null, summary: "", operations, notes: [] };
+    const both = { ...replayed, outcome: { ...outcome, violations: [usual, ...outcome.violations] } };
+    const lines = exportLines("mermaid", both, { code: "1.2.3", node: "v20.19.0" }, (violation) =>
+      violation === usual ? "as meant" : null,
+    );
+    expect([...lines].join("")).toBe(exported("mermaid"));
+  });
+
   test("gets no lines from the id of an operation", async () => {
     const plan = splitPlan();
     const operations = plan.operations.map((each) => ({ ...each, id: `${each.id}\nend` }));

@@ -48,6 +48,15 @@ describe("walking through a run", () => {
     expect(pressed("c").screen(plainPage, 40)[1]).toContain("nothing caused this event");
   });
 
+  test("jumps to the broken promise, though an expected violation comes first", () => {
+    const { outcome } = replayed;
+    const operations = outcome.record.history.slice(0, 1);
+    const usual = { invariant: "usual", key: null, summary: "", operations, notes: [] };
+    const both = { ...replayed, outcome: { ...outcome, violations: [usual, ...outcome.violations] } };
+    const stepper = createStepper(both, (violation) => (violation === usual ? "as meant" : null));
+    expect(pressed("v", stepper).event).toBe(pressed("v").event);
+  });
+
   test("shows help, refuses other keys, and ends", () => {
     expect(pressed("?").screen(plainPage, 40).join("\n")).toMatch(/next event on this machine/);
     expect(pressed("x").screen(plainPage, 40)[1]).toContain("? shows them");
