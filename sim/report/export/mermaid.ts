@@ -100,5 +100,5 @@ function messageText(event: TraceEvent): string {
 
 /** Text in which nothing means anything to Mermaid: it has entity codes for its own signs. */
 function label(text: string): string {
-  return visibleAtMost(text, TEXT_LENGTH_MAX).replaceAll(/[#;<>{}%]/g, (sign) => `#${sign.codePointAt(0)};`);
+  return visibleAtMost(text, TEXT_LENGTH_MAX).replaceAll(/[#;<>{}%$]/g, (sign) => `#${sign.codePointAt(0)};`);
 }

@@ -157,6 +157,15 @@ describe("a Mermaid diagram", () => {
     expect([...lines].join("")).toBe(exported("mermaid"));
   });
 
+  test("gets no formula from a key", async () => {
+    const plan = splitPlan();
+    const operations = plan.operations.map((each) => ({ ...each, key: "$$price$$" }));
+    const odd = await replayCache({ ...plan, operations });
+    const text = [...exportLines("mermaid", odd, { code: "1.2.3", node: "v20.19.0" })].join("");
+    expect(text).not.toContain("$$");
+    expect(text).toContain("#36;#36;price#36;#36;");
+  });
+
   test("gets no lines from the id of an operation", async () => {
     const plan = splitPlan();
     const operations = plan.operations.map((each) => ({ ...each, id: `${each.id}\nend` }));
