@@ -141,7 +141,7 @@ function outagesOf({ payload, count, timeUs, machine, kind }: Basics): Downtime[
   for (let event = 0; event < count; event++) {
     const who = machine[event] ?? -1;
     const at = timeUs[event] ?? 0;
-    if (kind(event) === "machine.crash") since.set(who, at);
+    if (kind(event) === "machine.crash" || kind(event) === "machine.exit") since.set(who, at);
     const start = since.get(who);
     if (kind(event) !== "machine.boot" || start === undefined) continue;
     outages.push({ machine: who, startUs: start, endUs: at });

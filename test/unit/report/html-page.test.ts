@@ -81,6 +81,14 @@ describe("the page of a run", () => {
     expect(model.outages).toEqual([{ machine: 1, startUs: 3_600_000, endUs: 3_800_000 }]);
   });
 
+  test("has a machine down after its program has ended, as after a crash", () => {
+    const kinds = payload.events.kinds.map((kind) => (kind === "machine.crash" ? "machine.exit" : kind));
+    expect(model.outages).toHaveLength(1);
+    expect(createRunModel({ ...payload, events: { ...payload.events, kinds } }).outages).toEqual(
+      model.outages,
+    );
+  });
+
   test("has the state of every machine after every event", () => {
     const states = createStateHistory(payload.states);
     expect(payload.states.every).toBe(1);
