@@ -204,6 +204,46 @@ export const system = defineSystem({
   expect(outcome.record.history.at(-1)?.output).toBe("1");
 });
 
+/** What a shop hears of the webhook that this route sends. It redirects `/moved`. */
+async function heardOf(name: string, route: string) {
+  fileOf(
+    "hearing.mjs",
+    `import http from "node:http";
+const heard = [];
+http.createServer(async (request, response) => {
+  const body = await new Response(request).text();
+  if (request.method === "POST") heard.push([request.headers["content-type"], body]);
+  if (request.url === "/moved") response.writeHead(302, { location: "/" });
+  response.end(JSON.stringify(heard));
+}).listen(80);
+`,
+  );
+  const file = fileOf(
+    `${name}.sim.ts`,
+    `import { defineSystem, http, program } from "cache-sim/node";
+export const system = defineSystem({
+  machines: { shop: program("./hearing.mjs"), payments: http({ trouble: {}, routes: { "POST /charges": ${route} } }) },
+  operations: {
+    charge: { run: () => fetch("http://payments/charges", { method: "POST" }) },
+    heard: { run: async () => (await fetch("http://shop")).json() },
+  },
+});
+`,
+  );
+  const calls = ["charge", "heard"].map((f) => ({ f, input: null }));
+  const { outcome } = await runCalls(await load(file), file, calls);
+  return outcome.record.history.at(-1)?.output as readonly (readonly string[])[];
+}
+
+test("a webhook has the data of the moment in which the route sent it", async () => {
+  const route = `({ webhook }) => {
+    const charge = { status: "pending" };
+    webhook("http://shop/paid", charge);
+    charge.status = "paid";
+  }`;
+  expect(await heardOf("moment", route)).toEqual([["application/json", '{"status":"pending"}']]);
+});
+
 test("a webhook may come again, though it was confirmed", async () => {
   const outputs = await outputsOf("trouble: { repeated: 1 }", [
     { f: "charge", input: "a" },

@@ -45,7 +45,7 @@ export function serve(settings: HttpSettings, { isTroubled, identity }: HttpServ
     return KINDS.find((kind) => (left -= trouble[kind] ?? 0) < 0) ?? null;
   }
 
-  async function webhook(url: string, body: unknown, options: WebhookOptions = {}): Promise<void> {
+  async function webhook(url: string, body: string, options: WebhookOptions = {}): Promise<void> {
     const { delayMs = WEBHOOK.delayMs, headers } = options;
     for (let attempt = 0; ; attempt++) {
       const againMs = (delayMs || WEBHOOK.delayMs) * 2 ** Math.min(attempt, WEBHOOK.doublings);
@@ -53,7 +53,7 @@ export function serve(settings: HttpSettings, { isTroubled, identity }: HttpServ
       const confirmed = await fetch(url, {
         method: "POST",
         headers: { "content-type": "application/json", ...headers },
-        body: JSON.stringify(body),
+        body,
         signal: AbortSignal.timeout(WEBHOOK.timeoutMs),
       }).then(
         ({ ok }) => ok,
@@ -93,7 +93,8 @@ export function serve(settings: HttpSettings, { isTroubled, identity }: HttpServ
         headers: request.headers as HttpCall<unknown>["headers"],
         body,
         state: kept,
-        webhook: (to, body, options) => void webhook(to, body, options),
+        // The route may change the data afterwards.
+        webhook: (to, data, options) => void webhook(to, JSON.stringify(data), options),
       };
       return responseOf(await answer(call));
     }
