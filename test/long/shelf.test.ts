@@ -244,6 +244,11 @@ test("a webhook has the data of the moment in which the route sent it", async ()
   expect(await heardOf("moment", route)).toEqual([["application/json", '{"status":"pending"}']]);
 });
 
+test("a webhook has the content type that the route gives it, however that is spelled", async () => {
+  const route = `({ webhook }) => webhook("http://shop/paid", {}, { headers: { "Content-Type": "application/json" } })`;
+  expect(await heardOf("spelled", route)).toEqual([["application/json", "{}"]]);
+});
+
 test("a webhook may come again, though it was confirmed", async () => {
   const outputs = await outputsOf("trouble: { repeated: 1 }", [
     { f: "charge", input: "a" },

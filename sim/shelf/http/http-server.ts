@@ -46,13 +46,14 @@ export function serve(settings: HttpSettings, { isTroubled, identity }: HttpServ
   }
 
   async function webhook(url: string, body: string, options: WebhookOptions = {}): Promise<void> {
-    const { delayMs = WEBHOOK.delayMs, headers } = options;
+    const { delayMs = WEBHOOK.delayMs, headers = {} } = options;
+    const hasType = Object.keys(headers).some((name) => name.toLowerCase() === "content-type");
     for (let attempt = 0; ; attempt++) {
       const againMs = (delayMs || WEBHOOK.delayMs) * 2 ** Math.min(attempt, WEBHOOK.doublings);
       await wait(attempt === 0 ? delayMs : againMs);
       const confirmed = await fetch(url, {
         method: "POST",
-        headers: { "content-type": "application/json", ...headers },
+        headers: hasType ? headers : { "content-type": "application/json", ...headers },
         body,
         signal: AbortSignal.timeout(WEBHOOK.timeoutMs),
       }).then(
