@@ -249,6 +249,11 @@ test("a webhook has the content type that the route gives it, however that is sp
   expect(await heardOf("spelled", route)).toEqual([["application/json", "{}"]]);
 });
 
+test("a redirect does not confirm a webhook", async () => {
+  const heard = await heardOf("moved", `({ webhook }) => webhook("http://shop/moved", {})`);
+  expect(heard.length).toBeGreaterThan(1);
+});
+
 test("a webhook may come again, though it was confirmed", async () => {
   const outputs = await outputsOf("trouble: { repeated: 1 }", [
     { f: "charge", input: "a" },

@@ -55,6 +55,7 @@ export function serve(settings: HttpSettings, { isTroubled, identity }: HttpServ
         method: "POST",
         headers: hasType ? headers : { "content-type": "application/json", ...headers },
         body,
+        redirect: "manual",
         signal: AbortSignal.timeout(WEBHOOK.timeoutMs),
       }).then(
         ({ ok }) => ok,
