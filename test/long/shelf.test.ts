@@ -110,6 +110,11 @@ test("an answer has all of its cookies", async () => {
   expect(await answersOf("cookies", route, "/login")).toEqual([answer, answer]);
 });
 
+test("a path that begins with two slashes keeps its first part", async () => {
+  const [answer] = await answersOf("slashes", '"GET /charges": () => "all"', "//v1/charges");
+  expect(answer).toEqual([expect.stringContaining("there is no route GET //v1/charges")]);
+});
+
 test("a route may return the same response each time", async () => {
   const answer = ['{"paid":true}'];
   expect(await answersOf("same", '"GET /charge": () => same', "/charge")).toEqual([answer, answer]);

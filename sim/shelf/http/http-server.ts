@@ -69,7 +69,8 @@ export function serve(settings: HttpSettings, { isTroubled, identity }: HttpServ
 
   async function answer(request: IncomingMessage): Promise<Response> {
     const { method = "GET", url = "/" } = request;
-    const { pathname, searchParams } = new URL(url, "http://localhost");
+    // In a relative URL, a host follows two slashes.
+    const { pathname, searchParams } = new URL(url.replace(/^\//, "http://localhost/"), "http://localhost");
     const own = known.some((route) => route.method === method && route.pattern.test(pathname));
     // Node.js leaves the body out of the answer.
     const answering = method === "HEAD" && !own ? "GET" : method;
