@@ -18,7 +18,7 @@ const talking = (settings: string): string => `import pg from "pg";
 import { defineSystem, postgres } from "cache-sim/node";
 const connections = new Map();
 async function connect(name) {
-  const client = new pg.Client("postgres://shop:secret@db/shop");
+  const client = new pg.Client("postgres://shop:secret@db/shop" + (name.startsWith("?") ? name : ""));
   const told = [];
   client.on("error", (error) => told.push(error.code)).on("notification", ({ channel, payload }) => told.push([channel, payload]));
   connections.set(name, { client, told });
@@ -120,6 +120,21 @@ test.each([
     '26000 prepared statement "same" does not exist',
     "53300 sorry, too many clients already",
   ]);
+});
+
+test("a client keeps the settings that it makes up, however it names them", async () => {
+  const a = "?options=-c%20app.first%3D1";
+  const all = ["app.first", "app.bound", "app.quoted", "app.two.dots"].map(
+    (name) => `current_setting('${name}', true)`,
+  );
+  const outputs = await talk("default", "", [
+    [a, "select set_config($2, $1, false)", ["2", "app.bound"]],
+    [a, 'set "app.quoted" = 3'],
+    [a, "set app.two.dots to 4"],
+    ["b", `select ${all.map((each, place) => `${each} as c${place}`).join()}`],
+    [a, `select concat_ws(',', ${all.join()})`],
+  ]);
+  expect(outputs.slice(-2)).toEqual([",,,", "1,2,3,4"]);
 });
 
 test("a transaction lets others wait, and a connection that ends takes back what it has not committed", async () => {

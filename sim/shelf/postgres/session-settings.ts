@@ -26,7 +26,9 @@ export interface SessionSettings {
 const OTHERS: ReadonlySet<string> = new Set(["user", "database", "replication", "options", ""]);
 
 /** Names with a dot are those of settings that a client makes up, as for the policies of its tables. */
-const MADE_UP = /\bset\s+(?:session\s+)?(\w+\.\w+)\s*(?:=|to\b)|\bset_config\s*\(\s*'(\w+\.\w+)'/gi;
+const MADE_UP = /\bset\s+(?:session\s+)?([\w"]+\.[\w".]+)\s*(?:=|to\b)|\bset_config\s*\(\s*'(\w+\.[\w.]+)'/gi;
+/** The name of a setting may be a parameter of the statement. */
+const NAMED_BY_PARAMETER = /\bset_config\s*\(\s*\$(\d+)/gi;
 
 let count = 0;
 
@@ -45,7 +47,9 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
   ];
   let hasChanged = values.length > 0;
   /** Those that PostgreSQL has in no list. */
-  const unlisted = new Set(["role"]);
+  const unlisted = new Set(["role", ...values.map(([name]) => name).filter((name) => name.includes("."))]);
+  /** For each statement, the numbers of the parameters that name a setting. */
+  const naming = new Map<string, readonly number[]>();
   let unnamed: Buffer | null = null;
 
   const named = (name: string): string => {
@@ -75,9 +79,22 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
       type === "E" ? Buffer.from(body.toString("latin1").replaceAll(`"${prefix}`, '"'), "latin1") : body,
     note(asked, answer) {
       for (const { type, body } of asked) {
+        if (type === "P") {
+          const [[name = "", text = ""]] = textsOf(body, 2);
+          naming.set(
+            name,
+            Array.from(text.matchAll(NAMED_BY_PARAMETER), ([, number]) => Number(number)),
+          );
+        } else if (type === "B") {
+          const [[, name = ""], rest] = textsOf(body, 2);
+          for (const number of naming.get(name) ?? []) {
+            const setting = parametersOf(rest)[number - 1];
+            if (setting?.includes(".")) unlisted.add(setting);
+          }
+        }
         if (type !== "Q" && type !== "P") continue;
         for (const [, set, called] of body.toString().matchAll(MADE_UP))
-          unlisted.add((set ?? called) as string);
+          unlisted.add(((set ?? called) as string).replaceAll('"', ""));
       }
       hasChanged ||=
         answer.some(({ type, body }) => type === "C" && body.toString() === "SET\0") ||
@@ -101,6 +118,11 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
       ask(message("Q", "reset role"), message("Q", "reset all"));
     },
   };
+}
+
+/** @param rest of a message that binds a statement, after the names: the formats, and then the values as in a row */
+function parametersOf(rest: Buffer): readonly (string | null)[] {
+  return rowsOf([{ type: "D", body: rest.subarray(2 + 2 * rest.readInt16BE(0)) }])[0] ?? [];
 }
 
 function quoted(text: string): string {
