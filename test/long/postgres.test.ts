@@ -137,6 +137,33 @@ test("a client keeps the settings that it makes up, however it names them", asyn
   expect(outputs.slice(-2)).toEqual([",,,", "1,2,3,4"]);
 });
 
+test.each([
+  ["discard all", []],
+  ["deallocate all", [["sold", "one"]]],
+])("%s takes nothing from other clients", async (statement, told) => {
+  const prepared = { name: "one", text: "select 1" };
+  const outputs = await talk("default", "", [
+    ["a", prepared],
+    ["b", prepared],
+    ["a", "listen sold"],
+    ["b", "listen sold"],
+    ["b", statement],
+    ["b", "notify sold, 'one'"],
+    ["a", prepared],
+    ["a", "deallocate all"],
+    ["b", prepared],
+    ["a", "told"],
+    ["b", "told"],
+  ]);
+  expect(outputs.slice(6)).toEqual([
+    "1",
+    null,
+    '26000 prepared statement "one" does not exist',
+    [["sold", "one"]],
+    told,
+  ]);
+});
+
 test("a transaction lets others wait, and a connection that ends takes back what it has not committed", async () => {
   const outputs = await talk("turns", "", [
     ["a", "begin"],

@@ -136,6 +136,7 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
     }
     const answer = ask(...batch.map(({ type, body }) => message(type, session.settings.renamed(type, body))));
     session.settings.note(batch, answer);
+    keepOthers(session, answer);
     follow(session, batch, answer);
     const isCopying = batch.some(({ type }) => type === "d" || type === "c" || type === "f");
     const told = answer.filter(({ type }) => type !== "A" && !(isCopying && type === "G"));
@@ -154,6 +155,24 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
     holder = isPrepared || end?.body.toString() === "I" ? null : session;
   }
 
+  /** What a client discards, the database discards for all of them. */
+  function keepOthers(session: Session, answer: readonly Message[]): void {
+    const isDone = (tag: string): boolean =>
+      answer.some(({ type, body }) => type === "C" && body.toString() === `${tag}\0`);
+    const isDiscarded = isDone("DISCARD ALL");
+    if (!isDiscarded && !isDone("DEALLOCATE ALL")) return;
+    for (const each of sessions) each.settings.dropped(each === session);
+    if (!isDiscarded) return;
+    session.channels.clear();
+    listenAgain();
+  }
+
+  /** The database knows no difference between its clients. */
+  function listenAgain(): void {
+    const all = new Set([...sessions].flatMap(({ channels }) => [...channels]));
+    for (const each of all) ask(message("Q", `listen "${each}"`));
+  }
+
   /** Who listens to which channel, and who is told. */
   function follow(session: Session, batch: readonly Message[], answer: readonly Message[]): void {
     const texts = batch
@@ -164,9 +183,7 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
       if (off === undefined) session.channels.add(channel);
       else if (channel === "*") session.channels.clear();
       else session.channels.delete(channel);
-      // The database knows no difference between its clients.
-      const all = new Set([...sessions].flatMap(({ channels }) => [...channels]));
-      if (off !== undefined) for (const each of all) ask(message("Q", `listen "${each}"`));
+      if (off !== undefined) listenAgain();
     }
     for (const { type, body } of answer) {
       if (type !== "A") continue;

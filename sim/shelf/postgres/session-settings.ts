@@ -18,6 +18,8 @@ export interface SessionSettings {
    * @param next what it is about to ask: it may be about the statement without a name, which others have replaced
    */
   enter(ask: Ask, next: readonly Message[]): void;
+  /** The database has dropped all prepared statements. It gets them again in this session's next turn, unless this session has asked for that. */
+  dropped(isAskedFor: boolean): void;
   /** Takes them back, and remembers them. */
   leave(ask: Ask): void;
 }
@@ -51,6 +53,9 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
   /** For each statement, the numbers of the parameters that name a setting. */
   const naming = new Map<string, readonly number[]>();
   let unnamed: Buffer | null = null;
+  /** The messages that have prepared its statements, by their names. */
+  const prepared = new Map<string, Buffer>();
+  let areDropped = false;
 
   const named = (name: string): string => {
     if (name === "") return "";
@@ -64,14 +69,18 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
       if (type === "P") {
         const [[name = ""], rest] = textsOf(body, 1);
         if (name === "") unnamed = body;
-        return Buffer.concat([Buffer.from(`${named(name)}\0`), rest]);
+        const renamed = Buffer.concat([Buffer.from(`${named(name)}\0`), rest]);
+        if (name !== "") prepared.set(name, renamed);
+        return renamed;
       }
       if (type === "B") {
         const [[portal = "", name = ""], rest] = textsOf(body, 2);
         return Buffer.concat([Buffer.from(`${portal}\0${named(name)}\0`), rest]);
       }
       if ((type === "D" || type === "C") && body.toString("latin1", 0, 1) === "S") {
-        return Buffer.from(`S${named(textsOf(body.subarray(1), 1)[0][0] ?? "")}\0`);
+        const [[name = ""]] = textsOf(body.subarray(1), 1);
+        if (type === "C") prepared.delete(name);
+        return Buffer.from(`S${named(name)}\0`);
       }
       return body;
     },
@@ -105,9 +114,15 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
         const calls = values.map(([name, value]) => `set_config(${quoted(name)}, ${quoted(value)}, false)`);
         ask(message("Q", `select ${calls.join(", ")}`));
       }
+      if (areDropped) for (const body of prepared.values()) ask(message("P", body), message("S"));
+      areDropped = false;
       if (unnamed !== null && (first?.type === "B" || first?.type === "D")) {
         ask(message("P", unnamed), message("S"));
       }
+    },
+    dropped(isAskedFor) {
+      if (isAskedFor) prepared.clear();
+      else areDropped = true;
     },
     leave(ask) {
       if (!hasChanged) return;
