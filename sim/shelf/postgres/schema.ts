@@ -28,8 +28,9 @@ export function readSchema(file: string, schema: string): readonly SchemaPart[] 
   return names.toSorted().map((name) => ({ ...read(name), name: join(schema.trim(), name) }));
 }
 
-/** @param position of the mistake in the text, as PostgreSQL says it: counted from 1 */
-export function schemaError({ name, text }: SchemaPart, message: string, position = "1"): ShelfError {
+/** @param position of the mistake in the text, as PostgreSQL says it: counted from 1. Many mistakes have none. */
+export function schemaError({ name, text }: SchemaPart, message: string, position?: string): ShelfError {
+  if (position === undefined) return new ShelfError(`${name}: ${message}`);
   const line = text.slice(0, Number(position) - 1).split("\n").length;
   return new ShelfError(`${name}:${line}: ${message}`);
 }
