@@ -2,6 +2,11 @@ import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { ShelfError } from "../shelf-error.ts";
 
+/** Migrations that take another one back: `1_users.down.sql`, and Flyway's `U1__users.sql`. */
+const UNDOING = /(?:^|\.)down\.sql$|^U\d[\d._]*__/;
+/** More than a time stamp has. */
+const DIGITS_MAX = 30;
+
 /** A piece of SQL, and what to call it in messages. */
 export interface SchemaPart {
   readonly name: string;
@@ -10,7 +15,7 @@ export interface SchemaPart {
 
 /**
  * @param file of the system, from which paths begin
- * @param schema SQL, or where it is: a file, or a folder whose files are taken in the order of their names
+ * @param schema SQL, or where it is: a file, or a folder of migrations
  */
 export function readSchema(file: string, schema: string): readonly SchemaPart[] {
   if (!/^\.{0,2}\/\S*$/.test(schema.trim())) return [{ name: "schema", text: schema }];
@@ -23,9 +28,18 @@ export function readSchema(file: string, schema: string): readonly SchemaPart[] 
     text: readFileSync(resolve(path, name), "utf8").replace(/^\uFEFF/, ""),
   });
   if (!statSync(path).isDirectory()) return [{ ...read(path), name: schema.trim() }];
-  const names = readdirSync(path).filter((name) => name.endsWith(".sql"));
-  if (names.length === 0) throw new ShelfError(`schema: the folder ${path} has no .sql files`);
-  return names.toSorted().map((name) => ({ ...read(name), name: join(schema.trim(), name) }));
+  const names = readdirSync(path).filter((name) => name.endsWith(".sql") && !UNDOING.test(name));
+  if (names.length === 0)
+    throw new ShelfError(`schema: the folder ${path} has no .sql files that build a schema`);
+  names.sort().sort((a, b) => Number(orderOf(a) > orderOf(b)) - Number(orderOf(a) < orderOf(b)));
+  return names.map((name) => ({ ...read(name), name: join(schema.trim(), name) }));
+}
+
+/** A text by which `2` comes before `10`, and Flyway's `V1__a` before `V1.1__b`. */
+function orderOf(name: string): string {
+  return name
+    .replace(/^(V[\d._]*\d)__/, "$1 ")
+    .replaceAll(/\d+/g, (digits) => digits.padStart(DIGITS_MAX, "0"));
 }
 
 /** @param position of the mistake in the text, as PostgreSQL says it: counted from 1. Many mistakes have none. */

@@ -1,8 +1,25 @@
-import { expect, test } from "vitest";
-import { schemaError } from "../../../sim/shelf/postgres/schema.ts";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { readSchema, schemaError } from "../../../sim/shelf/postgres/schema.ts";
 
 test("a mistake in a schema has a line only if PostgreSQL says where it is", () => {
   const part = { name: "./schema.sql", text: "select 1;\nselec 2;" };
   expect(schemaError(part, "wrong", "11").message).toBe("./schema.sql:2: wrong");
   expect(schemaError(part, "wrong", undefined).message).toBe("./schema.sql: wrong");
+});
+
+test.each([
+  [
+    ["2_b.up.sql", "10_c.up.sql"],
+    ["2_b.down.sql", "notes.txt"],
+  ],
+  [["V1__a.sql", "V1.1__b.sql", "V2__c.sql", "V10__d.sql"], ["U2__c.sql"]],
+  [["001.sql", "002.sql", "markdown.sql"], ["down.sql"]],
+])("migrations run in the order %j, without %j", (taken, others) => {
+  const folder = mkdtempSync(join(tmpdir(), "schema-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const name of [...others, ...taken]) writeFileSync(join(folder, name), "");
+  expect(readSchema(join(folder, "system.ts"), "./").map(({ name }) => basename(name))).toEqual(taken);
 });
