@@ -1,4 +1,4 @@
-/** When room is short, deleted keys make room within seconds: also on slow machines, and after an owner has refused records. */
+/** When room is short, deleted keys make room within seconds: also on slow machines, after wall clocks went back, and after an owner has refused records. */
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, must } from "../errand.ts";
 import { hasRecord } from "./node-states.ts";
@@ -26,9 +26,11 @@ export function checkSlowRounds(pick: Pick): Promise<string | null> {
     for (const key of keys) await cache.set(key, 1, LIFE_MS);
     cluster.slowDown(() => pick(800) / 1000);
     await cluster.pass(pick(2000));
+    const backMs = oneOf(pick, [0, 0, 2 * SOON_MS]);
+    cluster.shift.wallMs -= backMs;
     const ended = keys.filter(() => pick(8) === 0);
     for (const key of ended) await cache.delete(key);
-    await mustForget(cluster, ended, "machines were slow");
+    await mustForget(cluster, ended, `machines were slow, wall clocks went back by ${backMs} ms`);
   });
 }
 
