@@ -1,4 +1,4 @@
-import { type Bound, parseBound } from "../check/measures/bounds.ts";
+import { type Bound, parseBound, shareProblem } from "../check/measures/bounds.ts";
 import { whyUnmeasurable } from "../check/measures/expectations.ts";
 import { measures } from "../check/measures/index.ts";
 import { findingsOf } from "../plan/load/load-issues.ts";
@@ -175,6 +175,8 @@ function boundsOf(
       findings.push(problem(["bounds", index], bound.problem));
       return [];
     }
+    const wrongShare = shareProblem(bound);
+    if (wrongShare !== null) findings.push(problem(["bounds", index], wrongShare));
     const unmet = conditions
       .filter((condition) => isAbout(bound, condition))
       .map((condition) => whyUnmeasurable(bound.measure, someScenario(condition)));

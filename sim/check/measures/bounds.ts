@@ -1,5 +1,5 @@
 import { didYouMean, oneOf } from "../../text/suggest.ts";
-import { measures } from "./index.ts";
+import { measureByName, measures } from "./index.ts";
 
 /** What a policy has to meet, as studies (`bounds`) and scenarios (`expect`) write it. */
 export interface Bound {
@@ -64,6 +64,20 @@ export function parseBound(text: string, ending?: Ending): Bound | { readonly pr
     limit: Number(`${number}e${exponent}`),
     within,
   };
+}
+
+/**
+ * What is wrong with the limit of a share; null when nothing is. Whoever writes `stale-hits < 5` means a count or a
+ * percentage, and would get a bound that nothing exceeds. `parseBound` accepts it, so that saved results still load.
+ */
+export function shareProblem({ text, measure, operator, limit }: Bound): string | null {
+  if (measureByName(measure)?.unit !== "share" || limit < 1) return null;
+  const { number, unit } = FORM.exec(text)?.groups ?? {};
+  if (unit === "%")
+    return limit > 1 ? `${measure} is a share: expected at most 100%, got "${number}%"` : null;
+  if (limit === 1 && (operator === "=" || operator === ">=")) return null;
+  const example = limit <= 100 ? number : "5";
+  return `${measure} is a share, not a count: "${number}" means ${Number(`${number}e2`)}%; write a percentage such as "${example}%", or "= 0" for none`;
 }
 
 /** Whether a value meets the bound; what was not measured meets none. */

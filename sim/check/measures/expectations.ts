@@ -2,7 +2,7 @@ import { isPolicyFile } from "../../contract/policy-file.ts";
 import { isSamePolicy } from "../../contract/policy-names.ts";
 import { policyName } from "../../contract/policy-text.ts";
 import type { Scenario } from "../../plan/scenario/scenario.ts";
-import { type Bound, parseBound } from "./bounds.ts";
+import { type Bound, parseBound, shareProblem } from "./bounds.ts";
 import { measureByName } from "./index.ts";
 import type { Measure, Need } from "./measure.ts";
 
@@ -29,7 +29,7 @@ export function expectationProblem(
   const named = parseBound(text, { word: "for", what: "policies", names });
   if ("problem" in named) return named.problem;
   const why = whyUnmeasurable(named.measure, scenario);
-  if (why === null) return null;
+  if (why === null) return shareProblem(named);
   return `${named.measure}: nothing to measure, since ${why}; take the bound out, or add some`;
 }
 

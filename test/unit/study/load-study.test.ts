@@ -155,6 +155,7 @@ describe("a study", () => {
     ["machines: 3", "machines: 0", /^s\.yaml:4:\d+ scenario\.cluster\.machines: expected at least 1, got 0/],
     ["baseline: abd", "baseline: seed", /^s\.yaml:16:11 baseline: expected one of the policies of the study/],
     ["read-p99 <", "read-99 <", /^s\.yaml:17:\d+ bounds\[0\]: .*got "read-99"; did you mean "read-p99"/],
+    ["read-p99 < 20ms", "stale-hits < 5", /^s\.yaml:17:\d+ bounds\[0\]: stale-hits is a share, not a count/],
     ["20ms in far", "20ms in fra", /^s\.yaml:17:\d+ bounds\[0\]: .*got "fra"/],
     ["20ms in far", "20% in far", /^s\.yaml:17:\d+ bounds\[0\]: read-p99: expected a number with ms or s/],
     [

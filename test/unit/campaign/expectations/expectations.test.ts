@@ -181,6 +181,22 @@ expect:
     for (const [index, pattern] of expected.entries()) expect(problems[index]).toMatch(pattern);
   });
 
+  test.each([
+    ["stale-hits < 5", /^3: stale-hits is a share, not a count: "5" means 500%; .*"5%"/],
+    ["availability >= 99.9", /^3: availability is a share, not a count: "99.9" means 9990%; .*"99.9%"/],
+    ["lost-writes < 1", /^3: lost-writes is a share, not a count: "1" means 100%/],
+    ["lost-writes <= 1", /^3: lost-writes is a share, not a count/],
+    ["hit-ratio > 101%", /^3: hit-ratio is a share: expected at most 100%, got "101%"/],
+  ])("a share is no count, and no more than the whole: %s", (bound, expected) => {
+    expect(problemsIn(`expect: [${bound}]\n`)).toEqual([expect.stringMatching(expected)]);
+  });
+
+  test("a share may be a plain fraction", () => {
+    const bounds =
+      "stale-hits < 0.05, lost-writes = 0, availability = 1, availability >= 1, hit-ratio < 100%";
+    expect(problemsIn(`expect: [${bounds}]\n`)).toEqual([]);
+  });
+
   test.each(["half-open", "stale-dns"])(
     "an outage may be bounded under %s, which crashes a machine",
     (kind) => {
