@@ -26,7 +26,7 @@ const WRITES: readonly Need[] = ["operations", "writes"];
 
 const LATENCIES = [
   ["read", "reads", readLatency, READS],
-  ["write", "sets and deletes", writeLatency, WRITES],
+  ["write", "operations other than gets", writeLatency, WRITES],
 ] as const;
 
 /** Every measure, by which policies can be compared and expectations be set. Adding one means naming it here. */
@@ -44,7 +44,12 @@ export const measures: readonly Measure[] = [
   ),
   share("availability", "Share of operations that were answered.", availability, ["operations"]),
   share("read-availability", "Share of reads that were answered.", readAvailability, READS),
-  share("write-availability", "Share of sets and deletes that were answered.", writeAvailability, WRITES),
+  share(
+    "write-availability",
+    "Share of operations other than gets that were answered.",
+    writeAvailability,
+    WRITES,
+  ),
   share(
     "fault-availability",
     "Share of operations called during a fault that were answered.",
@@ -218,7 +223,8 @@ export const measures: readonly Measure[] = [
   },
   {
     name: "write-outage",
-    summary: "The longest that writes of a key were out after a crash; in studies the mean over runs.",
+    summary:
+      "The longest that operations other than gets were out for a key after a crash; in studies the mean over runs.",
     unit: "ms",
     better: "less",
     figure: writeOutage,

@@ -7,7 +7,7 @@ export function readLatency({ record }: Outcome): Figure {
   return latency(workloadOperations(record).filter(isRead));
 }
 
-/** The same of sets and deletes. */
+/** The same of all operations other than gets. */
 export function writeLatency({ record }: Outcome): Figure {
   return latency(workloadOperations(record).filter((operation) => !isRead(operation)));
 }

@@ -43,7 +43,7 @@ export function readOutage(outcome: Outcome): Figure {
   return outageAfterCrash(outcome, isRead);
 }
 
-/** The same of sets and deletes. */
+/** The same of all operations other than gets. */
 export function writeOutage(outcome: Outcome): Figure {
   return outageAfterCrash(outcome, (operation) => !isRead(operation));
 }
