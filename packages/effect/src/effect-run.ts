@@ -94,8 +94,9 @@ export class EffectRun<A> extends Operation {
   }
 
   private finish(cause: Cause, value: A | undefined, error: unknown): void {
-    if (this.endAtOnce(cause)) this.settle(cause, value, error);
-    else this.finishLater(cause, value, error);
+    if (!this.endAtOnce(cause)) return this.finishLater(cause, value, error);
+    this.settle(cause, value, error);
+    this.leaveOwner();
   }
 
   private finishLater(cause: Cause, value: A | undefined, error: unknown): void {

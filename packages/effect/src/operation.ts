@@ -221,7 +221,7 @@ export abstract class Operation implements Waiter {
     this.interruptChildren(reason, done);
   }
 
-  /** Ends it on the spot if nothing needs to end or be cleaned up first. */
+  /** Ends it on the spot if nothing needs to end or be cleaned up first. Tell the result then, and `leaveOwner`. */
   protected endAtOnce(cause: Cause): boolean {
     const { belongings } = this;
     if (belongings !== undefined) {
@@ -229,14 +229,18 @@ export abstract class Operation implements Waiter {
       belongings.deadline?.timer?.cancel();
     }
     this.phase = cause;
-    this.owner?.removeChild(this);
     return true;
+  }
+
+  /** Comes after its result is told, because an owner that waits for its last child ends within this call. */
+  protected leaveOwner(): void {
+    this.owner?.removeChild(this);
   }
 
   /** Ends it: children first, then the finalizers, then whatever those started. Calls `done` when all is over. */
   protected endWith(cause: Cause, done: () => void): void {
     if (this.endAtOnce(cause)) {
-      done();
+      this.end(cause, done);
       return;
     }
     this.decide();
@@ -257,8 +261,8 @@ export abstract class Operation implements Waiter {
 
   private end(cause: Cause, done: () => void): void {
     this.phase = cause;
-    this.owner?.removeChild(this);
     done();
+    this.leaveOwner();
   }
 
   /** Its own, or that of the nearest operation around it that has one. */
