@@ -11,6 +11,7 @@ const modules = {
   worker: "dist/sim/campaign/worker.js",
   hunter: "dist/sim/cache/bugs/hunter.js",
   "plan-worker": "dist/sim/campaign/plan-worker.js",
+  "trial-worker": "dist/sim/campaign/trial-worker.js",
   "study-worker": "dist/sim/cli/workers/study-worker.js",
   "page-worker": "dist/sim/cli/workers/page-worker.js",
   "compare-worker": "dist/sim/compare/compare-worker.js",

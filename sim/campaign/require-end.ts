@@ -29,6 +29,11 @@ export async function requireEnd(plan: Plan, options: RequireEndOptions): Promis
   }
 }
 
+/** Whether a run of the plan calls code of the user's own. */
+export function hasOwnCode({ policy, invariants }: Plan): boolean {
+  return isPolicyFile(policy) || invariants.some(isInvariantFile);
+}
+
 /** Does the same for one plan after the other. They share a thread, which starts with the first that needs it. */
 export interface EndCheck {
   requireEnd(plan: Plan): Promise<void>;
@@ -39,7 +44,7 @@ export function createEndCheck({ limitMs = RUN_LIMIT_MS, signal }: RequireEndOpt
   let thread: WorkerThreads<PlanTask, void> | undefined;
   return {
     async requireEnd(plan) {
-      if (!isPolicyFile(plan.policy) && !plan.invariants.some(isInvariantFile)) return;
+      if (!hasOwnCode(plan)) return;
       thread ??= startThreads(builtModule("plan-worker"), 1, builtModule("systems").href);
       let limit: AbortSignal | undefined;
       try {

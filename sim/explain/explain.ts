@@ -11,7 +11,8 @@ import { type NoReturn, noReturn } from "./no-return.ts";
 import { notingChoices, redrawnAfter, type TakenChoice } from "./taken-choices.ts";
 import { type Fingerprint, fingerprintOf } from "../shrink/signature.ts";
 import { type Registry, optionsFor, systemOf } from "../registry/registry.ts";
-import { isExcusedUnlike, matching } from "../shrink/attempts.ts";
+import { isExcusedUnlike } from "../shrink/attempts.ts";
+import { matching } from "../shrink/trial.ts";
 
 /**
  * Why a plan fails: what led to the failure, when it was decided, and which parts of the plan it needs. Plain

@@ -1,14 +1,14 @@
-import { AbortedError, RunawayError } from "../kernel/kernel.ts";
+import { AbortedError } from "../kernel/kernel.ts";
 import type { Violation } from "../contract/invariant.ts";
 import { checkPlan } from "../plan/load/load-plan-check.ts";
 import type { Outcome } from "../run/outcome.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { System } from "../contract/system.ts";
-import { run } from "../run/run.ts";
-import { type Fingerprint, fingerprintOf, isSameFingerprint } from "./signature.ts";
-import { type Registry, namesOf, optionsFor, systemOf } from "../registry/registry.ts";
+import type { Fingerprint } from "./signature.ts";
+import { type Registry, namesOf, systemOf } from "../registry/registry.ts";
 import { planText } from "../plan/plan-text.ts";
 import { isFair } from "./fair.ts";
+import { matching, type TrialResult, type TrialRunner } from "./trial.ts";
 
 /** What became of the smaller plans that were tried. */
 export interface AttemptCounts {
@@ -20,7 +20,7 @@ export interface AttemptCounts {
   readonly passed: number;
   /** Run, and violated something else, or in another way. */
   readonly failedOtherwise: number;
-  /** Run, and had more events than any smaller plan can be expected to have. */
+  /** Run, and needed more events or real time than any smaller plan should, or ended its thread. */
   readonly unfinished: number;
   /** Run, and ended with an error. */
   readonly broken: number;
@@ -62,6 +62,9 @@ export interface AttemptOptions {
   readonly registry: Registry;
   readonly fingerprint: Fingerprint;
   readonly candidatesMax: number;
+  readonly runner: TrialRunner;
+  /** How much real time two runs of the failing plan took. */
+  readonly firstRunsMs: number;
   /** Asked before each run and now and then within one; a reason ends the attempts. */
   readonly isOver: () => "time" | "interrupted" | null;
   readonly onKept: (attempts: Attempts) => void;
@@ -70,12 +73,16 @@ export interface AttemptOptions {
 /** How many times the events of the failing run a candidate may have before it is given up. */
 const EVENTS_FACTOR = 4;
 const EVENTS_MIN = 10_000;
+/** The same for real time. It is generous, so that a busy computer comes to the same result. */
+const TIME_FACTOR = 10;
+const TIME_MIN_MS = 5000;
 
 /** @param first a run that fails in the way that all others have to */
 export function createAttempts(first: Outcome, options: AttemptOptions): Attempts {
-  const { registry, fingerprint, candidatesMax, isOver, onKept } = options;
+  const { registry, fingerprint, candidatesMax, runner, firstRunsMs, isOver, onKept } = options;
   const known = namesOf(registry);
   const eventsMax = first.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;
+  const limitMs = firstRunsMs * TIME_FACTOR + TIME_MIN_MS;
   const seen = new Set([planText(first.plan)]);
   const counts = {
     tried: 0,
@@ -115,11 +122,15 @@ export function createAttempts(first: Outcome, options: AttemptOptions): Attempt
       if (over !== null) throw new AttemptsOver(over);
       if (counts.tried >= candidatesMax) throw new AttemptsOver("candidates");
       counts.tried++;
-      const outcome = await finish(candidate);
-      if (outcome === null) return false;
-      const found = matching(outcome, fingerprint);
+      const result = await finish(candidate);
+      if (result.kind !== "ran") {
+        counts[result.kind]++;
+        if (result.kind === "broken") counts.firstError ??= result.message;
+        return false;
+      }
+      const { found, hasPassed } = result;
       if (found === null || isExcusedUnlike(found, violation)) {
-        if (outcome.violations.length === 0) counts.passed++;
+        if (hasPassed) counts.passed++;
         else counts.failedOtherwise++;
         return false;
       }
@@ -132,19 +143,12 @@ export function createAttempts(first: Outcome, options: AttemptOptions): Attempt
   };
   return attempts;
 
-  /** The outcome of a run, or null when it has none, which is counted. */
-  async function finish(candidate: Plan): Promise<Outcome | null> {
+  async function finish(candidate: Plan): Promise<TrialResult> {
     const isAborted = (): boolean => isOver() !== null;
     try {
-      return await run(candidate, { ...optionsFor(registry, candidate), eventsMax, isAborted });
+      return await runner({ candidate, fingerprint, eventsMax }, { isAborted, limitMs });
     } catch (error) {
-      if (error instanceof AbortedError) throw new AttemptsOver(isOver() ?? "interrupted");
-      if (error instanceof RunawayError) counts.unfinished++;
-      else {
-        counts.broken++;
-        counts.firstError ??= error instanceof Error ? error.message : String(error);
-      }
-      return null;
+      throw error instanceof AbortedError ? new AttemptsOver(isOver() ?? "interrupted") : error;
     }
   }
 }
@@ -152,14 +156,6 @@ export function createAttempts(first: Outcome, options: AttemptOptions): Attempt
 /** A system whose machines all play parts of their own can do without none of them. */
 function hasItsMachines({ machines }: System, { cluster }: Plan): boolean {
   return machines === undefined || cluster.machines.length > machines.services.length;
-}
-
-/** The violation of a run that has the fingerprint, or null. */
-export function matching({ plan, record, violations }: Outcome, wanted: Fingerprint): Violation | null {
-  const isWanted = (violation: Violation): boolean =>
-    violation.invariant === wanted.invariant &&
-    isSameFingerprint(fingerprintOf(plan.policy, violation, record.history), wanted);
-  return violations.find(isWanted) ?? null;
 }
 
 /** A run in which the promise has ended no longer shows that the policy breaks it. */

@@ -5,7 +5,7 @@ import type { Outcome } from "../run/outcome.ts";
 import type { Plan } from "../contract/plan.ts";
 import { type Fingerprint, fingerprintOf } from "./signature.ts";
 import { type Registry, optionsFor } from "../registry/registry.ts";
-import { type AttemptCounts, type Attempts, AttemptsOver, createAttempts, matching } from "./attempts.ts";
+import { type AttemptCounts, type Attempts, AttemptsOver, createAttempts } from "./attempts.ts";
 import { earlierTimes } from "./earlier-times.ts";
 import { endEarly } from "./end-early.ts";
 import { milderChoices } from "./milder-choices.ts";
@@ -15,6 +15,7 @@ import { removeMachines } from "./remove-machines.ts";
 import { removeOperations } from "./remove-operations.ts";
 import { removePairs } from "./remove-pairs.ts";
 import { simplifyWorld } from "./simplify-world.ts";
+import { matching, runTrial, type TrialRunner } from "./trial.ts";
 import { usualSettings } from "./usual-settings.ts";
 import { weakenFaults } from "./weaken-faults.ts";
 import { type Mismatch, runTwice } from "../trace/determinism.ts";
@@ -83,9 +84,14 @@ const CANDIDATES_MAX = 5000;
 /**
  * Shrinks a failing plan. It runs the first plan and the result twice, to check that they are deterministic.
  *
+ * @param runner runs the smaller plans; by default in this thread
  * @throws RangeError if the plan names an unknown system or invariant
  */
-export async function shrink(plan: Plan, options: ShrinkOptions): Promise<Shrinking> {
+export async function shrink(
+  plan: Plan,
+  options: ShrinkOptions,
+  runner: TrialRunner = (trial, { isAborted }) => runTrial(options.registry, trial, isAborted),
+): Promise<Shrinking> {
   const { registry, isMeant = () => true, preferred = () => true, timeMsMax, signal } = options;
   const { candidatesMax = CANDIDATES_MAX } = options;
   const startedMs = performance.now();
@@ -107,6 +113,8 @@ export async function shrink(plan: Plan, options: ShrinkOptions): Promise<Shrink
     registry,
     fingerprint,
     candidatesMax,
+    runner,
+    firstRunsMs: elapsed(),
     isOver() {
       if (signal?.aborted === true) return "interrupted";
       return timeMsMax !== undefined && elapsed() > timeMsMax ? "time" : null;

@@ -14,7 +14,8 @@ import type { Registry } from "../../registry/registry.ts";
 import { planText } from "../../plan/plan-text.ts";
 import { regressionFile, toRegression } from "../../regressions/regressions.ts";
 import { requireEnd } from "../../campaign/require-end.ts";
-import { shrink, type Shrinking, type ShrinkOptions, type Shrunk } from "../../shrink/shrink.ts";
+import { shrinkWatched } from "../../campaign/shrink-watched.ts";
+import type { Shrinking, ShrinkOptions, Shrunk } from "../../shrink/shrink.ts";
 import { writeFileWhole } from "../../files/write-file.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -163,7 +164,7 @@ async function shrinkEnding(
     if (error instanceof RunawayError) return { kind: "unfinished", error };
     throw error;
   }
-  return shrink(plan, options);
+  return shrinkWatched(plan, options);
 }
 
 /** File of the shrunk plan. An existing regression stays, since nobody could restore its story. */

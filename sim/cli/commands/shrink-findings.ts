@@ -7,7 +7,7 @@ import type { Finding } from "../../campaign/findings.ts";
 import type { Registry } from "../../registry/registry.ts";
 import { planFileName } from "../../campaign/plan-files.ts";
 import { planText } from "../../plan/plan-text.ts";
-import { shrink } from "../../shrink/shrink.ts";
+import { shrinkWatched } from "../../campaign/shrink-watched.ts";
 import { writeFileWhole } from "../../files/write-file.ts";
 import { writeProblem } from "../write-problem.ts";
 
@@ -33,7 +33,7 @@ export async function shrinkFindings(
   for (const { finding, plan } of found.slice(0, SHRUNK_MAX)) {
     if (signal.aborted) return [...lines, "interrupted: shrink did not reach the other plans"];
     const isMeant = ({ invariant }: { readonly invariant: string }): boolean => invariant === finding.name;
-    const shrinking = await shrink(plan, { registry, isMeant, candidatesMax: CANDIDATES_MAX, signal });
+    const shrinking = await shrinkWatched(plan, { registry, isMeant, candidatesMax: CANDIDATES_MAX, signal });
     if (shrinking.kind !== "shrunk") continue;
     const { operations, faults } = shrinking.plan;
     const file = join(folder, shrunkFileName(plan, finding.name));
