@@ -13,15 +13,14 @@ import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks
 import { startTimer } from "@phyxius/clock/one-shot-timer";
 import { attempt, isPromiseLike } from "./attempt.ts";
 import { type Behavior, behaviorOfSpec } from "./behavior.ts";
-import { type ProcessEvent, emitQuietly, messageType } from "./events.ts";
 import { Life } from "./life.ts";
 import type { Linked, LinkedList } from "./linked-list.ts";
 import { Inbox, type Numbered } from "./inbox.ts";
 import { type PendingAsk, PendingAsks } from "./pending-asks.ts";
 import { ProcessError } from "./process-errors.ts";
 import type { ProcessId } from "./process-id.ts";
+import { Reporter, type Turn } from "./reporter.ts";
 import { type RestartDecision, type RestartPolicy, createRestartPolicy } from "./restart-policy.ts";
-import { reportDecision } from "./supervisor.ts";
 import type { Surroundings } from "./surroundings.ts";
 import type { ProcessRef, ProcessSpec, ProcessStatus, StopReason } from "./types.ts";
 
@@ -49,13 +48,6 @@ class Item<TMsg> implements Numbered<Item<TMsg>> {
   }
 }
 
-/** A message in hand, as its events tell of it. */
-interface Turn<TMsg> {
-  readonly item: Item<TMsg>;
-  readonly msgType: string;
-  readonly startedMs: number;
-}
-
 interface Stopping {
   readonly reason: StopReason;
   readonly promise: Promise<void>;
@@ -74,6 +66,8 @@ export class Process<TMsg, TState, TCtx> implements Child {
   declare private readonly siblings: LinkedList<Child> | undefined;
   declare private readonly mailbox: Inbox<Item<TMsg>>;
   declare private readonly asks: PendingAsks;
+  /** Only if somebody listens. */
+  declare private readonly reporter: Reporter | undefined;
   /** Made for the first failure. */
   declare private restarts: RestartPolicy | undefined;
   declare private status: ProcessStatus;
@@ -107,6 +101,8 @@ export class Process<TMsg, TState, TCtx> implements Child {
     this.siblings = siblings;
     this.mailbox = new Inbox(behavior.maxInbox, behavior.mailboxPolicy);
     this.asks = new PendingAsks();
+    const { emit } = surroundings;
+    this.reporter = emit === undefined ? undefined : new Reporter(this.id, emit, surroundings);
     this.restarts = undefined;
     this.status = "starting";
     this.life = undefined;
@@ -191,26 +187,13 @@ export class Process<TMsg, TState, TCtx> implements Child {
     return new ProcessError(`${id} does not take the question: it is ${why}`, id);
   }
 
-  /** Callers ask first whether anybody listens, so that no event is made for nobody. */
-  private report(event: ProcessEvent): void {
-    emitQuietly(this.surroundings.emit as NonNullable<Surroundings["emit"]>, event);
-  }
-
-  private get isWatched(): boolean {
-    return this.surroundings.emit !== undefined;
-  }
-
-  private wallMs(): number {
-    return this.surroundings.clock.now().wallMs;
-  }
-
   private begin(): void {
-    const { id, behavior } = this;
+    const { behavior } = this;
     this.restartTimer = undefined;
     this.restarts?.begin(this.surroundings.clock.now().monoMs);
     this.status = "starting";
     this.isBusy = true;
-    if (this.isWatched) this.report({ type: "process:start", id, name: behavior.name, at: this.wallMs() });
+    this.reporter?.started(behavior.name);
     const born = new Life<TMsg, TState, TCtx>(this);
     this.life = born;
     attempt(
@@ -220,7 +203,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
         born.state = { value: state };
         if (this.stopping !== undefined) return this.finishStop();
         this.status = "running";
-        if (this.isWatched) this.report({ type: "process:ready", id, startedAt: this.wallMs() });
+        this.reporter?.ready();
         this.queueTurn();
       },
       (error) => this.fail(error),
@@ -249,7 +232,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
     if (item === undefined) return;
     const { state } = life;
     this.isBusy = true;
-    const turn = this.isWatched ? this.reportStart(item) : undefined;
+    const turn = this.reporter?.turnStarted(item.msg, item.seq);
     let next: TState | void | PromiseLike<TState | void>;
     try {
       next = behavior.handle(state.value, item.msg, life.tools);
@@ -265,31 +248,17 @@ export class Process<TMsg, TState, TCtx> implements Child {
     else this.endTurn(state, turn, next);
   }
 
-  private reportStart(item: Item<TMsg>): Turn<TMsg> {
-    const { id } = this;
-    const { seq } = item;
-    const msgType = messageType(item.msg);
-    const startedMs = this.surroundings.clock.now().monoMs;
-    this.report({ type: "process:msg:start", id, msgType, seq, at: this.wallMs() });
-    return { item, msgType, startedMs };
-  }
-
-  private endTurn(state: { value: TState }, turn: Turn<TMsg> | undefined, next: TState | void): void {
+  private endTurn(state: { value: TState }, turn: Turn | undefined, next: TState | void): void {
     if (next !== undefined) state.value = next;
-    if (turn !== undefined) {
-      const { msgType, item, startedMs } = turn;
-      const durationMs = this.surroundings.clock.now().monoMs - startedMs;
-      this.report({ type: "process:msg:end", id: this.id, msgType, seq: item.seq, durationMs });
-    }
+    if (turn !== undefined) this.reporter?.turnEnded(turn);
     this.isBusy = false;
     if (this.stopping !== undefined) this.finishStop();
     else this.queueTurn();
   }
 
-  private failTurn(item: Item<TMsg>, turn: Turn<TMsg> | undefined, error: unknown): void {
+  private failTurn(item: Item<TMsg>, turn: Turn | undefined, error: unknown): void {
     const { id } = this;
-    if (turn !== undefined)
-      this.report({ type: "process:msg:error", id, msgType: turn.msgType, seq: item.seq, error });
+    if (turn !== undefined) this.reporter?.turnFailed(turn, error);
     item.ask?.rejectWith(
       () => new ProcessError(`${id} failed while it handled the question`, id, { cause: error }),
     );
@@ -297,13 +266,12 @@ export class Process<TMsg, TState, TCtx> implements Child {
   }
 
   private fail(error: unknown): void {
-    const { id, surroundings } = this;
-    this.reportFailure(error);
+    const { id } = this;
+    this.reporter?.failed(error);
     if (this.stopping !== undefined) return this.finishStop();
     this.status = "failed";
     const decision = this.decideRestart();
-    if (surroundings.emit !== undefined && decision !== undefined)
-      reportDecision(surroundings.emit, id, decision);
+    if (decision !== undefined) this.reporter?.decided(decision);
     if (decision?.kind !== "restart") {
       this.isDown = true;
       this.dropAll(() => new ProcessError(`${id} has failed`, id, { cause: error }));
@@ -321,10 +289,6 @@ export class Process<TMsg, TState, TCtx> implements Child {
     const { random, clock } = this.surroundings;
     this.restarts ??= createRestartPolicy(supervision, random);
     return this.restarts.decide(clock.now().monoMs);
-  }
-
-  private reportFailure(error: unknown): void {
-    if (this.isWatched) this.report({ type: "process:fail", id: this.id, error, at: this.wallMs() });
   }
 
   private restartIn(delayMs: number): void {
@@ -351,7 +315,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
     this.isBusy = true;
     ended.end(
       (state) => this.behavior.onStop(state, reason),
-      (error) => this.reportFailure(error),
+      (error) => this.reporter?.failed(error),
       () => {
         this.isBusy = false;
         done();
@@ -375,7 +339,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
     this.dropAll(() => new ProcessError(`${id} was stopped`, id));
     this.endCurrentLife(reason, () => {
       this.status = "stopped";
-      if (this.isWatched) this.report({ type: "process:stop", id, reason, at: this.wallMs() });
+      this.reporter?.stopped(reason);
       this.siblings?.remove(this);
       done();
     });
@@ -384,8 +348,8 @@ export class Process<TMsg, TState, TCtx> implements Child {
   private enqueue(msg: TMsg, ask: PendingAsk | undefined): boolean {
     const { id, mailbox } = this;
     if (this.isDown || this.stopping !== undefined) return false;
-    if (mailbox.isFull && this.isWatched) {
-      this.report({ type: "process:mailbox:full", id, policy: mailbox.policy, size: mailbox.size });
+    if (mailbox.isFull && this.reporter !== undefined) {
+      this.reporter.mailboxFull(mailbox.policy, mailbox.size);
       // Whoever heard of it may have stopped the process.
       if (this.stopping !== undefined) return false;
     }
@@ -400,8 +364,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
   }
 
   private noteEnqueued(): void {
-    const { id, mailbox } = this;
-    if (this.isWatched) this.report({ type: "process:mailbox:enqueue", id, size: mailbox.count });
+    this.reporter?.enqueued(this.mailbox.count);
     this.queueTurn();
   }
 }

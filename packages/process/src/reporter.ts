@@ -1,0 +1,75 @@
+/** Makes the events of one process. A process that nobody listens to has no reporter, and so makes no events. */
+import { type EmitFn, emitQuietly, messageType } from "./events.ts";
+import type { ProcessId } from "./process-id.ts";
+import type { RestartDecision } from "./restart-policy.ts";
+import { reportDecision } from "./supervisor.ts";
+import type { Surroundings } from "./surroundings.ts";
+import type { MailboxPolicy, StopReason } from "./types.ts";
+
+/** A message in hand, as its events tell of it. */
+export interface Turn {
+  readonly msgType: string;
+  readonly seq: number;
+  readonly startedMs: number;
+}
+
+export class Reporter {
+  // `declare` and assignment: see `Life`.
+  declare private readonly id: ProcessId;
+  declare private readonly emit: EmitFn;
+  declare private readonly surroundings: Surroundings;
+
+  constructor(id: ProcessId, emit: EmitFn, surroundings: Surroundings) {
+    this.id = id;
+    this.emit = emit;
+    this.surroundings = surroundings;
+  }
+
+  started(name: string): void {
+    emitQuietly(this.emit, { type: "process:start", id: this.id, name, at: this.wallMs() });
+  }
+
+  ready(): void {
+    emitQuietly(this.emit, { type: "process:ready", id: this.id, startedAt: this.wallMs() });
+  }
+
+  failed(error: unknown): void {
+    emitQuietly(this.emit, { type: "process:fail", id: this.id, error, at: this.wallMs() });
+  }
+
+  decided(decision: RestartDecision): void {
+    reportDecision(this.emit, this.id, decision);
+  }
+
+  stopped(reason: StopReason): void {
+    emitQuietly(this.emit, { type: "process:stop", id: this.id, reason, at: this.wallMs() });
+  }
+
+  enqueued(size: number): void {
+    emitQuietly(this.emit, { type: "process:mailbox:enqueue", id: this.id, size });
+  }
+
+  mailboxFull(policy: MailboxPolicy, size: number): void {
+    emitQuietly(this.emit, { type: "process:mailbox:full", id: this.id, policy, size });
+  }
+
+  turnStarted(msg: unknown, seq: number): Turn {
+    const msgType = messageType(msg);
+    const startedMs = this.surroundings.clock.now().monoMs;
+    emitQuietly(this.emit, { type: "process:msg:start", id: this.id, msgType, seq, at: this.wallMs() });
+    return { msgType, seq, startedMs };
+  }
+
+  turnEnded({ msgType, seq, startedMs }: Turn): void {
+    const durationMs = this.surroundings.clock.now().monoMs - startedMs;
+    emitQuietly(this.emit, { type: "process:msg:end", id: this.id, msgType, seq, durationMs });
+  }
+
+  turnFailed({ msgType, seq }: Turn, error: unknown): void {
+    emitQuietly(this.emit, { type: "process:msg:error", id: this.id, msgType, seq, error });
+  }
+
+  private wallMs(): number {
+    return this.surroundings.clock.now().wallMs;
+  }
+}
