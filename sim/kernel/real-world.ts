@@ -25,8 +25,12 @@ const TIMERS = words("setTimeout setInterval setImmediate clearTimeout clearInte
  */
 export type PureUse = (args: readonly unknown[]) => boolean;
 
-/** A date without a time of day is in UTC. One with a time of day is unambiguous if it names an offset. */
-const UTC_TEXT = /^(?:[+-]\d{6}|\d{4})(?:-\d\d(?:-\d\d)?)?$|(?:Z|GMT|UTC|[+-]\d\d:?\d\d)$/i;
+/**
+ * An ISO date without a time of day is in UTC. Other dates are unambiguous if they name an offset. An offset follows a
+ * time of day, a space or the name of UTC: the end of "12-25-2024" is a year.
+ */
+const UTC_TEXT =
+  /^(?:[+-]\d{6}|\d{4})(?:-\d\d(?:-\d\d)?)?$|(?:Z|GMT|UTC|(?::[\d.]+|\s|[AP]M|GMT|UTC?)[+-]\d\d:?\d\d)$/i;
 
 const isOneMoment: PureUse = ([value, ...others]) =>
   others.length === 0 && value !== undefined && (typeof value !== "string" || UTC_TEXT.test(value.trim()));

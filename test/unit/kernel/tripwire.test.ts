@@ -157,6 +157,26 @@ describe("the tripwire", () => {
     ]);
   });
 
+  test.each(["12-25-2024", "25-Dec-2024", "10:00 12-25-2024"])(
+    "does not take the year of the local date %s for an offset",
+    (text) => {
+      expect(errorOf(() => new Date(text)).leaks).toMatchObject([{ what: "new Date" }]);
+    },
+  );
+
+  test.each([
+    "2024-12-25T10:00:00.000-05:00",
+    "2024-12-25 10:00-0500",
+    "Wed, 25 Dec 2024 10:00:00 -0500",
+    "Dec 25 2024 10:00 AM -0500",
+    "Dec 25 2024 10:00 GMT-0500",
+    "Dec 25 2024 10:00 UTC -05:00",
+  ])("allows the date %s, which has an offset", (text) => {
+    const { error, leaks } = errorOf(() => expect(Date.parse(text)).toBe(Date.UTC(2024, 11, 25, 15)));
+    expect(leaks).toEqual([]);
+    expect(error).toBeFalsy();
+  });
+
   test("lets everything alone that is the same in every run", () => {
     const { error, leaks } = errorOf(() => {
       structuredClone({ a: 1 });
