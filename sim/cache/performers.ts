@@ -1,4 +1,5 @@
 /** What becomes of the requests of clients: which form of the cache they use, and how. */
+import { ms } from "@phyxius/clock";
 import type { Cache, Policy } from "../../src/index.ts";
 import type { SnapshotFiles } from "../../src/durable/snapshot-file.ts";
 import { disturbancesOf } from "../check/disturbances.ts";
@@ -13,8 +14,12 @@ import { runErrand } from "./errands/run-errand.ts";
 import { createGroupedPerformer } from "./grouped-operations.ts";
 import { PART, performAmongMany } from "./many-operations.ts";
 import { serve } from "./redis-operations.ts";
+import { sharedInRun } from "./shared-in-run.ts";
 import { findsAll, hasErrands, isCalmAt, promisesNearCopies, usesNearCopies } from "./uses.ts";
 import type { CacheRequest } from "./workload/cache-request.ts";
+
+/** The machines whose programs answer questions. One that has not read its disk yet loses them. */
+const startedOf = sharedInRun(() => new Set<string>());
 
 export interface Surroundings {
   /** To which nodes export their values; null where there are only those of the computer. */
@@ -31,6 +36,7 @@ export function createPerformers(
   { files, look }: Surroundings,
 ): (cache: Cache) => SystemNode["perform"] {
   const { clock } = machine;
+  const started = startedOf(plan, machine);
   const hasNear = usesNearCopies(plan, policy);
   const isSure = findsAll(plan, policy);
   const isNearSure = promisesNearCopies(plan, policy);
@@ -59,9 +65,10 @@ export function createPerformers(
     if (!hasErrands(plan)) return others;
     answerPeers(cache, clock);
     if (files !== null) answerImports(cache);
-    return (request) => {
-      const asked = request as CacheRequest;
-      if (asked.kind !== "call") return others(request);
+    started.add(machine.id);
+    const haveAllStarted = (): boolean => cache.members().members.every(({ id }) => started.has(id));
+
+    function errand(asked: CacheRequest): ReturnType<typeof runErrand> {
       if (asked.f === "near") look(asked.key);
       return runErrand(cache, clock, asked, {
         isRegular: asked.f === "near" ? isNearSure : isSure,
@@ -72,6 +79,18 @@ export function createPerformers(
         policy: policy.name,
         files,
       });
+    }
+
+    async function errandAfterStart(asked: CacheRequest): ReturnType<typeof runErrand> {
+      let { deadlineMs } = asked;
+      for (; !haveAllStarted() && deadlineMs >= 2; deadlineMs--) await clock.sleep(ms(1));
+      return errand({ ...asked, deadlineMs });
+    }
+
+    return (request) => {
+      const asked = request as CacheRequest;
+      if (asked.kind !== "call") return others(request);
+      return isUndisturbed && !haveAllStarted() ? errandAfterStart(asked) : errand(asked);
     };
   };
 }

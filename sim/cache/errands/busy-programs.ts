@@ -1,4 +1,4 @@
-/** A program that uses a cache without a pause lets timers and sockets have their turn, again and again. */
+/** A program that uses a cache without a pause lets timers and sockets have their turn, again and again. Calls that give way count too. */
 import { createControlledClock } from "@phyxius/clock";
 import { createCache } from "../../../src/index.ts";
 import type { Pick } from "./drawn-messages.ts";
@@ -25,7 +25,11 @@ export async function checkTurns(pick: Pick): Promise<string | null> {
       if (turns === before)
         return `${CALLS_PER_TURN} calls of ${name} in a row left timers no turn under ${policy}`;
     }
-    return null;
+    const { writes, hits } = cache.getStats();
+    const isCounted = writes === CALLS_PER_TURN && hits === CALLS_PER_TURN;
+    return isCounted
+      ? null
+      : `${CALLS_PER_TURN} sets and gets in a row count as ${writes} writes and ${hits} hits`;
   } finally {
     await cache.stop();
   }

@@ -154,7 +154,8 @@ export async function misuse(cache: Cache, pick: (count: number) => number): Pro
   return refusalOf(`a set of ${name}`, "invalid-value", () => cache.set(KEY, VALUES[name]));
 }
 
-async function refusalOf(name: string, code: string, call: () => unknown): Promise<string | null> {
+/** Returns what is wrong with the end of a call that the cache must refuse with this code, or null. */
+export async function refusalOf(name: string, code: string, call: () => unknown): Promise<string | null> {
   try {
     await call();
   } catch (error) {

@@ -8,6 +8,7 @@ import {
   StoppedError,
 } from "../../../src/index.ts";
 import { choiceOf, createPick, endOf, type Errand, must } from "./errand.ts";
+import { refusalOf } from "./misuse.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -38,6 +39,10 @@ export async function useOwnCache({ clock, id }: Errand): Promise<void> {
   });
   try {
     await requireJitter(own);
+    const problem = await refusalOf("an async updateEntry", "invalid-value", () =>
+      own.updateEntry("k", (async () => ({})) as never),
+    );
+    must(problem === null, problem ?? "");
     await requireLimits(own, LIMITS.keyBytesMax);
     const part = own.namespace(NAME);
     await requireLimits(part, LIMITS.keyBytesMax - NAME_BYTES);
