@@ -70,6 +70,8 @@ import { checkLeftReaders } from "../../../sim/cache/errands/edges/left-readers.
 import { checkFarClocks } from "../../../sim/cache/errands/edges/far-clocks.ts";
 import { checkManyKeys } from "../../../sim/cache/errands/edges/many-keys.ts";
 import { checkMixedEnds } from "../../../sim/cache/errands/edges/mixed-ends.ts";
+import { checkFollowedRivals } from "../../../sim/cache/errands/edges/followed-rivals.ts";
+import { checkLostConductor } from "../../../sim/cache/errands/edges/lost-conductors.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -250,6 +252,8 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkFarClocks, () => ({ remainingMs: async () => 1 }), "a new value had 1 ms left"],
   [checkManyKeys, () => ({ countKeys: async () => 63 }), "the node counted 63"],
   [checkMixedEnds, () => ({ get: async <T>() => 1 as T }), "lived longer"],
+  [checkFollowedRivals, () => ({ followChanges: async () => () => {} }), "a follower did not hear"],
+  [checkLostConductor, findsAlways(undefined), "lost a value"],
 ];
 
 test("checkIdleNodes notices a cache that waits in the foreground", async () => {

@@ -14,6 +14,7 @@ import { checkFarClocks } from "./far-clocks.ts";
 import { checkFolderRace } from "./folder-races.ts";
 import { checkFollowedOutages } from "./followed-outages.ts";
 import { checkFollowedRestart } from "./followed-restarts.ts";
+import { checkFollowedRivals } from "./followed-rivals.ts";
 import { checkForgottenChange } from "./forgotten-changes.ts";
 import { checkForgottenKeys } from "./forgotten-keys.ts";
 import { checkGoneOwners } from "./gone-owners.ts";
@@ -24,6 +25,7 @@ import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "./late-ge
 import { checkLeftReaders } from "./left-readers.ts";
 import { checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
 import { checkLineCosts, checkLoadLines } from "./load-lines.ts";
+import { checkLostConductor } from "./lost-conductors.ts";
 import { checkRefusedRecords, checkSlowRounds } from "./made-room.ts";
 import { checkManyKeys } from "./many-keys.ts";
 import { checkMissedWrites } from "./missed-writes.ts";
@@ -145,6 +147,8 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkFarClocks,
   checkManyKeys,
   checkMixedEnds,
+  checkFollowedRivals,
+  checkLostConductor,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */
