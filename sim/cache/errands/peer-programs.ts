@@ -112,6 +112,8 @@ export async function ask({ cache, id, number, isCalm, left }: Errand): Promise<
   const { error } = await endOf(cache.ask(peer, `nobody answers ${id}`, null, left()));
   must(error instanceof UnavailableError, `a question that nobody answers ended with ${String(error)}`);
   const { error: failure } = await endOf(cache.ask(peer, FAIL, id, left()));
+  // Its time may have run out first.
+  left();
   const isTold = failure instanceof UnavailableError && failure.message.includes(id);
   must(isTold, `a program failed with "${id}", and who had asked heard of ${String(failure)}`);
   const { error: refusal } = await endOf(cache.ask(peer, TALK, id, left()));
