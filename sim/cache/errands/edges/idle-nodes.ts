@@ -9,6 +9,7 @@ import { inTimedCluster, oneOf, POLICIES, shuffled } from "./timed-cluster.ts";
 const STEPS = 6;
 /** A follower stays until it has heard of what has just changed. */
 const LINGER_MS = 100;
+const FAULTS = ["none", "none", "cut", "cut and restart", "restart", "heal"];
 const CALLS: Readonly<Record<string, (cache: Cache) => Promise<unknown>>> = {
   set: (cache) => cache.set(KEY, 1, 300),
   get: (cache) => cache.get(KEY),
@@ -42,10 +43,11 @@ function withForeground(clock: Clock, running: Set<object>): Clock {
 /** Returns what is wrong, or null. */
 export function checkIdleNodes(pick: Pick): Promise<string | null> {
   const [running, nodes] = [new Set<object>(), FIVE.slice(pick(2) * 2)];
+  const policy = oneOf(pick, [...POLICIES, "naive"]);
   const options = {
-    policy: oneOf(pick, POLICIES),
+    policy,
     nodes,
-    nearCopies: oneOf(pick, [undefined, { staleMsMax: 100 }]),
+    nearCopies: policy === "naive" ? undefined : oneOf(pick, [undefined, { staleMsMax: 100 }]),
     timing: { deadlineMs: 50 },
     clockOf: (_node: string, clock: Clock) => withForeground(clock, running),
   };
@@ -54,7 +56,8 @@ export function checkIdleNodes(pick: Pick): Promise<string | null> {
     const story: string[] = [];
     for (let step = 0; step < STEPS; step++) {
       const [first = "", ...others] = shuffled(pick, nodes);
-      const fault = oneOf(pick, ["none", "none", "cut", "cut and restart", "restart", "heal"]);
+      // Calls under `naive` wait for a silent node for ever.
+      const fault = policy === "naive" ? "none" : oneOf(pick, FAULTS);
       if (fault.startsWith("cut")) network.cut([first], others);
       if (fault === "heal") network.heal();
       const killed = fault.endsWith("restart") ? others.slice(pick(2) * (others.length - 1)) : [];
