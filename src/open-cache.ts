@@ -7,7 +7,7 @@ import { startRecordLog } from "./durable/record-log.ts";
 import { Votes } from "./durable/vote-log.ts";
 import type { Disk } from "./durable/disk.ts";
 import type { CacheNode } from "./node/cache-node.ts";
-import { type Hooks, sizeOf } from "./hooks.ts";
+import { sizeOf } from "./hooks.ts";
 import { createNode } from "./node/node.ts";
 import { type NodeParts, PARTS } from "./node/parts.ts";
 import { type CacheOptions } from "./options.ts";
@@ -18,6 +18,7 @@ import {
   type ResolvedOptions,
   resolveOptions,
 } from "./resolve-options.ts";
+import { createKeptKeys } from "./membership/kept-keys.ts";
 import { createConfiguredPlacement } from "./membership/placement.ts";
 import { abd } from "./policies/abd.ts";
 import { type CacheSetup, completeOptions } from "./setup.ts";
@@ -46,11 +47,11 @@ export async function openCache(options?: CacheSetup): Promise<Cache> {
 export async function openCacheOf(parts: NodeParts, options: CacheOptions): Promise<Cache> {
   if (requireDurability(options) === "memory") return createCacheOf(parts, options);
   requireStart(options.start);
-  resolveOptions({ ...options, start: "new" });
+  const { replication } = resolveOptions({ ...options, start: "new" });
   const { node, resolved } = await openNode(
     parts,
     options,
-    await readJournal(options.disk as Disk, options.hooks),
+    await readJournal(options.disk as Disk, replication, options),
   );
   return cacheOf(parts, node, resolved);
 }
@@ -58,10 +59,12 @@ export async function openCacheOf(parts: NodeParts, options: CacheOptions): Prom
 /** What the disk holds of earlier lives. */
 export async function readJournal(
   disk: Disk,
-  hooks: Pick<Hooks, "sizes" | "journal"> = {},
+  replication: number,
+  { policy = abd, hooks }: Pick<CacheOptions, "policy" | "hooks">,
 ): Promise<FoundLog> {
-  const found = await readLog(disk, createLogFormat(), sizeOf(hooks, "journalBytesPerRead"));
-  hooks.journal?.found(found);
+  const keptKeys = createKeptKeys(replication, policy.hasFixedOwners);
+  const found = await readLog(disk, createLogFormat(), sizeOf(hooks ?? {}, "journalBytesPerRead"), keptKeys);
+  hooks?.journal?.found(found);
   return found;
 }
 

@@ -85,7 +85,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
   const { sockets, random, zone, terms, members, signal } = options;
   const clock = inBackground(options.clock);
   const { disk } = options.cache;
-  const found = disk === undefined ? null : await readJournal(disk, options.cache.hooks);
+  const found = disk === undefined ? null : await readJournal(disk, terms.replication, options.cache);
   let running: Running | null = null;
   let transport: ClusterTransport | null = null;
   const steps = createSteps(clock);

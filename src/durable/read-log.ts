@@ -14,6 +14,7 @@
  */
 import { type Disk, UnopenedError } from "./disk.ts";
 import { type CacheRecord, isNewer } from "../local/record.ts";
+import type { KeptKeys } from "../membership/kept-keys.ts";
 import { SIZES } from "../sizes.ts";
 import type { Life, LogFormat } from "./log-format.ts";
 import { signOf } from "./vote-log.ts";
@@ -35,11 +36,15 @@ export interface FoundLog {
 
 const NO_BYTES = new Uint8Array(0);
 
-/** @throws InvalidArgumentError when a release that knew more wrote it, UnopenedError */
+/**
+ * @param keptKeys a log does not tell which records the node dropped when members changed, so this decides it again
+ * @throws InvalidArgumentError when a release that knew more wrote it, UnopenedError
+ */
 export async function readLog(
   disk: Disk,
   format: LogFormat,
   bytesPerRead: number = SIZES.journalBytesPerRead,
+  keptKeys: KeptKeys = () => null,
 ): Promise<FoundLog> {
   const records = new Map<string, CacheRecord>();
   const votes = new Set<string>();
@@ -73,6 +78,20 @@ export async function readLog(
     }
   }
 
+  function moveOn(next: Life): void {
+    const [from, to] = [life?.membership?.configuration, next.membership?.configuration];
+    life = next;
+    const isKept =
+      from === undefined || to === undefined || to.epoch <= from.epoch ? null : keptKeys(next.node, from, to);
+    if (isKept === null) return;
+    for (const [sign, key] of signs) if (!isKept(key)) signs.delete(sign);
+    for (const key of records.keys()) {
+      if (isKept(key)) continue;
+      records.delete(key);
+      votes.delete(key);
+    }
+  }
+
   for (let isLast = false; !isLast;) {
     let piece: Uint8Array;
     try {
@@ -102,7 +121,7 @@ export async function readLog(
       if (entry.type === "record") take(entry.record);
       else {
         const { votes: signed = [], ...rest } = entry.life;
-        life = rest;
+        moveOn(rest);
         takeVotes(signed);
       }
       position += size;

@@ -26,6 +26,10 @@ export interface LogOwner {
   readonly live: () => Iterable<CacheRecord>;
   /** Whether the node has voted for the record; never by default. */
   readonly isVote?: ((record: CacheRecord) => boolean) | undefined;
+  /** The epoch of the configuration in `life`, where that may change. */
+  readonly epoch?: () => number;
+  /** False for a key that others own by now; never by default. */
+  readonly mayHold?: (key: string) => boolean;
   readonly onFailure: (error: unknown) => void;
   /** The log was written anew and has this many bytes. */
   readonly onRewritten: (bytes: number) => void;
@@ -74,6 +78,7 @@ const GROWTH_MAX = 2;
 interface Write {
   readonly bytes: Uint8Array;
   readonly life: Life | null;
+  readonly records: readonly CacheRecord[];
   readonly waiting: ((end: WriteEnd) => void)[];
 }
 
@@ -132,7 +137,16 @@ class DiskLog implements RecordLog {
   write(records: readonly CacheRecord[], done: (end: WriteEnd) => void): void {
     const { format } = this.options;
     const entries = records.map((record) => format.record(record));
-    this.start(entries.length === 1 ? (entries[0] as Uint8Array) : Buffer.concat(entries), null, done);
+    // Whoever reads the log must know in which configuration they came, and a full disk may have refused that.
+    const epoch = this.owner.epoch?.();
+    if (epoch !== undefined && epoch !== this.keptLife?.membership?.configuration.epoch)
+      entries.unshift(format.life(this.owner.life()));
+    this.start(
+      entries.length === 1 ? (entries[0] as Uint8Array) : Buffer.concat(entries),
+      null,
+      done,
+      records,
+    );
   }
 
   keepLife(done: (end: WriteEnd) => void): void {
@@ -161,9 +175,9 @@ class DiskLog implements RecordLog {
     const { disk, format } = this.options;
     const life = this.owner.life();
     const records = this.owner.live();
-    const { isVote = () => false } = this.owner;
+    const { isVote = () => false, mayHold = () => true } = this.owner;
     // A life on its way is older than the one at the beginning, or the same.
-    const underWay = [...this.unsettled].filter((write) => write.life === null);
+    const underWay = [...this.unsettled].flatMap((write) => write.records).filter(({ key }) => mayHold(key));
     this.isRewriting = true;
     this.bytes = 0;
     const count = (bytes: Uint8Array): Uint8Array => {
@@ -181,7 +195,7 @@ class DiskLog implements RecordLog {
         votes = [];
       }
       if (votes.length > 0) yield count(format.life({ ...life, votes }));
-      for (const { bytes } of underWay) yield count(bytes);
+      for (const record of underWay) yield count(format.record(record));
     }
     try {
       await disk.replace(parts());
@@ -207,13 +221,18 @@ class DiskLog implements RecordLog {
     this.rewriteAtBytes = this.bytes * GROWTH_MAX + slackBytes;
   }
 
-  private start(bytes: Uint8Array, life: Life | null, done: (end: WriteEnd) => void): Write | null {
+  private start(
+    bytes: Uint8Array,
+    life: Life | null,
+    done: (end: WriteEnd) => void,
+    records: readonly CacheRecord[] = [],
+  ): Write | null {
     if (this.isClosed) return null;
     if (this.isBroken) {
       done("failed");
       return null;
     }
-    const write: Write = { bytes, life, waiting: [done] };
+    const write: Write = { bytes, life, records, waiting: [done] };
     this.unsettled.add(write);
     this.bytes += bytes.length;
     void this.carryOut(write);

@@ -97,9 +97,11 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
       whenAll(earlier, done);
     }
     if (fresh.length === 0) return;
+    const { configuration } = membership;
     log.write(fresh, (end) => {
       // Members may have changed meanwhile: what others own now is not held, as if it had been dropped then.
-      const owned = fresh.filter(({ key }) => membership.mayHold(key));
+      const isKept = configuration === membership.configuration ? null : membership.keptSince(configuration);
+      const owned = fresh.filter(({ key }) => membership.mayHold(key) && (isKept?.(key) ?? true));
       // Here and now: the next rewrite of the log keeps what the store holds.
       const isRefused = end === "kept" && !store.applyAll(owned);
       // After that, so that it is never in neither place.

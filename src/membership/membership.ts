@@ -3,6 +3,7 @@ import { Map } from "immutable";
 import { type Hooks, sizeOf } from "../hooks.ts";
 import type { CacheRecord } from "../local/record.ts";
 import { type Configuration, includes, nodesOf } from "./configuration.ts";
+import { createKeptKeys, type KeptKeys } from "./kept-keys.ts";
 import { createConfiguredPlacement, type Owners, type Placement } from "./placement.ts";
 import { NO_VOTES } from "./agreement.ts";
 import type { CacheState } from "../state.ts";
@@ -21,6 +22,8 @@ export interface Membership extends Placement {
   mayHold(key: string): boolean;
   /** The other nodes that have a part in the configuration, in the order of the transport, which may not know all. */
   readonly others: readonly string[];
+  /** Whether this node keeps a record that it had in the earlier configuration; null if it keeps all. */
+  keptSince(earlier: Configuration): ReturnType<KeptKeys>;
   /** Moves on to a configuration that was decided. False when it is no newer. */
   adopt(configuration: Configuration): boolean;
   /**
@@ -87,16 +90,23 @@ class MovingMembership implements Membership {
     return !hasFixedOwners || this.ownersOf(key).includes(self);
   }
 
+  keptSince(earlier: Configuration): ReturnType<KeptKeys> {
+    const { self, replication, hasFixedOwners } = this.options;
+    return createKeptKeys(replication, hasFixedOwners)(self, earlier, this.configuration);
+  }
+
   adopt(configuration: Configuration): boolean {
     if (configuration.epoch <= this.epoch) return false;
     const { state, replication } = this.options;
     for (const told of this.toldBefore) told(configuration);
+    const left = this.configuration;
     this.configuration = configuration;
     this.epoch = configuration.epoch;
     this.others = this.othersOf(configuration);
     this.placement = createConfiguredPlacement(configuration, replication, this.ownersKnown);
     const before = state.deref().records;
-    const records = this.ownedOf(before);
+    const isKept = this.keptSince(left);
+    const records = isKept === null ? before : before.filter(({ key }) => isKept(key));
     state.swap((current) => ({
       ...current,
       membership: { configuration, votes: NO_VOTES },
@@ -133,12 +143,6 @@ class MovingMembership implements Membership {
     const nodes = nodesOf(configuration);
     const known = peers.filter((peer) => nodes.includes(peer));
     return [...known, ...nodes.filter((node) => node !== self && !known.includes(node))];
-  }
-
-  /** What this node need not keep any more: whoever owns it now has taken it over. */
-  private ownedOf(records: CacheState["records"]): CacheState["records"] {
-    const { hasFixedOwners } = this.options;
-    return hasFixedOwners ? records.filter(({ key }) => this.mayHold(key)) : records;
   }
 }
 

@@ -12,7 +12,7 @@ import type { Knowledge } from "./knowledge.ts";
  */
 export function keepLog(
   log: RecordLog,
-  { self, state, catchUp, incarnations }: Knowledge,
+  { self, state, catchUp, incarnations, membership }: Knowledge,
   rpc: Pick<Rpc, "incarnation">,
   promises: PromiseLog,
   votes: VoteLog,
@@ -31,6 +31,8 @@ export function keepLog(
     }),
     live: () => state.deref().records.values(),
     isVote: votes.has,
+    epoch: () => membership.epoch,
+    mayHold: (key) => membership.mayHold(key),
     onFailure(error) {
       state.swap((current) => countDisk(current, "failures"));
       emit({ type: "cache.disk.error", operation: null, error: String(error) });

@@ -72,6 +72,7 @@ import { checkManyKeys } from "../../../sim/cache/errands/edges/many-keys.ts";
 import { checkMixedEnds } from "../../../sim/cache/errands/edges/mixed-ends.ts";
 import { checkFollowedRivals } from "../../../sim/cache/errands/edges/followed-rivals.ts";
 import { checkLostConductor } from "../../../sim/cache/errands/edges/lost-conductors.ts";
+import { checkReturningOwners } from "../../../sim/cache/errands/edges/returning-owners.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -254,6 +255,7 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkMixedEnds, () => ({ get: async <T>() => 1 as T }), "lived longer"],
   [checkFollowedRivals, () => ({ followChanges: async () => () => {} }), "a follower did not hear"],
   [checkLostConductor, findsAlways(undefined), "lost a value"],
+  [checkReturningOwners, findsAlways("old"), "came back"],
 ];
 
 test("checkIdleNodes notices a cache that waits in the foreground", async () => {

@@ -42,6 +42,7 @@ import { START_MS } from "./own-time.ts";
 import { checkChangedZones, checkPlannedMembers } from "./planned-members.ts";
 import { checkRepeatedRequests } from "./repeated-requests.ts";
 import { checkRetryWaits } from "./retry-waits.ts";
+import { checkReturningOwners } from "./returning-owners.ts";
 import { checkRivalLoads } from "./rival-loads.ts";
 import { checkCosts, checkHedgedReads } from "./round-trips.ts";
 import { checkSettledOrder } from "./settled-order.ts";
@@ -149,6 +150,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkMixedEnds,
   checkFollowedRivals,
   checkLostConductor,
+  checkReturningOwners,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */
