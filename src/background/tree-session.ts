@@ -76,7 +76,7 @@ export class TreeSession implements PendingCall {
     const { request } = this;
     if (from !== this.peer || request === null || this.isOver) return;
     this.host.rpc.forget(request.request);
-    if (reply.type === "tree-reply") this.follow(reply);
+    if (reply.type === "tree-reply" && request.type === "tree") this.follow(reply, request);
     else if (reply.type === "pull-reply" && request.type === "fetch") this.take(reply, request);
   }
 
@@ -114,7 +114,7 @@ export class TreeSession implements PendingCall {
     return this.nextRequest();
   }
 
-  private follow({ branches }: TreeReply): void {
+  private follow({ branches }: TreeReply, { ranges }: TreeRequest): void {
     const { trees, store, hooks } = this.host;
     let characters = 0;
     const tree = trees.with(this.peer);
@@ -129,7 +129,11 @@ export class TreeSession implements PendingCall {
         if (digests[branch] !== tree.digestAt(child)) this.open.push(child);
       }
     }
-    this.isCut ||= characters >= sizeOf(hooks, "charactersPerPage");
+    if (characters >= sizeOf(hooks, "charactersPerPage")) {
+      this.isCut = true;
+      // What filled the page may have come from elsewhere meanwhile.
+      this.hasGained ||= ranges.some((range) => range.digest !== tree.digestAt(range));
+    }
     this.send();
   }
 
