@@ -80,9 +80,9 @@ const ERRAND: Readonly<Record<Exclude<ErrandName, "edge">, (errand: Errand) => P
 /** Who has time loads in several ways, one after the other. */
 async function load(errand: Errand): Promise<void> {
   const first = LOADS.indexOf(choiceOf(LOADS, errand));
-  const times = errand.isUndisturbed && errand.left().deadlineMs >= PATIENT_MS / 2 ? TIMES : 1;
-  for (let time = 0; time < times; time++) {
-    const place = first + Math.floor((time * LOADS.length) / times);
+  const hasTime = (): boolean => errand.isUndisturbed && errand.left().deadlineMs >= PATIENT_MS / 2;
+  for (let time = 0; time < TIMES && (time === 0 || hasTime()); time++) {
+    const place = first + Math.floor((time * LOADS.length) / TIMES);
     await LOADS[place % LOADS.length]?.(errand);
   }
 }

@@ -73,6 +73,8 @@ import { checkMixedEnds } from "../../../sim/cache/errands/edges/mixed-ends.ts";
 import { checkFollowedRivals } from "../../../sim/cache/errands/edges/followed-rivals.ts";
 import { checkLostConductor } from "../../../sim/cache/errands/edges/lost-conductors.ts";
 import { checkReturningOwners } from "../../../sim/cache/errands/edges/returning-owners.ts";
+import { checkSleptCopies } from "../../../sim/cache/errands/edges/slept-copies.ts";
+import { checkRivalClears } from "../../../sim/cache/errands/edges/rival-clears.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -256,6 +258,12 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkFollowedRivals, () => ({ followChanges: async () => () => {} }), "a follower did not hear"],
   [checkLostConductor, findsAlways(undefined), "lost a value"],
   [checkReturningOwners, findsAlways("old"), "came back"],
+  [checkSleptCopies, findsAlways(1), "was served after it"],
+  [
+    checkRivalClears,
+    (cache) => ({ namespace: (name) => ({ ...cache.namespace(name), set: async () => {} }) }),
+    "the other read",
+  ],
 ];
 
 test("checkIdleNodes notices a cache that waits in the foreground", async () => {

@@ -43,6 +43,7 @@ import { checkChangedZones, checkPlannedMembers } from "./planned-members.ts";
 import { checkRepeatedRequests } from "./repeated-requests.ts";
 import { checkRetryWaits } from "./retry-waits.ts";
 import { checkReturningOwners } from "./returning-owners.ts";
+import { checkRivalClears } from "./rival-clears.ts";
 import { checkRivalLoads } from "./rival-loads.ts";
 import { checkCosts, checkHedgedReads } from "./round-trips.ts";
 import { checkSettledOrder } from "./settled-order.ts";
@@ -50,6 +51,7 @@ import { checkLongSearches, checkShortSteps } from "./short-steps.ts";
 import { checkSilentMembers } from "./silent-members.ts";
 import { checkSilentNodes } from "./silent-nodes.ts";
 import { checkSilentOwners } from "./silent-owners.ts";
+import { checkSleptCopies } from "./slept-copies.ts";
 import { checkLateHits, checkUsualDeadlines } from "./slow-answers.ts";
 import { checkSlowLoads } from "./slow-loads.ts";
 import { checkSteppedClocks } from "./stepped-clocks.ts";
@@ -151,6 +153,8 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkFollowedRivals,
   checkLostConductor,
   checkReturningOwners,
+  checkSleptCopies,
+  checkRivalClears,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */
