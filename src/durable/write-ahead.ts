@@ -64,6 +64,8 @@ type KeepEnd = WriteEnd | "store-full";
 
 /** Records on their way to the disk together. */
 interface Batch {
+  /** Without those whose keys have gone to other owners meanwhile. */
+  records: readonly CacheRecord[];
   readonly waiting: ((end: KeepEnd) => void)[];
 }
 
@@ -76,10 +78,19 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
   /** The newest record of each key that is on its way. */
   const ahead = new Map<string, { readonly record: CacheRecord; readonly batch: Batch }>();
   hooks.holds?.("records on their way to the disk", () => ahead.size);
+  const writing = new Set<Batch>();
+
+  // What is on its way goes with what is held, also if the node owns the key again before the disk is done.
+  membership.onLeave((next) => {
+    const isKept = membership.keptIn(next);
+    if (isKept === null) return;
+    for (const batch of writing) batch.records = batch.records.filter(({ key }) => isKept(key));
+    for (const key of ahead.keys()) if (!isKept(key)) ahead.delete(key);
+  });
 
   /** Writes what is newer than all that is on its way, and waits for that and for what makes up for the rest. */
   function keep(records: readonly CacheRecord[], done: (end: KeepEnd) => void): void {
-    const own: Batch = { waiting: [] };
+    const own: Batch = { records: [], waiting: [] };
     const fresh: CacheRecord[] = [];
     /** Those before it that hold the others; mostly there are none, and then nothing is made for them. */
     let earlier: Set<Batch> | null = null;
@@ -97,11 +108,11 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
       whenAll(earlier, done);
     }
     if (fresh.length === 0) return;
-    const { configuration } = membership;
+    own.records = fresh;
+    writing.add(own);
     log.write(fresh, (end) => {
-      // Members may have changed meanwhile: what others own now is not held, as if it had been dropped then.
-      const isKept = configuration === membership.configuration ? null : membership.keptSince(configuration);
-      const owned = fresh.filter(({ key }) => membership.mayHold(key) && (isKept?.(key) ?? true));
+      writing.delete(own);
+      const owned = own.records.filter(({ key }) => membership.mayHold(key));
       // Here and now: the next rewrite of the log keeps what the store holds.
       const isRefused = end === "kept" && !store.applyAll(owned);
       // After that, so that it is never in neither place.

@@ -22,8 +22,8 @@ export interface Membership extends Placement {
   mayHold(key: string): boolean;
   /** The other nodes that have a part in the configuration, in the order of the transport, which may not know all. */
   readonly others: readonly string[];
-  /** Whether this node keeps a record that it had in the earlier configuration; null if it keeps all. */
-  keptSince(earlier: Configuration): ReturnType<KeptKeys>;
+  /** Which keys this node keeps when it moves on to that configuration; null if it keeps all. */
+  keptIn(next: Configuration): ReturnType<KeptKeys>;
   /** Moves on to a configuration that was decided. False when it is no newer. */
   adopt(configuration: Configuration): boolean;
   /**
@@ -90,22 +90,21 @@ class MovingMembership implements Membership {
     return !hasFixedOwners || this.ownersOf(key).includes(self);
   }
 
-  keptSince(earlier: Configuration): ReturnType<KeptKeys> {
+  keptIn(next: Configuration): ReturnType<KeptKeys> {
     const { self, replication, hasFixedOwners } = this.options;
-    return createKeptKeys(replication, hasFixedOwners)(self, earlier, this.configuration);
+    return createKeptKeys(replication, hasFixedOwners)(self, this.configuration, next);
   }
 
   adopt(configuration: Configuration): boolean {
     if (configuration.epoch <= this.epoch) return false;
     const { state, replication } = this.options;
     for (const told of this.toldBefore) told(configuration);
-    const left = this.configuration;
+    const isKept = this.keptIn(configuration);
     this.configuration = configuration;
     this.epoch = configuration.epoch;
     this.others = this.othersOf(configuration);
     this.placement = createConfiguredPlacement(configuration, replication, this.ownersKnown);
     const before = state.deref().records;
-    const isKept = this.keptSince(left);
     const records = isKept === null ? before : before.filter(({ key }) => isKept(key));
     state.swap((current) => ({
       ...current,
