@@ -124,7 +124,7 @@ describe("a node with a journal", () => {
       versions.push(found.status === "hit" ? found.version : null);
       cluster.crash("n1");
     }
-    expect(versions).toEqual(["1.n1@1", "1.n1@2", "1.n1@3"]);
+    expect(versions).toEqual(["1.n1@1", "2.n1@2", "3.n1@3"]);
     const cache = await cluster.open("n1");
     expect(await cluster.await(cache.get("k1"))).toBe(1);
   });
