@@ -43,7 +43,11 @@ import {
   checkRetaggedCounts,
   checkTakenLeftovers,
 } from "../../../sim/cache/errands/edges/overtaken-tags.ts";
-import { checkMovedPages, checkTwinKeys } from "../../../sim/cache/errands/edges/listed-pages.ts";
+import {
+  checkCutOffPages,
+  checkMovedPages,
+  checkTwinKeys,
+} from "../../../sim/cache/errands/edges/listed-pages.ts";
 import { checkSteppedClocks } from "../../../sim/cache/errands/edges/stepped-clocks.ts";
 import { checkFailingPrimaries } from "../../../sim/cache/errands/edges/failing-primaries.ts";
 import { checkFollowedOutages } from "../../../sim/cache/errands/edges/followed-outages.ts";
@@ -195,6 +199,7 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   ],
   [checkTwinKeys, listsNothing, "no page had it"],
   [checkMovedPages, listsNothing, "no page had it"],
+  [checkCutOffPages, listsNothing, "no page had it"],
   [checkSteppedClocks, () => ({ remainingMs: async () => 1 }), "steps back of the wall clock"],
   [checkFailingPrimaries, () => ({ set: async () => {} }), "after a takeover a read gave"],
   [checkFollowedOutages, () => ({ followChanges: async () => () => {} }), "did not hear that every key"],
@@ -212,7 +217,7 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   [checkForgottenChange, () => ({ increment: async () => 101 }), "a node built on the value"],
   [checkUnreadableValue, findsAlways(undefined), "get of an unreadable value ended with null"],
   [checkTwinClearings, findsAlways(1), "an import brought a value"],
-  [checkLoneMember, findsAlways(undefined), "before the keys had moved"],
+  [checkLoneMember, findsAlways(undefined), "before that was complete"],
   [
     checkLateHits,
     (cache) => ({ remainingMs: async (key) => ((await cache.remainingMs(key)) ?? 0) + 50 }),

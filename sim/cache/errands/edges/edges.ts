@@ -23,7 +23,7 @@ import { checkKeptPromises } from "./kept-promises.ts";
 import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
 import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "./late-generations.ts";
 import { checkLeftReaders } from "./left-readers.ts";
-import { checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
+import { checkCutOffPages, checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
 import { checkLineCosts, checkLoadLines } from "./load-lines.ts";
 import { checkLostConductor } from "./lost-conductors.ts";
 import { checkRefusedRecords, checkSlowRounds } from "./made-room.ts";
@@ -155,6 +155,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkReturningOwners,
   checkSleptCopies,
   checkRivalClears,
+  checkCutOffPages,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */

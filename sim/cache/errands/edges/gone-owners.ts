@@ -15,7 +15,7 @@ export function checkGoneOwners(pick: Pick): Promise<string | null> {
     policy: oneOf(pick, SAFE_POLICIES),
     nodes: FIVE,
     timing: QUIET,
-    connect: createLinks(1).connect,
+    connect: createLinks(2).connect,
   };
   return inTimedCluster(pick, options, async ({ caches, network, clock, pass }) => {
     const gone = shuffled(pick, ownersAmong(FIVE)).slice(pick(2));
@@ -24,7 +24,10 @@ export function checkGoneOwners(pick: Pick): Promise<string | null> {
       shuffled(pick, FIVE).find((node) => !gone.includes(node)),
     );
     await pass(10);
-    for (const node of gone) network.leave(node);
+    const leave = (): void => gone.forEach((node) => network.leave(node));
+    // They are gone already, or go while the first requests are on their way.
+    if (pick(2) === 0) leave();
+    else void pass(1).then(leave);
     const startMs = clock.now().monoMs;
     const value = await load(pick(6), cache, KEY, () => "loaded", PATIENT);
     const tookMs = clock.now().monoMs - startMs;

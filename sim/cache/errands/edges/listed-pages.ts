@@ -1,7 +1,7 @@
-/** Listings miss no key, also where hashes are the same or members change. */
+/** Listings miss no key, also where hashes are the same, members change, or the node is cut off. */
 import type { Cache } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
-import { ERRANDS, must } from "../errand.ts";
+import { endOf, ERRANDS, isFailure, must } from "../errand.ts";
 import { inTimedCluster, oneOf, POLICIES, SAFE_POLICIES } from "./timed-cluster.ts";
 import { createLinks } from "./watched-links.ts";
 
@@ -62,5 +62,18 @@ export function checkMovedPages(pick: Pick): Promise<string | null> {
       links.delayOf = () => 1;
       return cache.changeMembers({ remove });
     });
+  });
+}
+
+/** A node has not heard of the others for a while. Its listing may fail, and must not be a part only. Returns what is wrong, or null. */
+export function checkCutOffPages(pick: Pick): Promise<string | null> {
+  const timing = { healthMs: 100, deadlineMs: 100 };
+  const options = { policy: oneOf(pick, SAFE_POLICIES), replication: oneOf(pick, [1, 2]), timing };
+  return inTimedCluster(pick, options, async ({ caches: [cache], network, pass }) => {
+    const namespace = await fill(pick, cache, KEYS);
+    network.cut(["a"], ["b", "c"]);
+    await pass(pick(1500));
+    const { error } = await endOf(requireListed(KEYS, cache, { namespace }));
+    if (error !== null && !isFailure(error)) throw error;
   });
 }

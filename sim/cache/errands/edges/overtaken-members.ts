@@ -90,10 +90,10 @@ export function checkOvertakenChange(pick: Pick): Promise<string | null> {
   });
 }
 
-/** A cluster shrinks to one member, or grows from one. No node answers by itself before the keys have moved. */
+/** A cluster shrinks to one member, or grows from one. No node answers by itself in between. */
 export function checkLoneMember(pick: Pick): Promise<string | null> {
   const [lone = "", ...others] = shuffled(pick, NODES.slice(0, 3));
-  const [gate, grows] = [new Gate(), pick(3) === 0];
+  const [gate, grows] = [new Gate(), pick(2) === 0];
   const keys = Array.from({ length: 5 }, (_, number) => `${number} ${pick(1000)}`);
   const policy = oneOf(pick, [...SAFE_POLICIES, "paxos"]);
   const members = grows ? [lone] : [lone, ...others];
@@ -101,12 +101,14 @@ export function checkLoneMember(pick: Pick): Promise<string | null> {
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     const cache = named(caches, lone);
     await Promise.all(keys.map((key) => cache.set(key, "old")));
-    gate.rule = (_from, _to, { type }) => type === "pull-reply";
+    // The change stays before the keys move, or after that.
+    const held = oneOf(pick, ["pull-reply", "configuration"]);
+    gate.rule = (_from, _to, { type }) => type === held;
     const changing = endOf(cache.changeMembers(grows ? { add: others } : { drain: others }));
     await pass(1 + pick(20));
     for (const key of keys) {
       const found = await cache.get<string>(key);
-      must(found === "old", `the members changed, and ${lone} read ${found} before the keys had moved`);
+      must(found === "old", `the members changed, and ${lone} read ${found} before that was complete`);
       await cache.set(key, "new");
     }
     gate.rule = null;
