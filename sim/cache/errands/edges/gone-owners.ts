@@ -1,7 +1,10 @@
 /** The network has reported owners as gone. A load does not wait for them. */
+import type { Clock } from "@phyxius/clock";
+import type { Transport } from "../../../../src/transport/transport.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { must } from "../errand.ts";
 import { load } from "../ways-to-load.ts";
+import { Gate } from "./held-frames.ts";
 import { named } from "./node-states.ts";
 import { FIVE, KEY, PATIENT, QUIET } from "./settings.ts";
 import { inTimedCluster, oneOf, SAFE_POLICIES, shuffled } from "./timed-cluster.ts";
@@ -11,11 +14,12 @@ const SOON_MS = 50;
 
 /** Returns what is wrong, or null. */
 export function checkGoneOwners(pick: Pick): Promise<string | null> {
+  const [gate, links] = [new Gate(), createLinks(1)];
   const options = {
     policy: oneOf(pick, SAFE_POLICIES),
     nodes: FIVE,
     timing: QUIET,
-    connect: createLinks(2).connect,
+    connect: (transport: Transport, clock: Clock) => gate.connect(links.connect(transport, clock)),
   };
   return inTimedCluster(pick, options, async ({ caches, network, clock, pass }) => {
     const gone = shuffled(pick, ownersAmong(FIVE)).slice(pick(2));
@@ -25,9 +29,12 @@ export function checkGoneOwners(pick: Pick): Promise<string | null> {
     );
     await pass(10);
     const leave = (): void => gone.forEach((node) => network.leave(node));
-    // They are gone already, or go while the first requests are on their way.
+    // They are gone already, or go before they answer. Then the network reports each of them only once.
     if (pick(2) === 0) leave();
-    else void pass(1).then(leave);
+    else {
+      gate.rule = (_from, to) => gone.includes(to);
+      void pass(1 + pick(10)).then(leave);
+    }
     const startMs = clock.now().monoMs;
     const value = await load(pick(6), cache, KEY, () => "loaded", PATIENT);
     const tookMs = clock.now().monoMs - startMs;
