@@ -6,9 +6,10 @@ import { formatVersion } from "../../src/local/version.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
 import { PRESENT } from "../world/machines/release.ts";
+import { sharedInRun } from "./shared-in-run.ts";
 
-/** The latest life of each machine that had read its journal, in the run of a plan. */
-const lives = new WeakMap<Plan, Map<string, Cache>>();
+/** The latest life of each machine that had read its journal, in a run. */
+const livesIn = sharedInRun(() => new Map<string, Cache>());
 
 /**
  * Call this when a life begins, and what it returns when the node has read its journal.
@@ -20,10 +21,9 @@ export function requireKept(
   plan: Plan,
   graceMs: number,
 ): (cache: Cache, nowMs: number) => Promise<void> {
-  const latest = lives.get(plan) ?? new Map<string, Cache>();
-  lives.set(plan, latest);
-  // The same plan may have run before. And other releases write some versions in other words.
-  if (incarnation === 1 || release !== PRESENT) latest.delete(id);
+  const latest = livesIn(plan, { id, incarnation });
+  // Other releases write some versions in other words.
+  if (release !== PRESENT) latest.delete(id);
   return async (cache, nowMs) => {
     if (release !== PRESENT) return;
     const before = latest.get(id)?.getStateSnapshot();

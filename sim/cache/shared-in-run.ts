@@ -12,13 +12,14 @@ interface Run<Shared> {
 }
 
 export function sharedInRun<Shared>(create: (plan: Plan) => Shared): SharedInRun<Shared> {
-  const runs = new WeakMap<Plan, Run<Shared>>();
+  // Runs take turns, so the latest is enough. Whoever keeps many plans would else keep a cluster with each.
+  let latest = new WeakMap<Plan, Run<Shared>>();
   return (plan, { id, incarnation }) => {
-    let run = runs.get(plan);
+    let run = latest.get(plan);
     // The same plan may have run before. The first lives of its machines may have had another release.
     if (run === undefined || incarnation <= (run.lives.get(id) ?? 0)) {
       run = { lives: new Map(), shared: create(plan) };
-      runs.set(plan, run);
+      latest = new WeakMap([[plan, run]]);
     }
     run.lives.set(id, incarnation);
     return run.shared;

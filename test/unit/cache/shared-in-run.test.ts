@@ -1,6 +1,12 @@
+import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
+import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { sharedInRun } from "../../../sim/cache/shared-in-run.ts";
 import type { Plan } from "../../../sim/contract/plan.ts";
+import type { System } from "../../../sim/contract/system.ts";
+import { run as runPlan } from "../../../sim/run/run.ts";
+import { cachePlan } from "../../support/cache-plan.ts";
+import { collectGarbage } from "../../support/collect-garbage.ts";
 
 const plan = {} as Plan;
 
@@ -19,3 +25,28 @@ test.each([
     expect(noted(plan, { id: "n2", incarnation: first + 1 })).toHaveLength(3);
   }
 });
+
+/** Runs a plan, and returns one of its machines. */
+async function machineOfRun(ran: Plan): Promise<WeakRef<object>> {
+  const booted: object[] = [];
+  const boot: System["boot"] = (machine, ...rest) => {
+    booted.push(machine);
+    return cacheSystem.boot(machine, ...rest);
+  };
+  await runPlan(ran, { system: { ...cacheSystem, boot }, invariants: [] });
+  return new WeakRef(booted.splice(0)[0] as object);
+}
+
+test.each(["memory", "journal"] as const)(
+  "plans that are kept do not keep the machines of their runs, with durability %s",
+  async (durability) => {
+    const { cluster } = cachePlan();
+    const plans = [1, 2, 3, 4].map((seed) => cachePlan({ seed, cluster: { ...cluster, durability } }));
+    const machines: WeakRef<object>[] = [];
+    for (const each of plans) machines.push(await machineOfRun(each));
+    await setImmediate();
+    collectGarbage();
+    const earlier = plans.slice(0, -1);
+    expect(earlier.filter((_, index) => machines[index]?.deref()).map(({ seed }) => seed)).toEqual([]);
+  },
+);

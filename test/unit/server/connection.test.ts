@@ -1,18 +1,16 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { createSystemClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import type { ConnectionHandlers } from "../../../src/server/index.ts";
 import { ClientConnection, type ConnectionParts } from "../../../src/server/connection.ts";
 import { OK, type Reply } from "../../../src/server/protocol/reply.ts";
+import { collectGarbage } from "../../support/collect-garbage.ts";
 import { requestOf } from "../../support/raw-client.ts";
 
 const ENDPOINT = { host: "127.0.0.1", port: 1 };
 const VALUE_BYTES = 50_000;
 
 function heapBytes(): number {
-  setFlagsFromString("--expose-gc");
-  (runInNewContext("gc") as () => void)();
+  collectGarbage();
   return process.memoryUsage().heapUsed;
 }
 
