@@ -119,7 +119,10 @@ export async function inTime<Result>(
   return call;
 }
 
-/** One of these, by the sum of the numbers in the id. */
+/**
+ * One of these, by the sum of the numbers in the id. An errand that was itself chosen so always has the same remainder, and
+ * needs `createPick` for its own choices.
+ */
 export function choiceOf<Choice>(choices: readonly Choice[], { id }: Pick<Errand, "id">): Choice {
   const sum = (id.match(/\d+/g) ?? []).reduce((all, number) => all + Number(number), 0);
   return choices[sum % choices.length] as Choice;

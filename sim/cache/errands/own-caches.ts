@@ -7,13 +7,12 @@ import {
   type KeyedOperations,
   StoppedError,
 } from "../../../src/index.ts";
-import { choiceOf, createPick, endOf, type Errand, must } from "./errand.ts";
+import { createPick, endOf, type Errand, must } from "./errand.ts";
 import { refusalOf } from "./misuse.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
-/** Values may end so much earlier than they were to, as a share. */
-/** More than a half: a value without an end would show it too. */
+/** Values may end so much earlier than they were to, as a share. More than a half: a value without an end would show it too. */
 const JITTER = 0.9;
 const PARTS = 1000;
 /** Less than the ends of several values differ by. */
@@ -31,7 +30,7 @@ export async function useOwnCache({ clock, id }: Errand): Promise<void> {
   const own = createCache({
     transport: createInMemoryNetwork({ nodes: ["own"] }).join("own"),
     clock,
-    policy: choiceOf(POLICIES, { id }),
+    policy: POLICIES[pick(POLICIES.length)] as (typeof POLICIES)[number],
     random: () => pick(PARTS) / PARTS,
     defaultTtlMs: HOUR_MS,
     ttlJitter: JITTER,
