@@ -269,10 +269,10 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
 
     async ask(to, topic, body, options) {
       requireRunning();
-      return node.questions.ask(to, topic, body, options);
+      return node.questions.programs.ask(to, topic, body, options);
     },
 
-    onAsk: node.questions.onAsk,
+    onAsk: node.questions.programs.onAsk,
 
     async followChanges(listener) {
       requireRunning();

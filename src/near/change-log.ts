@@ -27,6 +27,8 @@ export interface ChangeLog {
 
 /** Twice as many characters of keys are kept at most. */
 const CHARACTERS_MAX = 4_000_000;
+/** An answer has room for so many, however small values must be. */
+const ANSWERED_CHARACTERS_MIN = 8192;
 /** An answer comes after that time even if there is nothing to tell, since silence means something else. */
 const HOLD_MS = 1000;
 /** Followers ask all the time. */
@@ -43,7 +45,10 @@ export function createChangeLog(
   const changesMax = sizeOf(hooks, "changesTold");
   /** So many go into one answer. */
   const answeredMax = sizeOf(hooks, "changesPerAnswer");
-  const answeredCharactersMax = Math.min(CHARACTERS_MAX, valueBytesMax / 8);
+  const answeredCharactersMax = Math.min(
+    CHARACTERS_MAX,
+    Math.max(ANSWERED_CHARACTERS_MIN, valueBytesMax / 8),
+  );
   let isFollowed = false;
   let askedMs = 0;
   let older: RecordChange[] = [];

@@ -115,7 +115,8 @@ export function createKeyListing(node: CacheNode, generations: Generations, dead
     let bytes = 0;
     // Keys of the same hash are never apart.
     while (end < keys.length && (hashes[end] === hashes[end - 1] || isWithin(end))) {
-      bytes += Buffer.byteLength(keys[end++] as string);
+      // As the answer has it, without the quotes: a control character takes six bytes.
+      bytes += Buffer.byteLength(JSON.stringify(keys[end++])) - 2;
     }
     const next = end < keys.length ? (hashes[end] as number) : null;
     return { keys: keys.slice(first, end), next };

@@ -1,6 +1,8 @@
 /**
  * What programs on the nodes of a cluster ask each other, beside the data: which keys a node holds, or who listens there.
  *
+ * The cache asks questions of its own in the same way. Programs' topics and limits do not concern those.
+ *
  * A question is sent once, so whoever answers hears it at most once. Nodes of an earlier release keep silent.
  */
 import { inBackground } from "@phyxius/clock";
@@ -33,11 +35,16 @@ export type AskQuestion = (
   options?: OperationOptions,
 ) => Promise<Json>;
 
-export interface Questions {
+export interface Asking {
   readonly ask: AskQuestion;
+  readonly onAsk: (topic: string, answer: AnswerQuestion) => () => void;
+}
+
+export interface Questions extends Asking {
   /** The same, for what nobody may be waiting for: a process that has nothing else to do ends all the same. */
   readonly askAside: AskQuestion;
-  readonly onAsk: (topic: string, answer: AnswerQuestion) => () => void;
+  /** What programs use. */
+  readonly programs: Asking;
   /** Answers a peer; null for later. */
   answer(from: string, request: PolicyRequest): PolicyReply | null;
 }
@@ -47,6 +54,10 @@ type Work = (context: RunContext) => Promise<Json>;
 const KIND = "question";
 /** A node that is behind learns the configuration within two round trips, unless a message is lost. */
 const ATTEMPTS_AT_ONCE = 3;
+/** A frame has so much room beside a value, and more. */
+const SPARE = { bytes: 400_000, keys: 100 };
+/** Stands before the topic of a program where the cache has the same one. */
+const MARK = "\u0000";
 
 export function isQuestion({ kind }: PolicyRequest): boolean {
   return kind === KIND;
@@ -71,6 +82,15 @@ export function createQuestions(
 ): Questions {
   const { self, state, membership, rpc, incarnation, timing, clock, underWay } = kit;
   const answers = new Map<string, AnswerQuestion>();
+  const ownTopics = new Set<string>();
+  const ownBytesMax = limits.valueBytesMax + SPARE.keys * limits.keyBytesMax + SPARE.bytes;
+
+  /** The topic of a program in messages. One that has marks already gets another, so that no two become the same. */
+  function marked(topic: string): string {
+    let bare = topic;
+    while (bare.startsWith(MARK)) bare = bare.slice(MARK.length);
+    return ownTopics.has(bare) ? MARK + topic : topic;
+  }
 
   /** Nodes may come and go. A new member may be known before there is a connection to it. */
   function requireNode(node: string): void {
@@ -82,22 +102,23 @@ export function createQuestions(
 
   function answerOf(topic: string): AnswerQuestion {
     const answer = answers.get(topic);
-    if (answer === undefined) throw new Error(`no program answers questions of "${topic}" there`);
+    if (answer === undefined) throw new Error(`no program answers questions of ${quoted(topic)} there`);
     return answer;
   }
 
-  function requireBody(body: Json): void {
+  function requireBody(topic: string, body: Json): void {
     const bytes = Buffer.byteLength(textOf(body));
-    if (bytes <= limits.valueBytesMax) return;
+    const bytesMax = ownTopics.has(topic) ? ownBytesMax : limits.valueBytesMax;
+    if (bytes <= bytesMax) return;
     throw new InvalidArgumentError(
       "invalid-value",
-      `a question or an answer has ${bytes} bytes; at most ${limits.valueBytesMax} (limits.valueBytesMax)`,
+      `a question or an answer has ${bytes} bytes; at most ${bytesMax} (limits.valueBytesMax)`,
     );
   }
 
   async function answerHere(topic: string, body: Json, from: string): Promise<Json> {
     const given = await answerOf(topic)(body, from);
-    requireBody(given);
+    requireBody(topic, given);
     return given;
   }
 
@@ -144,8 +165,7 @@ export function createQuestions(
       const { deadlineMs = timing.deadlineMs } = options ?? {};
       requireOptions("", options, ["deadlineMs"]);
       requireDeadline(deadlineMs);
-      requireKey(topic, limits);
-      requireBody(body);
+      requireBody(topic, body);
       requireNode(node);
       const within = (work: Work): Promise<Json> => limit(deadlineMs, work);
       try {
@@ -155,20 +175,35 @@ export function createQuestions(
         if (error instanceof EffectInterruptedError) throw new StoppedError();
         if (!(error instanceof EffectTimeoutError || error instanceof ConnectionResetError)) throw error;
         const problem = error instanceof EffectTimeoutError ? `within ${deadlineMs} ms` : "since it is gone";
-        throw new UnavailableError(`${node} did not answer a question of "${topic}" ${problem}`);
+        throw new UnavailableError(`${node} did not answer a question of ${quoted(topic)} ${problem}`);
       }
     };
   }
 
+  function onAsk(topic: string, answer: AnswerQuestion): () => void {
+    answers.set(topic, answer);
+    return () => {
+      if (answers.get(topic) === answer) answers.delete(topic);
+    };
+  }
+
+  const ask = askWithin(operations.within);
+
   return {
-    ask: askWithin(operations.within),
+    ask,
     askAside: askWithin(operations.aside),
 
     onAsk(topic, answer) {
-      answers.set(topic, answer);
-      return () => {
-        if (answers.get(topic) === answer) answers.delete(topic);
-      };
+      ownTopics.add(topic);
+      return onAsk(topic, answer);
+    },
+
+    programs: {
+      ask(node, topic, body, options) {
+        requireKey(topic, limits);
+        return ask(node, marked(topic), body, options);
+      },
+      onAsk: (topic, answer) => onAsk(marked(String(topic)), answer),
     },
 
     answer(from, request) {
@@ -179,6 +214,10 @@ export function createQuestions(
       return null;
     },
   };
+}
+
+function quoted(topic: string): string {
+  return `"${topic.startsWith(MARK) ? topic.slice(MARK.length) : topic}"`;
 }
 
 /** @throws InvalidArgumentError */
@@ -197,5 +236,5 @@ function answerIn(node: string, topic: string, body: Json): Json {
   if (isObject(body) && body["answer"] !== undefined) return body["answer"];
   const problem = isObject(body) ? body["problem"] : null;
   const why = typeof problem === "string" ? problem : "its answer makes no sense";
-  throw new UnavailableError(`${node} could not answer a question of "${topic}": ${why}`);
+  throw new UnavailableError(`${node} could not answer a question of ${quoted(topic)}: ${why}`);
 }

@@ -79,6 +79,7 @@ import { checkLostConductor } from "../../../sim/cache/errands/edges/lost-conduc
 import { checkReturningOwners } from "../../../sim/cache/errands/edges/returning-owners.ts";
 import { checkSleptCopies } from "../../../sim/cache/errands/edges/slept-copies.ts";
 import { checkRivalClears } from "../../../sim/cache/errands/edges/rival-clears.ts";
+import { checkLongKeys } from "../../../sim/cache/errands/edges/long-keys.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -269,6 +270,7 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
     (cache) => ({ namespace: (name) => ({ ...cache.namespace(name), set: async () => {} }) }),
     "the other read",
   ],
+  [checkLongKeys, () => ({ followChanges: async () => () => {} }), "a follower did not hear"],
 ];
 
 test("checkIdleNodes notices a cache that waits in the foreground", async () => {

@@ -67,6 +67,29 @@ describe("a question", () => {
     expect(await cluster.await(cache.ask("n3", "t", null, { deadlineMs: 100 }))).toBe("here");
   });
 
+  test.each(["keys", "key-count", "cache.changes"])(
+    "may have the topic %s, as the cache's own have",
+    async (topic) => {
+      cluster = createCluster(3);
+      const cache = cluster.node("n1");
+      const topics = [topic, `\0${topic}`, `\0\0${topic}`];
+      await expect(cluster.await(cache.ask("n2", topic, null))).rejects.toThrow(
+        `no program answers questions of "${topic}"`,
+      );
+      for (const name of cluster.names) for (const each of topics) cluster.node(name).onAsk(each, () => each);
+      const heard = new Set<string | undefined>();
+      await cluster.await(cache.followChanges((change) => void heard.add(change?.key)));
+      await cluster.await(cache.set("a", 1));
+      await cluster.pass(100);
+      expect(await cluster.await(Promise.all(topics.map((each) => cache.ask("n2", each, null))))).toEqual(
+        topics,
+      );
+      expect(await cluster.await(cache.listKeys())).toEqual({ keys: ["a"], next: null });
+      expect(await cluster.await(cache.countKeys())).toBe(1);
+      expect([...heard]).toEqual(["a"]);
+    },
+  );
+
   test("is no longer answered when the answering has ended", async () => {
     cluster = createCluster(2);
     const end = cluster.node("n2").onAsk("t", () => 1);
@@ -90,6 +113,27 @@ describe("the keys of the cluster", () => {
     }
     return found;
   }
+
+  test.each([
+    { what: "values must be small", limits: { valueBytesMax: 16 }, keyOf: (index: number) => `key ${index}` },
+    { what: "keys must be short", limits: { keyBytesMax: 3 }, keyOf: String },
+    {
+      what: "JSON makes keys six times as long",
+      limits: {},
+      keyOf: (index: number) => `${index}${"\u0002".repeat(1000)}`,
+    },
+  ])("are listed, counted and followed where $what", async ({ limits, keyOf }) => {
+    cluster = createCluster(3, { limits });
+    const cache = cluster.node("n1");
+    const keys = Array.from({ length: 300 }, (_, index) => keyOf(index)).toSorted();
+    const heard = new Set<string | undefined>();
+    await cluster.await(cache.followChanges((change) => void heard.add(change?.key)));
+    await cluster.await(cache.setMany(keys.map((key) => [key, 1])));
+    await cluster.pass(100);
+    expect((await listAll("n2")).toSorted()).toEqual(keys);
+    expect(await cluster.await(cache.countKeys())).toBe(keys.length);
+    expect([...heard].toSorted()).toEqual(keys);
+  });
 
   test.each([1, 3, 5])("are listed and counted by any of %i nodes, each once", async (count) => {
     cluster = createCluster(count, { policy: policyNamed("paxos") });

@@ -25,6 +25,7 @@ import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "./late-ge
 import { checkLeftReaders } from "./left-readers.ts";
 import { checkCutOffPages, checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
 import { checkLineCosts, checkLoadLines } from "./load-lines.ts";
+import { checkLongKeys } from "./long-keys.ts";
 import { checkLostConductor } from "./lost-conductors.ts";
 import { checkRefusedRecords, checkSlowRounds } from "./made-room.ts";
 import { checkManyKeys } from "./many-keys.ts";
@@ -156,6 +157,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkSleptCopies,
   checkRivalClears,
   checkCutOffPages,
+  checkLongKeys,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */
