@@ -223,7 +223,7 @@ function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts): Syst
   const options: CacheOptions = {
     transport: withInnerFrames(witness?.listenTo(ending.network) ?? ending.network),
     clock,
-    policy: followed(witness?.follow(policy) ?? policy, machine, plan),
+    policy: followed(witness?.follow(policy) ?? policy, machine, plan, safe),
     members: membersOf(plan, membersAtFirst(plan)),
     policyOptions: parameters,
     replication: plan.cluster.replication,
