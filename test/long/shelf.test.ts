@@ -179,6 +179,11 @@ test.each([
   expect(body.length).toBeLessThanOrEqual(max);
 });
 
+test("the shares of trouble may add up to exactly 1, and repeated webhooks do not count", async () => {
+  const trouble = "trouble: { busy: 0.2, broken: 0.4, slow: 0.3, lost: 0.1, repeated: 1 }";
+  await expect(load(fileOf("all-trouble.sim.ts", shopWith(trouble)))).resolves.toBeDefined();
+});
+
 test("a webhook comes again until it is confirmed, however long that takes", async () => {
   fileOf(
     "late.mjs",
@@ -303,6 +308,11 @@ test.each([
     'http({ routes: { "/charges": () => 1 } })',
     /machines\.redis\.http\.routes\.\/charges: expected a method and a path/,
   ],
+  [
+    "http({ routes: {}, trouble: { busy: 0.8, lost: 0.4 } })",
+    /machines\.redis\.http\.trouble: expected at most 1 for busy, broken, slow and lost together, got 1\.2:/,
+  ],
+  ["http({ routes: {}, trouble: { busy: 2 } })", /machines\.redis\.http\.trouble\.busy: Too big/],
   ["cache({ policy: 'paxo' })", /threw RangeError at .*: no policy is called "paxo".*did you mean "paxos"/],
   ["cache({ pasword: 'x' })", /cache\(\) has no setting "pasword"/],
   ["cache({ count: 0 })", /machines\.redis\.count: Too small/],

@@ -56,6 +56,13 @@ const SHELF = {
     delayMs: z.tuple([millis, millis]).optional(),
     trouble: z
       .strictObject({ busy: share, broken: share, slow: share, lost: share, repeated: share })
+      .superRefine(({ busy = 0, broken = 0, slow = 0, lost = 0 }, context) => {
+        // Binary fractions make a little more than 1 of 0.2 + 0.4 + 0.3 + 0.1.
+        const sum = Number((busy + broken + slow + lost).toFixed(12));
+        if (sum <= 1) return;
+        const message = `expected at most 1 for busy, broken, slow and lost together, got ${sum}: a request meets only one of them, so lower the shares`;
+        context.addIssue({ code: "custom", message });
+      })
       .optional(),
     port: z.int().min(1).max(65_535).optional(),
     tls: z

@@ -4,7 +4,7 @@ import { identityFor } from "../../node/tls/public-authority.ts";
 import { loadShelfProgram, type ShelfMachine } from "../shelf-machine.ts";
 import type { serve } from "./http-server.ts";
 
-/** Which share of requests meets with what, from 0 to 1. */
+/** Which share of requests meets with what, from 0 to 1. All but `repeated` may add up to 1 at most. */
 export interface HttpTrouble {
   /** Refused with 429, and nothing is done. */
   readonly busy?: number;
