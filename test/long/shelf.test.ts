@@ -130,6 +130,18 @@ test.each([
   expect(await answersOf(name, `"GET ${route}": ({ params }) => params`, path)).toEqual([answer, answer]);
 });
 
+test.each([
+  ["letters", "/café/:id", "/café/7", { id: "7" }],
+  ["small-hex", "/café/:id", "/caf%c3%a9/7", { id: "7" }],
+  ["encoded", "/caf%C3%A9/:id", "/café/7", { id: "7" }],
+  ["signs", "/🛒/{a^b}/:id", "/🛒/{a^b}/100%25", { id: "100%" }],
+  ["space", "/daily%20menu/:id", "/daily menu/é", { id: "é" }],
+  ["parameter", "/shoes/:größe", "/shoes/42", { größe: "42" }],
+])("a route matches a path that the client has to encode: %s", async (name, route, path, params) => {
+  const answer = [JSON.stringify(params)];
+  expect(await answersOf(name, `"GET ${route}": ({ params }) => params`, path)).toEqual([answer, answer]);
+});
+
 test("a service of somebody else refuses what it cannot read, and answers HEAD as it does GET", async () => {
   const file = fileOf(
     "asked-badly.sim.ts",
@@ -313,6 +325,10 @@ test.each([
     /machines\.redis\.http\.trouble: expected at most 1 for busy, broken, slow and lost together, got 1\.2:/,
   ],
   ["http({ routes: {}, trouble: { busy: 2 } })", /machines\.redis\.http\.trouble\.busy: Too big/],
+  [
+    'http({ routes: { "GET /daily menu": () => 1 } })',
+    /GET \/daily menu: .*write a space in the path as %20/,
+  ],
   ["cache({ policy: 'paxo' })", /threw RangeError at .*: no policy is called "paxo".*did you mean "paxos"/],
   ["cache({ pasword: 'x' })", /cache\(\) has no setting "pasword"/],
   ["cache({ count: 0 })", /machines\.redis\.count: Too small/],

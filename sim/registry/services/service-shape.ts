@@ -50,7 +50,12 @@ const SHELF = {
   http: z.strictObject({
     state: aFunction.optional(),
     routes: z.record(
-      z.string().regex(/^[A-Z]+ \/\S*$/, 'expected a method and a path, such as "POST /charges"'),
+      z
+        .string()
+        .regex(
+          /^[A-Z]+ \/\S*$/,
+          'expected a method and a path, such as "POST /charges"; write a space in the path as %20',
+        ),
       aFunction,
     ),
     delayMs: z.tuple([millis, millis]).optional(),

@@ -152,13 +152,25 @@ function doorsOf({ port, tls }: HttpSettings): readonly Door[] {
 }
 
 /** Parameters stand at the beginning of a part, or behind a sign in it: `/:id.json`, `/:from-:to`. */
-const PARAMETER_OR_SIGN = /(?<=[/.-]):([a-z_]\w*)|[^\w/-]/gi;
+const PARAMETER_OR_SIGN = /(?<=[/.-]):([\p{ID_Start}_]\p{ID_Continue}*)|[^\w/-]/gu;
+/** A URL has these in percent-encoding; `^` only in some versions of Node.js. */
+const ENCODED = /[^!-~]|["<>^`{}]/;
+
+/** A pattern for a sign of a route, as the path of a request has it. Clients write hex digits in either case. */
+function patternOf(sign: string): string {
+  if (!ENCODED.test(sign)) return `\\${sign}`;
+  const encoded = encodeURIComponent(sign).replaceAll(
+    /[A-F]/g,
+    (digit) => `[${digit}${digit.toLowerCase()}]`,
+  );
+  return `(?:\\${sign}|${encoded})`;
+}
 
 /** `POST /charges/:id` */
 function readRoute(name: string): { readonly method: string; readonly pattern: RegExp } {
   const [method = "", path = ""] = name.split(" ");
   const pattern = path.replaceAll(PARAMETER_OR_SIGN, (sign, parameter?: string) =>
-    parameter === undefined ? `\\${sign}` : `(?<${parameter}>[^/]+)`,
+    parameter === undefined ? patternOf(sign) : `(?<${parameter}>[^/]+)`,
   );
   return { method, pattern: new RegExp(`^${pattern}$`) };
 }
