@@ -142,6 +142,25 @@ test.each([
   expect(await answersOf(name, `"GET ${route}": ({ params }) => params`, path)).toEqual([answer, answer]);
 });
 
+test("a route gets all values of a name that a query or a form repeats", async () => {
+  const file = fileOf(
+    "repeated-names.sim.ts",
+    `import { defineSystem, http } from "cache-sim/node";
+const routes = {
+  "POST /": ({ query, searchParams, body, text }) =>
+    [query.a, searchParams.getAll("a"), body.b, new URLSearchParams(text).getAll("b")],
+};
+const options = () => ({ method: "POST", body: new URLSearchParams("b=3&b=4") });
+export const system = defineSystem({
+  machines: { payments: http({ trouble: {}, routes }) },
+  operations: { ask: { run: async () => (await fetch("http://payments/?a=1&a=2", options())).json() } },
+});
+`,
+  );
+  const { outcome } = await runCalls(await load(file), file, [{ f: "ask", input: null }]);
+  expect(outcome.record.history[0]?.output).toEqual(["2", ["1", "2"], "4", ["3", "4"]]);
+});
+
 test("a service of somebody else refuses what it cannot read, and answers HEAD as it does GET", async () => {
   const file = fileOf(
     "asked-badly.sim.ts",

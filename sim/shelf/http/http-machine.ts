@@ -23,12 +23,17 @@ export interface HttpCall<State> {
   readonly path: string;
   /** What stands in the path for `:name`. */
   readonly params: Readonly<Record<string, string>>;
+  /** The last value of each name. */
   readonly query: Readonly<Record<string, string>>;
+  /** The whole query: `searchParams.getAll("id")` has both values of `?id=1&id=2`. */
+  readonly searchParams: URLSearchParams;
   /** By their names in small letters. */
   readonly headers: Readonly<Record<string, string | undefined>>;
-  /** JSON and forms as data, and all else as text. */
+  /** JSON and forms as data, and all else as text. A form has the last value of each name. */
   // oxlint-disable-next-line typescript/no-explicit-any
   readonly body: any;
+  /** The body as it came: `new URLSearchParams(text)` has all values of a form. */
+  readonly text: string;
   readonly state: State;
   /** Calls a service back: sends it JSON, and tries again, later and later, until that is confirmed. */
   readonly webhook: (url: string, body: unknown, options?: WebhookOptions) => void;

@@ -93,8 +93,10 @@ export function serve(settings: HttpSettings, { isTroubled, identity }: HttpServ
         path: pathname,
         params,
         query: Object.fromEntries(searchParams),
+        searchParams,
         headers: request.headers as HttpCall<unknown>["headers"],
         body,
+        text,
         state: kept,
         // The route may change the data afterwards.
         webhook: (to, data, options) => void webhook(to, JSON.stringify(data), options),
