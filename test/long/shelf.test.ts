@@ -295,6 +295,19 @@ test("a redirect does not confirm a webhook", async () => {
   expect(heard.length).toBeGreaterThan(1);
 });
 
+test.each([
+  ["relative", '"shop/paid"', 'such as "http://shop/paid", got "shop/paid"'],
+  ["scheme", '"shop:80/paid"', 'such as "http://shop/paid", got "shop:80/paid"'],
+  ["missing", "undefined", 'such as "http://shop/paid", got undefined'],
+  ["password", '"http://a:b@shop/paid"', "send them in headers.authorization"],
+])("a webhook to a URL that can never work is refused: %s", async (name, url, message) => {
+  const route = `"GET /charge": ({ webhook }) => {
+    try { webhook(${url}, {}); } catch (error) { return new Response(error.message); }
+  }`;
+  const [answer] = await answersOf(`url-${name}`, route, "/charge");
+  expect(answer).toEqual([expect.stringContaining(message)]);
+});
+
 test("a webhook may come again, though it was confirmed", async () => {
   const outputs = await outputsOf("trouble: { repeated: 1 }", [
     { f: "charge", input: "a" },

@@ -35,7 +35,11 @@ export interface HttpCall<State> {
   /** The body as it came: `new URLSearchParams(text)` has all values of a form. */
   readonly text: string;
   readonly state: State;
-  /** Calls a service back: sends it JSON, and tries again, later and later, until that is confirmed. */
+  /**
+   * Calls a service back: sends it JSON, and tries again, later and later, until that is confirmed.
+   *
+   * @throws TypeError unless the URL has `http:` or `https:`, and no user or password
+   */
   readonly webhook: (url: string, body: unknown, options?: WebhookOptions) => void;
 }
 

@@ -98,8 +98,11 @@ export function serve(settings: HttpSettings, { isTroubled, identity }: HttpServ
         body,
         text,
         state: kept,
-        // The route may change the data afterwards.
-        webhook: (to, data, options) => void webhook(to, JSON.stringify(data), options),
+        webhook(to, data, options) {
+          requireWebhookUrl(to);
+          // The route may change the data afterwards.
+          void webhook(to, JSON.stringify(data), options);
+        },
       };
       return responseOf(await answer(call));
     }
@@ -136,6 +139,20 @@ export function serve(settings: HttpSettings, { isTroubled, identity }: HttpServ
   for (const { port, isSecure } of doorsOf(settings)) {
     const server = isSecure ? https.createServer(secure, listener) : http.createServer(listener);
     server.listen(port);
+  }
+}
+
+/** @throws TypeError if no attempt could ever succeed. In the loop of attempts, that would look like a service that is down. */
+function requireWebhookUrl(url: string): void {
+  const parsed = URL.canParse(url) ? new URL(url) : null;
+  const got = `got ${JSON.stringify(url)}`;
+  if (parsed === null || !["http:", "https:"].includes(parsed.protocol)) {
+    throw new TypeError(`webhook: expected a URL with http: or https:, such as "http://shop/paid", ${got}`);
+  }
+  if (parsed.username !== "" || parsed.password !== "") {
+    throw new TypeError(
+      `webhook: expected a URL without user and password, ${got}: send them in headers.authorization`,
+    );
   }
 }
 
