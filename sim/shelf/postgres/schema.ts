@@ -4,6 +4,8 @@ import { ShelfError } from "../shelf-error.ts";
 
 /** Migrations that take another one back: `1_users.down.sql`, and Flyway's `U1__users.sql`. */
 const UNDOING = /(?:^|\.)down\.sql$|^U\d[\d._]*__/;
+/** What is a path even if nothing is there: `./my schema.sql`, `/srv/db`, `db/migrations`, `schema.sql`. */
+const PATH = /^(?:\.{1,2}\/.*|\/\S*|(?!--)[^\s;('"*./]*[./][^\s;('"*]*)$/;
 /** More than a time stamp has. */
 const DIGITS_MAX = 30;
 
@@ -18,8 +20,9 @@ export interface SchemaPart {
  * @param schema SQL, or where it is: a file, or a folder of migrations
  */
 export function readSchema(file: string, schema: string): readonly SchemaPart[] {
-  if (!/^\.{0,2}\/\S*$/.test(schema.trim())) return [{ name: "schema", text: schema }];
   const path = resolve(dirname(file), schema.trim());
+  const isPath = PATH.test(schema.trim()) || (schema.trim() !== "" && existsSync(path));
+  if (!isPath) return [{ name: "schema", text: schema }];
   if (!existsSync(path)) {
     throw new ShelfError(`schema: there is no ${path}; paths start at the folder of this file`);
   }
