@@ -94,8 +94,8 @@ export const FORBIDDEN_TO_USE: readonly Forbidden[] = [
     owner: reached("Date", "prototype"),
     properties: words(`
       toString toDateString toTimeString toLocaleString toLocaleDateString toLocaleTimeString getTimezoneOffset
-      getFullYear getMonth getDate getDay getHours getMinutes
-      setFullYear setMonth setDate setHours setMinutes
+      getYear getFullYear getMonth getDate getDay getHours getMinutes
+      setYear setFullYear setMonth setDate setHours setMinutes
     `),
   },
   {

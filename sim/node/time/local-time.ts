@@ -77,6 +77,10 @@ const texts = [
     Math.trunc((date.getTime() - shown.getTime()) / 60_000),
   ),
   replaceLocal("getYear", (shown) => shown.getUTCFullYear() - 1900),
+  replaceLocal("setYear", (_shown, _zone, date, [given]) => {
+    const year = Math.trunc(Number(given));
+    return date.setFullYear(year >= 0 && year <= 99 ? 1900 + year : year);
+  }),
   ...["toLocaleString", "toLocaleDateString", "toLocaleTimeString"].map((name) =>
     replaceMethod(Date.prototype, name, (original: Method): Method => {
       return function toLocale(...args) {

@@ -44,6 +44,8 @@ const touches: Readonly<Record<string, () => unknown>> = {
   "Date.parse": () => Date.parse("2020-01-01T10:00"),
   Date: () => Date(),
   "Date#getHours": () => DATE.getHours(),
+  "Date#getYear": () => (DATE as unknown as { getYear: () => number }).getYear(),
+  "Date#setYear": () => (new Date(0) as unknown as { setYear: (year: number) => number }).setYear(99),
   "Date#toLocaleString": () => DATE.toLocaleString(),
   "Date#toString": () => String(DATE),
   "Math.random": () => Math.random(),
