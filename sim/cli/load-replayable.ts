@@ -8,6 +8,7 @@ import { visible } from "../report/text/visible.ts";
 import { type Registry, invariantsOf, planOf, systemOf } from "../registry/registry.ts";
 import { type CliContext, printLines } from "./context.ts";
 import { isPolicyFile } from "../contract/policy-file.ts";
+import { faultRemarks } from "./fault-remarks.ts";
 import { knownNames, namesWith, policyProblems, requireNames } from "./known.ts";
 import { createRecordings } from "./recordings.ts";
 import { scenariosOf } from "../study/study.ts";
@@ -76,6 +77,7 @@ export async function drawFromFile(
   });
   const plan = planOf(registry, { scenario, policy: path, invariantFiles }, seed);
   if (under === undefined && isPolicyFile(plan.system)) requireNames([file], registry);
+  printLines(process.stderr, faultRemarks(registry, [{ scenario, policy: path }]));
   return { plan, registry };
 }
 

@@ -4,6 +4,7 @@ import { isPolicyFile } from "../../contract/policy-file.ts";
 import type { Scenario } from "../../plan/scenario/scenario.ts";
 import { findPolicy, type Registry } from "../../registry/registry.ts";
 import { type CliContext, printLines } from "../context.ts";
+import { faultRemarks } from "../fault-remarks.ts";
 import { requireNames } from "../known.ts";
 import { createRecordings } from "../recordings.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
@@ -84,6 +85,7 @@ export async function prepareCampaign(
     jobs.flatMap((job) => (job.system === undefined ? [] : [job.file])),
     registry,
   );
+  printLines(stderr, faultRemarks(registry, jobs));
   return { jobs, registry, invariantFiles };
 }
 

@@ -3,6 +3,7 @@ import { clockBandMs, clocksBeyondSkew } from "../../../sim/plan/clock-band.ts";
 import { drawPlan } from "../../../sim/plan/draw/draw-plan.ts";
 import { checkPlan } from "../../../sim/plan/load/load-plan-check.ts";
 import type { Plan } from "../../../sim/contract/plan.ts";
+import { graceRemarks } from "../../../sim/plan/scenario/grace-remarks.ts";
 import { type Scenario, scenarioSchema } from "../../../sim/plan/scenario/scenario.ts";
 import type { Fault } from "../../../sim/world/faults/index.ts";
 import { known } from "./known-names.ts";
@@ -169,3 +170,29 @@ describe("clocks", () => {
     expect(plans({ faults: [{ kind: "pause" }] }).some((plan) => "clockSkewMs" in plan)).toBe(false);
   });
 });
+
+test.each([
+  ["no seed", { grace: "500ms" }, 1],
+  ["some seeds", { grace: "2s" }, 1],
+  ["every seed", { grace: "3s" }, 1],
+  ["every seed", { grace: "1m" }, 1],
+  ["no seed", { grace: "3s", disk: "kept" }, 1],
+  ["no seed", { grace: "3s", among: ["n1", "n2"] }, 1],
+  ["no seed", { grace: "3s" }, 2],
+  ["every seed", { grace: "9s" }, 2],
+])(
+  "a remark says that the budget leaves a rolling restart out of %s: %j, forgetting %i",
+  (seeds, own, forgetting) => {
+    const fields = {
+      cluster: { machines: 5, replication: 5, durability: "journal" },
+      faults: [{ kind: "rolling-restart", count: 1, lasts: "20s..25s", ...own }],
+      budget: { forgetting },
+      phases: { safety: "30s" },
+    };
+    const leftOut = plans(fields).filter(({ faults }) => faults.length === 0).length;
+    expect({ 0: "no seed", [SEEDS]: "every seed" }[leftOut] ?? "some seeds").toBe(seeds);
+    expect(graceRemarks(scenario(fields))).toEqual(
+      seeds === "no seed" ? [] : [expect.stringContaining(`out of ${seeds}:`)],
+    );
+  },
+);

@@ -1,0 +1,16 @@
+import { graceRemarks } from "../plan/scenario/grace-remarks.ts";
+import type { Job } from "../registry/job.ts";
+import { findPolicy, type Registry } from "../registry/registry.ts";
+import { visible } from "../report/text/visible.ts";
+
+/** A line for each fault that a scenario asks for and the budget leaves out, once for all policies. */
+export function faultRemarks(
+  { systems }: Registry,
+  jobs: readonly Pick<Job, "scenario" | "policy">[],
+): string[] {
+  // Services bring their own machines, which keep their disks.
+  const forgetful = jobs.filter(({ policy }) => findPolicy(systems, policy)?.system.machines === undefined);
+  return [...new Set(forgetful.flatMap(({ scenario }) => graceRemarks(scenario)))].map((line) =>
+    visible(line),
+  );
+}
