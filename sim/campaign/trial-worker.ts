@@ -2,11 +2,12 @@ import { workerData } from "node:worker_threads";
 import type { Plan } from "../contract/plan.ts";
 import { loadRegistry, type Registry } from "../registry/registry.ts";
 import { withFilesOfPlan } from "../registry/with-files.ts";
-import { runTrial, type Trial, type TrialResult } from "../shrink/trial.ts";
+import { type Experiment, runExperiment } from "../explain/experiment.ts";
+import type { TrialResult } from "../shrink/trial.ts";
 
 export interface TrialSetup {
   readonly systemsModule: string;
-  /** The plan to shrink. Smaller ones need no other files. */
+  /** The plan to shrink or explain. Changed ones need no other files. */
   readonly plan: Plan;
 }
 
@@ -15,7 +16,7 @@ const [, { systemsModule, plan }] = workerData as [unknown, TrialSetup];
 let registry: Registry | undefined;
 
 /** Does one trial in a worker thread. Without a trial, it only loads the files of the plan. */
-export default async function work(trial: Trial | null): Promise<TrialResult | null> {
+export default async function work(trial: Experiment | null): Promise<TrialResult | null> {
   registry ??= await withFilesOfPlan(await loadRegistry(systemsModule), plan);
-  return trial === null ? null : runTrial(registry, trial);
+  return trial === null ? null : runExperiment(registry, trial);
 }

@@ -1,4 +1,4 @@
-import { type Chooser, createSeededChooser } from "../kernel/choices.ts";
+import { performance } from "node:perf_hooks";
 import { AbortedError } from "../kernel/kernel.ts";
 import type { TraceEvent } from "../kernel/trace-sink.ts";
 import type { Violation } from "../contract/invariant.ts";
@@ -6,13 +6,14 @@ import type { Plan } from "../contract/plan.ts";
 import { run } from "../run/run.ts";
 import { createRecording } from "../trace/recording.ts";
 import { causalPast, type StoryStep } from "./causal-past.ts";
+import { type Experiment, type ExperimentRunner, runExperiment } from "./experiment.ts";
 import { type PlanPart, necessaryParts } from "./necessary-parts.ts";
 import { type NoReturn, noReturn } from "./no-return.ts";
-import { notingChoices, redrawnAfter, type TakenChoice } from "./taken-choices.ts";
+import { notingChoices, type TakenChoice } from "./taken-choices.ts";
 import { type Fingerprint, fingerprintOf } from "../shrink/signature.ts";
 import { type Registry, optionsFor, systemOf } from "../registry/registry.ts";
 import { isExcusedUnlike } from "../shrink/attempts.ts";
-import { matching } from "../shrink/trial.ts";
+import { limitMsAfter } from "../shrink/trial.ts";
 
 /**
  * Why a plan fails: what led to the failure, when it was decided, and which parts of the plan it needs. Plain
@@ -56,46 +57,43 @@ const EVENTS_MIN = 10_000;
 /**
  * Explains why a plan fails. Returns null if it does not fail.
  *
+ * @param runner does the changed runs. Default: in this thread, without a limit of real time
  * @throws AbortedError if it is stopped
  */
-export async function explain(plan: Plan, options: ExplainOptions): Promise<FailureExplanation | null> {
+export async function explain(
+  plan: Plan,
+  options: ExplainOptions,
+  runner: ExperimentRunner = (experiment, { isAborted }) =>
+    runExperiment(options.registry, experiment, isAborted),
+): Promise<FailureExplanation | null> {
   const { registry, isMeant = () => true, signal } = options;
   const usual = systemOf(registry, plan).host === undefined ? RUNS : RUNS_OF_PROGRAMS;
   const { runs = usual } = options;
   const isAborted = (): boolean => signal?.aborted === true;
   const taken: TakenChoice[] = [];
   const { events, ...recording } = createRecording();
+  const startedMs = performance.now();
   const outcome = await run(plan, {
     ...optionsFor(registry, plan),
     isAborted,
     trace: recording,
     chooser: notingChoices(taken, () => events.length),
   });
+  const limitMs = limitMsAfter(performance.now() - startedMs);
   const violation = outcome.violations.find(isMeant);
   if (violation === undefined) return null;
   const fingerprint = fingerprintOf(plan.policy, violation, outcome.record.history);
   const eventsMax = outcome.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;
 
   let runsDone = 0;
-  const fails = async (
-    candidate: Plan,
-    chooser?: (usual: Chooser, nowUs: () => number) => Chooser,
-  ): Promise<boolean> => {
+  const fails = async (candidate: Plan, redraw?: Experiment["redraw"]): Promise<boolean> => {
     if (isAborted()) throw new AbortedError("stopped");
     options.onProgress?.(runsDone++);
-    try {
-      const ended = await run(candidate, { ...optionsFor(registry, plan), eventsMax, isAborted, chooser });
-      const same = matching(ended, fingerprint);
-      return same !== null && !isExcusedUnlike(same, violation);
-    } catch (error) {
-      if (error instanceof AbortedError) throw error;
-      return false;
-    }
+    const result = await runner({ candidate, fingerprint, eventsMax, redraw }, { isAborted, limitMs });
+    return result.kind === "ran" && result.found !== null && !isExcusedUnlike(result.found, violation);
   };
 
-  const found = await noReturn(taken, runs, (choiceCount, seed) =>
-    fails(plan, redrawnAfter(choiceCount, createSeededChooser(seed))),
-  );
+  const found = await noReturn(taken, runs, (choiceCount, seed) => fails(plan, { choiceCount, seed }));
   const parts = await necessaryParts(plan, (candidate) => fails(candidate));
   const necessary = parts.flatMap(({ part, index, isNecessary }) =>
     part === "operation" && isNecessary ? (plan.operations[index]?.id ?? []) : [],

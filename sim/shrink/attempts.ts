@@ -8,7 +8,7 @@ import type { Fingerprint } from "./signature.ts";
 import { type Registry, namesOf, systemOf } from "../registry/registry.ts";
 import { planText } from "../plan/plan-text.ts";
 import { isFair } from "./fair.ts";
-import { matching, type TrialResult, type TrialRunner } from "./trial.ts";
+import { limitMsAfter, matching, type TrialResult, type TrialRunner } from "./trial.ts";
 
 /** What became of the smaller plans that were tried. */
 export interface AttemptCounts {
@@ -73,16 +73,13 @@ export interface AttemptOptions {
 /** How many times the events of the failing run a candidate may have before it is given up. */
 const EVENTS_FACTOR = 4;
 const EVENTS_MIN = 10_000;
-/** The same for real time. It is generous, so that a busy computer comes to the same result. */
-const TIME_FACTOR = 10;
-const TIME_MIN_MS = 5000;
 
 /** @param first a run that fails in the way that all others have to */
 export function createAttempts(first: Outcome, options: AttemptOptions): Attempts {
   const { registry, fingerprint, candidatesMax, runner, firstRunsMs, isOver, onKept } = options;
   const known = namesOf(registry);
   const eventsMax = first.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;
-  const limitMs = firstRunsMs * TIME_FACTOR + TIME_MIN_MS;
+  const limitMs = limitMsAfter(firstRunsMs);
   const seen = new Set([planText(first.plan)]);
   const counts = {
     tried: 0,

@@ -3,7 +3,7 @@ import type { Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 import { type Registry, optionsFor } from "../registry/registry.ts";
 import type { Outcome } from "../run/outcome.ts";
-import { run } from "../run/run.ts";
+import { run, type RunOptions } from "../run/run.ts";
 import { type Fingerprint, fingerprintOf, isSameFingerprint } from "./signature.ts";
 
 /** One run of a smaller plan. Plain data, like its result, so that another thread can do it. */
@@ -25,6 +25,15 @@ export interface TrialLimits {
   readonly limitMs: number;
 }
 
+/** The limit is generous, so that a busy computer comes to the same result. */
+const TIME_FACTOR = 10;
+const TIME_MIN_MS = 5000;
+
+/** @param usualMs the real time of runs that have ended */
+export function limitMsAfter(usualMs: number): number {
+  return usualMs * TIME_FACTOR + TIME_MIN_MS;
+}
+
 /** @throws AbortedError */
 export type TrialRunner = (trial: Trial, limits: TrialLimits) => Promise<TrialResult>;
 
@@ -37,10 +46,11 @@ export async function runTrial(
   registry: Registry,
   { candidate, fingerprint, eventsMax }: Trial,
   isAborted: () => boolean = () => false,
+  chooser?: RunOptions["chooser"],
 ): Promise<TrialResult> {
   let outcome: Outcome;
   try {
-    outcome = await run(candidate, { ...optionsFor(registry, candidate), eventsMax, isAborted });
+    outcome = await run(candidate, { ...optionsFor(registry, candidate), eventsMax, isAborted, chooser });
   } catch (error) {
     if (error instanceof AbortedError) throw error;
     if (error instanceof RunawayError) return { kind: "unfinished" };

@@ -3,10 +3,11 @@ import { replayLine } from "../../report/text/command-line.ts";
 import { explainProgressText, renderExplanation } from "../../report/run/explain-report.ts";
 import { renderFailedReplay } from "../../report/run/replay-report.ts";
 import { visible } from "../../report/text/visible.ts";
-import { type FailureExplanation, explain } from "../../explain/explain.ts";
+import type { FailureExplanation } from "../../explain/explain.ts";
 import { reasonOf } from "../../campaign/findings.ts";
 import { optionsFor } from "../../registry/registry.ts";
 import { requireEnd } from "../../campaign/require-end.ts";
+import { explainWatched } from "../../campaign/watched-trials.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
@@ -37,7 +38,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   let explanation: FailureExplanation | null;
   try {
     await requireEnd(plan, { signal: interrupt.signal });
-    explanation = await explain(plan, {
+    explanation = await explainWatched(plan, {
       registry,
       isMeant: ({ invariant }) => wanted === undefined || invariant === wanted,
       runs: flags.runs,

@@ -8,13 +8,12 @@ import { plainStory, renderShrunk, shrinkProgressText } from "../../report/run/s
 import { renderFailedReplay } from "../../report/run/replay-report.ts";
 import { visible } from "../../report/text/visible.ts";
 import { counted } from "../../report/text/units.ts";
-import { explain } from "../../explain/explain.ts";
 import { reasonOf } from "../../campaign/findings.ts";
 import type { Registry } from "../../registry/registry.ts";
 import { planText } from "../../plan/plan-text.ts";
 import { regressionFile, toRegression } from "../../regressions/regressions.ts";
 import { requireEnd } from "../../campaign/require-end.ts";
-import { shrinkWatched } from "../../campaign/shrink-watched.ts";
+import { explainWatched, shrinkWatched } from "../../campaign/watched-trials.ts";
 import type { Shrinking, ShrinkOptions, Shrunk } from "../../shrink/shrink.ts";
 import { writeFileWhole } from "../../files/write-file.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
@@ -125,7 +124,7 @@ async function writePage(
   const status = createStatusLine(process.stderr);
   let problem: string | null;
   try {
-    const explanation = await explain(plan, {
+    const explanation = await explainWatched(plan, {
       registry,
       isMeant,
       signal: interrupt.signal,

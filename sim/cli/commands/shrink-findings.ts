@@ -7,7 +7,7 @@ import type { Finding } from "../../campaign/findings.ts";
 import type { Registry } from "../../registry/registry.ts";
 import { planFileName } from "../../campaign/plan-files.ts";
 import { planText } from "../../plan/plan-text.ts";
-import { shrinkWatched } from "../../campaign/shrink-watched.ts";
+import { shrinkWatched } from "../../campaign/watched-trials.ts";
 import { writeFileWhole } from "../../files/write-file.ts";
 import { writeProblem } from "../write-problem.ts";
 

@@ -1,26 +1,41 @@
 import { AbortedError } from "../kernel/kernel.ts";
 import type { Plan } from "../contract/plan.ts";
+import type { Experiment, ExperimentRunner } from "../explain/experiment.ts";
+import { explain, type ExplainOptions, type FailureExplanation } from "../explain/explain.ts";
 import { builtModule } from "../files/package-files.ts";
 import { shrink, type Shrinking, type ShrinkOptions } from "../shrink/shrink.ts";
-import type { Trial, TrialLimits, TrialResult } from "../shrink/trial.ts";
+import type { TrialLimits, TrialResult } from "../shrink/trial.ts";
 import { isDeath, startThreads, type WorkerThreads } from "../threads/worker-threads.ts";
 import { hasOwnCode } from "./require-end.ts";
 import type { TrialSetup } from "./trial-worker.ts";
 
-type TrialThread = WorkerThreads<Trial | null, TrialResult | null>;
+type TrialThread = WorkerThreads<Experiment | null, TrialResult | null>;
 
 const LOOK_EVERY_MS = 100;
 
+/** Shrinks a plan that is known to end. */
+export function shrinkWatched(plan: Plan, options: ShrinkOptions): Promise<Shrinking> {
+  return watched(plan, (runner) => shrink(plan, options, runner));
+}
+
+/** Explains a plan that is known to end. */
+export function explainWatched(plan: Plan, options: ExplainOptions): Promise<FailureExplanation | null> {
+  return watched(plan, (runner) => explain(plan, options, runner));
+}
+
 /**
- * Shrinks a plan that is known to end. The user's own code may loop without ever waiting on a smaller plan, and
- * nothing in the same thread can interrupt that. So another thread runs the smaller plans of such code.
+ * The user's own code may loop without ever waiting on a changed plan, and nothing in the same thread can
+ * interrupt that. So the work gets a runner that does the trials of such code in another thread.
  */
-export async function shrinkWatched(plan: Plan, options: ShrinkOptions): Promise<Shrinking> {
-  if (!hasOwnCode(plan)) return shrink(plan, options);
+async function watched<Result>(
+  plan: Plan,
+  work: (runner?: ExperimentRunner) => Promise<Result>,
+): Promise<Result> {
+  if (!hasOwnCode(plan)) return work();
   const setup: TrialSetup = { systemsModule: builtModule("systems").href, plan };
   const thread: TrialThread = startThreads(builtModule("trial-worker"), 1, setup);
   try {
-    return await shrink(plan, options, (trial, limits) => runIn(thread, trial, limits));
+    return await work((trial, limits) => runIn(thread, trial, limits));
   } finally {
     await thread.close();
   }
@@ -28,7 +43,7 @@ export async function shrinkWatched(plan: Plan, options: ShrinkOptions): Promise
 
 async function runIn(
   thread: TrialThread,
-  trial: Trial,
+  trial: Experiment,
   { isAborted, limitMs }: TrialLimits,
 ): Promise<TrialResult> {
   const stop = new AbortController();
