@@ -24,7 +24,6 @@ const KNOWN: Readonly<Record<string, string>> = {
   "packages/process/src/process-id.ts standaloneCount": "no run moves it: see below",
   "sim/cache/errands/judged-by-invariants.ts copies": "weak, and by the life of a node",
   "sim/cache/other-release.ts counterparts": "errors of a release are met only in runs that have it",
-  "sim/cache/kept-records.ts lives": "weak, and by plan and machine; the first life begins anew",
   "sim/node/web/channels.ts lives": "keeps the channels of two lives apart, whose names programs do not see",
   "sim/kernel/guard.ts alarm": "set while events run",
   "sim/kernel/guards.ts guards": "does the same whoever made it",
