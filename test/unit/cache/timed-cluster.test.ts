@@ -30,7 +30,7 @@ import {
   checkOvertakenChange,
   checkOvertakenRead,
 } from "../../../sim/cache/errands/edges/overtaken-members.ts";
-import { checkCosts, checkHedgedReads } from "../../../sim/cache/errands/edges/round-trips.ts";
+import { checkCosts, checkHedgedReads, checkLastKeys } from "../../../sim/cache/errands/edges/round-trips.ts";
 import {
   checkLostConfirmation,
   checkRenewedMeanwhile,
@@ -181,6 +181,11 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   ],
   [checkCosts, readsTwice, "round trips"],
   [checkHedgedReads, readsTwice, "asked after"],
+  [
+    checkLastKeys,
+    (cache) => ({ set: (key, value) => cache.get(key).then(() => cache.set(key, value)) }),
+    "round trips",
+  ],
   [
     checkSharedTrips,
     (cache) => ({ delete: async (key) => void (await cache.increment(key)) }),

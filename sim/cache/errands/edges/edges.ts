@@ -46,7 +46,7 @@ import { checkRetryWaits } from "./retry-waits.ts";
 import { checkReturningOwners } from "./returning-owners.ts";
 import { checkRivalClears } from "./rival-clears.ts";
 import { checkRivalLoads } from "./rival-loads.ts";
-import { checkCosts, checkHedgedReads } from "./round-trips.ts";
+import { checkCosts, checkHedgedReads, checkLastKeys } from "./round-trips.ts";
 import { checkSettledOrder } from "./settled-order.ts";
 import { checkLongSearches, checkShortSteps } from "./short-steps.ts";
 import { checkSilentMembers } from "./silent-members.ts";
@@ -158,6 +158,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkRivalClears,
   checkCutOffPages,
   checkLongKeys,
+  checkLastKeys,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */

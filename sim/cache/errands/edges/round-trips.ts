@@ -1,8 +1,9 @@
 /** What `docs/policies.md` says that operations cost, on a network where each message takes a known time. */
+import { NO_HOOKS } from "../../../../src/hooks.ts";
 import type { Cache } from "../../../../src/index.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { must } from "../errand.ts";
-import { FIVE, KEY, NO_REPAIR } from "./settings.ts";
+import { FIVE, KEY, keysOf, NO_REPAIR } from "./settings.ts";
 import { inTimedCluster, oneOf, POLICIES } from "./timed-cluster.ts";
 import { createLinks, ownersAmong } from "./watched-links.ts";
 
@@ -61,6 +62,31 @@ export function checkCosts(pick: Pick): Promise<string | null> {
         );
         last = call;
       }
+    }
+  });
+}
+
+/** With `paxos`, a node remembers the keys that it changed last, however many came before. Those take one round trip. */
+export function checkLastKeys(pick: Pick): Promise<string | null> {
+  const count = 2 + pick(4);
+  const hooks = { ...NO_HOOKS, sizes: { ownRecords: count, ownVersions: count } };
+  const options = {
+    policy: "paxos",
+    nodes: FIVE,
+    hooks,
+    timing: NO_REPAIR,
+    connect: createLinks(ONE_WAY_MS).connect,
+  };
+  return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
+    const cache = oneOf(pick, caches);
+    const keys = keysOf(count * (3 + pick(4)) + pick(count));
+    for (const key of keys) await cache.set(key, 1);
+    await pass(2 * TRIP_MS);
+    for (const key of keys.slice(-count)) {
+      const startMs = clock.now().monoMs;
+      await cache.set(key, 2);
+      const took = (clock.now().monoMs - startMs) / TRIP_MS;
+      must(took <= 1, `a change of one of the last ${count} of ${keys.length} keys took ${took} round trips`);
     }
   });
 }
