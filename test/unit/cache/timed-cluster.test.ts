@@ -80,6 +80,9 @@ import { checkReturningOwners } from "../../../sim/cache/errands/edges/returning
 import { checkSleptCopies } from "../../../sim/cache/errands/edges/slept-copies.ts";
 import { checkRivalClears } from "../../../sim/cache/errands/edges/rival-clears.ts";
 import { checkLongKeys } from "../../../sim/cache/errands/edges/long-keys.ts";
+import { checkUnknownTags } from "../../../sim/cache/errands/edges/unknown-tags.ts";
+import { checkCountedRepairs } from "../../../sim/cache/errands/edges/counted-repairs.ts";
+import type { Policy } from "../../../src/policies/policy.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -276,6 +279,7 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
     "the other read",
   ],
   [checkLongKeys, () => ({ followChanges: async () => () => {} }), "a follower did not hear"],
+  [checkUnknownTags, () => ({ get: async () => "old" as never }), "outlived the deletion"],
 ];
 
 test("checkIdleNodes notices a cache that waits in the foreground", async () => {
@@ -284,6 +288,16 @@ test("checkIdleNodes notices a cache that waits in the foreground", async () => 
     return openCache(setup);
   });
   expect(await firstProblem(checkIdleNodes, DRAWS)).toContain("a timer kept the process alive");
+});
+
+test("checkCountedRepairs notices a cache that tells of nothing under way", async () => {
+  vi.spyOn(product, "openCache").mockImplementation((setup) => {
+    const usual = setup?.policy as Policy;
+    const create: Policy["create"] = (kit) =>
+      usual.create({ ...kit, underWay: { ...kit.underWay, oldestMs: () => Infinity } });
+    return openCache({ ...setup, policy: { ...usual, create } });
+  });
+  expect(await firstProblem(checkCountedRepairs, DRAWS)).toContain("told of nothing under way");
 });
 
 for (const [check, lie, problem] of LIES) {

@@ -3,6 +3,7 @@ import { type Clock, createControlledClock } from "@phyxius/clock";
 import type { Pick } from "../drawn-messages.ts";
 import { checkDroppedCopies, checkSplitOwners } from "./backed-copies.ts";
 import { checkBusyBarriers } from "./busy-barriers.ts";
+import { checkCountedRepairs } from "./counted-repairs.ts";
 import { checkCrampedComparison, checkCrampedHandover } from "./cramped-replicas.ts";
 import { checkDriftingEnds } from "./drifting-ends.ts";
 import { checkAwaitedVote, checkRareWrite, checkSilentOfFive } from "./empty-voters.ts";
@@ -59,6 +60,7 @@ import { checkSteppedClocks } from "./stepped-clocks.ts";
 import { oneOf } from "./timed-cluster.ts";
 import { checkBlindLoads, checkLoadEnds, checkOneCallForMany } from "./troubled-loads.ts";
 import { checkLostConfirmation, checkRenewedMeanwhile } from "./unheard-answers.ts";
+import { checkUnknownTags } from "./unknown-tags.ts";
 import { checkUnluckyExport } from "./unlucky-exports.ts";
 import { checkUnluckyJournal } from "./unlucky-journals.ts";
 import { checkUnreadableValue } from "./unreadable-values.ts";
@@ -159,6 +161,8 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkCutOffPages,
   checkLongKeys,
   checkLastKeys,
+  checkCountedRepairs,
+  checkUnknownTags,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */
