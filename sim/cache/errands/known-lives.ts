@@ -53,3 +53,35 @@ export function checkLives(pick: Pick, clock: Clock): string | null {
   }
   return null;
 }
+
+/**
+ * A node that is told that it is new votes at once. So only the life that was met first is told so, or the one that was there when
+ * the cluster began blank. Returns what is wrong, or null.
+ */
+export function checkFirstLives(pick: Pick, clock: Clock): string | null {
+  const state = createAtom(createInitialState(SELF, OTHERS, FIRST), clock);
+  const known = createIncarnations(state, new Set([SELF, ...OTHERS]), SELF, true);
+  const met = new Map<string, { first: number; latest: number }>();
+  const done: string[] = [];
+
+  for (let step = 0; step < STEPS; step++) {
+    if (pick(4) === 0) {
+      const isBlank = pick(2) === 0;
+      done.push(isBlank ? "began blank" : "began with others");
+      if (isBlank) for (const lives of met.values()) lives.first = lives.latest;
+      known.forgetEarlier(isBlank);
+    } else {
+      const node = OTHERS[pick(OTHERS.length)] as string;
+      const latest = (met.get(node)?.latest ?? 1) + pick(2);
+      done.push(`heard ${node}@${latest}`);
+      met.set(node, { first: met.get(node)?.first ?? latest, latest });
+      known.hear(node, latest);
+    }
+    for (const [node, { first, latest }] of met) {
+      const isNew = known.toldTo(node).every((told) => told.node !== node);
+      if (isNew === (first === latest)) continue;
+      return `a node ${done.join(", ")}, and tells ${node} that it is ${isNew ? "" : "not "}new`;
+    }
+  }
+  return null;
+}

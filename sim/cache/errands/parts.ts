@@ -11,7 +11,7 @@ import { checkFaultyPolicy } from "./faulty-policies.ts";
 import { checkFirstClusters } from "./first-clusters.ts";
 import { checkFrames, checkLengths } from "./frames.ts";
 import { checkHints } from "./kept-hints.ts";
-import { checkLives } from "./known-lives.ts";
+import { checkFirstLives, checkLives } from "./known-lives.ts";
 import { checkHedging, checkLearning, checkPeers } from "./known-peers.ts";
 import { checkSilence } from "./long-silences.ts";
 import { checkMovingEnds, checkSameEnds } from "./moving-ends.ts";
@@ -49,6 +49,7 @@ export const CHECKS: readonly Check[] = [
   checkSameEnds,
   checkPeers,
   checkLives,
+  checkFirstLives,
   checkTurns,
   checkFaultyPolicy,
   checkLearning,

@@ -83,6 +83,7 @@ import { checkLongKeys } from "../../../sim/cache/errands/edges/long-keys.ts";
 import { checkUnknownTags } from "../../../sim/cache/errands/edges/unknown-tags.ts";
 import { checkCountedRepairs } from "../../../sim/cache/errands/edges/counted-repairs.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
+import { checkUnheardDecision } from "../../../sim/cache/errands/edges/unheard-decisions.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -280,6 +281,11 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   ],
   [checkLongKeys, () => ({ followChanges: async () => () => {} }), "a follower did not hear"],
   [checkUnknownTags, () => ({ get: async () => "old" as never }), "outlived the deletion"],
+  [
+    checkUnheardDecision,
+    (cache) => ({ members: () => ({ ...cache.members(), members: [] }) }),
+    "had voted to add",
+  ],
 ];
 
 test("checkIdleNodes notices a cache that waits in the foreground", async () => {

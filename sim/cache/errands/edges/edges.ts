@@ -60,6 +60,7 @@ import { checkSteppedClocks } from "./stepped-clocks.ts";
 import { oneOf } from "./timed-cluster.ts";
 import { checkBlindLoads, checkLoadEnds, checkOneCallForMany } from "./troubled-loads.ts";
 import { checkLostConfirmation, checkRenewedMeanwhile } from "./unheard-answers.ts";
+import { checkUnheardDecision } from "./unheard-decisions.ts";
 import { checkUnknownTags } from "./unknown-tags.ts";
 import { checkUnluckyExport } from "./unlucky-exports.ts";
 import { checkUnluckyJournal } from "./unlucky-journals.ts";
@@ -163,6 +164,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkLastKeys,
   checkCountedRepairs,
   checkUnknownTags,
+  checkUnheardDecision,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */
