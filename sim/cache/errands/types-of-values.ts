@@ -13,7 +13,7 @@ function marked<Value extends object>(value: Value): Value {
   return Object.defineProperty(value, Symbol("observed"), { value: true });
 }
 
-const VALUES: readonly unknown[] = [
+export const VALUES: readonly unknown[] = [
   1,
   { name: "Ada" },
   "text",
@@ -49,7 +49,7 @@ const VALUES: readonly unknown[] = [
 ];
 
 /** JSON has no word for -0, and none for bytes. */
-function say(value: unknown): string {
+export function say(value: unknown): string {
   if (value instanceof Uint8Array) return `bytes ${value.join(" ")}`;
   return JSON.stringify(value, (_name, part: unknown) => (Object.is(part, -0) ? "-0" : part)) ?? "nothing";
 }

@@ -84,6 +84,7 @@ import { checkUnknownTags } from "../../../sim/cache/errands/edges/unknown-tags.
 import { checkCountedRepairs } from "../../../sim/cache/errands/edges/counted-repairs.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
 import { checkUnheardDecision } from "../../../sim/cache/errands/edges/unheard-decisions.ts";
+import { checkWaysOfValues } from "../../../sim/cache/errands/edges/ways-of-values.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -285,6 +286,11 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
     checkUnheardDecision,
     (cache) => ({ members: () => ({ ...cache.members(), members: [] }) }),
     "had voted to add",
+  ],
+  [
+    checkWaysOfValues,
+    (cache) => ({ get: async (key) => (await cache.get<never>(key)) || undefined }),
+    "get found nothing",
   ],
 ];
 

@@ -66,6 +66,7 @@ import { checkUnluckyExport } from "./unlucky-exports.ts";
 import { checkUnluckyJournal } from "./unlucky-journals.ts";
 import { checkUnreadableValue } from "./unreadable-values.ts";
 import { checkSharedTrips, checkTurns } from "./waiting-calls.ts";
+import { checkWaysOfValues } from "./ways-of-values.ts";
 import { checkWrongStamps } from "./wrong-stamps.ts";
 
 /** Returns what is wrong, or null. */
@@ -165,6 +166,7 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkCountedRepairs,
   checkUnknownTags,
   checkUnheardDecision,
+  checkWaysOfValues,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */
