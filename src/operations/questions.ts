@@ -203,7 +203,7 @@ export function createQuestions(
         requireKey(topic, limits);
         return ask(node, marked(topic), body, options);
       },
-      onAsk: (topic, answer) => onAsk(marked(String(topic)), answer),
+      onAsk: (topic: unknown, answer) => onAsk(marked(String(topic)), answer),
     },
 
     answer(from, request) {

@@ -132,7 +132,7 @@ describe("the keys of the cluster", () => {
     await cluster.pass(100);
     expect((await listAll("n2")).toSorted()).toEqual(keys);
     expect(await cluster.await(cache.countKeys())).toBe(keys.length);
-    expect([...heard].toSorted()).toEqual(keys);
+    expect(heard).toEqual(new Set(keys));
   });
 
   test.each([1, 3, 5])("are listed and counted by any of %i nodes, each once", async (count) => {
