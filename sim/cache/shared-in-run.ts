@@ -12,7 +12,7 @@ interface Run<Shared> {
 }
 
 export function sharedInRun<Shared>(create: (plan: Plan) => Shared): SharedInRun<Shared> {
-  // Runs take turns, so the latest is enough. Whoever keeps many plans would else keep a cluster with each.
+  // Runs take turns, so this holds only the latest. Otherwise each plan that a caller keeps would keep its cluster.
   let latest = new WeakMap<Plan, Run<Shared>>();
   return (plan, { id, incarnation }) => {
     let run = latest.get(plan);

@@ -1,7 +1,7 @@
 /**
  * What programs on the nodes of a cluster ask each other, beside the data: which keys a node holds, or who listens there.
  *
- * The cache asks questions of its own in the same way. Programs' topics and limits do not concern those.
+ * The cache asks questions of its own in the same way. A program cannot replace their answers, and small limits do not refuse them.
  *
  * A question is sent once, so whoever answers hears it at most once. Nodes of an earlier release keep silent.
  */
@@ -54,7 +54,7 @@ type Work = (context: RunContext) => Promise<Json>;
 const KIND = "question";
 /** A node that is behind learns the configuration within two round trips, unless a message is lost. */
 const ATTEMPTS_AT_ONCE = 3;
-/** A frame has so much room beside a value, and more. */
+/** The cache's own questions may exceed a value by these bytes and keys, and still fit into `frameBytesMax`. */
 const SPARE = { bytes: 400_000, keys: 100 };
 /** Stands before the topic of a program where the cache has the same one. */
 const MARK = "\u0000";

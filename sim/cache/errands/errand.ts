@@ -120,8 +120,8 @@ export async function inTime<Result>(
 }
 
 /**
- * One of these, by the sum of the numbers in the id. An errand that was itself chosen so always has the same remainder, and
- * needs `createPick` for its own choices.
+ * One of these, by the sum of the numbers in the id. If this function chose the errand itself, a second call may always give
+ * the same choice: use `createPick` there.
  */
 export function choiceOf<Choice>(choices: readonly Choice[], { id }: Pick<Errand, "id">): Choice {
   const sum = (id.match(/\d+/g) ?? []).reduce((all, number) => all + Number(number), 0);
