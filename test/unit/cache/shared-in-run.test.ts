@@ -1,4 +1,3 @@
-import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { sharedInRun } from "../../../sim/cache/shared-in-run.ts";
@@ -44,9 +43,11 @@ test.each(["memory", "journal"] as const)(
     const plans = [1, 2, 3, 4].map((seed) => cachePlan({ seed, cluster: { ...cluster, durability } }));
     const machines: WeakRef<object>[] = [];
     for (const each of plans) machines.push(await machineOfRun(each));
-    await setImmediate();
-    collectGarbage();
-    const earlier = plans.slice(0, -1);
-    expect(earlier.filter((_, index) => machines[index]?.deref()).map(({ seed }) => seed)).toEqual([]);
+    const keptSeeds = (): number[] => {
+      collectGarbage();
+      return plans.slice(0, -1).flatMap(({ seed }, index) => (machines[index]?.deref() ? [seed] : []));
+    };
+    // V8 holds a function, and so its machine, while it compiles the function in the background. A leak lasts.
+    await expect.poll(keptSeeds, { timeout: 15_000 }).toEqual([]);
   },
 );
