@@ -8,19 +8,23 @@ import type { Limits } from "./options.ts";
 
 const DEADLINE_MS_MAX = 2_147_483_647;
 
-export function requireKey(key: unknown, limits: Limits): asserts key is string {
+/** @param what how messages call it, if it is only like a key */
+export function requireKey(key: unknown, limits: Limits, what = "key"): asserts key is string {
   if (typeof key !== "string") {
-    throw new InvalidArgumentError("invalid-key", `a key must be a string, got ${describe(key)}`);
+    throw new InvalidArgumentError("invalid-key", `a ${what} must be a string, got ${describe(key)}`);
   }
-  if (key === "") throw new InvalidArgumentError("invalid-key", "a key must not be empty");
+  if (key === "") throw new InvalidArgumentError("invalid-key", `a ${what} must not be empty`);
   const bytes = Buffer.byteLength(key);
   if (bytes > limits.keyBytesMax) {
-    const problem = `the key has ${bytes} bytes; at most ${limits.keyBytesMax} (limits.keyBytesMax)`;
+    const problem = `the ${what} has ${bytes} bytes; at most ${limits.keyBytesMax} (limits.keyBytesMax)`;
     throw new InvalidArgumentError("invalid-key", problem);
   }
   // Half a surrogate pair has no UTF-8, so two such keys could become one on the wire. ASCII has none.
   if (bytes !== key.length && LONE_SURROGATE.test(key)) {
-    throw new InvalidArgumentError("invalid-key", "the key is not well-formed Unicode (a lone surrogate)");
+    throw new InvalidArgumentError(
+      "invalid-key",
+      `the ${what} is not well-formed Unicode (a lone surrogate)`,
+    );
   }
 }
 

@@ -4,7 +4,7 @@ import { type Cache, cacheOf } from "../cache.ts";
 import { nodesOf } from "../membership/configuration.ts";
 import { createNextLife } from "../membership/life.ts";
 import { describe } from "../names.ts";
-import { frameBytesMax } from "../node/frame-bytes.ts";
+import { frameBytesMax } from "../wire/frame-bytes.ts";
 import type { CacheNode } from "../node/cache-node.ts";
 import { createNode } from "../node/node.ts";
 import { PARTS } from "../node/parts.ts";

@@ -14,7 +14,7 @@ import type { QuorumCallHost } from "../replication/quorum-call.ts";
 import type { Rpc } from "../transport/rpc.ts";
 import type { ReplyMessage } from "../wire/messages.ts";
 import type { Answer } from "./answers.ts";
-import { frameBytesMax } from "./frame-bytes.ts";
+import { frameBytesMax } from "../wire/frame-bytes.ts";
 import type { Knowledge } from "./knowledge.ts";
 import { createLearning } from "./learning.ts";
 import type { NodeParts } from "./parts.ts";

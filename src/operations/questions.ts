@@ -17,6 +17,7 @@ import {
 } from "../errors.ts";
 import { nodesOf } from "../membership/configuration.ts";
 import { requireOptions } from "../names.ts";
+import { ownBodyBytesMax } from "../wire/frame-bytes.ts";
 import type { Limits } from "../options.ts";
 import type { PolicyKit } from "../policies/policy.ts";
 import { isObject, replyTo } from "../policies/policy-bodies.ts";
@@ -54,8 +55,6 @@ type Work = (context: RunContext) => Promise<Json>;
 const KIND = "question";
 /** A node that is behind learns the configuration within two round trips, unless a message is lost. */
 const ATTEMPTS_AT_ONCE = 3;
-/** The cache's own questions may exceed a value by these bytes and keys, and still fit into `frameBytesMax`. */
-const SPARE = { bytes: 400_000, keys: 100 };
 /** Stands before the topic of a program where the cache has the same one. */
 const MARK = "\u0000";
 
@@ -83,7 +82,7 @@ export function createQuestions(
   const { self, state, membership, rpc, incarnation, timing, clock, underWay } = kit;
   const answers = new Map<string, AnswerQuestion>();
   const ownTopics = new Set<string>();
-  const ownBytesMax = limits.valueBytesMax + SPARE.keys * limits.keyBytesMax + SPARE.bytes;
+  const ownBytesMax = ownBodyBytesMax(limits);
 
   /** The topic of a program in messages. One that has marks already gets another, so that no two become the same. */
   function marked(topic: string): string {
@@ -108,11 +107,13 @@ export function createQuestions(
 
   function requireBody(topic: string, body: Json): void {
     const bytes = Buffer.byteLength(textOf(body));
-    const bytesMax = ownTopics.has(topic) ? ownBytesMax : limits.valueBytesMax;
+    const [bytesMax, reason] = ownTopics.has(topic)
+      ? [ownBytesMax, "what fits into one message between nodes"]
+      : [limits.valueBytesMax, "limits.valueBytesMax"];
     if (bytes <= bytesMax) return;
     throw new InvalidArgumentError(
       "invalid-value",
-      `a question or an answer has ${bytes} bytes; at most ${bytesMax} (limits.valueBytesMax)`,
+      `a question or an answer has ${bytes} bytes; at most ${bytesMax} (${reason})`,
     );
   }
 
@@ -200,7 +201,7 @@ export function createQuestions(
 
     programs: {
       ask(node, topic, body, options) {
-        requireKey(topic, limits);
+        requireKey(topic, limits, "topic");
         return ask(node, marked(topic), body, options);
       },
       onAsk: (topic: unknown, answer) => onAsk(marked(String(topic)), answer),

@@ -13,7 +13,7 @@ import {
 } from "../../../src/wire/codec.ts";
 import { messageTypeOf } from "../../../src/wire/message-kind.ts";
 import type { Message } from "../../../src/wire/messages.ts";
-import { frameBytesMax as bytesMaxOf } from "../../../src/node/frame-bytes.ts";
+import { frameBytesMax as bytesMaxOf } from "../../../src/wire/frame-bytes.ts";
 import { SIZES } from "../../../src/sizes.ts";
 import { WireError } from "../../../src/wire/wire-error.ts";
 import { ALL_FORMATS } from "../later-release.ts";

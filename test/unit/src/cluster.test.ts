@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { problemOf } from "../../../src/cluster/socket-problems.ts";
 import type { Connection, Sockets } from "../../../src/cluster/sockets.ts";
 import { type CacheEvent, type ClusterOptions, joinCluster } from "../../../src/index.ts";
-import { frameBytesMax } from "../../../src/node/frame-bytes.ts";
+import { frameBytesMax } from "../../../src/wire/frame-bytes.ts";
 import { DEFAULT_LIMITS } from "../../../src/options.ts";
 import { createMachines, type Machine, type Machines, PORT } from "../../support/cluster-machines.ts";
 import { ModelDisk } from "../../support/model-disk.ts";

@@ -49,6 +49,14 @@ describe("a question", () => {
     await expect(cache.ask("n9", "sum", 1)).rejects.toThrow(InvalidArgumentError);
   });
 
+  test.each([
+    { topic: "", problem: "a topic must not be empty" },
+    { topic: "x".repeat(5000), problem: "the topic has 5000 bytes" },
+  ])("whose topic is refused says that $problem", async ({ topic, problem }) => {
+    cluster = createCluster(1);
+    await expect(async () => cluster.node("n1").ask("n1", topic, null)).rejects.toThrow(problem);
+  });
+
   test("to this node has its deadline as well", async () => {
     cluster = createCluster(1);
     const cache = cluster.node("n1");
