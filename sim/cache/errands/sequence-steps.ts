@@ -195,8 +195,8 @@ export const STEPS: Readonly<Record<string, Step>> = {
     );
     must(seen === (expected.value ?? undefined), `an update of ${sayValue(expected)} met ${String(seen)}`);
     if (!isDeleted) return changed(expected, next);
-    // Where nothing is, nothing changes: what a loader has said, or a deleted tag has left, stays.
-    return expected.value === null || expected.hasVersion === true ? expected : NOTHING;
+    // Where nothing is, nothing changes: a stale value stays, and what a loader has said or a deleted tag has left.
+    return isValue(expected) ? NOTHING : expected;
   },
 
   /** The change throws, or gives what cannot be stored, and so the update fails. Nothing else comes of it. */
