@@ -27,6 +27,7 @@ export function checkMovingEnds(pick: Pick): string | null {
     const rate = 1 + ((pick(3) - 1) * ppm) / MILLION;
     const shownMs = (atMs: number) => Math.floor((originMs + rate * atMs) * 1000) / 1000;
     const clock = { now: () => ({ monoMs: shownMs(trueMs), wallMs: 0 as Millis }) as Instant };
+    let life = LIFE;
     let sent = new Uint8Array(0);
     let read: Message | WireError | null = null;
     let receive: (from: string, frame: Uint8Array) => void = () => {};
@@ -37,10 +38,11 @@ export function checkMovingEnds(pick: Pick): string | null {
       onFrame: (told) => void (receive = told),
       onReset() {},
     };
-    const link = createRelativeLink({ transport, codec, clock, life: () => LIFE, clockDriftPpm: ppm });
+    const link = createRelativeLink({ transport, codec, clock, life: () => life, clockDriftPpm: ppm });
     link.transport.onFrame((_from, frame) => void (read = decoded(() => link.codec.decode(frame))));
     return {
       rate,
+      restart: () => void life++,
       shownMs,
       trueMsAt: (atMs: number) => (atMs - originMs) / rate,
       ttl: createRelativeTtlClock(clock, ppm),
@@ -81,6 +83,11 @@ export function checkMovingEnds(pick: Pick): string | null {
   const said = endingAt(drawMessage(pick), expireAtMs, ttlMs);
   const frame = teller.frameOf(said, "hearer");
   trueMs += pick(5);
+  // What the teller knows of the clock of an earlier life is of no use.
+  if (pick(5) === 0) {
+    hearer.restart();
+    lossMs = Number.POSITIVE_INFINITY;
+  }
   const read = hearer.hear("teller", frame);
   const name = `a message "${said.type}" with values for ${ttlMs} ms`;
   const ends = endsOf(said);
@@ -88,6 +95,8 @@ export function checkMovingEnds(pick: Pick): string | null {
     const isRight = read?.kind === "clock" && ends.length > 0 && lossMs === Number.POSITIVE_INFINITY;
     return isRight ? null : `${name} was not understood: ${read?.message}`;
   }
+  if (ends.length > 0 && lossMs === Number.POSITIVE_INFINITY)
+    return `${name} was understood, though its sender does not know this life's clock`;
   if (!isDeepStrictEqual(endingAt(read, 0, 0), endingAt(said, 0, 0)))
     return `${name} was read as another one`;
   // What is over when it is told may end at any time up to now.

@@ -16,7 +16,11 @@ import {
   checkTwinClearings,
 } from "../../../sim/cache/errands/edges/late-generations.ts";
 import { checkFollowedRestart } from "../../../sim/cache/errands/edges/followed-restarts.ts";
-import { checkDroppedCopies, checkSplitOwners } from "../../../sim/cache/errands/edges/backed-copies.ts";
+import {
+  checkDroppedCopies,
+  checkMissedInvalidation,
+  checkSplitOwners,
+} from "../../../sim/cache/errands/edges/backed-copies.ts";
 import {
   checkAwaitedVote,
   checkRareWrite,
@@ -85,6 +89,17 @@ import { checkCountedRepairs } from "../../../sim/cache/errands/edges/counted-re
 import type { Policy } from "../../../src/policies/policy.ts";
 import { checkUnheardDecision } from "../../../sim/cache/errands/edges/unheard-decisions.ts";
 import { checkWaysOfValues } from "../../../sim/cache/errands/edges/ways-of-values.ts";
+import {
+  checkCutOffWriters,
+  checkWritesBeyondRoom,
+} from "../../../sim/cache/errands/edges/crowded-writes.ts";
+import {
+  checkFollowedForgetting,
+  checkForgottenBesideSilent,
+} from "../../../sim/cache/errands/edges/forgotten-deletions.ts";
+import { checkPageSizes } from "../../../sim/cache/errands/edges/page-sizes.ts";
+import { checkKeptVotes } from "../../../sim/cache/errands/edges/kept-votes.ts";
+import { checkLateGiver } from "../../../sim/cache/errands/edges/late-givers.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
@@ -291,6 +306,51 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
     checkWaysOfValues,
     (cache) => ({ get: async (key) => (await cache.get<never>(key)) || undefined }),
     "get found nothing",
+  ],
+  [
+    checkCutOffWriters,
+    (cache) => ({
+      set: (key, value) => (
+        void cache.set(key, value).catch(() => {}),
+        Promise.reject(new product.UnavailableError("not written"))
+      ),
+    }),
+    "and its value was read",
+  ],
+  [checkWritesBeyondRoom, () => ({ set: async () => {} }), "and then had no value"],
+  [
+    checkForgottenBesideSilent,
+    (cache) => ({ delete: (key) => cache.set(key, 1, 60_000) }),
+    "which it does not own",
+  ],
+  [
+    checkFollowedForgetting,
+    (cache) => ({ delete: (key) => cache.set(key, 1, 60_000) }),
+    "long after its grace",
+  ],
+  [checkPageSizes, (cache) => ({ listKeys: () => cache.listKeys() }), "keys of each node had"],
+  [
+    checkKeptVotes,
+    (cache) => ({ get: (key) => cache.set(key, "last").then(() => cache.get(key)) }),
+    "wrote a decided value again",
+  ],
+  [
+    checkMissedInvalidation,
+    (cache) => ({
+      peek: <T>(key: string) =>
+        ({ ...cache.peek(key), value: "old", staleMsMax: 1 }) as ReturnType<typeof cache.peek<T>>,
+    }),
+    "served a replaced value",
+  ],
+  [
+    checkLateGiver,
+    (cache) => ({
+      getStateSnapshot() {
+        const state = cache.getStateSnapshot();
+        return { ...state, catchUp: { ...state.catchUp, isDone: false } };
+      },
+    }),
+    "did not catch up",
   ],
 ];
 

@@ -21,3 +21,14 @@ test("a vote counts for the record that was voted for, and neither for another o
   await clock.flush();
   expect(written).toEqual([[first, other, second].map(signOf)]);
 });
+
+test.each([
+  { node: "n1", incarnation: 1, sign: 3_300_534_751_783_506 },
+  { node: "n2", incarnation: 1, sign: 404_059_578_877_220 },
+  { node: "n1", incarnation: 2, sign: 3_672_566_514_039_181 },
+])(
+  "a version by $node in life $incarnation keeps the sign that journals have for it",
+  ({ sign, ...author }) => {
+    expect(signOf({ ...recordOf("k", 7), version: { counter: 7, ...author } })).toBe(sign);
+  },
+);

@@ -4,8 +4,9 @@ import type { Policy, PolicyKit } from "../../../../src/policies/policy.ts";
 import type { Pick } from "../drawn-messages.ts";
 import { endOf, must } from "../errand.ts";
 import { hearsLate } from "../slow-nodes.ts";
-import { LIFE_MS } from "./settings.ts";
-import { inTimedCluster, oneOf, POLICIES, type TimedOptions } from "./timed-cluster.ts";
+import { Gate } from "./held-frames.ts";
+import { keysOf, LIFE_MS } from "./settings.ts";
+import { inTimedCluster, oneOf, POLICIES, shuffled, type TimedOptions } from "./timed-cluster.ts";
 import { withKits } from "./with-kits.ts";
 
 const NODES = ["a", "b", "c", "d", "e"];
@@ -39,6 +40,36 @@ export function checkDroppedCopies(pick: Pick): Promise<string | null> {
       const copies = reader.getStats().near?.copies;
       must(copies === kept.length, `${story}, and had ${copies} after it used ${key}`);
     }
+  });
+}
+
+/** A node has few or many copies, and misses an invalidation. The next one shows the gap. Returns what is wrong, or null. */
+export function checkMissedInvalidation(pick: Pick): Promise<string | null> {
+  const gate = new Gate();
+  const options = {
+    policy: oneOf(pick, POLICIES),
+    nodes: NODES.slice(0, 4),
+    members: NODES.slice(1, 4),
+    nearCopies: { staleMsMax: 3000 },
+    connect: gate.connect,
+  };
+  return inTimedCluster(pick, options, async ({ caches: [reader, writer], pass }) => {
+    const keys = keysOf(oneOf(pick, [2, 20, 70]));
+    const [missed = "", told = ""] = shuffled(pick, keys);
+    await Promise.all(keys.map((key) => writer.set(key, "old", LIFE_MS)));
+    for (const key of keys) await reader.get(key);
+    await pass(1);
+    must(hasCopy(reader, missed), "a node read a value, and kept no near copy of it");
+    gate.rule = (_from, _to, { type }) => type === "invalidate";
+    await writer.set(missed, "new", LIFE_MS);
+    await pass(1);
+    gate.rule = null;
+    await writer.set(told, "new", LIFE_MS);
+    await pass(1);
+    must(
+      reader.peek(missed)?.value !== "old",
+      `a node with ${keys.length} near copies saw a gap in the invalidations, and served a replaced value`,
+    );
   });
 }
 

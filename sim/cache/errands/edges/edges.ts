@@ -1,10 +1,11 @@
 /** Promises that show only at an edge: at a limit, or at one exact moment. Each check opens what it needs, and draws its inputs. */
 import { type Clock, createControlledClock } from "@phyxius/clock";
 import type { Pick } from "../drawn-messages.ts";
-import { checkDroppedCopies, checkSplitOwners } from "./backed-copies.ts";
+import { checkDroppedCopies, checkMissedInvalidation, checkSplitOwners } from "./backed-copies.ts";
 import { checkBusyBarriers } from "./busy-barriers.ts";
 import { checkCountedRepairs } from "./counted-repairs.ts";
 import { checkCrampedComparison, checkCrampedHandover } from "./cramped-replicas.ts";
+import { checkCutOffWriters, checkWritesBeyondRoom } from "./crowded-writes.ts";
 import { checkDriftingEnds } from "./drifting-ends.ts";
 import { checkAwaitedVote, checkRareWrite, checkSilentOfFive } from "./empty-voters.ts";
 import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "./ended-generations.ts";
@@ -17,12 +18,15 @@ import { checkFollowedOutages } from "./followed-outages.ts";
 import { checkFollowedRestart } from "./followed-restarts.ts";
 import { checkFollowedRivals } from "./followed-rivals.ts";
 import { checkForgottenChange } from "./forgotten-changes.ts";
+import { checkFollowedForgetting, checkForgottenBesideSilent } from "./forgotten-deletions.ts";
 import { checkForgottenKeys } from "./forgotten-keys.ts";
 import { checkGoneOwners } from "./gone-owners.ts";
 import { checkIdleNodes } from "./idle-nodes.ts";
 import { checkKeptPromises } from "./kept-promises.ts";
+import { checkKeptVotes } from "./kept-votes.ts";
 import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
 import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "./late-generations.ts";
+import { checkLateGiver } from "./late-givers.ts";
 import { checkLeftReaders } from "./left-readers.ts";
 import { checkCutOffPages, checkMovedPages, checkTwinKeys } from "./listed-pages.ts";
 import { checkLineCosts, checkLoadLines } from "./load-lines.ts";
@@ -41,6 +45,7 @@ import {
   checkTakenLeftovers,
 } from "./overtaken-tags.ts";
 import { START_MS } from "./own-time.ts";
+import { checkPageSizes } from "./page-sizes.ts";
 import { checkChangedZones, checkPlannedMembers } from "./planned-members.ts";
 import { checkRepeatedRequests } from "./repeated-requests.ts";
 import { checkRetryWaits } from "./retry-waits.ts";
@@ -167,6 +172,14 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkUnknownTags,
   checkUnheardDecision,
   checkWaysOfValues,
+  checkMissedInvalidation,
+  checkCutOffWriters,
+  checkWritesBeyondRoom,
+  checkForgottenBesideSilent,
+  checkFollowedForgetting,
+  checkKeptVotes,
+  checkPageSizes,
+  checkLateGiver,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */

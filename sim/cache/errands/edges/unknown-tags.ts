@@ -26,10 +26,15 @@ export function checkUnknownTags(pick: Pick): Promise<string | null> {
       return "old";
     }
     gate.rule = (_from, _to, message) => "key" in message && isGenerationKey(message.key);
-    await endOf<unknown>(
+    const { error } = await endOf<unknown>(
       isLoaded
         ? load(pick(6), cache, KEY, loader, { ttlMs: LIFE_MS, tags })
         : cache.set(KEY, "old", LIFE_MS, { tags }),
+    );
+    const { writeErrors } = cache.getStats();
+    must(
+      isLoaded || writeErrors === (error === null ? 0 : 1),
+      `a set ended with ${String(error)}, and counts as ${writeErrors} errors`,
     );
     await pass(4 * DEADLINE_MS);
     gate.rule = null;
