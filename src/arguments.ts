@@ -8,7 +8,7 @@ import type { Limits } from "./options.ts";
 
 const DEADLINE_MS_MAX = 2_147_483_647;
 
-/** @param what how messages call it, if it is only like a key */
+/** @param what the word that error messages use for it, such as "topic" */
 export function requireKey(key: unknown, limits: Limits, what = "key"): asserts key is string {
   if (typeof key !== "string") {
     throw new InvalidArgumentError("invalid-key", `a ${what} must be a string, got ${describe(key)}`);

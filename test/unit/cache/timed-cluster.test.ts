@@ -325,10 +325,19 @@ const LIES: readonly (readonly [check: EdgeCheck, lie: Lie, problem: string])[] 
   ],
   [
     checkFollowedForgetting,
-    (cache) => ({ delete: (key) => cache.set(key, 1, 60_000) }),
-    "long after its grace",
+    (cache) => {
+      let tell: ((change: null) => void) | undefined;
+      return {
+        followChanges: (listener) => cache.followChanges((tell = listener)),
+        getStateSnapshot() {
+          tell?.(null);
+          return cache.getStateSnapshot();
+        },
+      };
+    },
+    "and a follower heard null",
   ],
-  [checkPageSizes, (cache) => ({ listKeys: () => cache.listKeys() }), "keys of each node had"],
+  [checkPageSizes, (cache) => ({ listKeys: () => cache.listKeys() }), "gave a page of 40 keys"],
   [
     checkKeptVotes,
     (cache) => ({ get: (key) => cache.set(key, "last").then(() => cache.get(key)) }),

@@ -8,7 +8,7 @@ import { inTimedCluster, oneOf, POLICIES, SAFE_POLICIES } from "./timed-cluster.
 
 const SHORT_MS = 20;
 
-/** The answers stop while writes of one key are under way. A write that has certainly failed is never read. */
+/** The answers stop while writes of one key are under way. No read finds a write that has certainly failed. */
 export function checkCutOffWriters(pick: Pick): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: oneOf(pick, [...SAFE_POLICIES, "paxos", "paxos"]), connect: gate.connect };
@@ -33,7 +33,7 @@ export function checkCutOffWriters(pick: Pick): Promise<string | null> {
   });
 }
 
-/** More keys wait for the disk than the store has room for. A write that was confirmed can be read. */
+/** More keys wait for the disk than the store has room for. The node keeps each write that it confirms. */
 export function checkWritesBeyondRoom(pick: Pick): Promise<string | null> {
   const recordsMax = 2 + pick(4);
   const options = {

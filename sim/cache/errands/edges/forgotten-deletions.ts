@@ -33,7 +33,7 @@ export function checkForgottenBesideSilent(pick: Pick): Promise<string | null> {
   });
 }
 
-/** To forget a key is no change of it. Returns what is wrong, or null. */
+/** Followers hear of no change when nodes forget a deleted key. Returns what is wrong, or null. */
 export function checkFollowedForgetting(pick: Pick): Promise<string | null> {
   const options = { policy: oneOf(pick, SAFE_POLICIES), timing: TIMING, defaultTtlMs: BRIEF_MS };
   return inTimedCluster(pick, options, async ({ caches, pass, within }) => {

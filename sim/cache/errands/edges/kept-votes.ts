@@ -9,7 +9,7 @@ import { inTimedCluster, oneOf } from "./timed-cluster.ts";
 /** Nodes note their votes together, about once a second. */
 const NOTED_MS = 2500;
 
-/** So the first read after a restart of all nodes writes nothing. Returns what is wrong, or null. */
+/** All nodes restart, and the first read writes nothing. Returns what is wrong, or null. */
 export function checkKeptVotes(pick: Pick): Promise<string | null> {
   const gate = new Gate();
   const options = {

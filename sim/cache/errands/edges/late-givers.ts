@@ -8,7 +8,7 @@ import { inTimedCluster, oneOf, SAFE_POLICIES, shuffled } from "./timed-cluster.
 
 const CAUGHT_UP_MS = 5000;
 
-/** The other had nothing to give at first, so the node must ask it again. Returns what is wrong, or null. */
+/** A node must ask again a peer that had nothing to give at first. Returns what is wrong, or null. */
 export function checkLateGiver(pick: Pick): Promise<string | null> {
   const gate = new Gate();
   const options = {

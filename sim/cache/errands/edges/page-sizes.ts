@@ -11,6 +11,9 @@ export function checkPageSizes(pick: Pick): Promise<string | null> {
     await Promise.all(keysOf(40).map((key) => cache.set(key, 1, LIFE_MS)));
     await pass(10);
     const { keys } = await cache.listKeys({ count });
-    must(keys.length <= count * caches.length, `a page for ${count} keys of each node had ${keys.length}`);
+    must(
+      keys.length <= count * caches.length,
+      `listKeys with a count of ${count} gave a page of ${keys.length} keys`,
+    );
   });
 }
