@@ -72,7 +72,7 @@ function systemOf(
   return {
     ...system,
     policies: [{ ...policy, promises }],
-    boot: (env, plan) => system.boot(machine(env), plan),
+    boot: (env, ...rest) => system.boot(machine(env), ...rest),
   };
 }
 

@@ -34,6 +34,7 @@ import { STATES } from "./cache-states.ts";
 import { cacheWorkload } from "./workload/index.ts";
 import { isJoining } from "./life.ts";
 import { boot } from "./boot.ts";
+import { exchangeOf, watchMemory } from "./memory.ts";
 
 const PROTOCOLS = {
   redis: "Clients have connections to the server for clients of Redis on their machine.",
@@ -60,17 +61,21 @@ export function createCacheSystem(
     workload: cacheWorkload,
     processes: [...new Set(choice.flatMap(({ background }) => background))],
     programs: cachePrograms,
-    boot(machine, plan) {
+    boot(machine, plan, { recalls = false } = {}) {
       const present = others.size === 0 ? starts : amongReleases(starts, true)(machine);
       const own = machine.release === PRESENT ? present : others.get(machine.release)?.(machine);
       if (own === undefined) throw new RangeError(`no release of the cache is called "${machine.release}"`);
-      return boot(machine, plan, policyOf(plan, choice), own);
+      const policy = policyOf(plan, choice);
+      if (!recalls || plan.cluster.durability === "journal") return boot(machine, plan, policy, own);
+      const memory = watchMemory(machine, policy);
+      return { ...boot(memory.machine, plan, memory.policy, own), recall: memory.recall };
     },
     connect: (machine, plan) =>
       isJoining(plan, policyOf(plan, choice)) ? createRelay(machine) : createLinks(machine),
     describeFrame,
     messages: MESSAGE_TYPES,
     kindOf: messageTypeOf,
+    exchangeOf,
     stateChanges: HEALTH_CHANGES,
     states: STATES,
     timings: TIMINGS,

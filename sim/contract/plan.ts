@@ -110,6 +110,11 @@ export const planSchema = z.strictObject({
      * begin at 0. Without this field, a machine has one monotonic clock for all lives, which begins at 0.
      */
     uptimesMs: z.record(name, millis).optional(),
+    /**
+     * From this time, all clocks stand still for a millisecond, and timers wait. What machines do then depends only on the order
+     * of events.
+     */
+    clocksStopMs: millis.optional(),
     /** Which of `releases` all machines run at first. Default: the present one. */
     release: releaseName.optional(),
     /** The machines of each zone. Without this field there are no zones. */

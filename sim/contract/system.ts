@@ -5,6 +5,7 @@ import type { Gauge, Tally } from "./accounts.ts";
 import type { Host } from "./host.ts";
 import type { Invariant, ReplicaEntry, RoundTrips } from "./invariant.ts";
 import type { KnownMembers, MembersChange } from "./members.ts";
+import type { BootOptions, Exchange, Memory } from "./memory.ts";
 import type { Plan } from "./plan.ts";
 import type { Programs } from "./programs.ts";
 import type { OperationAnswer, OperationRequest, Workload } from "./workload.ts";
@@ -50,6 +51,8 @@ export interface SystemNode {
    * every event. So it must be fast, change nothing, and return the same object while the state is the same.
    */
   snapshot?(): Snapshot | null;
+  /** What decides how it goes on, if `boot` was asked for that. It must change nothing. */
+  recall?(): Memory;
   /** What this life has counted so far. It is called when the life or the run ends, and must change nothing. */
   tallies?(): readonly Tally[];
   /**
@@ -211,7 +214,7 @@ export interface System {
   /** How the machines run as processes of this computer, if they can. */
   readonly programs?: Programs;
   /** Starts one life of a machine. Called at the start of the run and after each restart. */
-  boot(machine: MachineEnv, plan: Plan): SystemNode;
+  boot(machine: MachineEnv, plan: Plan, options?: BootOptions): SystemNode;
   /**
    * Connects a machine to its peers, for plans with `transport: "connections"`. Without this function
    * machines always send messages, unless the system itself opens connections with `machine.sockets`.
@@ -226,6 +229,8 @@ export interface System {
    * message, so it must be fast.
    */
   kindOf?(frame: Uint8Array): string | null;
+  /** For systems whose nodes have `recall`. Null for a frame that cannot be read. */
+  exchangeOf?(frame: Uint8Array): Exchange | null;
   /** The states that machines report, as `aspect state`. A fault can wait for one. */
   readonly states?: readonly string[];
   /** The changes of state, as `aspect before>after`, that every campaign with faults should have met. */

@@ -56,6 +56,11 @@ export interface RunOptions {
    * present virtual time.
    */
   readonly chooser?: ((usual: Chooser, nowUs: () => number) => Chooser) | undefined;
+  /**
+   * Times before the faults end. The run asks for the next one when everything up to the last one has happened, so a generator can
+   * look at the machines in between. Not for systems with a host.
+   */
+  readonly stopsUs?: Iterable<number> | undefined;
   /** Computes a fingerprint of what machines send and write. The digest of the run does not cover that. */
   readonly fingerprinter?: Fingerprinter | undefined;
   /** The run ends with an error after this many events. */
@@ -174,6 +179,7 @@ async function runAlone(plan: Plan, options: RunOptions): Promise<Outcome> {
       kindOf: (frame) => system.kindOf?.(frame) ?? null,
       syncLatency: plan.disk?.sync,
       uptimesMs: plan.cluster.uptimesMs,
+      clocksStopMs: plan.cluster.clocksStopMs,
       release: plan.cluster.release,
       unused: unusedAtFirst(plan),
       createProcessor: host?.createProcessor,
@@ -226,6 +232,7 @@ async function runAlone(plan: Plan, options: RunOptions): Promise<Outcome> {
           },
     );
     if (host === undefined) {
+      for (const atUs of options.stopsUs ?? []) await kernel.run(atUs);
       // What waits for long was there at an earlier look.
       await lookAt(plan.phases.healMs, new QuietLooks());
       // Reads may repair what they find. So what background work has done is seen before the last ones begin.

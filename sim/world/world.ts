@@ -72,6 +72,8 @@ export interface WorldOptions {
    * then begin at 0. By default a machine has one monotonic clock for all lives, which begins at 0.
    */
   readonly uptimesMs?: Readonly<Record<string, number>> | undefined;
+  /** From this time, the clocks of all machines stand still for a millisecond. */
+  readonly clocksStopMs?: number | undefined;
   /** The release that all machines run at first. Default: the present one. */
   readonly release?: string | undefined;
   /** Messages that are under way for at least this long are recorded. In milliseconds. Default: none. */
@@ -95,6 +97,7 @@ export function createWorld(
     kindOf = () => null,
     syncLatency = DEFAULT_SYNC_LATENCY,
     uptimesMs,
+    clocksStopMs = Infinity,
     release = PRESENT,
     unused = [],
     longJourneyMs = Infinity,
@@ -118,6 +121,7 @@ export function createWorld(
       observer,
       createDisk: (host) => diskOf(kernel, host, syncLatency, diskStatistics),
       uptimeUs: uptimes === null ? null : Math.round((uptimes.get(id) ?? 0) * 1000),
+      stillFromUs: Math.round(clocksStopMs * 1000),
       release,
       createProcessor: processorOf,
     }),

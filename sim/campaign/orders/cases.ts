@@ -1,19 +1,21 @@
 import type { Plan, PlanOperation } from "../../contract/plan.ts";
 import { isPolicyFile } from "../../contract/policy-file.ts";
 import { loadScenario } from "../../plan/load/load-scenario.ts";
-import { LATENCY_MS, MACHINES, OPERATIONS_MAX, START_MS, STEP_US } from "./scope.ts";
+import { LATENCY_MS, MACHINES, OPERATIONS_MAX, START_MS } from "./scope.ts";
+import { isOrdered } from "./ordered-run.ts";
+import type { Scope } from "./step.ts";
 import { planOf, type Registry, namesOf } from "../../registry/registry.ts";
 
 /** The crashed machine restarts after all operations. */
 const RESTART_MS = 1500;
 
-/** The next step finds data that is not safe yet, and the one after it finds it safe. */
-const SYNC = { kind: "constant", ms: (1.5 * STEP_US) / 1000 } as const;
+/** The search chooses when a disk has done its work. */
+const SYNC = { kind: "uniform", minMs: 0, maxMs: LATENCY_MS } as const;
 
 const SCENARIO = `
 name: orders
 story: A few clients use one key at the same time.
-network: { latency: { kind: uniform, min: 0ms, max: ${LATENCY_MS}ms } }
+network: { latency: { kind: uniform, min: 0ms, max: ${LATENCY_MS}ms }, reorder: 100% }
 cluster: { machines: ${MACHINES} }
 workload: { clients: ${OPERATIONS_MAX}, operations: 1, keys: 1 }
 detours: { share: 0% }
@@ -62,7 +64,8 @@ export function casesOf(registry: Registry, policy: string, count: number): read
           operations: [...operations, ...audit],
           faults: machine === null ? [] : [crash as Plan["faults"][number]],
           // A user's system may need what its disks have kept.
-          ...(isOwn && { cluster: { ...first.cluster, durability: "journal" }, disk: { sync: SYNC } }),
+          cluster: { ...first.cluster, clocksStopMs: START_MS, ...(isOwn && { durability: "journal" }) },
+          ...(isOwn && { disk: { sync: SYNC } }),
           otherChoices: "mildest",
         },
       };
@@ -70,8 +73,27 @@ export function casesOf(registry: Registry, policy: string, count: number): read
   );
 }
 
-/** Which client does what makes no difference, so each combination appears in one order. */
+/** What the search needs to know of a case. */
+export function scopeOf(
+  { cluster, clients, operations, faults }: Plan,
+  limits: Pick<Scope, "atOnce" | "isExact">,
+): Scope {
+  const calls = operations.filter(isOrdered).map((operation) => ({
+    id: operation.id,
+    machine: clients.find(({ id }) => id === operation.client)?.machine ?? "",
+    content: JSON.stringify(operation),
+  }));
+  const [crash] = faults;
+  return {
+    machines: cluster.machines,
+    calls,
+    crashing: crash?.kind === "crash" ? crash.machine : null,
+    ...limits,
+  };
+}
+
+/** Which client does what matters: the names of machines decide between writes with the same counter, for example. */
 function combinations(kinds: readonly string[], count: number): readonly (readonly string[])[] {
   if (count === 0) return [[]];
-  return kinds.flatMap((kind, at) => combinations(kinds.slice(at), count - 1).map((rest) => [kind, ...rest]));
+  return kinds.flatMap((kind) => combinations(kinds, count - 1).map((rest) => [kind, ...rest]));
 }

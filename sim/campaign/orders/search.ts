@@ -1,128 +1,138 @@
-import type { OrderedRun, Beginning } from "./ordered-run.ts";
-import { areDependent, racesOf, type Step } from "./step.ts";
+import { type ClusterState, createStateSpace, isNeedless, type StateSpace } from "./cluster-state.ts";
+import { SeenStates } from "./fingerprints.ts";
+import { STEPS_MAX } from "./scope.ts";
+import { arrivalOf, callOf, type Scope, type Step, type StepName } from "./step.ts";
+import type { Input, MachineState, Transition, Transitions } from "./transitions.ts";
 
 /** How far a search through all orders got. */
 export interface OrderSearch {
-  /** Orders that are not equivalent to one another. */
+  /** Orders that end differently. Each has run. */
   readonly orders: number;
-  /** All runs, including those that turned out to be equivalent to an earlier one. */
+  /** States of the cluster on their way. */
+  readonly states: number;
+  /** All runs, including those that only showed what a machine does in some state. */
   readonly runs: number;
-  /** Orders that could not be made, because the system acts at certain times and not only when something comes. */
+  /** Runs in which a machine did not do what it had done in the same state before, and orders with too many steps. */
   readonly unmade: number;
   /** True if there are no other orders. */
   readonly isComplete: boolean;
 }
 
+/** Makes a run that begins with these steps, and returns all of its steps. */
+export type RunWith = (beginning: readonly StepName[]) => Promise<readonly Step[]>;
+
 /** A place in the present order. */
-interface Node {
-  /** The step that happens here now. */
-  step: Step;
-  /** Everything that must happen here once, by identity. */
-  readonly wanted: Map<string, Step>;
-  /** What has happened here, with everything that followed. */
-  readonly done: Map<string, Step>;
-  /** What was done at an earlier place, and would lead to an equivalent order here. */
-  readonly asleep: ReadonlyMap<string, Step>;
+interface Place {
+  readonly state: ClusterState;
+  readonly inputs: readonly Input[];
+  /** The index of the input that comes here now. */
+  chosen: number;
 }
 
+/** The search reports after each run, and after so many states. */
+const STATES_PER_REPORT = 20_000;
+
 /**
- * Goes through all orders of the steps of a run, with one order of each class of equivalent ones. This is the
- * dynamic partial-order reduction of Abdulla et al. (POPL 2014) with source sets and sleep sets. Each run
- * starts anew, so nothing but the order has to be kept.
+ * Goes through all states that the steps can lead to, depth first, and each once. It makes a run for each transition of a machine
+ * that is not known yet, and one for each state in which an order ends.
  *
- * @param runWith makes a run with a given beginning
- * @returns how far it got after each run
+ * @param transitions what is known of the machines; searches of the same system can share it
  */
 export async function* searchOrders(
-  runWith: (beginning: Beginning) => Promise<Pick<OrderedRun, "steps">>,
+  scope: Scope,
+  transitions: Transitions,
+  runWith: RunWith,
 ): AsyncGenerator<OrderSearch, void, void> {
-  const nodes: Node[] = [];
-  let orders = 0;
-  let unmade = 0;
-  let isComplete = false;
-  for (let runs = 1; !isComplete; runs++) {
-    const asleep = asleepAfter(nodes.at(-1));
-    const { steps } = await runWith({ steps: nodes.map(({ step }) => step), late: new Set(asleep.keys()) });
-    const end = follow(nodes, steps);
-    if (end === "whole") orders++;
-    if (end === "unmade") unmade++;
-    isComplete = end !== "again" && !advance(nodes);
-    yield { orders, runs, unmade, isComplete };
-  }
-}
+  const space = createStateSpace(scope, transitions);
+  const seen = new SeenStates();
+  const path: Place[] = [{ state: space.first, inputs: space.inputsOf(space.first), chosen: -1 }];
+  const counts = { orders: 0, runs: 0, unmade: 0 };
 
-/**
- * How a run ended:
- *
- * - `whole`: its order is a new one.
- * - `known`: whatever could follow leads to an order that is equivalent to an earlier one.
- * - `again`: the run must be made again, with another step at the last place.
- * - `unmade`: it did not begin as it was to begin.
- */
-type End = "whole" | "known" | "again" | "unmade";
-
-/** Notes what a run showed. */
-function follow(nodes: Node[], steps: readonly Step[]): End {
-  if (nodes.some(({ step }, place) => steps[place]?.id !== step.id)) return "unmade";
-  // Only the run tells which steps have ended an operation.
-  for (const [place, node] of nodes.entries()) node.step = steps[place] as Step;
-  const first = nodes.length - 1;
-  const end = extend(nodes, steps);
-  noteRaces(nodes, steps.slice(0, end === "again" ? nodes.length - 1 : nodes.length), first);
-  return end;
-}
-
-/** What must not happen right after a node, because it was done before. */
-function asleepAfter(node: Node | undefined): ReadonlyMap<string, Step> {
-  if (node === undefined) return new Map();
-  const { asleep, done, step } = node;
-  return new Map([...asleep, ...done].filter(([, other]) => !areDependent(other, step)));
-}
-
-/** Adds the rest of a run. */
-function extend(nodes: Node[], steps: readonly Step[]): End {
-  for (let place = nodes.length; place < steps.length; place++) {
-    const asleep = asleepAfter(nodes.at(-1));
-    const usual = steps[place] as Step;
-    const step = asleep.has(usual.id) ? awakeAt(place, steps, asleep) : usual;
-    if (step === undefined) return "known";
-    nodes.push({ step, wanted: new Map([[step.id, step]]), done: new Map(), asleep });
-    if (step !== usual) return "again";
-  }
-  return "whole";
-}
-
-/** A later step that was possible at this place already, and is not asleep. */
-function awakeAt(place: number, steps: readonly Step[], asleep: ReadonlyMap<string, Step>): Step | undefined {
-  const { atUs } = steps[place] as Step;
-  const found = steps
-    .slice(place + 1)
-    .find(({ id, sent }) => !asleep.has(id) && (sent === null || sent.atUs < atUs));
-  return found === undefined ? undefined : { ...found, atUs };
-}
-
-/** Wants the other order of each race that ends at `from` or later. */
-function noteRaces(nodes: readonly Node[], steps: readonly Step[], from: number): void {
-  for (const { first, second, instead } of racesOf(steps)) {
-    const node = nodes[first];
-    const [step] = instead;
-    if (second < from || node === undefined || step === undefined) continue;
-    if (instead.some(({ id }) => node.wanted.has(id) || node.asleep.has(id))) continue;
-    const atUs = Math.max(node.step.atUs, (step.sent?.atUs ?? 0) + 1);
-    node.wanted.set(step.id, { ...step, atUs });
-  }
-}
-
-/** Goes to the next order. Returns false if there is none. */
-function advance(nodes: Node[]): boolean {
-  for (let node = nodes.at(-1); node !== undefined; node = nodes.at(-1)) {
-    node.done.set(node.step.id, node.step);
-    const next = [...node.wanted.values()].find(({ id }) => !node?.done.has(id) && !node?.asleep.has(id));
-    if (next !== undefined) {
-      node.step = next;
-      return true;
+  /** Goes on as far as it can without a run. */
+  function walk(): "end" | "unknown" | "pause" {
+    for (let place = path.at(-1); place !== undefined; place = path.at(-1)) {
+      const input = place.inputs[++place.chosen];
+      if (input === undefined) {
+        path.pop();
+        continue;
+      }
+      const transition = transitions.find(place.state.machines[input.to] as MachineState, input);
+      if (transition === undefined) return "unknown";
+      const state = space.after(place.state, input, transition);
+      if (!seen.add(state.high, state.low, state.clients.precedence)) continue;
+      const inputs = space.inputsOf(state);
+      if (inputs.length === 0) return "end";
+      if (path.length < STEPS_MAX) path.push({ state, inputs, chosen: -1 });
+      else counts.unmade++;
+      if (seen.size % STATES_PER_REPORT === 0) break;
     }
-    nodes.pop();
+    return "pause";
   }
-  return false;
+
+  while (path.length > 0) {
+    const reason = walk();
+    if (reason !== "pause") {
+      const steps = await runWith(namesOf(path, transitions));
+      counts.runs++;
+      if (!learnFrom(steps, scope, space, transitions)) counts.unmade++;
+      const place = path.at(-1) as Place;
+      if (reason === "end") counts.orders++;
+      else if (transitionAt(place, transitions) !== undefined) place.chosen--;
+    }
+    yield { ...counts, states: seen.size, isComplete: path.length === 0 };
+  }
+}
+
+function transitionAt({ state, inputs, chosen }: Place, transitions: Transitions): Transition | undefined {
+  const input = inputs[chosen] as Input;
+  return transitions.find(state.machines[input.to] as MachineState, input);
+}
+
+/** Of equal inputs, the one that was sent first arrives first: so disks and resets keep their order. */
+function namesOf(path: readonly Place[], transitions: Transitions): StepName[] {
+  const underWay: { readonly input: Input; readonly name: StepName }[] = [];
+  return path.map((place, at) => {
+    const input = place.inputs[place.chosen] as Input;
+    const oldest = underWay.findIndex((each) => each.input === input);
+    const [arrival] = oldest < 0 ? [] : underWay.splice(oldest, 1);
+    for (const [index, sent] of (transitionAt(place, transitions)?.sent ?? []).entries()) {
+      underWay.push({ input: sent, name: arrivalOf(at, index) });
+    }
+    return arrival?.name ?? (input.call === null ? "crash" : callOf(input.call));
+  });
+}
+
+/** Notes the transitions of a run. Returns false if one of them contradicts what was known. */
+function learnFrom(
+  steps: readonly Step[],
+  scope: Scope,
+  space: StateSpace,
+  transitions: Transitions,
+): boolean {
+  const inputs = new Map<StepName, Input>(space.first.underWay.map((crash) => ["crash", crash]));
+  let state = space.first;
+  for (const [place, step] of steps.entries()) {
+    const call = scope.calls.find(({ id }) => callOf(id) === step.name);
+    const input = call === undefined ? inputs.get(step.name) : space.inputOf(state, call);
+    if (input === undefined) return false;
+    const before = state.machines[input.to] as MachineState;
+    const transition = transitions.learn(before, input, step);
+    if (transition === null) return false;
+    if (isNeedless(input, state.machines) && !changesNothing(before, transition, state)) return false;
+    for (const [index, sent] of transition.sent.entries()) inputs.set(arrivalOf(place, index), sent);
+    state = space.after(state, input, transition);
+  }
+  return true;
+}
+
+function changesNothing(
+  before: MachineState,
+  { state, sent }: Transition,
+  { machines }: ClusterState,
+): boolean {
+  return (
+    before.isDown ||
+    before.parts === null ||
+    (state === before && sent.every((input) => isNeedless(input, machines)))
+  );
 }

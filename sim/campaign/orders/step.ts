@@ -1,78 +1,51 @@
+import type { Exchange, Memory } from "../../contract/memory.ts";
+
 /**
- * One step of a run whose order can be chosen: a client calls, a message arrives, or the machine of the plan's
- * crash goes down.
+ * Names one step of a run whose order can be chosen: a client calls, something arrives, or the machine of the plan's crash goes
+ * down. What arrives is named by the step that sent it.
  */
+export type StepName = `call ${string}` | "crash" | `sent ${number} ${number}`;
+
+export const callOf = (operation: string): StepName => `call ${operation}`;
+
+/** @param place of the step that sent it @param index among all that this step sent */
+export const arrivalOf = (place: number, index: number): StepName => `sent ${place} ${index}`;
+
+/** What a step sets off: a message, the reset of a connection, or work of the machine's own disk. */
+export interface Sent {
+  readonly kind: "message" | "reset" | "disk";
+  readonly to: string;
+  /** The bytes of a message. Null for a packet of a connection, whose bytes are not seen. */
+  readonly content: string | null;
+  /** Null if the system does not say. */
+  readonly exchange: Exchange | null;
+}
+
+/** What a step did in a run. It changes one machine. */
 export interface Step {
-  /** The same in every run in which the same thing happens. */
-  readonly id: string;
-  readonly atUs: number;
-  /** The machines whose state it may read or change. */
+  readonly name: StepName;
+  readonly sent: readonly Sent[];
+  /** What clients were told, by operation. */
+  readonly answers: ReadonlyMap<string, string>;
+  /** Of the machine afterwards. Null if it does not tell, or is down. */
+  readonly memory: Memory | null;
+}
+
+/** The operations and the crash whose order is searched. */
+export interface Scope {
   readonly machines: readonly string[];
-  /** Of a message: when it was sent, and by whom. Null for steps that were possible from the start. */
-  readonly sent: { readonly atUs: number; readonly from: string } | null;
-  /** Whether a client calls, or gets an answer. Consistency depends on which of them comes first. */
-  readonly isCall: boolean;
-  readonly isReturn: boolean;
+  readonly calls: readonly Call[];
+  readonly crashing: string | null;
+  /** How many operations may be under way at a time. */
+  readonly atOnce: number;
+  /** Leaves out only orders that no machine and no client can tell from another one. */
+  readonly isExact: boolean;
 }
 
-/** Whether the order of two steps can matter. Steps at different machines commute, unless clients notice. */
-export function areDependent(a: Step, b: Step): boolean {
-  if ((a.isCall && b.isReturn) || (a.isReturn && b.isCall)) return true;
-  return a.machines.some((machine) => b.machines.includes(machine));
-}
-
-/** Two steps whose order could have been the other way round, by their places. */
-export interface Race {
-  readonly first: number;
-  readonly second: number;
-  /** What can happen instead of the first step, so that the second one comes before it. */
-  readonly instead: readonly Step[];
-}
-
-/** Finds the races of a run. @param steps in the order in which they happened */
-export function racesOf(steps: readonly Step[]): readonly Race[] {
-  /** By place: the places of all steps that led to it, as bits. */
-  const pasts: bigint[] = [];
-  const races: Race[] = [];
-  for (const [second, step] of steps.entries()) {
-    const { sent } = step;
-    let before = 0n;
-    let past = 0n;
-    const near: number[] = [];
-    for (let place = second - 1; place >= 0; place--) {
-      const other = steps[place] as Step;
-      const bit = 1n << BigInt(place);
-      const whole = bit | (pasts[place] as bigint);
-      if (sent !== null && other.atUs <= sent.atUs && other.machines.includes(sent.from)) before |= whole;
-      if (!areDependent(other, step)) continue;
-      // What comes before a later dependent step is ordered by that one.
-      if ((past & bit) === 0n) near.push(place);
-      past |= whole;
-    }
-    pasts.push(past | before);
-    for (const first of near) {
-      const bit = 1n << BigInt(first);
-      if ((before & bit) !== 0n) continue;
-      const free = steps
-        .slice(first + 1, second)
-        .filter((_, at) => ((pasts[first + 1 + at] ?? 0n) & bit) === 0n);
-      races.push({ first, second, instead: beginningsOf([...free, step], steps, pasts) });
-    }
-  }
-  return races;
-}
-
-/** The steps with which these could begin, in another order. */
-function beginningsOf(
-  part: readonly Step[],
-  steps: readonly Step[],
-  pasts: readonly bigint[],
-): readonly Step[] {
-  let bits = 0n;
-  return part.filter((step) => {
-    const place = steps.indexOf(step);
-    const isFirst = ((pasts[place] ?? 0n) & bits) === 0n;
-    bits |= 1n << BigInt(place);
-    return isFirst;
-  });
+export interface Call {
+  readonly id: string;
+  /** The client calls this machine, or the next one while this is down. */
+  readonly machine: string;
+  /** Equal for calls that ask for the same. */
+  readonly content: string;
 }

@@ -1,15 +1,12 @@
 import { join } from "node:path";
 import { casesOf, type OrderCase } from "../../campaign/orders/cases.ts";
-import { runInOrder } from "../../campaign/orders/ordered-run.ts";
-import { type OrderSearch, searchOrders } from "../../campaign/orders/search.ts";
-import { reasonOf } from "../../campaign/findings.ts";
+import { createRow, type Found, type Row } from "../../campaign/orders/row.ts";
+import { MACHINES, OPERATIONS_MAX } from "../../campaign/orders/scope.ts";
+import { createTransitions } from "../../campaign/orders/transitions.ts";
 import { planFileName } from "../../campaign/plan-files.ts";
-import type { Violation } from "../../contract/invariant.ts";
-import type { Plan } from "../../contract/plan.ts";
 import { writeFileWhole } from "../../files/write-file.ts";
 import { planText } from "../../plan/plan-text.ts";
-import { MACHINES } from "../../campaign/orders/scope.ts";
-import { findPolicy, optionsFor, type Registry } from "../../registry/registry.ts";
+import { findPolicy, type Registry } from "../../registry/registry.ts";
 import { commandLine } from "../../report/text/command-line.ts";
 import { count, counted } from "../../report/text/units.ts";
 import { visible } from "../../report/text/visible.ts";
@@ -27,65 +24,80 @@ export interface OrdersFlags {
   readonly variant?: string;
   readonly policy?: string;
   readonly operations: number;
+  readonly atOnce?: number;
+  readonly row?: readonly string[];
+  readonly exact: boolean;
   /** Milliseconds. */
   readonly timeBudget: number;
   readonly reports: string;
 }
 
-/** One case, and what it has shown so far. */
-interface Search {
-  readonly name: string;
-  readonly steps: AsyncGenerator<OrderSearch, void, void>;
-  /** By invariant: the first violation, and its plan. */
-  readonly broken: Map<string, Found>;
-  soFar: OrderSearch;
-}
-
-interface Found {
-  readonly violation: Violation;
-  readonly plan: Plan;
-  /** Why the violation is expected. Null for a broken promise. */
-  readonly reason: string | null;
-}
+/** Most defects show early in a row, so each row gets up to this much time before one is searched to its end. */
+const FIRST_LOOK_MS = 1000;
 
 /** Runs a few operations in every order, and prints for which of them that was possible. */
 async function runOrders({ process, takeOver }: CliContext, flags: OrdersFlags): Promise<ExitCode> {
   const { stdout, stderr } = process;
-  const { registry, policy } = await subjectOf(flags, process.cwd());
-  const counts = Array.from({ length: flags.operations }, (_, index) => index + 1);
-  const cases = counts.flatMap((operations) => casesOf(registry, policy, operations));
-  const searches = cases.map((each) => createSearch(each, registry));
+  const rows = await rowsOf(flags, process.cwd());
   const interrupt = catchInterrupt(process, takeOver);
   const status = createStatusLine(stderr);
   const endMs = performance.now() + flags.timeBudget;
-  const isOver = (untilMs: number): boolean => interrupt.signal.aborted || performance.now() > untilMs;
+  const open = new Set(rows);
+
+  async function search(row: Row, untilMs: number): Promise<void> {
+    status.show(`${rows.length - open.size} of ${rows.length} done: ${row.name}`);
+    await row.goOn(() => interrupt.signal.aborted || performance.now() > untilMs);
+    status.clear();
+    if (row.isOver() && open.delete(row)) printLines(stdout, [lineOf(row)]);
+  }
+
   printLines(stdout, [`${"operations".padEnd(NAME_WIDTH)}    orders  run   broken`]);
-  let open = searches;
   try {
-    while (open.length > 0 && !isOver(endMs)) {
-      for (const [index, search] of open.entries()) {
-        status.show(`${searches.length - open.length} of ${searches.length} done: ${search.name}`);
-        const nowMs = performance.now();
-        const untilMs = nowMs + (endMs - nowMs) / (open.length - index);
-        while (!search.soFar.isComplete && !isOver(untilMs)) {
-          const { value } = await search.steps.next();
-          if (value !== undefined) search.soFar = value;
-        }
-        status.clear();
-        if (search.soFar.isComplete) printLines(stdout, [rowOf(search)]);
-      }
-      open = open.filter(({ soFar }) => !soFar.isComplete);
+    for (const [index, row] of rows.entries()) {
+      const nowMs = performance.now();
+      await search(row, nowMs + Math.min(FIRST_LOOK_MS, (endMs - nowMs) / (rows.length - index)));
     }
+    for (const row of open) await search(row, endMs);
   } finally {
     status.clear();
     interrupt.release();
   }
-  printLines(stdout, open.map(rowOf));
-  const found = new Map(searches.toReversed().flatMap(({ broken }) => [...broken]));
+  printLines(stdout, [...open].map(lineOf));
+  const found = new Map(rows.toReversed().flatMap(({ broken }) => [...broken]));
   for (const one of found.values()) printLines(stdout, await foundLines(one, flags.reports));
-  printLines(stdout, ["", summary(searches)]);
+  printLines(stdout, ["", ...reasonsForParts(rows, flags), summary(rows, flags)]);
   const isBroken = [...found.values()].some(({ reason }) => reason === null);
   return interrupt.exitCode ?? (isBroken ? EXIT.violation : EXIT.ok);
+}
+
+async function rowsOf(flags: OrdersFlags, cwd: string): Promise<Row[]> {
+  const { registry, policy } = await subjectOf(flags, cwd);
+  const { operations, atOnce = OPERATIONS_MAX, row: wanted = [], exact: isExact } = flags;
+  const counts = Array.from(
+    { length: wanted.length > 0 ? OPERATIONS_MAX : operations },
+    (_, index) => index + 1,
+  );
+  const all = counts.flatMap((each) => casesOf(registry, policy, each));
+  const cases = wanted.length === 0 ? all : [...new Set(wanted.map((name) => caseNamed(name, all)))];
+  const transitions = createTransitions(all[0]?.plan.cluster.machines ?? []);
+  return cases.map((each) => createRow(each, { registry, transitions, atOnce, isExact }));
+}
+
+function caseNamed(name: string, cases: readonly OrderCase[]): OrderCase {
+  const wordsOf = (text: string): string =>
+    text
+      .split(/[\s,;]+/)
+      .filter(Boolean)
+      .join();
+  const found = cases.find((each) => wordsOf(each.name) === wordsOf(name));
+  if (found !== undefined) return found;
+  const example = cases.findLast((each) => each.name.split(",").length === 2)?.name;
+  const kinds = cases.filter((each) => !/[,;]/.test(each.name)).map((each) => each.name);
+  throw new UsageError([
+    visible(
+      `--row: no row is called "${name}"; name 1 to ${OPERATIONS_MAX} of ${kinds.join(", ")}, and at most one crash, such as "${example}"`,
+    ),
+  ]);
 }
 
 async function subjectOf(
@@ -105,30 +117,15 @@ async function subjectOf(
   return { registry, policy };
 }
 
-function createSearch({ name, plan }: OrderCase, registry: Registry): Search {
-  const options = optionsFor(registry, plan);
-  const reasonFor = reasonOf(registry, plan, false);
-  const broken = new Map<string, Found>();
-  const steps = searchOrders(async (beginning) => {
-    const made = await runInOrder(plan, beginning, options);
-    for (const violation of made.outcome.violations) {
-      if (broken.has(violation.invariant)) continue;
-      broken.set(violation.invariant, { violation, plan: made.plan, reason: reasonFor(violation) });
-    }
-    return made;
-  });
-  return { name, steps, broken, soFar: { orders: 0, runs: 0, unmade: 0, isComplete: false } };
-}
-
 const NAME_WIDTH = 44;
 
-const isWhole = ({ soFar: { isComplete, unmade } }: Search): boolean => isComplete && unmade === 0;
+const isWhole = ({ soFar }: Row): boolean => soFar().isComplete && soFar().unmade === 0;
 
-function rowOf(search: Search): string {
-  const { name, soFar, broken } = search;
-  const extent = isWhole(search) ? "all" : "part";
+function lineOf(row: Row): string {
+  const { name, soFar, broken } = row;
+  const extent = isWhole(row) ? "all" : "part";
   const names = [...broken.keys()].join(", ");
-  return `${visible(name).padEnd(NAME_WIDTH)} ${count(soFar.orders).padStart(9)}  ${extent.padEnd(4)}  ${names}`.trimEnd();
+  return `${visible(name).padEnd(NAME_WIDTH)} ${count(soFar().orders).padStart(9)}  ${extent.padEnd(4)}  ${names}`.trimEnd();
 }
 
 async function foundLines({ violation, plan, reason }: Found, folder: string): Promise<string[]> {
@@ -142,12 +139,29 @@ async function foundLines({ violation, plan, reason }: Found, folder: string): P
   return ["", title, visible(violation.summary), `  ${commandLine(["npx", "cache-sim", "replay", file])}`];
 }
 
-function summary(searches: readonly Search[]): string {
-  const complete = searches.filter(isWhole).length;
-  const orders = searches.reduce((sum, { soFar }) => sum + soFar.orders, 0);
-  const done = counted(orders, "order");
-  if (complete === searches.length) return `All orders of all ${complete} rows have run: ${done}`;
-  return `All orders of ${complete} of ${searches.length} rows have run, and a part of the others: ${done}; a longer --time-budget gets further`;
+/** Why more time would not complete some rows. */
+function reasonsForParts(rows: readonly Row[], { exact }: OrdersFlags): string[] {
+  const unmade = rows.filter(({ soFar }) => soFar().unmade > 0).length;
+  const tooLarge = rows.filter(({ soFar, isOver }) => isOver() && !soFar().isComplete).length;
+  const advice = exact ? "" : "; if it is the cache, --exact relies on less";
+  const lines = [
+    unmade > 0 &&
+      `In ${counted(unmade, "row")}, a machine acted differently in what seemed the same state, or its messages did not end${advice}`,
+    tooLarge > 0 &&
+      `The search gave up ${counted(tooLarge, "row")} with too many states; a smaller --at-once has fewer`,
+  ];
+  return lines.filter((line) => line !== false);
+}
+
+function summary(rows: readonly Row[], { atOnce }: OrdersFlags): string {
+  const complete = rows.filter(isWhole).length;
+  const orders = rows.reduce((sum, { soFar }) => sum + soFar().orders, 0);
+  const limit = atOnce === undefined ? "" : `, with at most ${counted(atOnce, "operation")} at once`;
+  const done = `${counted(orders, "order")}${limit}`;
+  if (complete === rows.length)
+    return `All orders of ${complete === 1 ? "the row" : `all ${complete} rows`} have run: ${done}`;
+  const advice = rows.every(({ isOver }) => isOver()) ? "" : "; a longer --time-budget gets further";
+  return `All orders of ${complete} of ${counted(rows.length, "row")} have run, and a part of the others: ${done}${advice}`;
 }
 
 export default toAction(runOrders);

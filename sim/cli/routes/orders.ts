@@ -9,14 +9,15 @@ import { policy, systemFile, variant } from "./parameters.ts";
 export const ordersHelp: HelpText = {
   intro: `Runs a few operations on one key in every order in which their messages can
 arrive, with 3 machines: without a crash, and with one crash at every moment.
-Orders that no machine and no client can tell apart run once.
+Of orders that lead to the same state, only one goes on from there.
 
 The output says for which operations all orders have run, and how far the
-command got with the others. Timers keep their times, and come after all
-messages. An order that breaks a promise is written as a plan.`,
+command got with the others. Timers come after all messages. An order that
+breaks a promise is written as a plan.`,
   outro: `EXAMPLES
   cache-sim orders --policy async-primary
-  cache-sim orders --policy naive --operations 3 --time-budget 10m
+  cache-sim orders --operations 3 --time-budget 10m
+  cache-sim orders --row "get, get, set, set" --at-once 2
   cache-sim orders --system ./examples/counter.ts --variant hasty
 
 ${EXIT_CODES}`,
@@ -36,9 +37,30 @@ export const orders = buildCommand<OrdersFlags, [], CliContext>({
       operations: {
         kind: "parsed",
         parse: parseOperationCount,
-        brief: "Most operations at once, 1 to 4",
+        brief: "Most operations, 1 to 4",
         placeholder: "N",
         default: "2",
+      },
+      atOnce: {
+        kind: "parsed",
+        parse: parseOperationCount,
+        brief: "Most operations under way at a time (all)",
+        placeholder: "N",
+        optional: true,
+      },
+      row: {
+        kind: "parsed",
+        parse: String,
+        brief: 'Only this row, such as "get, set; n1 crashes"',
+        placeholder: "NAME",
+        optional: true,
+        variadic: true,
+      },
+      exact: {
+        kind: "boolean",
+        brief: "Merge no orders that a machine could tell apart",
+        default: false,
+        withNegated: false,
       },
       timeBudget: {
         kind: "parsed",

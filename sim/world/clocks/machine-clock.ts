@@ -14,6 +14,9 @@ import type { Processor } from "../machines/processor.ts";
 /** The wall time at the start of each run: 2026-01-01T00:00:00Z. */
 export const WALL_START_MS = 1_767_225_600_000;
 
+/** How long clocks stand still, if a plan asks for that. */
+const STILL_US = 1000;
+
 /** One life of a machine, as its clock sees it. */
 export interface ClockOwner {
   readonly lane: number;
@@ -65,8 +68,14 @@ class MachineTimer extends RingLink {
  * Timers follow the machine's own time: a machine whose clock runs slow sleeps longer. When the clock is set
  * or its rate changes, all timers are scheduled again, and those that are due fire at once. A timer on a fast
  * clock may fire a microsecond late, because the kernel counts whole microseconds, but never early.
+ *
+ * @param stillFromUs from this time of the run, the clock stands still for `STILL_US`; then it makes up for that
  */
-export function createMachineTimers(kernel: Kernel, owner: ClockOwner): MachineTimers {
+export function createMachineTimers(
+  kernel: Kernel,
+  owner: ClockOwner,
+  stillFromUs = Number.POSITIVE_INFINITY,
+): MachineTimers {
   const { hardware, processor, lane, monoStartUs } = owner;
   // This is a ring of links instead of a set. Timers are short-lived, and the tables of a set would keep them
   // in memory.
@@ -74,11 +83,13 @@ export function createMachineTimers(kernel: Kernel, owner: ClockOwner): MachineT
   let shown: Instant | null = null;
   let shownAtUs = -1;
 
+  const isStill = (us: number): boolean => us > stillFromUs && us < stillFromUs + STILL_US;
+
   function now(): Instant {
-    const { nowUs } = kernel;
+    const nowUs = isStill(kernel.nowUs) ? stillFromUs : kernel.nowUs;
     if (shown === null || nowUs !== shownAtUs) {
       shownAtUs = nowUs;
-      const wallUs = hardware.isTrue ? nowUs : hardware.wallUs();
+      const wallUs = hardware.isTrue ? nowUs : hardware.wallUs() - (kernel.nowUs - nowUs);
       const monoUs = hardware.isTrue ? nowUs : hardware.monoUsAt(nowUs);
       shown = {
         wallMs: (WALL_START_MS + wallUs / 1000) as Millis,
@@ -89,7 +100,8 @@ export function createMachineTimers(kernel: Kernel, owner: ClockOwner): MachineT
   }
 
   function dueUs({ track, trackUs }: MachineTimer): number {
-    return hardware.isTrue ? trackUs : hardware.dueUs(track, trackUs);
+    const us = hardware.isTrue ? trackUs : hardware.dueUs(track, trackUs);
+    return isStill(us) ? stillFromUs + STILL_US : us;
   }
 
   /**

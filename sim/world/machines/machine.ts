@@ -99,6 +99,8 @@ export interface MachineOptions {
    * if one clock runs through all lives.
    */
   readonly uptimeUs: number | null;
+  /** See `createMachineTimers`. */
+  readonly stillFromUs: number;
   /** The release that it runs at first. */
   readonly release: string;
   readonly createProcessor: CreateProcessor;
@@ -127,6 +129,7 @@ class SimulatedMachine implements Machine {
   private readonly kernel: Kernel;
   private readonly peers: readonly string[];
   private readonly network: () => Network;
+  private readonly stillFromUs: number;
   private readonly sockets: () => WorldSockets;
   /** Null while no program on this machine has used sockets. */
   private usedSockets: WorldSockets | null = null;
@@ -150,6 +153,7 @@ class SimulatedMachine implements Machine {
     this.lane = lane;
     this.peers = options.peers;
     this.network = options.network;
+    this.stillFromUs = options.stillFromUs;
     this.sockets = options.sockets;
     this.hooks = options.hooks;
     this.observer = options.observer;
@@ -351,7 +355,7 @@ class SimulatedMachine implements Machine {
     const diskPort = (): DiskPort => this.disk.port(life);
     let socketsPort: SocketsPort | null = null;
     const sockets = (): SocketsPort => (socketsPort ??= this.socketsOf(life));
-    const timers = createMachineTimers(kernel, life);
+    const timers = createMachineTimers(kernel, life, this.stillFromUs);
     return {
       id,
       incarnation,

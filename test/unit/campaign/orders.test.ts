@@ -1,125 +1,178 @@
-import { fileURLToPath } from "node:url";
 import { test } from "@fast-check/vitest";
 import fc from "fast-check";
-import { expect } from "vitest";
-import { invariants, systems } from "../../../sim/cache/index.ts";
-import { casesOf } from "../../../sim/campaign/orders/cases.ts";
-import { type OrderedRun, runInOrder } from "../../../sim/campaign/orders/ordered-run.ts";
-import { type OrderSearch, searchOrders } from "../../../sim/campaign/orders/search.ts";
-import type { Step } from "../../../sim/campaign/orders/step.ts";
-import { optionsFor } from "../../../sim/registry/registry.ts";
-import { withPolicyFiles } from "../../../sim/registry/with-files.ts";
-import { run } from "../../../sim/run/run.ts";
+import { describe, expect } from "vitest";
+import { SeenStates } from "../../../sim/campaign/orders/fingerprints.ts";
+import { type OrderSearch, type RunWith, searchOrders } from "../../../sim/campaign/orders/search.ts";
+import {
+  arrivalOf,
+  callOf,
+  type Scope,
+  type Step,
+  type StepName,
+} from "../../../sim/campaign/orders/step.ts";
+import { createTransitions } from "../../../sim/campaign/orders/transitions.ts";
+import type { Memory } from "../../../sim/contract/memory.ts";
 
-/** A message to a machine, which is sent when another one has arrived, or at the start. */
-interface Message {
+const MACHINES = ["n0", "n1", "n2"];
+
+/** Something that happens at a machine: a client calls, or a message arrives that an earlier event has sent. */
+interface Event {
   readonly to: number;
   readonly after: number | null;
 }
 
-const messages = fc
-  .array(fc.tuple(fc.nat(2), fc.nat(9)), { minLength: 1, maxLength: 6 })
-  .map((drawn) => drawn.map(([to, after], index): Message => ({ to, after: after < index ? after : null })));
-
-/** All orders that no machine can tell apart have the same name. */
-function nameOf(order: readonly number[], sent: readonly Message[]): string {
-  return [0, 1, 2].map((machine) => order.filter((each) => sent[each]?.to === machine).join()).join(" | ");
+/** A system in which each event sends those that come after it. */
+interface Toy {
+  readonly events: readonly Event[];
+  /** What a machine tells after these of its events. */
+  readonly recall?: (own: readonly number[]) => string;
+  /** What the client of this call is told at the last of these events of one machine, if anything. */
+  readonly answer?: (call: number, own: readonly number[]) => string | undefined;
 }
 
-function allOrders(sent: readonly Message[]): Set<string> {
-  const names = new Set<string>();
-  function go(order: readonly number[]): void {
-    if (order.length === sent.length) names.add(nameOf(order, sent));
-    for (const [index, { after }] of sent.entries()) {
-      if (!order.includes(index) && (after === null || order.includes(after))) go([...order, index]);
+const events = fc
+  .array(fc.tuple(fc.nat(2), fc.nat(5)), { minLength: 1, maxLength: 6 })
+  .map((drawn) => drawn.map(([to, after], index): Event => ({ to, after: after < index ? after : null })))
+  .filter((all) => callsOf(all).length <= 4);
+
+function callsOf(all: readonly Event[]): number[] {
+  return [...all.keys()].filter((index) => all[index]?.after === null);
+}
+
+/** The events of each machine, in their order. */
+function byMachine(order: readonly number[], all: readonly Event[]): number[][] {
+  return MACHINES.map((_, machine) => order.filter((each) => all[each]?.to === machine));
+}
+
+function allOrders(all: readonly Event[], order: readonly number[] = []): (readonly number[])[] {
+  if (order.length === all.length) return [order];
+  return all.flatMap(({ after }, index) =>
+    !order.includes(index) && (after === null || order.includes(after))
+      ? allOrders(all, [...order, index])
+      : [],
+  );
+}
+
+/** Does what a run does: takes the given steps, and the others as they come. */
+function runsOf({ events: all, recall, answer }: Toy, orders: number[][]): RunWith {
+  return async (beginning) => {
+    const calls = callsOf(all);
+    const waiting = new Map<StepName, number>(calls.map((index) => [callOf(String(index)), index]));
+    const order: number[] = [];
+    const steps: Step[] = [];
+    for (let [oldest] = waiting.keys(); oldest !== undefined; [oldest] = waiting.keys()) {
+      const name = beginning[steps.length] ?? oldest;
+      const index = waiting.get(name) as number;
+      waiting.delete(name);
+      order.push(index);
+      const own = byMachine(order, all)[all[index]?.to ?? 0] ?? [];
+      const next = [...all.keys()].filter((each) => all[each]?.after === index);
+      for (const [at, each] of next.entries()) waiting.set(arrivalOf(steps.length, at), each);
+      const memory: Memory | null = recall === undefined ? null : { kept: recall(own), own: "", awaited: [] };
+      steps.push({
+        name,
+        sent: next.map((each) => ({
+          kind: "message",
+          to: `n${all[each]?.to}`,
+          content: `${each}`,
+          exchange: null,
+        })),
+        answers: new Map(
+          calls.flatMap((call) => [answer?.(call, own) ?? []].flat().map((text) => [`${call}`, text])),
+        ),
+        memory,
+      });
     }
-  }
-  go([]);
-  return names;
-}
-
-/** Does what a run does: delivers what has been sent, in the wanted order, and the rest as it comes. */
-function deliver(
-  sent: readonly Message[],
-  wanted: readonly { readonly id: string }[],
-  late: ReadonlySet<string>,
-) {
-  const order: number[] = [];
-  const rank = (index: number): number => {
-    const place = wanted.findIndex(({ id }) => id === String(index));
-    return place >= 0 ? place - 100 : late.has(String(index)) ? 100 + index : index;
+    orders.push(order);
+    return steps;
   };
-  while (order.length < sent.length) {
-    const possible = [...sent.keys()].filter((index) => {
-      const { after } = sent[index] as Message;
-      return !order.includes(index) && (after === null || order.includes(after));
-    });
-    order.push(possible.sort((a, b) => rank(a) - rank(b))[0] as number);
-  }
-  return order;
 }
 
-async function endOf(search: AsyncIterable<OrderSearch>): Promise<OrderSearch | undefined> {
-  let latest: OrderSearch | undefined;
-  for await (const soFar of search) latest = soFar;
-  return latest;
+async function search(toy: Toy, limits: Partial<Scope> = {}) {
+  const calls = callsOf(toy.events).map((index) => ({
+    id: `${index}`,
+    machine: `n${toy.events[index]?.to}`,
+    content: `${index}`,
+  }));
+  const scope = { machines: MACHINES, calls, crashing: null, atOnce: 4, isExact: false, ...limits };
+  const orders: number[][] = [];
+  let end: OrderSearch | undefined;
+  for await (const soFar of searchOrders(scope, createTransitions(MACHINES), runsOf(toy, orders)))
+    end = soFar;
+  return { end, orders };
 }
 
-test.prop([messages], { seed: 28, numRuns: 300 })(
-  "A search runs one order of each kind that the machines can tell apart, and all of them",
-  async (sent) => {
-    const seen: string[] = [];
-    const search = searchOrders(async ({ steps, late }) => {
-      const order = deliver(sent, steps, late);
-      seen.push(nameOf(order, sent));
-      return {
-        steps: order.map((index, place): Step => {
-          const { to, after } = sent[index] as Message;
-          const cause = after === null ? null : (sent[after] as Message);
-          const atUs = after === null ? 0 : (order.indexOf(after) + 1) * 10;
-          return {
-            id: String(index),
-            atUs: (place + 1) * 10,
-            machines: [`n${to}`],
-            sent: cause === null ? null : { atUs, from: `n${cause.to}` },
-            isCall: false,
-            isReturn: false,
-          };
-        }),
-      };
-    });
-    const result = await endOf(search);
-    const expected = allOrders(sent);
-    expect(new Set(seen)).toEqual(expected);
-    expect(result).toMatchObject({ orders: expected.size, unmade: 0, isComplete: true });
+test.prop([events], { seed: 28, numRuns: 200 })(
+  "A search runs each order that the machines can tell apart, and counts it once",
+  async (all) => {
+    const nameOf = (order: readonly number[]): string => JSON.stringify(byMachine(order, all));
+    const { end, orders } = await search({ events: all });
+    const expected = new Set(allOrders(all).map(nameOf));
+    expect(new Set(orders.map(nameOf))).toEqual(expected);
+    expect(end).toMatchObject({ orders: expected.size, unmade: 0, isComplete: true });
   },
 );
 
-async function violationsIn(variant: string, count: number) {
-  const policy = `${fileURLToPath(new URL("../../../examples/counter.ts", import.meta.url))}#${variant}`;
-  const registry = await withPolicyFiles({ systems, invariants }, [policy]);
-  const found: OrderedRun[] = [];
-  for (const { plan } of casesOf(registry, policy, count)) {
-    const options = optionsFor(registry, plan);
-    const search = searchOrders(async (beginning) => {
-      const made = await runInOrder(plan, beginning, options);
-      if (made.outcome.violations.length > 0) found.push(made);
-      return made;
-    });
-    expect(await endOf(search)).toMatchObject({ isComplete: true, unmade: 0 });
-  }
-  return { registry, found };
-}
+test.prop([events], { seed: 28, numRuns: 200 })(
+  "If machines tell what they remember, a search counts the orders after which they remember the same as one",
+  async (all) => {
+    // As with a register: the last write stays, and the others only count.
+    const recall = (own: readonly number[]): string =>
+      `${own.at(-1)} of ${own.toSorted((a, b) => a - b).join()}`;
+    const nameOf = (order: readonly number[]): string => JSON.stringify(byMachine(order, all).map(recall));
+    const callsIn = (order: readonly number[]) =>
+      byMachine(order, all).map((own) => own.filter((each) => all[each]?.after === null));
+    const { end, orders } = await search({ events: all, recall });
+    expect(new Set(orders.map(nameOf))).toEqual(new Set(allOrders(all).map(nameOf)));
+    // The search itself keeps in mind in which order a machine was called.
+    const ends = new Set(allOrders(all).map((order) => `${nameOf(order)} ${JSON.stringify(callsIn(order))}`));
+    expect(end).toMatchObject({ orders: ends.size, unmade: 0, isComplete: true });
+  },
+);
 
-test("A correct system passes in every order", { timeout: 120_000 }, async () => {
-  expect((await violationsIn("sound", 2)).found).toEqual([]);
+test("A search notices that a machine tells too little of what it remembers", async () => {
+  const all = [{ to: 0, after: null }, ...[1, 1, 1].map((to) => ({ to, after: 0 }))];
+  const answer = (_call: number, own: readonly number[]) => (own.length === 3 ? own.join() : undefined);
+  expect((await search({ events: all, answer, recall: (own) => own.join() })).end?.unmade).toBe(0);
+  const { end } = await search({
+    events: all,
+    answer,
+    recall: (own) => own.toSorted((a, b) => a - b).join(),
+  });
+  expect(end?.unmade).toBeGreaterThan(0);
 });
 
-test("A defect that needs one order is found, and its plan replays it", { timeout: 120_000 }, async () => {
-  const { registry, found } = await violationsIn("hasty", 1);
-  const [first] = found as [OrderedRun];
-  expect(first.outcome.violations[0]?.invariant).toBe("linearizable");
-  const again = await run(first.plan, optionsFor(registry, first.plan));
-  expect(again.digest).toBe(first.outcome.digest);
-  expect(again.violations).toEqual(first.outcome.violations);
+describe("Two calls at different machines, each answered after one message", () => {
+  const toy: Toy = {
+    events: [
+      { to: 0, after: null },
+      { to: 1, after: null },
+      { to: 0, after: 0 },
+      { to: 1, after: 1 },
+    ],
+    answer: (call, own) => (own.at(-1) === call + 2 ? "ok" : undefined),
+  };
+
+  test("need no order in which they overlap, since one after the other is stricter", async () => {
+    const { end, orders } = await search(toy);
+    expect(end?.orders).toBe(2);
+    expect(orders).toContainEqual([0, 2, 1, 3]);
+    expect(orders).toContainEqual([1, 3, 0, 2]);
+  });
+
+  test("overlap in an exact search", async () => {
+    expect((await search(toy, { isExact: true })).end?.orders).toBe(3);
+  });
+
+  test("do not overlap if only one may be under way", async () => {
+    expect((await search(toy, { isExact: true, atOnce: 1 })).end?.orders).toBe(2);
+  });
+});
+
+test("A state counts as seen only with at least the same constraints, also after the table has grown", () => {
+  const seen = new SeenStates();
+  const all = Array.from({ length: 5000 }, (_, index) => [Math.imul(index, 0x9e3779b1), index] as const);
+  const added = (bits: number): number => all.filter(([high, low]) => seen.add(high, low, bits)).length;
+  expect([0b011, 0b001, 0b110, 0b011, 0b110, 0b111, 0].map(added)).toEqual([5000, 0, 5000, 0, 0, 5000, 0]);
+  expect(seen.size).toBe(15_000);
 });

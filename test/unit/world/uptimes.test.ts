@@ -8,7 +8,7 @@ import type { MachineEnv } from "../../../sim/world/machines/machine-env.ts";
 import { createWorld } from "../../../sim/world/world.ts";
 
 /** What clocks show at the start of a life and when a timer of 50 ms rings. n1 crashes at 100 ms and is up again at 200. */
-async function clocks(uptimesMs: Readonly<Record<string, number>> | undefined) {
+async function clocks(uptimesMs: Readonly<Record<string, number>> | undefined, clocksStopMs?: number) {
   const kernel = createKernel({
     chooser: createSeededChooser(1),
     tripwire: createTripwire(() => null),
@@ -38,7 +38,7 @@ async function clocks(uptimesMs: Readonly<Record<string, number>> | undefined) {
       },
     },
     () => null,
-    { hooks: { detours: {}, untilUs: 0 }, uptimesMs },
+    { hooks: { detours: {}, untilUs: 0 }, uptimesMs, clocksStopMs },
   );
   world.start();
   await kernel.run(100_000);
@@ -69,5 +69,16 @@ test("machines may have been up, and then later lives count anew; walls and wait
     ["n1@2", 250, 50],
     ["n2@1", 0, 0],
     ["n2@1", 50, 50],
+  ]);
+});
+
+test("while clocks stand still, timers wait and a new life sees the time at which they stopped", async () => {
+  expect((await clocks(undefined, 49.5)).slice(0, 2)).toEqual([
+    ["n1@1", 0, 0],
+    ["n1@1", 50.5, 50.5],
+  ]);
+  expect((await clocks(undefined, 199.5)).slice(2, 4)).toEqual([
+    ["n1@2", 199.5, 199.5],
+    ["n1@2", 249.5, 249.5],
   ]);
 });

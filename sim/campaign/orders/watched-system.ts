@@ -1,0 +1,48 @@
+import type { Memory } from "../../contract/memory.ts";
+import type { System, SystemNode } from "../../contract/system.ts";
+import { changedEnv } from "../../run/changed-env.ts";
+import type { Sent } from "./step.ts";
+
+/** A view of what the machines of one run send and remember. */
+export interface MachinesWatch {
+  /** The run must use this in place of the system. */
+  readonly system: System;
+  /** @param machine default: the one that a client has called last */
+  recall(machine?: string): Memory | null;
+  /** What a machine hands to the network at this moment. */
+  sending(): Pick<Sent, "content" | "exchange">;
+}
+
+/** @param recalls whether to ask machines what they remember */
+export function watchMachines(system: System, recalls: boolean): MachinesWatch {
+  const nodes = new Map<string, SystemNode>();
+  let frame: Uint8Array | null = null;
+  let called = "";
+
+  const boot: System["boot"] = (machine, plan) => {
+    const port = machine.network;
+    function send(to: string, bytes: Uint8Array): void {
+      frame = bytes;
+      port.send(to, bytes);
+      frame = null;
+    }
+    const node = system.boot(changedEnv(machine, { network: { ...port, send } }), plan, { recalls });
+    nodes.set(machine.id, node);
+    return {
+      ...node,
+      perform(request) {
+        called = machine.id;
+        return node.perform(request);
+      },
+    };
+  };
+
+  return {
+    system: { ...system, boot },
+    recall: (machine = called) => nodes.get(machine)?.recall?.() ?? null,
+    sending: () => ({
+      content: frame === null ? null : Buffer.from(frame).toString("latin1"),
+      exchange: frame !== null && recalls ? (system.exchangeOf?.(frame) ?? null) : null,
+    }),
+  };
+}
