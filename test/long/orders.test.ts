@@ -54,3 +54,13 @@ test("The command refuses a row that it does not have", async () => {
   expect(code).toBe(2);
   expect(stderr).toContain('no row is called "get, put"; name 1 to 4 of delete, get, set');
 });
+
+test("Shards share the rows", async () => {
+  const rowsIn = async (...args: string[]): Promise<string[]> => {
+    const { stdout } = await cli(["orders", "--operations", "1", "--reports", emptyFolder(), ...args]);
+    return stdout.split("\n").filter((line) => line.endsWith("all"));
+  };
+  const parts = [...(await rowsIn("--shard", "1/2")), ...(await rowsIn("--shard", "2/2"))];
+  expect(parts).toHaveLength(12);
+  expect(parts.toSorted()).toEqual((await rowsIn()).toSorted());
+});

@@ -1,6 +1,7 @@
 /** The search through the orders of one case, with what it has found. */
 import type { Violation } from "../../contract/invariant.ts";
 import type { Plan } from "../../contract/plan.ts";
+import { holdGuards } from "../../kernel/guards.ts";
 import { optionsFor, type Registry } from "../../registry/registry.ts";
 import { reasonOf } from "../findings.ts";
 import { type OrderCase, scopeOf } from "./cases.ts";
@@ -61,7 +62,12 @@ export function createRow(
     soFar: () => soFar,
     isOver,
     async goOn(mustPause) {
-      while (!isOver() && !mustPause()) soFar = (await search.next()).value ?? soFar;
+      const letGo = holdGuards();
+      try {
+        while (!isOver() && !mustPause()) soFar = (await search.next()).value ?? soFar;
+      } finally {
+        letGo();
+      }
       // This frees its states.
       if (isOver()) await search.return();
     },

@@ -6,6 +6,7 @@ import { createTransitions } from "../../campaign/orders/transitions.ts";
 import { planFileName } from "../../campaign/plan-files.ts";
 import { writeFileWhole } from "../../files/write-file.ts";
 import { planText } from "../../plan/plan-text.ts";
+import type { Shard } from "../../registry/job.ts";
 import { findPolicy, type Registry } from "../../registry/registry.ts";
 import { commandLine } from "../../report/text/command-line.ts";
 import { count, counted } from "../../report/text/units.ts";
@@ -26,6 +27,7 @@ export interface OrdersFlags {
   readonly operations: number;
   readonly atOnce?: number;
   readonly row?: readonly string[];
+  readonly shard?: Shard;
   readonly exact: boolean;
   /** Milliseconds. */
   readonly timeBudget: number;
@@ -80,7 +82,13 @@ async function rowsOf(flags: OrdersFlags, cwd: string): Promise<Row[]> {
   const all = counts.flatMap((each) => casesOf(registry, policy, each));
   const cases = wanted.length === 0 ? all : [...new Set(wanted.map((name) => caseNamed(name, all)))];
   const transitions = createTransitions(all[0]?.plan.cluster.machines ?? []);
-  return cases.map((each) => createRow(each, { registry, transitions, atOnce, isExact }));
+  const { index, count: shards } = flags.shard ?? { index: 1, count: 1 };
+  if (shards > cases.length) {
+    throw new UsageError([`--shard: ${shards} shards are too many for ${counted(cases.length, "row")}`]);
+  }
+  // Neighbours share most of their transitions.
+  const own = cases.filter((_, at) => Math.floor((at * shards) / cases.length) === index - 1);
+  return own.map((each) => createRow(each, { registry, transitions, atOnce, isExact }));
 }
 
 function caseNamed(name: string, cases: readonly OrderCase[]): OrderCase {

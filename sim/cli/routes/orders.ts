@@ -4,6 +4,7 @@ import type { CliContext } from "../context.ts";
 import { EXIT_CODES, type HelpText } from "../help-text.ts";
 import { parseTimeBudget } from "../parse/parse-budget.ts";
 import { parseOperationCount } from "../parse/parse-operation-count.ts";
+import { parseShard } from "../parse/parse-shard.ts";
 import { policy, systemFile, variant } from "./parameters.ts";
 
 export const ordersHelp: HelpText = {
@@ -55,6 +56,15 @@ export const orders = buildCommand<OrdersFlags, [], CliContext>({
         placeholder: "NAME",
         optional: true,
         variadic: true,
+      },
+      shard: {
+        kind: "parsed",
+        parse(input) {
+          return parseShard(input, this.process.env);
+        },
+        brief: "One part of the rows: 3/8, or auto",
+        placeholder: "I/N",
+        optional: true,
       },
       exact: {
         kind: "boolean",
