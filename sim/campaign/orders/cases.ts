@@ -32,7 +32,15 @@ export interface OrderCase {
 /** How many plans are drawn to see which operations the workload has. */
 const DRAWN = 300;
 
-/** Every combination of so many operations of the workload, without a crash and with a crash of each machine. */
+const ROWS_MAX = 50_000;
+
+export class TooManyRows extends Error {}
+
+/**
+ * Every combination of so many operations of the workload, without a crash and with a crash of each machine.
+ *
+ * @throws TooManyRows
+ */
 export function casesOf(registry: Registry, policy: string, count: number): readonly OrderCase[] {
   const loaded = loadScenario(SCENARIO, "orders.yaml", namesOf(registry));
   if (!loaded.ok) throw new Error(loaded.problems.map(({ message }) => message).join("; "));
@@ -46,9 +54,12 @@ export function casesOf(registry: Registry, policy: string, count: number): read
     const name = `${operation.client} ${operation.f}`;
     if (!drawn.has(name)) drawn.set(name, { ...operation, atMs: START_MS });
   }
-  const kinds = [
-    ...new Set([...drawn.values()].filter(({ client }) => client === clients[0]).map(({ f }) => f)),
-  ];
+  const kinds = [...new Set([...drawn.values()].map(({ f }) => f))].filter((f) =>
+    clients.every((client) => drawn.has(`${client} ${f}`)),
+  );
+  const rows = kinds.length ** count * (MACHINES + 1);
+  if (rows > ROWS_MAX)
+    throw new TooManyRows(`${count} of ${kinds.length} kinds of operations make ${rows} rows`);
   const audit = first.operations.filter(({ atMs }) => atMs >= first.phases.settleMs);
   const isOwn = isPolicyFile(first.system);
   const crashes = [null, ...first.cluster.machines];

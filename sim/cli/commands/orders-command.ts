@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { casesOf, type OrderCase } from "../../campaign/orders/cases.ts";
+import { casesOf, type OrderCase, TooManyRows } from "../../campaign/orders/cases.ts";
 import { createRow, type Found, type Row } from "../../campaign/orders/row.ts";
 import { MACHINES, OPERATIONS_MAX } from "../../campaign/orders/scope.ts";
 import { createTransitions } from "../../campaign/orders/transitions.ts";
@@ -75,13 +75,20 @@ async function runOrders({ process, takeOver }: CliContext, flags: OrdersFlags):
 async function rowsOf(flags: OrdersFlags, cwd: string): Promise<Row[]> {
   const { registry, policy } = await subjectOf(flags, cwd);
   const { operations, atOnce = OPERATIONS_MAX, row: wanted = [], exact: isExact } = flags;
-  const counts = Array.from(
-    { length: wanted.length > 0 ? OPERATIONS_MAX : operations },
-    (_, index) => index + 1,
-  );
-  const all = counts.flatMap((each) => casesOf(registry, policy, each));
-  const cases = wanted.length === 0 ? all : [...new Set(wanted.map((name) => caseNamed(name, all)))];
-  const transitions = createTransitions(all[0]?.plan.cluster.machines ?? []);
+  const casesWith = (operationCount: number): readonly OrderCase[] => {
+    try {
+      return casesOf(registry, policy, operationCount);
+    } catch (error) {
+      throw error instanceof TooManyRows
+        ? new UsageError([`${error.message}; ask for fewer operations`])
+        : error;
+    }
+  };
+  const cases =
+    wanted.length === 0
+      ? Array.from({ length: operations }, (_, index) => casesWith(index + 1)).flat()
+      : [...new Set(wanted.map(tidied))].map((name) => caseNamed(name, casesWith));
+  const transitions = createTransitions(cases[0]?.plan.cluster.machines ?? []);
   const { index, count: shards } = flags.shard ?? { index: 1, count: 1 };
   if (shards > cases.length) {
     throw new UsageError([`--shard: ${shards} shards are too many for ${counted(cases.length, "row")}`]);
@@ -91,21 +98,21 @@ async function rowsOf(flags: OrdersFlags, cwd: string): Promise<Row[]> {
   return own.map((each) => createRow(each, { registry, transitions, atOnce, isExact }));
 }
 
-function caseNamed(name: string, cases: readonly OrderCase[]): OrderCase {
-  const wordsOf = (text: string): string =>
-    text
-      .split(/[\s,;]+/)
-      .filter(Boolean)
-      .join();
-  const found = cases.find((each) => wordsOf(each.name) === wordsOf(name));
+function tidied(name: string): string {
+  return name
+    .trim()
+    .replaceAll(/\s*([,;])\s*/g, "$1 ")
+    .replaceAll(/\s+/g, " ");
+}
+
+function caseNamed(name: string, casesWith: (operationCount: number) => readonly OrderCase[]): OrderCase {
+  const operationCount = Math.min(name.split(",").length, OPERATIONS_MAX);
+  const found = casesWith(operationCount).find((each) => each.name === name);
   if (found !== undefined) return found;
-  const example = cases.findLast((each) => each.name.split(",").length === 2)?.name;
-  const kinds = cases.filter((each) => !/[,;]/.test(each.name)).map((each) => each.name);
-  throw new UsageError([
-    visible(
-      `--row: no row is called "${name}"; name 1 to ${OPERATIONS_MAX} of ${kinds.join(", ")}, and at most one crash, such as "${example}"`,
-    ),
-  ]);
+  const kinds = casesWith(1).flatMap((each) => (each.plan.faults.length === 0 ? each.name : []));
+  const advice = `name 1 to ${OPERATIONS_MAX} of ${kinds.join(", ")}, and at most one crash`;
+  const example = casesWith(2).at(-1)?.name;
+  throw new UsageError([visible(`--row: no row is called "${name}"; ${advice}, such as "${example}"`)]);
 }
 
 async function subjectOf(
