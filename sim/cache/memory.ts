@@ -5,7 +5,7 @@
  * - its records, the lives of nodes that it knows, and which requests of a policy's own it has served, since these may leave promises;
  * - the requests that it has sent, which show its counters and what its operations have decided;
  * - for each request that still awaits answers, those that have come;
- * - the peers that are gone.
+ * - the peers that are gone, and how healthy it takes each one to be.
  *
  * The search notices when two nodes with the same memory act differently.
  */
@@ -101,10 +101,16 @@ export function watchMemory(machine: MachineEnv, policy: Policy): MemoryWatch {
       gathering?.operation,
       gathering?.call.replies,
     ]);
-    const records = [...(present?.state.deref().records.values() ?? [])];
+    const state = present?.state.deref();
+    const records = [...(state?.records.values() ?? [])];
+    const health = [...(state?.nodes.values() ?? [])].map((node) => [
+      node.status,
+      node.isSuspected,
+      node.consecutiveErrors,
+    ]);
     return {
       kept: JSON.stringify([records, present?.incarnations.restarted, sorted(served)]),
-      own: JSON.stringify([present?.rpc.lastRequest, sorted(sent), answers, sorted(gone)]),
+      own: JSON.stringify([present?.rpc.lastRequest, sorted(sent), answers, sorted(gone), health]),
       // Without health checks, nodes have not met yet, and even a late answer tells of another life.
       awaited: (policy.background.includes("health") ? open : all).map(([request]) => request),
     };

@@ -66,6 +66,8 @@ export interface Workload {
   readonly machines?: readonly string[];
   /** Chooses an operation. Pure: everything random comes from the turn. */
   draw(turn: Turn): Asked;
+  /** The same workload, in which rare operations are as frequent as the others. */
+  evened?(): Workload;
   /** Says what is wrong with the operations of a plan. Without it, all are accepted. */
   problems?(operations: readonly PlanOperation[]): readonly OperationProblem[];
   /** Creates the clients of one run. Without it, clients send what the plan says and remember no answers. */

@@ -1,3 +1,5 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { bugs, invariants as bugInvariants } from "../../scenarios/bugs/index.ts";
 import { invariants, systems } from "../../sim/cache/index.ts";
@@ -26,7 +28,7 @@ test.each([
 test.each(["abd", "quorum", "async-primary", "paxos", "naive"])(
   "Under %s, nodes with the same memory act alike, and keep their promises",
   async (policy) => {
-    const row = await searchRow({ systems, invariants }, policy, "set, get; n2 crashes");
+    const row = await searchRow({ systems, invariants }, policy, "set, get; n1 crashes");
     expect(row.soFar()).toMatchObject({ isComplete: true, unmade: 0 });
     expect([...row.broken.values()].filter(({ reason }) => reason === null)).toEqual([]);
   },
@@ -63,4 +65,65 @@ test("Shards share the rows", async () => {
   const parts = [...(await rowsIn("--shard", "1/2")), ...(await rowsIn("--shard", "2/2"))];
   expect(parts).toHaveLength(12);
   expect(parts.toSorted()).toEqual((await rowsIn()).toSorted());
+});
+
+/** A system in which a read asks the machine itself and a peer, and is wrong if its own answer comes first. */
+function racingSystem(before: string): string {
+  const file = join(emptyFolder(), "racing.js");
+  writeFileSync(
+    file,
+    `export const system = {
+      summary: "racing",
+      operations: { read: { weight: 5000 }, write: { weight: 1, input: () => 7 } },
+      model: "register",
+      start(machine) {
+        const { id, network, clock } = machine;
+        let tell = () => {};
+        network.onFrame((from, frame) => (frame[0] === 0 ? network.send(from, Uint8Array.of(1)) : tell(from)));
+        return {
+          async perform({ f }) {
+            if (f === "write") return { result: "fail", error: "read-only" };
+            ${before};
+            const first = new Promise((resolve) => (tell = resolve));
+            for (const to of [network.peers[0], id]) network.send(to, Uint8Array.of(0));
+            return { result: "ok", output: (await first) === id ? 1 : null };
+          },
+        };
+      },
+    };`,
+  );
+  return file;
+}
+
+test.each([
+  ["a message of a machine to itself", "", 1, /^read +\d+ {2}all +linearizable$/m],
+  ["what follows a timer", "await clock.sleep(1)", 0, /went on after a timer or a lookup/],
+  ["a busy machine", "machine.keepBusy(50)", 0, /^read +\d+ {2}part$/m],
+  ["real time", "Date.now()", 1, /read: a run could not be finished: Date.now was used/],
+])("The command tells the truth about %s", async (_what, before, code, said) => {
+  const ended = await cli([
+    "orders",
+    "--system",
+    racingSystem(before),
+    "--row",
+    "read",
+    "--reports",
+    emptyFolder(),
+  ]);
+  expect(ended.stdout).toMatch(said);
+  expect(ended.code).toBe(code);
+});
+
+test("A rare operation has its rows, and the command names its input", async () => {
+  const { stdout } = await cli([
+    "orders",
+    "--system",
+    racingSystem(""),
+    "--operations",
+    "1",
+    "--reports",
+    emptyFolder(),
+  ]);
+  expect(stdout).toMatch(/^write; n3 crashes +\d+ {2}all/m);
+  expect(stdout).toContain("Only these inputs were tried: c1 write 7\n");
 });

@@ -2,7 +2,7 @@ import type { Plan, PlanOperation } from "../../contract/plan.ts";
 import { isPolicyFile } from "../../contract/policy-file.ts";
 import { loadScenario } from "../../plan/load/load-scenario.ts";
 import { LATENCY_MS, MACHINES, OPERATIONS_MAX, START_MS } from "./scope.ts";
-import { isOrdered } from "./ordered-run.ts";
+import { crashingIn, isOrdered } from "./ordered-run.ts";
 import type { Scope } from "./step.ts";
 import { planOf, type Registry, namesOf } from "../../registry/registry.ts";
 
@@ -29,8 +29,9 @@ export interface OrderCase {
   readonly plan: Plan;
 }
 
-/** How many plans are drawn to see which operations the workload has. */
+/** How many plans are drawn at least, to see which operations the workload has. */
 const DRAWN = 300;
+const DRAWN_MAX = 30_000;
 
 const ROWS_MAX = 50_000;
 
@@ -42,28 +43,15 @@ export class TooManyRows extends Error {}
  * @throws TooManyRows
  */
 export function casesOf(registry: Registry, policy: string, count: number): readonly OrderCase[] {
-  const loaded = loadScenario(SCENARIO, "orders.yaml", namesOf(registry));
-  if (!loaded.ok) throw new Error(loaded.problems.map(({ message }) => message).join("; "));
-  const plans = Array.from({ length: DRAWN }, (_, index) =>
-    planOf(registry, { scenario: loaded.value, policy }, index + 1),
-  );
-  const [first] = plans as [Plan, ...Plan[]];
-  const clients = first.clients.slice(0, count).map(({ id }) => id);
-  const drawn = new Map<string, PlanOperation>();
-  for (const operation of plans.flatMap(({ operations }) => operations)) {
-    const name = `${operation.client} ${operation.f}`;
-    if (!drawn.has(name)) drawn.set(name, { ...operation, atMs: START_MS });
-  }
-  const kinds = [...new Set([...drawn.values()].map(({ f }) => f))].filter((f) =>
-    clients.every((client) => drawn.has(`${client} ${f}`)),
-  );
+  const { first, kinds, drawn } = drawOperations(registry, policy);
+  const clients = first.clients.map(({ id }) => id);
   const rows = kinds.length ** count * (MACHINES + 1);
   if (rows > ROWS_MAX)
     throw new TooManyRows(`${count} of ${kinds.length} kinds of operations make ${rows} rows`);
   const audit = first.operations.filter(({ atMs }) => atMs >= first.phases.settleMs);
   const isOwn = isPolicyFile(first.system);
   const crashes = [null, ...first.cluster.machines];
-  return combinations(kinds.sort(), count).flatMap((combination) =>
+  return combinations(kinds, count).flatMap((combination) =>
     crashes.map((machine) => {
       const operations = combination.flatMap((f, at) => drawn.get(`${clients[at]} ${f}`) ?? []);
       const window = { startMs: START_MS, endMs: RESTART_MS };
@@ -76,6 +64,7 @@ export function casesOf(registry: Registry, policy: string, count: number): read
           faults: machine === null ? [] : [crash as Plan["faults"][number]],
           // A user's system may need what its disks have kept.
           cluster: { ...first.cluster, clocksStopMs: START_MS, ...(isOwn && { durability: "journal" }) },
+          network: { ...first.network, slowLoopback: true },
           ...(isOwn && { disk: { sync: SYNC } }),
           otherChoices: "mildest",
         },
@@ -84,21 +73,43 @@ export function casesOf(registry: Registry, policy: string, count: number): read
   );
 }
 
+/** Draws plans until each client has asked for each kind of operation, and keeps the first of each. */
+function drawOperations(registry: Registry, policy: string) {
+  const loaded = loadScenario(SCENARIO, "orders.yaml", namesOf(registry));
+  if (!loaded.ok) throw new Error(loaded.problems.map(({ message }) => message).join("; "));
+  const systems = registry.systems.map((each) => ({
+    ...each,
+    workload: each.workload.evened?.() ?? each.workload,
+  }));
+  const planWith = (seed: number): Plan =>
+    planOf({ ...registry, systems }, { scenario: loaded.value, policy }, seed);
+  const first = planWith(1);
+  const drawn = new Map<string, PlanOperation>();
+  const kinds = new Set<string>();
+  for (let seed = 1; seed <= DRAWN || drawn.size < kinds.size * OPERATIONS_MAX; seed++) {
+    if (seed > DRAWN_MAX)
+      throw new Error(`${policy}: some clients never ask for one of ${[...kinds].join(", ")}`);
+    for (const operation of planWith(seed).operations.filter(({ atMs }) => atMs < first.phases.settleMs)) {
+      const name = `${operation.client} ${operation.f}`;
+      if (!drawn.has(name)) drawn.set(name, { ...operation, atMs: START_MS });
+      kinds.add(operation.f);
+    }
+  }
+  return { first, kinds: [...kinds].sort(), drawn };
+}
+
 /** What the search needs to know of a case. */
-export function scopeOf(
-  { cluster, clients, operations, faults }: Plan,
-  limits: Pick<Scope, "atOnce" | "isExact">,
-): Scope {
+export function scopeOf(plan: Plan, limits: Pick<Scope, "atOnce" | "isExact">): Scope {
+  const { cluster, clients, operations } = plan;
   const calls = operations.filter(isOrdered).map((operation) => ({
     id: operation.id,
     machine: clients.find(({ id }) => id === operation.client)?.machine ?? "",
     content: JSON.stringify(operation),
   }));
-  const [crash] = faults;
   return {
     machines: cluster.machines,
     calls,
-    crashing: crash?.kind === "crash" ? crash.machine : null,
+    crashing: crashingIn(plan),
     ...limits,
   };
 }

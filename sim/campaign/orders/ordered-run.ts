@@ -11,6 +11,8 @@ import { watchMachines } from "./watched-system.ts";
 export interface OrderedRun {
   readonly outcome: Outcome;
   readonly steps: readonly Step[];
+  /** Whether an operation that was not answered in the steps went on to send messages. */
+  readonly goesOn: boolean;
   /** Has the same order when it is replayed. */
   readonly plan: Plan;
 }
@@ -20,6 +22,8 @@ const LOSS = /^disk\/.+\/loss$/;
 const ALL = 0.999_999;
 const JOURNEY = /^net\/.+>(.+)\/(delay|reset)$/;
 const DISK_WORK = /^disk\/(.+)\/latency$/;
+/** Messages that never end would go on for minutes otherwise. */
+const EVENTS_MAX = 1_000_000;
 const START_US = START_MS * 1000;
 
 const timeUsOf = (place: number): number => START_US + 1 + place;
@@ -27,6 +31,10 @@ const timeUsOf = (place: number): number => START_US + 1 + place;
 /** Operations of the audit come later. */
 export function isOrdered({ atMs }: Plan["operations"][number]): boolean {
   return atMs === START_MS;
+}
+
+export function crashingIn({ faults: [crash] }: Plan): string | null {
+  return crash?.kind === "crash" ? crash.machine : null;
 }
 
 /**
@@ -54,20 +62,31 @@ export async function runInOrder(
   };
 
   const watch = watchMachines(options.system, recalls);
-  const seen: Pick<Step, "sent" | "memory">[] = [];
+  const seen: Omit<Step, "answers">[] = [];
   let sent: Sent[] | null = null;
-  const receivers = new Map<StepName, string>();
+  const underWay = new Map<StepName, Sent>();
+  let down: string | null = null;
   function* stopsUs(): Generator<number> {
     yield START_US;
+    watch.takeReceivers();
     for (let place = 0; place < Math.min(names.length, STEPS_MAX); place++) {
       sent = [];
       yield timeUsOf(place);
-      seen.push({ sent, memory: watch.recall(receivers.get(names[place] as StepName)) });
+      const name = names[place] as StepName;
+      const arrival = underWay.get(name);
+      const receivers = watch.takeReceivers();
+      const isMade = name.startsWith("call")
+        ? receivers.length === 1
+        : receivers.join() === receiverOf(arrival, down);
+      seen.push({ name, isMade, sent, memory: watch.recall(arrival?.to ?? receivers[0] ?? "") });
+      if (name === "crash") down = crashingIn(plan);
     }
     sent = null;
   }
 
   const choices: Record<string, number> = {};
+  /** What has sent something outside the steps. */
+  const senders = new Set<string>();
   const diskFreeUs = new Map<string, number>();
   /** How long it takes until the step of what is sent now. Null if that has no step. */
   function delayUsOf(label: string, nowUs: number): number | null {
@@ -75,9 +94,12 @@ export async function runInOrder(
     if (sent === null || receiver === undefined) return null;
     const name = arrivalOf(seen.length, sent.length);
     const dueUs = timeUsOf(placeOf(name));
-    receivers.set(name, receiver);
-    if (kind === "delay") sent.push({ kind: "message", to: receiver, ...watch.sending() });
-    else sent.push({ kind: kind === "reset" ? kind : "disk", to: receiver, content: "", exchange: null });
+    const one: Sent =
+      kind === "delay"
+        ? { kind: "message", to: receiver, ...watch.sending() }
+        : { kind: kind === "reset" ? kind : "disk", to: receiver, content: "", exchange: null };
+    sent.push(one);
+    underWay.set(name, one);
     if (kind !== undefined) return dueUs - nowUs;
     // A disk begins its next work when the one before is done.
     const beginUs = Math.max(nowUs, diskFreeUs.get(receiver) ?? 0);
@@ -87,19 +109,33 @@ export async function runInOrder(
   const chooser = (_usual: Chooser, nowUs: () => number): Chooser => ({
     quantile(site, cause, ordinal) {
       if (LOSS.test(site.label)) return (choices[choiceIdentity(site, cause, ordinal)] = ALL);
+      if (sent === null && JOURNEY.test(site.label)) senders.add(cause.label);
       const delayUs = sent === null ? null : delayUsOf(site.label, nowUs());
       if (delayUs === null) return 0;
       return (choices[choiceIdentity(site, cause, ordinal)] = delayUs / (LATENCY_MS * 1000));
     },
   });
 
-  const outcome = await run(timed, { ...options, system: watch.system, chooser, stopsUs: stopsUs() });
+  const outcome = await run(timed, {
+    ...options,
+    system: watch.system,
+    chooser,
+    stopsUs: stopsUs(),
+    eventsMax: EVENTS_MAX,
+  });
   const steps = seen.map((step, place) => ({
     ...step,
-    name: names[place] as StepName,
     answers: answersAt(timeUsOf(place), outcome.record.history),
   }));
-  return { outcome, steps, plan: { ...timed, choices } };
+  const goesOn = plan.operations.some(
+    (each) => isOrdered(each) && senders.has(each.id) && !steps.some(({ answers }) => answers.has(each.id)),
+  );
+  return { outcome, steps, goesOn, plan: { ...timed, choices } };
+}
+
+/** The machine whose system gets a message when this arrives. Empty for none. */
+function receiverOf(arrival: Sent | undefined, down: string | null): string {
+  return arrival?.kind === "message" && arrival.content !== null && arrival.to !== down ? arrival.to : "";
 }
 
 function answersAt(atUs: number, history: readonly Operation[]): Map<string, string> {

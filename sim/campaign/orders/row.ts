@@ -29,9 +29,12 @@ export interface Found {
 
 export interface Row {
   readonly name: string;
+  readonly plan: Plan;
   /** By invariant: the first violation, and its plan. */
   readonly broken: ReadonlyMap<string, Found>;
   readonly soFar: () => OrderSearch;
+  /** Whether some operation sent messages after the steps, in an order that was not varied. */
+  readonly wentOn: () => boolean;
   /** True if it is complete, or too large for the memory. */
   readonly isOver: () => boolean;
   /** Searches until it is over, or must pause. */
@@ -45,12 +48,14 @@ export function createRow(
   const options = optionsFor(registry, plan);
   const reasonFor = reasonOf(registry, plan, false);
   const broken = new Map<string, Found>();
+  let wentOn = false;
   const search = searchOrders(scopeOf(plan, { atOnce, isExact }), transitions, async (beginning) => {
     const made = await runInOrder(plan, beginning, options, !isExact);
     for (const violation of made.outcome.violations) {
       if (broken.has(violation.invariant)) continue;
       broken.set(violation.invariant, { violation, plan: made.plan, reason: reasonFor(violation) });
     }
+    wentOn ||= made.goesOn;
     return made.steps;
   });
   let soFar: OrderSearch = { orders: 0, states: 0, runs: 0, unmade: 0, isComplete: false };
@@ -58,8 +63,10 @@ export function createRow(
     soFar.isComplete || soFar.states >= STATES_MAX || transitions.size >= TRANSITIONS_MAX;
   return {
     name,
+    plan,
     broken,
     soFar: () => soFar,
+    wentOn: () => wentOn,
     isOver,
     async goOn(mustPause) {
       const letGo = holdGuards();

@@ -12,7 +12,10 @@ export interface OrderSearch {
   readonly states: number;
   /** All runs, including those that only showed what a machine does in some state. */
   readonly runs: number;
-  /** Runs in which a machine did not do what it had done in the same state before, and orders with too many steps. */
+  /**
+   * Runs in which a step did not come at its time, or a machine did not do what it had done in the same state before, and orders
+   * with too many steps.
+   */
   readonly unmade: number;
   /** True if there are no other orders. */
   readonly isComplete: boolean;
@@ -114,7 +117,7 @@ function learnFrom(
   for (const [place, step] of steps.entries()) {
     const call = scope.calls.find(({ id }) => callOf(id) === step.name);
     const input = call === undefined ? inputs.get(step.name) : space.inputOf(state, call);
-    if (input === undefined) return false;
+    if (input === undefined || !step.isMade) return false;
     const before = state.machines[input.to] as MachineState;
     const transition = transitions.learn(before, input, step);
     if (transition === null) return false;

@@ -24,6 +24,8 @@ export interface Sent {
 /** What a step did in a run. It changes one machine. */
 export interface Step {
   readonly name: StepName;
+  /** False if something else happened at its time, for example because a machine was busy. */
+  readonly isMade: boolean;
   readonly sent: readonly Sent[];
   /** What clients were told, by operation. */
   readonly answers: ReadonlyMap<string, string>;

@@ -1,14 +1,16 @@
 import type { Memory } from "../../contract/memory.ts";
 import type { System, SystemNode } from "../../contract/system.ts";
 import { changedEnv } from "../../run/changed-env.ts";
+import type { NetworkPort } from "../../world/machines/machine-env.ts";
 import type { Sent } from "./step.ts";
 
 /** A view of what the machines of one run send and remember. */
 export interface MachinesWatch {
   /** The run must use this in place of the system. */
   readonly system: System;
-  /** @param machine default: the one that a client has called last */
-  recall(machine?: string): Memory | null;
+  recall(machine: string): Memory | null;
+  /** The machines that got a message or a call since this was asked last, once for each. */
+  takeReceivers(): readonly string[];
   /** What a machine hands to the network at this moment. */
   sending(): Pick<Sent, "content" | "exchange">;
 }
@@ -17,7 +19,7 @@ export interface MachinesWatch {
 export function watchMachines(system: System, recalls: boolean): MachinesWatch {
   const nodes = new Map<string, SystemNode>();
   let frame: Uint8Array | null = null;
-  let called = "";
+  const receivers: string[] = [];
 
   const boot: System["boot"] = (machine, plan) => {
     const port = machine.network;
@@ -26,12 +28,17 @@ export function watchMachines(system: System, recalls: boolean): MachinesWatch {
       port.send(to, bytes);
       frame = null;
     }
-    const node = system.boot(changedEnv(machine, { network: { ...port, send } }), plan, { recalls });
+    const onFrame: NetworkPort["onFrame"] = (receive) =>
+      port.onFrame((from, bytes) => {
+        receivers.push(machine.id);
+        receive(from, bytes);
+      });
+    const node = system.boot(changedEnv(machine, { network: { ...port, send, onFrame } }), plan, { recalls });
     nodes.set(machine.id, node);
     return {
       ...node,
       perform(request) {
-        called = machine.id;
+        receivers.push(machine.id);
         return node.perform(request);
       },
     };
@@ -39,7 +46,8 @@ export function watchMachines(system: System, recalls: boolean): MachinesWatch {
 
   return {
     system: { ...system, boot },
-    recall: (machine = called) => nodes.get(machine)?.recall?.() ?? null,
+    recall: (machine) => nodes.get(machine)?.recall?.() ?? null,
+    takeReceivers: () => receivers.splice(0),
     sending: () => ({
       content: frame === null ? null : Buffer.from(frame).toString("latin1"),
       exchange: frame !== null && recalls ? (system.exchangeOf?.(frame) ?? null) : null,

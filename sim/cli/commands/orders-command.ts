@@ -5,11 +5,14 @@ import { MACHINES, OPERATIONS_MAX } from "../../campaign/orders/scope.ts";
 import { createTransitions } from "../../campaign/orders/transitions.ts";
 import { planFileName } from "../../campaign/plan-files.ts";
 import { writeFileWhole } from "../../files/write-file.ts";
+import { RunawayError } from "../../kernel/kernel.ts";
+import { NondeterminismError } from "../../kernel/tripwire.ts";
 import { planText } from "../../plan/plan-text.ts";
 import type { Shard } from "../../registry/job.ts";
 import { findPolicy, type Registry } from "../../registry/registry.ts";
 import { commandLine } from "../../report/text/command-line.ts";
-import { count, counted } from "../../report/text/units.ts";
+import { limitsOf, lineOf, ORDERS_HEAD, summaryOf } from "../../report/orders-report.ts";
+import { counted } from "../../report/text/units.ts";
 import { visible } from "../../report/text/visible.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -45,21 +48,28 @@ async function runOrders({ process, takeOver }: CliContext, flags: OrdersFlags):
   const status = createStatusLine(stderr);
   const endMs = performance.now() + flags.timeBudget;
   const open = new Set(rows);
+  let present = "";
 
   async function search(row: Row, untilMs: number): Promise<void> {
+    present = row.name;
     status.show(`${rows.length - open.size} of ${rows.length} done: ${row.name}`);
     await row.goOn(() => interrupt.signal.aborted || performance.now() > untilMs);
     status.clear();
     if (row.isOver() && open.delete(row)) printLines(stdout, [lineOf(row)]);
   }
 
-  printLines(stdout, [`${"operations".padEnd(NAME_WIDTH)}    orders  run   broken`]);
+  printLines(stdout, [ORDERS_HEAD]);
   try {
     for (const [index, row] of rows.entries()) {
       const nowMs = performance.now();
       await search(row, nowMs + Math.min(FIRST_LOOK_MS, (endMs - nowMs) / (rows.length - index)));
     }
     for (const row of open) await search(row, endMs);
+  } catch (error) {
+    if (!(error instanceof NondeterminismError || error instanceof RunawayError)) throw error;
+    status.clear();
+    printLines(stdout, ["", visible(`${present}: a run could not be finished: ${error.message}`)]);
+    return EXIT.violation;
   } finally {
     status.clear();
     interrupt.release();
@@ -67,7 +77,8 @@ async function runOrders({ process, takeOver }: CliContext, flags: OrdersFlags):
   printLines(stdout, [...open].map(lineOf));
   const found = new Map(rows.toReversed().flatMap(({ broken }) => [...broken]));
   for (const one of found.values()) printLines(stdout, await foundLines(one, flags.reports));
-  printLines(stdout, ["", ...reasonsForParts(rows, flags), summary(rows, flags)]);
+  const asked = { isExact: flags.exact, atOnce: flags.atOnce, isInterrupted: interrupt.signal.aborted };
+  printLines(stdout, ["", ...limitsOf(rows, asked), summaryOf(rows, asked)]);
   const isBroken = [...found.values()].some(({ reason }) => reason === null);
   return interrupt.exitCode ?? (isBroken ? EXIT.violation : EXIT.ok);
 }
@@ -132,17 +143,6 @@ async function subjectOf(
   return { registry, policy };
 }
 
-const NAME_WIDTH = 44;
-
-const isWhole = ({ soFar }: Row): boolean => soFar().isComplete && soFar().unmade === 0;
-
-function lineOf(row: Row): string {
-  const { name, soFar, broken } = row;
-  const extent = isWhole(row) ? "all" : "part";
-  const names = [...broken.keys()].join(", ");
-  return `${visible(name).padEnd(NAME_WIDTH)} ${count(soFar().orders).padStart(9)}  ${extent.padEnd(4)}  ${names}`.trimEnd();
-}
-
 async function foundLines({ violation, plan, reason }: Found, folder: string): Promise<string[]> {
   const file = join(folder, planFileName({ ...plan, scenario: `orders-${violation.invariant}` }));
   const title = `${violation.invariant}${reason === null ? " is BROKEN" : ` (expected: ${reason})`}`;
@@ -152,31 +152,6 @@ async function foundLines({ violation, plan, reason }: Found, folder: string): P
     return ["", title, violation.summary, writeProblem(folder, error)];
   }
   return ["", title, visible(violation.summary), `  ${commandLine(["npx", "cache-sim", "replay", file])}`];
-}
-
-/** Why more time would not complete some rows. */
-function reasonsForParts(rows: readonly Row[], { exact }: OrdersFlags): string[] {
-  const unmade = rows.filter(({ soFar }) => soFar().unmade > 0).length;
-  const tooLarge = rows.filter(({ soFar, isOver }) => isOver() && !soFar().isComplete).length;
-  const advice = exact ? "" : "; if it is the cache, --exact relies on less";
-  const lines = [
-    unmade > 0 &&
-      `In ${counted(unmade, "row")}, a machine acted differently in what seemed the same state, or its messages did not end${advice}`,
-    tooLarge > 0 &&
-      `The search gave up ${counted(tooLarge, "row")} with too many states; a smaller --at-once has fewer`,
-  ];
-  return lines.filter((line) => line !== false);
-}
-
-function summary(rows: readonly Row[], { atOnce }: OrdersFlags): string {
-  const complete = rows.filter(isWhole).length;
-  const orders = rows.reduce((sum, { soFar }) => sum + soFar().orders, 0);
-  const limit = atOnce === undefined ? "" : `, with at most ${counted(atOnce, "operation")} at once`;
-  const done = `${counted(orders, "order")}${limit}`;
-  if (complete === rows.length)
-    return `All orders of ${complete === 1 ? "the row" : `all ${complete} rows`} have run: ${done}`;
-  const advice = rows.every(({ isOver }) => isOver()) ? "" : "; a longer --time-budget gets further";
-  return `All orders of ${complete} of ${counted(rows.length, "row")} have run, and a part of the others: ${done}${advice}`;
 }
 
 export default toAction(runOrders);

@@ -9,7 +9,7 @@ import { policy, systemFile, variant } from "./parameters.ts";
 
 export const ordersHelp: HelpText = {
   intro: `Runs a few operations on one key in every order in which their messages can
-arrive, with 3 machines: without a crash, and with one crash at every moment.
+arrive, with 3 machines: without a crash, and with one between any two steps.
 Of orders that lead to the same state, only one goes on from there.
 
 The output says for which operations all orders have run, and how far the

@@ -7,8 +7,9 @@ import { type OwnOperation, type OwnSystem, SystemFileError } from "./own-system
 /** Creates the clients of a user's system. They choose its operations by weight. */
 export function createOwnWorkload(
   file: string,
-  { operations, isKeyed = true, audit }: Pick<OwnSystem, "operations" | "isKeyed" | "audit">,
+  own: Pick<OwnSystem, "operations" | "isKeyed" | "audit">,
 ): Workload {
+  const { operations, isKeyed = true, audit } = own;
   const choice = Object.entries(operations);
   const weights = choice.map(([, { weight = 1 }]) => weight);
   return {
@@ -18,6 +19,10 @@ export function createOwnWorkload(
       const [f, { input }] = choice[draw.weighted("call", weights)] as [string, OwnOperation];
       if (input === undefined) return { f };
       return { f, input: drawInput(file, f, input, draw.at("input"), id) };
+    },
+    evened() {
+      const even = choice.map(([f, each]) => [f, { ...each, weight: each.weight === 0 ? 0 : 1 }] as const);
+      return createOwnWorkload(file, { ...own, operations: Object.fromEntries(even) });
     },
   };
 }

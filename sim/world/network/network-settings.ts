@@ -43,6 +43,8 @@ export const networkSchema = z.strictObject({
   bytesPerSecond: overrides.bytesPerSecond,
   /** How many bytes may wait for the link. It drops a message that finds no room. */
   queueBytes: overrides.queueBytes,
+  /** Messages of a machine to itself travel like all others. Without it, they take 30 µs. */
+  slowLoopback: z.boolean().optional(),
   /** Overrides for links between machines in different zones. */
   crossZone: z.strictObject(overrides).optional(),
   links: z

@@ -29,7 +29,9 @@ export class Routes {
     const machines = endpoints.map(({ id }) => id);
     this.endpoints = endpoints;
     this.indexOf = new Map(machines.map((id, index) => [id, index]));
-    this.settingsOf = linkSettings(machines, options);
+    const between = linkSettings(machines, options);
+    this.settingsOf = (from, to) =>
+      from === to && options.slowLoopback !== true ? LOOPBACK : between(from, to);
     this.transit = new Transit(kernel, this.conditions, longJourneyMs * 1000);
   }
 
@@ -62,7 +64,7 @@ export class Routes {
     if (fromIndex === undefined || toIndex === undefined) {
       throw new RangeError(`${from.id} sent a message to "${to}", which is not in the cluster`);
     }
-    const settings = fromIndex === toIndex ? LOOPBACK : this.settingsOf(from.id, to);
+    const settings = this.settingsOf(from.id, to);
     const place = fromIndex * this.endpoints.length + toIndex;
     const link = createLink(from, this.endpoints[toIndex] as Endpoint, place, settings);
     const links = this.links.get(from.lane) ?? new Map<string, Link>();

@@ -71,6 +71,7 @@ function runsOf({ events: all, recall, answer }: Toy, orders: number[][]): RunWi
       const memory: Memory | null = recall === undefined ? null : { kept: recall(own), own: "", awaited: [] };
       steps.push({
         name,
+        isMade: true,
         sent: next.map((each) => ({
           kind: "message",
           to: `n${all[each]?.to}`,
