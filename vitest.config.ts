@@ -10,6 +10,21 @@ const APART = [
   "packages/*/test/*-{memory,cost}.test.ts",
 ];
 
+/** Many runs or large inputs, 3 to 30 s for each file: `npm run test:slow`. CI runs all of them. */
+const SLOW = [
+  "test/conformance/{bug-bank,node/parity,policies,regressions}.test.ts",
+  "test/determinism/no-residue.test.ts",
+  "test/property/{busy-machine,choice-streams,clearing,client-copies,healing,network-laws}.test.ts",
+  "test/property/{plan-arbitrary,restarts,rolling,scenario-plan}.test.ts",
+  "test/property/check/{linearizable,register-chains,search}.test.ts",
+  "test/unit/cache/{edges,errands,own-clusters,parts,relative-moves,relative-ttl}.test.ts",
+  "test/unit/campaign/{behaviour/reachable,tally}.test.ts",
+  "test/unit/check/{large-history,transactions/anomalies}.test.ts",
+  "test/unit/{registry/system-file,server/scripts,testing/sim-test,trace/divergence}.test.ts",
+  "test/unit/scenario/{committed-scenarios,draw-machine-faults,small-worlds}.test.ts",
+  "test/unit/src/{cluster,costs,short-of-room}.test.ts",
+];
+
 // Tests import the TypeScript sources of every package through its "source" export condition,
 // so that a test never runs against a stale build.
 export default defineConfig({
@@ -44,10 +59,12 @@ export default defineConfig({
             "test/{clients,public-bugs}/**",
             "test/browser/**",
             ...APART,
+            ...SLOW,
           ],
         },
       },
       { extends: true, test: { name: "apart", include: APART } },
+      { extends: true, test: { name: "slow", isolate: false, include: SLOW } },
     ],
   },
 });

@@ -12,12 +12,15 @@ import { type Step, stepsOf } from "../support/doc-page.ts";
  * its end, in a project that has the package installed and nothing else.
  */
 
+/** All pages take 20 minutes. `DOCS_PART=3/8` takes the third of each eight. */
+const [part = 1, parts = 1] = (process.env["DOCS_PART"] ?? "1/1").split("/").map(Number);
+
 const pages = [
   "README.md",
   ...readdirSync(join(root, "docs"))
     .filter((file) => file.endsWith(".md"))
     .map((file) => `docs/${file}`),
-];
+].filter((_, index) => index % parts === part - 1);
 
 /** What takes many minutes is tried with less of the same. */
 const SHORTER: readonly (readonly [RegExp, string])[] = [
@@ -26,6 +29,7 @@ const SHORTER: readonly (readonly [RegExp, string])[] = [
   [/^(npx cache-sim bugs --scenario small-worlds) --ranges 1 .*/, "$1 --ranges 1 --bug never-expires"],
   [/^npx cache-sim bugs --ranges 5 --bug votes-at-once/, "npx cache-sim bugs --ranges 1 --bug votes-at-once"],
   [/^npx cache-sim validate\s*$/, "npx cache-sim validate placement"],
+  [/^(npx cache-sim orders .*?)(?: --time-budget \S+)?$/, "$1 --time-budget 5s"],
   [/--trials 50000/, "--trials 1000"],
   [/^npx cache-sim explore (\S+\.yaml)\s*$/, "npx cache-sim explore $1 --seeds 2"],
   [/^(npx cache-sim explore .*)--seeds \d+/, "$1--seeds 2"],
@@ -123,10 +127,10 @@ function expectShown(lines: readonly string[], { stdout }: Ended): void {
 /** The programs of a page are one, in its order. Where it says what a line gives, that is checked. */
 function programOf(steps: readonly Step[]): string {
   // What imports its neighbours is a part of this repository; tests are run where they are quoted from.
-  const parts = steps.flatMap((step) =>
+  const programs = steps.flatMap((step) =>
     step.kind === "program" && !/ from "(?:\.\.?\/|cache-sim\/vitest")/.test(step.text) ? [step.text] : [],
   );
-  return parts
+  return programs
     .join("\n")
     .replaceAll(
       /^(.+?); \/\/ => (.+)$/gm,
