@@ -6,21 +6,19 @@ import { transformSync } from "@swc/wasm-typescript";
 import { afterAll, describe, expect, test, vi } from "vitest";
 import { bin, type Ended, execute, root } from "../e2e/cli.ts";
 import { type Step, stepsOf } from "../support/doc-page.ts";
+import { partOf } from "../support/long-part.ts";
 
 /**
  * Whoever goes through a page and pastes what it shows, gets what it shows. Each page is gone through from its beginning to
  * its end, in a project that has the package installed and nothing else.
  */
 
-/** All pages take 20 minutes. `DOCS_PART=3/8` takes the third of each eight. */
-const [part = 1, parts = 1] = (process.env["DOCS_PART"] ?? "1/1").split("/").map(Number);
-
-const pages = [
+const pages = partOf([
   "README.md",
   ...readdirSync(join(root, "docs"))
     .filter((file) => file.endsWith(".md"))
     .map((file) => `docs/${file}`),
-].filter((_, index) => index % parts === part - 1);
+]);
 
 /** What takes many minutes is tried with less of the same. */
 const SHORTER: readonly (readonly [RegExp, string])[] = [
@@ -127,10 +125,10 @@ function expectShown(lines: readonly string[], { stdout }: Ended): void {
 /** The programs of a page are one, in its order. Where it says what a line gives, that is checked. */
 function programOf(steps: readonly Step[]): string {
   // What imports its neighbours is a part of this repository; tests are run where they are quoted from.
-  const programs = steps.flatMap((step) =>
+  const parts = steps.flatMap((step) =>
     step.kind === "program" && !/ from "(?:\.\.?\/|cache-sim\/vitest")/.test(step.text) ? [step.text] : [],
   );
-  return programs
+  return parts
     .join("\n")
     .replaceAll(
       /^(.+?); \/\/ => (.+)$/gm,

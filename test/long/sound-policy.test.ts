@@ -6,13 +6,14 @@ import { drawPlan } from "../../sim/plan/draw/draw-plan.ts";
 import { readScenario } from "../../sim/plan/load/load-file.ts";
 import { run } from "../../sim/run/run.ts";
 import { cacheSystem } from "../../sim/cache/cache.ts";
+import { partOf } from "../support/long-part.ts";
 import { plainCache } from "../support/plain-cache.ts";
 
 /** `LONG_SEEDS=100` makes a part of it of the whole. */
 const SEEDS = Number(process.env["LONG_SEEDS"] ?? 500);
 const folder = fileURLToPath(new URL("../../scenarios/", import.meta.url));
 const names = invariants.map(({ name }) => name);
-const files = readdirSync(folder).filter((file) => file.endsWith(".yaml"));
+const files = partOf(readdirSync(folder).filter((file) => file.endsWith(".yaml")));
 
 test.each(files)(`abd keeps all its promises under ${SEEDS} seeds of %s`, async (file) => {
   const loaded = readScenario(folder + file, { policies: ["abd"], invariants: names });
