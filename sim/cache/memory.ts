@@ -7,7 +7,7 @@
  * - for each request that still awaits answers, those that have come;
  * - the peers that are gone, and how healthy it takes each one to be.
  *
- * The search notices when two nodes with the same memory act differently.
+ * The search notices if two nodes with the same memory act differently in the steps of its runs, but not if they do so only later.
  */
 import { type Message, type Policy, type PolicyKit, type PolicyNode, WireError } from "../../src/index.ts";
 import type { QuorumCall } from "../../src/replication/quorum-call.ts";

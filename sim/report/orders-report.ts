@@ -32,12 +32,12 @@ export function limitsOf(rows: readonly Row[], { isExact }: OrdersAsked): string
   };
   const [first] = rows;
   const isTold = !isExact && first !== undefined && !isPolicyFile(first.plan.system);
-  const doubt = isTold ? "; other rows may lack orders too, and --exact relies on less" : "";
+  const doubt = isTold ? "; other rows may lack orders too, so repeat the search with --exact" : "";
   return [
     ...inputsOf(rows),
     ...(isTold && isPolicyFile(first.plan.policy)
       ? [
-          "The search cannot see state that the policy keeps in variables of its own; --exact does not need to",
+          "The search cannot see state that the policy keeps in variables of its own; add --exact if it has such state",
         ]
       : []),
     ...among(
@@ -66,7 +66,7 @@ function inputsOf(rows: readonly Row[]): string[] {
   );
   return inputs.length === 0
     ? []
-    : [visible(`Only these inputs were tried: ${[...new Set(inputs)].sort().join("; ")}`)];
+    : [visible(`The clients used only these inputs: ${[...new Set(inputs)].sort().join("; ")}`)];
 }
 
 export function summaryOf(rows: readonly Row[], { atOnce, isInterrupted }: OrdersAsked): string {

@@ -125,5 +125,5 @@ test("A rare operation has its rows, and the command names its input", async () 
     emptyFolder(),
   ]);
   expect(stdout).toMatch(/^write; n3 crashes +\d+ {2}all/m);
-  expect(stdout).toContain("Only these inputs were tried: c1 write 7\n");
+  expect(stdout).toContain("The clients used only these inputs: c1 write 7\n");
 });

@@ -22,7 +22,7 @@ const LOSS = /^disk\/.+\/loss$/;
 const ALL = 0.999_999;
 const JOURNEY = /^net\/.+>(.+)\/(delay|reset)$/;
 const DISK_WORK = /^disk\/(.+)\/latency$/;
-/** Messages that never end would go on for minutes otherwise. */
+/** Stops machines that answer each other without end, long before the usual limit would. */
 const EVENTS_MAX = 1_000_000;
 const START_US = START_MS * 1000;
 

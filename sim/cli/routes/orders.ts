@@ -10,14 +10,14 @@ import { policy, systemFile, variant } from "./parameters.ts";
 export const ordersHelp: HelpText = {
   intro: `Runs a few operations on one key in every order in which their messages can
 arrive, with 3 machines: without a crash, and with one between any two steps.
-Of orders that lead to the same state, only one goes on from there.
+If several orders lead to the same state, the search goes on with one of them.
 
 The output says for which operations all orders have run, and how far the
 command got with the others. Timers come after all messages. An order that
 breaks a promise is written as a plan.`,
   outro: `EXAMPLES
   cache-sim orders --policy async-primary
-  cache-sim orders --operations 3 --time-budget 10m
+  cache-sim orders --operations 3 --time-budget 30m
   cache-sim orders --row "get, get, set, set" --at-once 2
   cache-sim orders --system ./examples/counter.ts --variant hasty
 
