@@ -1,6 +1,7 @@
 import { createControlledClock } from "@phyxius/clock";
 import { expect } from "vitest";
-import { EDGE_CHECKS, type EdgeCheck } from "../../sim/cache/errands/edges/edges.ts";
+import type { EdgeCheck } from "../../sim/cache/errands/edges/edge-check.ts";
+import { EDGE_CHECKS } from "../../sim/cache/errands/edges/edges.ts";
 import { createPick } from "../../sim/cache/errands/errand.ts";
 
 /** Each check once, with its name. */

@@ -4,7 +4,7 @@ import { checkLargeValues, checkOvertakenValues } from "../../../sim/cache/erran
 import { checkSlowLoads } from "../../../sim/cache/errands/edges/slow-loads.ts";
 import { Beginnings } from "../../../src/background/beginnings.ts";
 import * as library from "../../../src/index.ts";
-import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
+import type { EdgeCheck } from "../../../sim/cache/errands/edges/edge-check.ts";
 import { firstProblem } from "../../support/edges.ts";
 
 const TRIES = 100;

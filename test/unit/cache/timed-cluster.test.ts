@@ -102,7 +102,7 @@ import { checkKeptVotes } from "../../../sim/cache/errands/edges/kept-votes.ts";
 import { checkLateGiver } from "../../../sim/cache/errands/edges/late-givers.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
-import type { EdgeCheck } from "../../../sim/cache/errands/edges/edges.ts";
+import type { EdgeCheck } from "../../../sim/cache/errands/edges/edge-check.ts";
 import { firstProblem } from "../../support/edges.ts";
 
 /** What a cache has in the place of its own methods. */

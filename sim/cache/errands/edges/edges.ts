@@ -1,5 +1,5 @@
 /** Promises that show only at an edge: at a limit, or at one exact moment. Each check opens what it needs, and draws its inputs. */
-import { type Clock, createControlledClock } from "@phyxius/clock";
+import { createControlledClock } from "@phyxius/clock";
 import type { Pick } from "../drawn-messages.ts";
 import { checkDroppedCopies, checkMissedInvalidation, checkSplitOwners } from "./backed-copies.ts";
 import { checkBusyBarriers } from "./busy-barriers.ts";
@@ -73,9 +73,16 @@ import { checkUnreadableValue } from "./unreadable-values.ts";
 import { checkSharedTrips, checkTurns } from "./waiting-calls.ts";
 import { checkWaysOfValues } from "./ways-of-values.ts";
 import { checkWrongStamps } from "./wrong-stamps.ts";
-
-/** Returns what is wrong, or null. */
-export type EdgeCheck = (pick: Pick, clock: Clock) => string | null | Promise<string | null>;
+import type { EdgeCheck } from "./edge-check.ts";
+import { BACKGROUND_CHECKS } from "./background/index.ts";
+import { DURABLE_CHECKS } from "./durable/index.ts";
+import { NEAR_CHECKS } from "./near/index.ts";
+import { MEMBER_CHECKS } from "./members/index.ts";
+import { PRIMARY_CHECKS } from "./primary/index.ts";
+import { CALL_CHECKS } from "./calls/index.ts";
+import { LOAD_CHECKS } from "./loads/index.ts";
+import { PAXOS_CHECKS } from "./paxos/index.ts";
+import { REPLICATION_CHECKS } from "./replication/index.ts";
 
 /** Those with several stories are there twice. */
 export const EDGE_CHECKS: readonly EdgeCheck[] = [
@@ -180,6 +187,15 @@ export const EDGE_CHECKS: readonly EdgeCheck[] = [
   checkKeptVotes,
   checkPageSizes,
   checkLateGiver,
+  ...BACKGROUND_CHECKS,
+  ...DURABLE_CHECKS,
+  ...NEAR_CHECKS,
+  ...MEMBER_CHECKS,
+  ...PRIMARY_CHECKS,
+  ...CALL_CHECKS,
+  ...LOAD_CHECKS,
+  ...PAXOS_CHECKS,
+  ...REPLICATION_CHECKS,
 ];
 
 /** Tries one of them. Returns what is wrong, or null. */
