@@ -1,6 +1,11 @@
+import { resolve } from "node:path";
 import { build } from "rolldown";
+import { SWITCH } from "../dist/test/mutants/instrument.js";
 import { external, form } from "./bundle.js";
 import { inPlace } from "./in-place.js";
+
+/** The first line of a file whose code asks the switch. */
+export const SWITCH_IMPORT = `import { isOn as ${SWITCH} } from ${JSON.stringify(resolve("dist/test/mutants/switch.js"))};\n`;
 
 /**
  * Builds the process that hunts, with the cache that it runs.

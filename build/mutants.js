@@ -1,8 +1,8 @@
 // Builds a cache with many small defects, of which a process can switch one on: see `test/mutants/main.ts`.
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join, sep } from "node:path";
-import { instrument, SWITCH } from "../dist/test/mutants/instrument.js";
-import { buildHunter } from "./hunter.js";
+import { sep } from "node:path";
+import { instrument } from "../dist/test/mutants/instrument.js";
+import { buildHunter, SWITCH_IMPORT } from "./hunter.js";
 
 const FOLDERS = [
   "background",
@@ -17,7 +17,6 @@ const FOLDERS = [
   "ttl",
 ];
 
-const switchModule = join(process.cwd(), "dist/test/mutants/switch.js");
 const files = FOLDERS.flatMap((folder) =>
   readdirSync(`src/${folder}`, { recursive: true, encoding: "utf8" })
     // A policy that promises nothing has no defects.
@@ -30,7 +29,7 @@ const changed = new Map(
   files.map((file) => {
     const made = instrument(readFileSync(file, "utf8"), file, mutants.length);
     mutants.push(...made.mutants);
-    return [file, `import { isOn as ${SWITCH} } from ${JSON.stringify(switchModule)};\n${made.code}`];
+    return [file, SWITCH_IMPORT + made.code];
   }),
 );
 

@@ -12,11 +12,11 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** A patch that changes the line of a file that contains a text. */
-function patchOf(file: string, from: string, to: string): string {
+function patchOf(file: string, from: string, to: string, name = "mistake"): string {
   const lines = readFileSync(file, "utf8").split("\n");
   const at = lines.findIndex((line) => line.includes(from));
   const [before, line = "", after] = lines.slice(at - 1, at + 2);
-  const path = join(folder, "mistake.diff");
+  const path = join(folder, `${name}.diff`);
   writeFileSync(
     path,
     `--- a/${file}\n+++ b/${file}\n@@ -${at},3 +${at},3 @@\n ${before}\n-${line}\n+${line.replace(from, to)}\n ${after}\n`,
@@ -71,4 +71,28 @@ test("a patch may come with a message that has a list", async () => {
     `Subject: [PATCH] Two things\n\n- one\n- another\n\n---\n${readFileSync(patch, "utf8")}`,
   );
   expect((await hunt(patch)).stdout).toMatch(/1 of 1 found\n$/);
+});
+
+test("patches are hunted together, and one that no switch can choose is hunted alone", async () => {
+  const file = "src/local/record.ts";
+  const newer = "compareVersions(candidate.version, held.version)";
+  const patches = [
+    patchOf(file, `${newer} > 0`, `${newer} >= 1`, "same"),
+    patchOf(file, `${newer} > 0`, `${newer} < 0`, "older"),
+    patchOf("src/options.ts", "healthMs: 2000", "healthMs: 2_000", "constant"),
+  ];
+  const flags = ["--together", "--seconds", "10"];
+  const { stdout } = await promisify(execFile)(process.execPath, [
+    "dist/test/mutants/patches.js",
+    ...flags,
+    ...patches,
+  ]);
+  expect(stdout.replaceAll(/[\d.]+ s/g, "N s").split("\n")).toEqual([
+    expect.stringMatching(/^older\.diff {2}[a-z-]+ after N s \(.+, .+, seed \d+\)$/),
+    "same.diff  NOT FOUND in N s, together with others",
+    "constant.diff  NOT FOUND in N s",
+    "",
+    "1 of 3 found",
+    "",
+  ]);
 });

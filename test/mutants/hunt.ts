@@ -5,18 +5,17 @@ import { loadRegressions } from "../../sim/cli/commands/run-regressions.ts";
 import { registry } from "../../sim/cli/known.ts";
 import { expectedViolations, rowFindings } from "../../sim/campaign/findings.ts";
 import { type JobTally, tallyError, tallyOutcome } from "../../sim/campaign/tally.ts";
-import { createSchedule, sameSeeds } from "../../sim/campaign/schedule.ts";
 import { compileLess } from "../../sim/cli/compile-less.ts";
-import type { Job } from "../../sim/registry/job.ts";
 import { expectationsFor } from "../../sim/check/measures/expectations.ts";
 import type { Violation } from "../../sim/contract/invariant.ts";
 import { holdGuards } from "../../sim/kernel/guards.ts";
 import { optionsFor, planOf } from "../../sim/registry/registry.ts";
 import { replayRegression } from "../../sim/regressions/regressions.ts";
 import { runToItsEnd } from "../../sim/trace/determinism.ts";
-import { jobs } from "./rows.ts";
-import type { HuntRun, HuntStep, HuntTask } from "./steps.ts";
-import { asked } from "./switch.ts";
+import { turnsOf } from "./order.ts";
+import { jobOf, jobs } from "./rows.ts";
+import type { HuntRun, HuntStep, HuntTask, Trial } from "./steps.ts";
+import { asked, patchesOn } from "./switch.ts";
 
 // A process that hunts the mutant that is switched on in it.
 
@@ -28,8 +27,6 @@ const processorMs = (): number => {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
 };
-
-const jobOf = (row: number): Job => jobs[row] as Job;
 
 /** A run, with what occurred in it. */
 type Done = HuntStep & { readonly tally: JobTally };
@@ -95,60 +92,61 @@ async function survey({ scenarios, seeds }: Extract<HuntTask, { type: "survey" }
   }
 }
 
-/** Replays the plans that are kept, as each campaign does first. Returns whether one has another result than expected. */
-async function replayKept(): Promise<boolean> {
-  for (const { file, plan, registry: own } of await loadRegressions(["scenarios/regressions"])) {
-    beginRun();
-    const startedMs = processorMs();
-    const result = await replayRegression(plan, own).catch(() => null);
-    if (result?.isAsExpected === true) continue;
-    const [totalMs, scenario] = [processorMs(), `regression ${basename(file, ".json")}`];
-    const { policy, seed } = plan;
-    const foundBy = plan.regression.invariant;
-    const run = {
-      row: -1,
-      scenario,
-      policy,
-      seed,
-      foundBy,
-      fingerprint: "",
-      ms: totalMs - startedMs,
-      totalMs,
-    };
-    tell({ ...run, asked: [...asked] });
-    return true;
-  }
-  return false;
+let kept: ReturnType<typeof loadRegressions> | undefined;
+
+/** Replays one of the plans that are kept, as each campaign does first. Null if there are not so many. */
+async function replay(index: number): Promise<HuntStep | null> {
+  const regression = (await (kept ??= loadRegressions(["scenarios/regressions"])))[index];
+  if (regression === undefined) return null;
+  const { file, plan, registry: own } = regression;
+  beginRun();
+  const startedMs = processorMs();
+  const result = await replayRegression(plan, own).catch(() => null);
+  const totalMs = processorMs();
+  return {
+    row: -1,
+    scenario: `regression ${basename(file, ".json")}`,
+    policy: plan.policy,
+    seed: plan.seed,
+    foundBy: result?.isAsExpected === true ? null : plan.regression.invariant,
+    fingerprint: "",
+    ms: totalMs - startedMs,
+    totalMs,
+    asked: [...asked],
+  };
 }
 
-/** Rows have seeds of their own, as in `cache-sim hunt`. These are the same each time, so that runs can be compared. */
-const SEEDS_PER_ROW = 10_000;
-
-/** The rows share the time as in `cache-sim hunt`, which does not know where the defect is. */
 async function hunt(rows: readonly number[], limitMs: number): Promise<void> {
-  if (await replayKept()) return;
-  const take = sameSeeds({ first: 1, last: SEEDS_PER_ROW });
-  const schedule = createSchedule(
-    rows.map((row) => ({ weight: jobOf(row).scenario.weight })),
-    (_count, index) => take(1, index),
-  );
-  for (let batch = schedule.next().value; batch !== undefined; batch = schedule.next().value) {
-    const { jobIndex, seeds } = batch;
-    const row = rows[jobIndex] as number;
+  for (let index = 0, done = await replay(index); done !== null; done = await replay(++index)) {
+    if (done.foundBy !== null) return tell(done);
+  }
+  for (const { row, seed, end } of turnsOf(rows)) {
     asked.clear();
-    const done = await step(row, row * SEEDS_PER_ROW + seeds.first);
-    schedule.add(jobIndex, { seeds, tally: done.tally, busyMs: done.ms, failedSeeds: [] });
+    const done = await step(row, seed);
+    end(done.tally, done.ms);
     tell(done);
     if (done.foundBy !== null || done.totalMs >= limitMs) return;
   }
 }
 
-process.once("disconnect", () => process.exit());
-process.once("message", (task: HuntTask) => void workOf(task).then(() => process.disconnect()));
+/** Makes one run with some patches on. The answer has its tally. */
+async function answer({ run, on }: Trial): Promise<void> {
+  asked.clear();
+  patchesOn.clear();
+  for (const number of on) patchesOn.add(number);
+  process.send?.({ step: await ("regression" in run ? replay(run.regression) : step(run.row, run.seed)) });
+}
 
-async function workOf(task: HuntTask): Promise<void> {
+process.once("disconnect", () => process.exit());
+process.once("message", (task: HuntTask) => {
   // The guards are held for all runs, because each run takes only a few milliseconds.
   holdGuards();
+  if (task.type === "trials")
+    process.on("message", (trial: Trial) => void answer(trial)).send?.({ step: null });
+  else void workOf(task).then(() => process.disconnect());
+});
+
+async function workOf(task: Exclude<HuntTask, { type: "trials" }>): Promise<void> {
   if (task.type === "repeat") return repeat(task.runs);
   if (task.type === "survey") return survey(task);
   return hunt(task.rows === "all" ? [...jobs.keys()] : task.rows, task.limitMs);

@@ -4,7 +4,11 @@ import { basename } from "node:path";
 import { promisify } from "node:util";
 import { createComparison } from "./differing.ts";
 import { readFlags } from "./flags.ts";
+import { turnsOf } from "./order.ts";
+import { jobs } from "./rows.ts";
 import { type HuntStep, runSteps } from "./steps.ts";
+import { failureText, type Group, huntTogether } from "./together.ts";
+import { openTrials } from "./trials.ts";
 
 const HELP = `npm run patches -- FILE... [FLAGS]
 
@@ -16,6 +20,8 @@ changed. If no promise is broken, the runs are compared with those of the cache 
 "cache-sim compare" does, for up to the same time.
 
   --compare    compares runs as they end, and spends half of the time on that
+  --together   hunts all patches at once, in little more time than one takes, and compares no runs.
+               One patch can hide another, so it may miss what a hunt of that patch alone finds
   --seconds N  processor time for each patch (300)
   --workers N  how many to hunt at the same time (1)`;
 
@@ -23,6 +29,7 @@ const { values, positionals: patches } = readFlags({
   allowPositionals: true,
   options: {
     compare: { type: "boolean", default: false },
+    together: { type: "boolean", default: false },
     seconds: { type: "string", default: "300" },
     workers: { type: "string", default: "1" },
     help: { type: "boolean", short: "h", default: false },
@@ -48,12 +55,20 @@ process.once("exit", () => {
   for (const folder of folders) rmSync(folder, { recursive: true, force: true });
 });
 
-/** Builds a hunter in a new folder. @param patches none, or one that its cache has */
-async function build(patches: readonly string[]): Promise<string> {
+/** Builds a hunter in a new folder. */
+async function buildWith(
+  script: string,
+  files: readonly string[],
+): Promise<{ folder: string; stdout: string }> {
   const folder = mkdtempSync("dist/mutants-");
   folders.push(folder);
-  await promisify(execFile)(process.execPath, ["build/patched.js", folder, ...patches]);
-  return folder;
+  const { stdout } = await promisify(execFile)(process.execPath, [script, folder, ...files]);
+  return { folder, stdout };
+}
+
+/** @param files none, or one patch that its cache has */
+async function build(files: readonly string[]): Promise<string> {
+  return (await buildWith("build/patched.js", files)).folder;
 }
 
 type Outcome = "found" | "noticed" | "missed";
@@ -94,25 +109,57 @@ async function hunt(patch: string, totalMs: number): Promise<Outcome> {
     print(`${name}  ${foundBy} after ${seconds} s${where}`);
     return "found";
   }
-  const noticed = values.compare ? null : await compare(steps, limitMs);
+  const noticed = values.compare || values.together ? null : await compare(steps, limitMs);
   const text = noticed === null ? "" : `; noticed: another run after ${noticed.seconds} s (${noticed.where})`;
   print(`${name}  NOT FOUND in ${seconds} s${text}`);
   return noticed === null ? "missed" : "noticed";
 }
 
+/** Returns the outcomes of those that it could put behind a switch, and the others. */
+async function huntGroup(
+  files: readonly string[],
+  limitMs: number,
+): Promise<{ outcomes: Outcome[]; others: string[] }> {
+  const { folder, stdout } = await buildWith("build/switched.js", files);
+  const group = JSON.parse(stdout) as Pick<Group, "patches" | "rivals">;
+  const nameOf = (patch: number): string => basename(files[patch] as string);
+  const { attempt, stop } = openTrials(folder);
+  const { missed, spentMs } = await huntTogether({
+    ...group,
+    turns: turnsOf([...jobs.keys()]),
+    attempt,
+    limitMs,
+    onFound: (patch, failure, ms) =>
+      print(`${nameOf(patch)}  ${failureText(failure, `after ${inSeconds(ms)} s`)}`),
+  }).finally(stop);
+  for (const patch of missed)
+    print(`${nameOf(patch)}  NOT FOUND in ${inSeconds(spentMs)} s, together with others`);
+  return {
+    outcomes: group.patches.map((patch) => (missed.includes(patch) ? "missed" : "found")),
+    others: files.filter((_, patch) => !group.patches.includes(patch)),
+  };
+}
+
+const inSeconds = (ms: number): number => Math.round(ms / 100) / 10;
+
 /** Processor time. */
 function secondsOf(steps: readonly HuntStep[]): number {
-  return Math.round((steps.at(-1)?.totalMs ?? 0) / 100) / 10;
+  return inSeconds(steps.at(-1)?.totalMs ?? 0);
 }
 
 async function main(): Promise<void> {
   const limitMs = whole("seconds") * 1000;
-  const left = patches.values();
-  const outcomes: Outcome[] = [];
+  const workers = whole("workers");
+  if (values.together && values.compare)
+    throw new RangeError("--together compares no runs: leave out --compare");
+  const { outcomes, others } = values.together
+    ? await huntGroup(patches, limitMs)
+    : { outcomes: [] as Outcome[], others: patches };
+  const left = others.values();
   async function work(): Promise<void> {
     for (const patch of left) outcomes.push(await hunt(patch, limitMs));
   }
-  await Promise.all(Array.from({ length: whole("workers") }, work));
+  await Promise.all(Array.from({ length: workers }, work));
   const count = (wanted: Outcome): number => outcomes.filter((outcome) => outcome === wanted).length;
   const noticed = count("noticed");
   print(`\n${count("found")} of ${patches.length} found${noticed === 0 ? "" : `, and ${noticed} noticed`}`);

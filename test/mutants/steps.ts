@@ -10,7 +10,15 @@ export type HuntTask =
   /** Run all rows, or those of some scenarios, with a few seeds each, whatever they find. */
   | { readonly type: "survey"; readonly scenarios?: readonly string[]; readonly seeds?: number }
   /** Make these runs, whatever they find. */
-  | { readonly type: "repeat"; readonly runs: readonly HuntRun[] };
+  | { readonly type: "repeat"; readonly runs: readonly HuntRun[] }
+  /** Answer each `Trial` that follows. */
+  | { readonly type: "trials" };
+
+/** One run, and the numbers of the patches that are on in it. */
+export interface Trial {
+  readonly run: HuntRun | { readonly regression: number };
+  readonly on: readonly number[];
+}
 
 /** A seed of a row, which is a scenario under a policy. */
 export interface HuntRun {
@@ -72,9 +80,13 @@ export function runSteps(
   child.send(task);
   return new Promise((resolve) => {
     child.once("exit", (code, signal) => {
-      if (code === 0) resolve(null);
-      else if (signal === "SIGTERM") resolve("does not end");
-      else resolve(hasStarted ? "dies" : "does not start");
+      resolve(code === 0 ? null : brokenBy(signal, hasStarted));
     });
   });
+}
+
+/** @param signal that ended the process: `time-limit.ts` sends SIGTERM */
+export function brokenBy(signal: string | null, hasStarted: boolean): Broken {
+  if (signal === "SIGTERM") return "does not end";
+  return hasStarted ? "dies" : "does not start";
 }
