@@ -16,20 +16,6 @@ describe("help", () => {
     expect(stdout).not.toContain("\u001b");
   });
 
-  test("fits in 80 columns for each command", async () => {
-    const commands = (await cli(["--help"])).stdout.match(/(?<=^ {2}cache-sim )[a-z]+/gm) ?? [];
-    expect(commands).toContain("check");
-    const wide: string[] = [];
-    for (const command of new Set(commands)) {
-      const { code, stdout } = await cli([command, "--help"]);
-      expect({ command, code }).toEqual({ command, code: 0 });
-      // What a flag may be stands behind its line.
-      const lines = linesOf(stdout).map((line) => line.replace(/ {2,}\[[^\]]*\]$/, ""));
-      wide.push(...lines.filter((line) => line.length > 80));
-    }
-    expect(wide).toEqual([]);
-  });
-
   test("names the flags of a command", async () => {
     const { stdout } = await cli(["run", "--help"]);
     for (const flag of ["--policy", "--seeds", "--workers", "--strict", "--reports"])

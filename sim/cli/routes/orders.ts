@@ -68,7 +68,7 @@ export const orders = buildCommand<OrdersFlags, [], CliContext>({
       },
       exact: {
         kind: "boolean",
-        brief: "Merge no orders that a machine could tell apart",
+        brief: "Merge orders only if no machine can tell",
         default: false,
         withNegated: false,
       },

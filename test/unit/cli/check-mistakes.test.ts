@@ -1,15 +1,12 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { PassThrough } from "node:stream";
 import { gzipSync } from "node:zlib";
-import { run } from "@stricli/core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { app } from "../../../sim/cli/app.ts";
-import type { CliProcess } from "../../../sim/cli/context.ts";
 import { sequence } from "../check/check-text.ts";
+import { cliInProcess } from "./in-process.ts";
 
-/** What `cache-sim check` says of mistakes. In this process: it takes a tenth of the time. */
+/** What `cache-sim check` says of mistakes. */
 
 let folder = "";
 
@@ -25,17 +22,10 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 async function check(args: readonly string[]) {
-  const [stdout, stderr] = [new PassThrough(), new PassThrough()];
-  const own = {
-    stdout: { value: stdout },
-    stderr: { value: stderr },
-    exitCode: { value: undefined, writable: true },
-  };
-  const fake: CliProcess = Object.create(process, own);
   const words = args.map((word) => word.replace("@", `${folder}/`));
-  await run(app, ["check", ...words], { process: fake, takeOver: () => undefined });
-  const read = (stream: PassThrough): string => String(stream.read() ?? "").replaceAll(`${folder}/`, "");
-  return { code: fake.exitCode, stdout: read(stdout), lines: read(stderr).trimEnd().split("\n") };
+  const { code, stdout, stderr } = await cliInProcess(["check", ...words]);
+  const short = (text: string): string => text.replaceAll(`${folder}/`, "");
+  return { code, stdout: short(stdout), lines: short(stderr).trimEnd().split("\n") };
 }
 
 test.each([
