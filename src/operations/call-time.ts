@@ -44,13 +44,15 @@ export class CallTime<Deadline extends number | undefined> {
 
   /** Why the key need not be asked for any more; null if it may be answered. */
   refusalOf(key: string): UnavailableError | null {
+    // What is no key is refused as such, however late it is.
+    if (typeof key !== "string") return null;
     const { deadlineMs, silent, needed } = this;
     if (deadlineMs !== undefined && deadlineMs > 0 && this.passedMs() >= deadlineMs) {
       return new UnavailableError(
         `${keyText(key)} was not asked for: the call was over after ${deadlineMs} ms; ask for fewer keys, or give it longer`,
       );
     }
-    if (silent.size === 0 || typeof key !== "string") return null;
+    if (silent.size === 0) return null;
     const owners = this.parts.ownersOf(key);
     if (owners.filter((owner) => !silent.has(owner)).length >= needed) return null;
     const names = owners.filter((owner) => silent.has(owner)).join(", ");

@@ -53,7 +53,7 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
     work: (keyed: KeyedOperations, options: Options | undefined) => Promise<A>,
   ): Promise<A> {
     const { deadlineMs = usualMs } = options ?? {};
-    requireDeadline(deadlineMs);
+    parts.client.admit(() => requireDeadline(deadlineMs));
     const { monoMs } = clock.now();
     const failed = (error: unknown): never => {
       if (error instanceof UnavailableError) count("writeErrors");
