@@ -180,7 +180,13 @@ export function createClientOperations(
       // Something else may have been written before the tag was deleted, and then there never was nothing.
       const again = operations.begin("get", key, leftMs());
       again.waitsForGone = waitsForGone;
-      const next = await operations.run(again, policy.get);
+      let next: Found | null;
+      try {
+        next = await operations.run(again, policy.get);
+      } finally {
+        // An error names those who kept silent this time.
+        operation.gather = again.gather;
+      }
       operation.seen = again.seen;
       operation.forgotten = again.forgotten;
       if (next === null || (isOver && next.version === version)) return null;
