@@ -1,4 +1,27 @@
 import type { EdgeCheck } from "../edge-check.ts";
+import { checkBarrierAnswers } from "./barrier-answers.ts";
+import { checkHandedHints } from "./handed-hints.ts";
+import { checkLoggedStatistics } from "./logged-statistics.ts";
+import { checkPassedBarriers } from "./passed-barriers.ts";
+import { checkPingRounds } from "./ping-rounds.ts";
+import { checkSetWalls } from "./set-walls.ts";
+import { checkSettledTogether } from "./settled-together.ts";
+import { checkStampedFrames } from "./stamped-frames.ts";
+import { checkSupervisedWork } from "./supervised-work.ts";
+import { checkVouchedRecords } from "./vouched-records.ts";
+import { checkWholePulls } from "./whole-pulls.ts";
 
 /** The checks of work in the background, and times to live. */
-export const BACKGROUND_CHECKS: readonly EdgeCheck[] = [];
+export const BACKGROUND_CHECKS: readonly EdgeCheck[] = [
+  checkBarrierAnswers,
+  checkHandedHints,
+  checkLoggedStatistics,
+  checkPassedBarriers,
+  checkPingRounds,
+  checkSettledTogether,
+  checkSetWalls,
+  checkStampedFrames,
+  checkSupervisedWork,
+  checkVouchedRecords,
+  checkWholePulls,
+];
