@@ -37,6 +37,11 @@ const FILL_STEP = 4_294_967_296;
  */
 const LAST_TOUCH = FILL_STEP - 1;
 /**
+ * A node's numbers jump to those that it meets, so high ones would soon wrap round to one that its own fill had. From here on, a
+ * node counts its fills one by one.
+ */
+const HIGH_NUMBER = FILL_STEP / 2;
+/**
  * After so many in the place of one write, the next fill takes the place after it. More would have numbers that are not exact. A
  * concurrent write of the same counter comes after that fill, as it must.
  */
@@ -48,6 +53,7 @@ const NOBODY = { node: "", incarnation: 1 };
 export function createRevisions(self: string, incarnation: number): Revisions {
   /** Of all keys together, so that two for the same write never have the same number. */
   let last = 0;
+  let highFills = 0;
 
   function numberAfter(met: number): number {
     last = Math.max(last, met) + 1;
@@ -57,7 +63,8 @@ export function createRevisions(self: string, incarnation: number): Revisions {
   function fillAfter(met: Revision | undefined): Revision {
     const number = met?.number ?? 0;
     const fills = Math.floor(number / FILL_STEP) + 1;
-    const own = numberAfter(number % FILL_STEP) % FILL_STEP;
+    const next = numberAfter(number % FILL_STEP);
+    const own = next < HIGH_NUMBER ? next : HIGH_NUMBER + (highFills++ % HIGH_NUMBER);
     return { number: fills * FILL_STEP + own, node: self, incarnation };
   }
 

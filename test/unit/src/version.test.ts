@@ -99,6 +99,15 @@ describe("versions", () => {
     expect(compareVersions(next, { ...write, counter: 6 })).toBeLessThan(0);
   });
 
+  test("two loads of a node differ, also when it has met the highest numbers of touches in between", () => {
+    const write: Version = { counter: 7, node: "n2", incarnation: 1 };
+    const revisions = createRevisions("n1", 1);
+    const first = revisions.after(write, "fill");
+    revisions.after({ ...write, revision: { number: 2 ** 32 - 2, node: "n2", incarnation: 1 } }, "touch");
+    const loads = [first, ...[1, 2, 3].map(() => revisions.after(write, "fill"))];
+    expect(new Set(loads.map(formatVersion)).size).toBe(loads.length);
+  });
+
   test("a touch of what was loaded is older than every other load that is newer", () => {
     fc.assert(
       fc.property(version, fc.nat({ max: 9 }), fc.integer({ min: 1, max: 4 }), (seen, earlier, touches) => {
