@@ -268,15 +268,15 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   }
 
   /**
-   * What this node holds instead of a record. Or what it may have forgotten: a load that has found nothing follows that, whatever was
-   * stored meanwhile, and would come after a write with a lower stamp.
+   * What this node holds instead of a record. Or what it may have forgotten, if that is higher: a load that has found nothing
+   * follows that, whatever was stored meanwhile, and would come after a write with a lower stamp.
    */
   function newerThan({ key, version }: CacheRecord): Version | null {
     const held = store.get(key)?.version ?? null;
-    if (compareMaybeVersions(held, version) > 0) return held;
+    const newer = compareMaybeVersions(held, version) > 0 ? held : null;
     const forgotten = version.revision === undefined ? store.forgottenEver() : 0;
     // After the clocks were set back, what was forgotten before may be ahead of them for long.
-    if (forgotten < version.counter || !stamps.observe(forgotten)) return null;
+    if (forgotten < (newer ?? version).counter || !stamps.observe(forgotten)) return newer;
     return forgottenVersion(forgotten, self, incarnation);
   }
 
