@@ -24,12 +24,13 @@ function throwing(thrown: unknown): Policy {
 /** Returns what is wrong, or null. */
 export async function checkFaultyPolicy(pick: Pick, clock: Clock): Promise<string | null> {
   const network = createInMemoryNetwork({ nodes: NODES, clock });
-  const faulty = throwing(THROWN[pick(THROWN.length)]);
-  const logged: string[] = [];
+  const thrown = THROWN[pick(THROWN.length)];
+  const faulty = throwing(thrown);
+  const logged: { readonly nodeId: string; readonly error: string }[] = [];
   const caches = NODES.map((node) => {
     const policy = node === FAULTY ? faulty : abd;
     return createCache({
-      onEvent: ({ type }) => void logged.push(type),
+      onEvent: (event) => void (event.type === "cache.policy.error" && logged.push(event)),
       transport: network.join(node),
       clock,
       policy,
@@ -43,7 +44,10 @@ export async function checkFaultyPolicy(pick: Pick, clock: Clock): Promise<strin
     const value = await reader.get("k");
     if (value !== "v") return `the policy of one node threw, and others found ${String(value)}`;
     const { policyErrors = 0 } = asked.getStats();
-    const { length } = logged.filter((type) => type === "cache.policy.error");
+    const wrong = logged.find(({ nodeId, error }) => nodeId === FAULTY || error !== String(thrown));
+    if (wrong !== undefined)
+      return `another node asked, a policy threw ${String(thrown)}, and the log says ${JSON.stringify(wrong)}`;
+    const { length } = logged;
     if (policyErrors > 0 && length === policyErrors) return null;
     return `a policy threw, and its node counted ${policyErrors} errors and logged ${length}`;
   } finally {

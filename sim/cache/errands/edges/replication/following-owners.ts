@@ -1,0 +1,134 @@
+/**
+ * Under `async-primary`, an owner follows the highest epoch that it has heard of, and confirms a write only when it has kept it.
+ * A primary that hears of a successor stops sending, and counts exactly the writes that the successor has not found.
+ */
+import type { Cache, CacheRecord } from "../../../../../src/index.ts";
+import type { WriteEnd } from "../../../../../src/durable/record-log.ts";
+import type { Version } from "../../../../../src/local/version.ts";
+import type { CacheEvent } from "../../../../../src/observe/events.ts";
+import { asyncPrimary } from "../../../../../src/policies/async-primary.ts";
+import type { Policy, PolicyKit, PolicyNode } from "../../../../../src/policies/policy.ts";
+import { counterAt } from "../../../../../src/primary/epochs.ts";
+import type { Json, PolicyRequest, ReplyMessage } from "../../../../../src/wire/messages.ts";
+import type { Pick } from "../../drawn-messages.ts";
+import { must } from "../../errand.ts";
+import { named } from "../node-states.ts";
+import { type OwnTime, START_MS } from "../own-time.ts";
+import { KEY, LIFE_MS, QUIET } from "../settings.ts";
+import { inTimedCluster, oneOf } from "../timed-cluster.ts";
+import { createLinks, type Links, ownersAmong } from "../watched-links.ts";
+import { mustMatch } from "./expected.ts";
+
+const [PRIMARY, SUCCESSOR, FOLLOWER] = ownersAmong(["a", "b", "c"]) as [string, string, string];
+const STEPS = 40;
+const RETRY_MS = 10;
+/** The number of each request, and the life of its sender. */
+const ASKED = { request: 1000, incarnation: 1 };
+
+/** An owner whose disk a check controls. */
+class Owner {
+  kit!: PolicyKit;
+  node!: PolicyNode;
+  end: WriteEnd = "kept";
+  /** Null if the disk answers at once. */
+  writes: (() => void)[] | null = null;
+  readonly replies: ReplyMessage[] = [];
+
+  create(kit: PolicyKit): PolicyNode {
+    const keep: PolicyKit["keep"] = (record, done) => {
+      const write = (): void => (this.end === "kept" ? kit.keep(record, done) : done(this.end));
+      if (this.writes === null) write();
+      else this.writes.push(write);
+    };
+    const reply: PolicyKit["reply"] = (to, message) => void (to === SUCCESSOR && this.replies.push(message));
+    this.kit = kit;
+    return (this.node = asyncPrimary.create({ ...kit, keep, reply }));
+  }
+
+  /** Hands it a request of the successor. */
+  ask(kind: string, record: CacheRecord | null, body: Json): void {
+    const request: PolicyRequest = { type: "policy", ...ASKED, kind, key: KEY, record, body };
+    const reply = this.node.answer(SUCCESSOR, request);
+    if (reply !== null) this.replies.push(reply);
+  }
+}
+
+function recordAt(counter: number): CacheRecord {
+  const version = { counter, node: SUCCESSOR, incarnation: 1 };
+  return { key: KEY, version, value: "0", expireAtMs: START_MS + LIFE_MS, operation: 0 };
+}
+
+function tryFollower(pick: Pick, owner: Owner): void {
+  let [heard, held] = [0, null as CacheRecord | null];
+  owner.kit.incarnations.learn(PRIMARY, 2);
+  for (let step = 0; step < STEPS; step++) {
+    const epoch = Math.max(0, heard + oneOf(pick, [-2, -1, 0, 0, 0, 1, 2]));
+    const record = pick(3) === 0 ? null : recordAt(counterAt(epoch) + 1 + pick(4));
+    const isNew = epoch >= heard && (record?.version.counter ?? 0) > (held?.version.counter ?? 0);
+    owner.end = oneOf(pick, ["kept", "kept", "full", "failed"] as const);
+    owner.writes = pick(2) === 0 ? [] : null;
+    const done = `an owner in epoch ${heard} got ${JSON.stringify({ epoch, record })}, and its disk said "${owner.end}"`;
+    owner.ask(record === null ? "lead" : "append", record, record === null ? { epoch } : { base: null });
+    must(!isNew || owner.writes === null || owner.replies.length === 0, `${done}: it answered before that`);
+    for (const write of owner.writes ?? []) write();
+    const end = isNew ? owner.end : "kept";
+    const body =
+      epoch < heard ? { outcome: "refuses", epoch: heard } : { outcome: end === "full" ? end : "follows" };
+    heard = Math.max(heard, epoch);
+    if (isNew && end === "kept") held = record;
+    const replies = owner.replies.splice(0);
+    const seen = { replies: replies.length, held: owner.kit.store.get(KEY) ?? null };
+    mustMatch(done, seen, { replies: end === "failed" ? 0 : 1, held });
+    const head = {
+      request: ASKED.request,
+      requester: ASKED.incarnation,
+      known: [{ node: PRIMARY, incarnation: 2 }],
+    };
+    for (const reply of replies)
+      mustMatch(done, reply, { ...head, body, ...(record === null && { record: held }) });
+  }
+}
+
+async function tryPrimary(
+  pick: Pick,
+  owner: Owner,
+  cache: Cache,
+  links: Links,
+  time: OwnTime,
+): Promise<void> {
+  const written: (Version | null)[] = [null];
+  const events: CacheEvent[] = [];
+  cache.subscribe((event) => void (event.type === "cache.failover.deposed" && events.push(event)));
+  for (let left = 1 + pick(4); left > 0; left--) {
+    await cache.set(KEY, left);
+    written.push(owner.kit.store.get(KEY)?.version ?? null);
+  }
+  const [epoch, writesLost] = [1 + pick(4), pick(written.length)];
+  const base = written.at(-1 - writesLost) as Json;
+  const write = (): void => owner.ask("append", recordAt(counterAt(epoch) + 1), { base });
+  // It may have missed the request to follow.
+  if (pick(2) === 0) owner.ask("lead", null, { epoch });
+  else write();
+  const before = links.sent.length;
+  await time.pass(4 * RETRY_MS);
+  must(links.sent.length === before, "a primary has heard of its successor, and goes on sending its writes");
+  write();
+  write();
+  const done = `a successor had missed ${writesLost} writes`;
+  mustMatch(done, { events: events.length, ...cache.getStats().failover }, { events: 1, writesLost });
+  mustMatch(done, events[0] ?? {}, { key: KEY, epoch, nodeId: SUCCESSOR, writesLost });
+}
+
+export function checkFollowingOwners(pick: Pick): Promise<string | null> {
+  const [primary, follower, links] = [new Owner(), new Owner(), createLinks(1)];
+  const create: Policy["create"] = (kit) =>
+    ({ [PRIMARY]: primary, [FOLLOWER]: follower })[kit.self]?.create(kit) ?? asyncPrimary.create(kit);
+  const policy = { ...asyncPrimary, create, toJSON: () => asyncPrimary.name };
+  const options = { policy, timing: { ...QUIET, retryMs: RETRY_MS }, connect: links.connect };
+  return inTimedCluster(pick, options, async (cluster) => {
+    await cluster.pass(RETRY_MS);
+    links.delayOf = () => Infinity;
+    await tryPrimary(pick, primary, named(cluster.caches, PRIMARY), links, cluster);
+    tryFollower(pick, follower);
+  });
+}

@@ -1,0 +1,48 @@
+/** The parts of replication keep their contracts. Each is cheap to try, so every draw tries all of them. */
+import type { Clock } from "@phyxius/clock";
+import type { Pick } from "../../drawn-messages.ts";
+import { problemOf } from "../../errand.ts";
+import { tryHedgeOrder } from "./hedge-order.ts";
+import { tryLateReplies } from "./late-replies.ts";
+import { tryNewestAnswer } from "./newest-answers.ts";
+import { tryPolicyNumbers } from "./policy-numbers.ts";
+import { tryQuorumCall } from "./quorum-calls.ts";
+import { tryDigests, trySharedKeys } from "./shared-keys.ts";
+import { tryRevisions, tryStamps } from "./version-order.ts";
+import { tryVotingAgain } from "./voting-again.ts";
+
+type Trial = (pick: Pick, clock: Clock) => void | Promise<void>;
+
+/** Returns what is wrong, or null. */
+async function tryAll(
+  pick: Pick,
+  clock: Clock,
+  trials: readonly [Trial, times: number][],
+): Promise<string | null> {
+  try {
+    for (const [trial, times] of trials) for (let time = 0; time < times; time++) await trial(pick, clock);
+    return null;
+  } catch (error) {
+    return problemOf(error);
+  }
+}
+
+export function checkQuorumParts(pick: Pick, clock: Clock): Promise<string | null> {
+  return tryAll(pick, clock, [
+    [tryQuorumCall, 25],
+    [tryLateReplies, 6],
+    [tryPolicyNumbers, 1],
+    [tryRevisions, 6],
+    [tryStamps, 1],
+    [tryHedgeOrder, 3],
+    [tryNewestAnswer, 5],
+  ]);
+}
+
+export function checkRepairParts(pick: Pick, clock: Clock): Promise<string | null> {
+  return tryAll(pick, clock, [
+    [tryVotingAgain, 8],
+    [trySharedKeys, 1],
+    [tryDigests, 1],
+  ]);
+}
