@@ -16,10 +16,16 @@ async function refuse(error: UnavailableError): Promise<never> {
 
 export function createClearableReads(
   { clock, resolved }: KeyedParts,
-  { latest, present, mayBeOutdated, unknown }: GenerationViews,
+  { latest, present, mayBeOutdated, unknown, check }: GenerationViews,
   count: CountEnd,
 ): ClearableReads {
   const { deadlineMs: usualMs } = resolved.timing;
+
+  /** After a clearing, reads that tell a version pass their refusal on too late for `inPresent`. */
+  function requireRead(key: string, options: OperationOptions | undefined): void {
+    const { deadlineMs = usualMs } = options ?? {};
+    check(key, options, deadlineMs);
+  }
 
   /** Counts a read once, however often it has begun. What was refused is no read. */
   async function counted<A>(reading: Promise<A>, isFound: (result: A) => boolean): Promise<A> {
@@ -80,6 +86,7 @@ export function createClearableReads(
 
     async lookup<T>(key: string, options?: OperationOptions): Promise<Lookup<T>> {
       if (mayBeOutdated()) return latest().keyed.lookup<T>(key, options);
+      requireRead(key, options);
       const found = await inPresent(
         options,
         (view, left, onFound) => view.lookup<T>(key, left, onFound),
@@ -99,7 +106,10 @@ export function createClearableReads(
       counted(
         inPresent(
           options,
-          (view, left, onFound) => view.read<T>(key, left, onFound),
+          (view, left, onFound) => {
+            requireRead(key, left);
+            return view.read<T>(key, left, onFound);
+          },
           refuse,
           (entry, waitedMs) => ({ ...entry, remainingMs: entry.remainingMs - waitedMs }),
         ),

@@ -2,6 +2,7 @@
 import { generationKeyOf, prefixOf } from "../local/key-names.ts";
 import { compareMaybeVersions, formatVersion, type Version } from "../local/version.ts";
 import { withGeneration } from "./generation-versions.ts";
+import { createKeyCalls, type KeyCalls } from "./key-calls.ts";
 import {
   type CountEnd,
   createKeyedOperations,
@@ -29,6 +30,8 @@ export interface GenerationViews {
   readonly mayBeOutdated: () => boolean;
   /** Where nothing is ever stored: for when the generation cannot be found out. */
   readonly unknown: KeyedOperations;
+  /** Refuses the arguments that every generation would refuse. */
+  readonly check: KeyCalls["check"];
 }
 
 const UNCOUNTED: CountEnd = () => {};
@@ -91,5 +94,6 @@ export function createGenerationViews(parts: KeyedParts, name: string, count: Co
     return clock.now().monoMs < askedMs + staleMsMax && cleared.endsOf(group) === endsThen;
   }
 
-  return { latest, present, mayBeOutdated, unknown };
+  const { check } = createKeyCalls(parts, prefixOf(name, ""), count, prefixOf(name, ""));
+  return { latest, present, mayBeOutdated, unknown, check };
 }

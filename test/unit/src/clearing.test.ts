@@ -5,6 +5,7 @@ import {
   type CacheSetup,
   createCache,
   createPlacement,
+  InvalidArgumentError,
   NotSupportedError,
   policyNamed,
   type Transport,
@@ -353,6 +354,17 @@ describe("clearing a namespace", () => {
     expect([...(await many).values()]).toEqual(
       ["a", "b"].map(() => ({ status: "failed", error: expect.any(AbortedError) })),
     );
+  });
+
+  test("does not make a wrong read wait for an answer before it is refused", async () => {
+    const [here] = start({}, 5);
+    await cluster.await(here!.clear());
+    await cluster.await(here!.get("a"));
+    const wrong = [here!.get(""), here!.lookup(""), here!.read(""), here!.read("a", { deadlineMs: 0 })];
+    // The clock stands still, so no answer comes.
+    const ends = await Promise.allSettled(wrong);
+    expect(ends).toMatchObject(wrong.map(() => ({ reason: expect.any(InvalidArgumentError) })));
+    expect(cluster.node("n1").getStats().failuresByKind["invalid-key"]).toBe(3);
   });
 
   test("is refused by a policy without versions, and with options that are none", async () => {
