@@ -247,7 +247,12 @@ class DiskLog implements RecordLog {
     const notAppended = await appending;
     const notSynced = await syncing;
     // Another one's failure may have been this one's too.
-    if (!this.unsettled.has(write)) return;
+    if (!this.unsettled.has(write)) {
+      // If it waited behind a rewrite that has mended the log since, it has spoilt the new file.
+      const failure = notSynced ?? (isDiskFull(notAppended?.reason) ? null : notAppended);
+      if (failure !== null && !this.isBroken) this.fail(failure.reason);
+      return;
+    }
     if (notSynced !== null) this.fail(notSynced.reason);
     else if (notAppended === null) {
       this.settle(write, "kept");

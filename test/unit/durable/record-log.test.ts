@@ -1,0 +1,50 @@
+import { createControlledClock } from "@phyxius/clock";
+import { expect, test } from "vitest";
+import { createLogFormat, type Life } from "../../../src/durable/log-format.ts";
+import { readLog } from "../../../src/durable/read-log.ts";
+import { startRecordLog, type WriteEnd } from "../../../src/durable/record-log.ts";
+import type { CacheRecord } from "../../../src/index.ts";
+import { ModelDisk } from "../../support/model-disk.ts";
+
+const LIFE: Life = { node: "n1", incarnation: 1, isWhole: true, known: [], membership: null, forgotten: 0 };
+
+function recordOf(key: string): CacheRecord {
+  return {
+    key,
+    version: { counter: 1, node: "n1", incarnation: 1 },
+    value: "1",
+    expireAtMs: 10,
+    operation: 1,
+  };
+}
+
+test("a sync that fails just after a rewrite counts, though an earlier failure had already ended its write", async () => {
+  const [clock, disk, format] = [createControlledClock(), new ModelDisk(), createLogFormat()];
+  const options = { disk, clock, format, retryMs: 10, retryMsMax: 10, random: () => 0.5, slackBytes: 0 };
+  const log = await startRecordLog(options, LIFE, new Map(), false);
+  const ends: WriteEnd[] = [];
+  const write = (key: string): void => log.write([recordOf(key)], (end) => ends.push(end));
+
+  async function work(calls: number, failures = 0): Promise<void> {
+    disk.failuresLeft = failures;
+    disk.work(calls);
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+
+  disk.isPrompt = false;
+  write("begins a rewrite");
+  write("before the rewrite");
+  await work(2);
+  write("after the rewrite");
+  await work(2, 1);
+  await work(1);
+  await work(2, 1);
+  await work(Infinity);
+  write("last");
+  await work(Infinity);
+
+  expect(ends).toEqual(["kept", "failed", "failed", "kept"]);
+  const { records } = await readLog(disk.afterCrash(1), format);
+  expect(records.has("last")).toBe(true);
+  log.close();
+});
