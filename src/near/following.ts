@@ -31,7 +31,7 @@ export interface KeyChange {
   readonly namespace: string | undefined;
   /** As reads name it. */
   readonly version: string;
-  /** The id of the operation that wrote it. */
+  /** The id of the operation that wrote it. Under `async-primary` its number is 0 if another node passed the write on. */
   readonly operation: string;
   /** False when the value was deleted, or evicted there. */
   readonly hasValue: boolean;
