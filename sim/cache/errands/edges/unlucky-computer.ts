@@ -14,6 +14,12 @@ export const MISHAPS = [...NO_ROOM, "EIO", "EIO", POWER_CUT, POWER_CUT];
 /** Runs before each call, and may delay it or make it fail. */
 type Before = (call: string) => void | Promise<void>;
 
+interface Plan {
+  readonly mishap: string;
+  callsLeft: number;
+  readonly second?: string | undefined;
+}
+
 export const systemError = (code: string): Error => Object.assign(new Error(code), { code });
 const plain = (path: string): string => path.replace(/^[a-z]:/i, "").replaceAll("\\", "/");
 
@@ -38,11 +44,12 @@ export class UnluckyComputer {
   syncCount = 0;
   /** Whether a name was not safe at the last of these syncs. */
   wasSyncInVain = false;
-  private planned = { mishap: "", callsLeft: Infinity };
+  private planned: Plan = { mishap: "", callsLeft: Infinity };
   private readonly unsynced = new Set<string>();
 
-  constructor(files: FileTree) {
-    const lucky = createSimulatedComputer({ files, sync: async () => {}, takeRoom() {} });
+  /** @param takeRoom throws if the disk has no room for so many more bytes */
+  constructor(files: FileTree, takeRoom: (bytes: number) => void = () => {}) {
+    const lucky = createSimulatedComputer({ files, sync: async () => {}, takeRoom });
     const watched: Computer = {
       ...lucky,
       open: async (path, flags) => this.watch(await lucky.open(path, flags), plain(path)),
@@ -59,9 +66,9 @@ export class UnluckyComputer {
     this.computer = intercepted(watched, (call) => this.before(call));
   }
 
-  /** So many calls go well before it. */
-  plan(mishap: string, callsLeft: number): void {
-    this.planned = { mishap, callsLeft };
+  /** So many calls go well before it. A second mishap meets the call after it, which often is one that cleans up. */
+  plan(mishap: string, callsLeft: number, second?: string): void {
+    this.planned = { mishap, callsLeft, second };
   }
 
   /** Whether a power cut may take away the name of a renamed file or of a new folder. Windows keeps names by itself. */
@@ -83,10 +90,11 @@ export class UnluckyComputer {
   }
 
   private before(call: string): void {
-    const { mishap } = this.planned;
+    const { mishap, second } = this.planned;
     const canMeet = !NO_ROOM.includes(mishap) || /^(open|write|writeFile|sync|datasync|rename)$/.test(call);
     if (!canMeet || this.planned.callsLeft-- !== 0) return;
     this.met = `${mishap} in ${call}`;
+    if (second !== undefined) this.plan(second, 0);
     if (mishap !== POWER_CUT) throw systemError(mishap);
     this.isOff = true;
     this.lucky.cutOff();

@@ -1,4 +1,13 @@
 import type { EdgeCheck } from "../edge-check.ts";
+import { checkHeardChanges } from "./heard-changes.ts";
+import { checkRoughCopies } from "./rough-copies.ts";
+import { checkSilentTellers } from "./silent-tellers.ts";
+import { checkToldChanges } from "./told-changes.ts";
 
 /** The checks of near copies, and following changes. */
-export const NEAR_CHECKS: readonly EdgeCheck[] = [];
+export const NEAR_CHECKS: readonly EdgeCheck[] = [
+  checkHeardChanges,
+  checkRoughCopies,
+  checkSilentTellers,
+  checkToldChanges,
+];
