@@ -4,6 +4,7 @@
  */
 import { createHandover, type Handover } from "../../../src/membership/handover.ts";
 import { majorityOf } from "../../../src/membership/placement.ts";
+import type { Standing } from "../../../src/membership/roll-call.ts";
 import type { Pick } from "./drawn-messages.ts";
 
 const REPLICATION_MAX = 5;
@@ -75,10 +76,13 @@ export function checkHandover(pick: Pick): string | null {
   const isMember = members.includes(SELF);
 
   const absent = some(members, 2).filter((node) => node !== SELF);
-  const standings = new Map(
-    members.filter((node) => !absent.includes(node)).map((node) => [node, { incarnation: 1, missing: [] }]),
-  );
-  const away = isDone || isBestEffort || !isMember ? absent : [...absent, SELF];
+  const behind = some(members, 3).filter((node) => node !== SELF && !absent.includes(node));
+  const standings = new Map<string, Standing | null>(some(absent, 2).map((node) => [node, null]));
+  for (const node of members.filter((member) => !absent.includes(member))) {
+    standings.set(node, { incarnation: 1, missing: behind.includes(node) ? [SELF] : [] });
+  }
+  if (isMember && !isDone) behind.push(SELF);
+  const away = isBestEffort ? absent : [...absent, ...behind];
   const takersNeeded = members.findIndex((_, place) =>
     isEnoughWithout(members.length - place - 1, takers, members),
   );
