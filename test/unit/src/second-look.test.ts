@@ -23,7 +23,9 @@ test("a read that meets a deleted tag and looks again names the owners that kept
   await new Promise((resolve) => setImmediate(resolve));
   clock.advanceBy(50);
   expect(await reading).toMatchObject({ status: "unavailable", error: { answers: { answered: ["n1"] } } });
-  const blamed = cache.getAuditLog({ type: "cache.node.error" }).map(({ nodeId }) => nodeId);
+  const blamed = cache
+    .getAuditLog({ type: "cache.node.error" })
+    .map((event) => "nodeId" in event && event.nodeId);
   expect(new Set(blamed)).toEqual(new Set(["n2", "n3"]));
   await Promise.all([cache, ...others].map((each) => each.stop()));
 });
