@@ -1,132 +1,21 @@
-/** Every call is broken off at any of its steps. It ends on time, and its error and its events say truly how far it came. */
-import { isDeepStrictEqual } from "node:util";
-import {
-  type Cache,
-  IndeterminateError,
-  type KeyedOperations,
-  UnavailableError,
-} from "../../../../../src/index.ts";
+/** The machine of a call stands still, or its node is stopped. The error says truly what has happened. */
+import { IndeterminateError } from "../../../../../src/index.ts";
 import type { Pick } from "../../drawn-messages.ts";
-import { endOf, ERRANDS, must } from "../../errand.ts";
-import { LIFE_MS, QUIET } from "../settings.ts";
-import { inTimedCluster, oneOf, SAFE_POLICIES, type TimedCluster } from "../timed-cluster.ts";
-import { createLinks } from "../watched-links.ts";
-import { type Account, account, has, mustBe } from "./accounts.ts";
-import { type Call, callsOf } from "./call-effects.ts";
-import { DEAD_TAG, LIVE_TAG, plain } from "./key-states.ts";
+import { endOf, must } from "../../errand.ts";
+import { oneOf } from "../timed-cluster.ts";
+import { account, has, mustBe } from "./accounts.ts";
+import { failureOf, ONE_WAY_MS, type Trial, withTrials } from "./trials.ts";
 
-const ONE_WAY_MS = 2;
-const USUAL_MS = 40;
-const CALLS = 8;
-const STEPS_MAX = 14;
-
-interface Trial {
-  readonly cluster: TimedCluster;
-  readonly cache: Cache;
-  readonly part: KeyedOperations;
-  readonly key: string;
-  readonly what: string;
-  readonly deadlineMs: number;
-  readonly version: string | null;
-  readonly run: () => Promise<unknown>;
-  /** From then on, the network loses everything. */
-  readonly cutAfter: (durationMs: number) => void;
-}
+const PAUSES = 4;
+const STEPS_MAX = 12;
 
 /** Returns what is wrong, or null. */
 export function checkBrokenCalls(pick: Pick): Promise<string | null> {
-  const policy = oneOf(pick, [...SAFE_POLICIES, "paxos", "paxos"]);
-  const links = createLinks(ONE_WAY_MS);
-  const options = { policy, timing: { ...QUIET, deadlineMs: USUAL_MS }, connect: links.connect };
-  return inTimedCluster(pick, options, async (cluster) => {
-    const { caches, clock } = cluster;
-    function cutAfter(durationMs: number): void {
-      const atMs = clock.now().monoMs + durationMs;
-      links.delayOf = () => (clock.now().monoMs < atMs ? ONE_WAY_MS : Infinity);
-    }
-    for (let number = 0; number <= CALLS; number++) {
-      cutAfter(Infinity);
-      const [cache, key] = [oneOf(pick, caches), `key ${number}`];
-      const part = pick(4) === 0 ? cache.namespace(ERRANDS) : cache;
-      const tags = oneOf(pick, [[], [], [LIVE_TAG], [DEAD_TAG]]);
-      await part.set(key, 7, LIFE_MS, { tags });
-      if (pick(2) === 0) await part.touch(key, 2 * LIFE_MS);
-      const { version } = await part.read(key);
-      if (tags.includes(DEAD_TAG)) await cache.deleteTag(DEAD_TAG);
-      const call: Call = oneOf(pick, callsOf(policy))({ ...plain(7, LIFE_MS), tags }, pick);
-      const deadlineMs = oneOf(pick, [undefined, 1 + pick(2 * USUAL_MS)]);
-      const run = () =>
-        call.run({ part, key, version, options: deadlineMs === undefined ? undefined : { deadlineMs } });
-      const what = `${call.name} of a value with the tags [${tags.join()}]`;
-      const trial = {
-        cluster,
-        cache,
-        part,
-        key,
-        what,
-        deadlineMs: deadlineMs ?? USUAL_MS,
-        version,
-        run,
-        cutAfter,
-      };
-      const breakOff = number === CALLS ? stop : oneOf(pick, [cutOff, cutOff, cutOff, standStill]);
-      await breakOff(trial, ONE_WAY_MS * pick(1 + pick(tags.length > 0 ? STEPS_MAX : STEPS_MAX / 2)), pick);
-    }
+  const drawMoment = (): number => ONE_WAY_MS * pick(1 + pick(STEPS_MAX));
+  return withTrials(pick, async (draw) => {
+    for (let pauses = 0; pauses < PAUSES; pauses++) await standStill(await draw()(), drawMoment(), pick);
+    await stop(await draw()(), drawMoment());
   });
-}
-
-/** What `lookup` returns, other calls throw. */
-const failureOf = ({ value, error }: { value?: unknown; error: unknown }): unknown =>
-  has(value, { status: "unavailable" }) ? (value as { error: unknown }).error : error;
-
-const isUnanswered = (error: unknown): error is UnavailableError | IndeterminateError =>
-  error instanceof UnavailableError || error instanceof IndeterminateError;
-
-async function cutOff(trial: Trial, afterMs: number): Promise<void> {
-  const {
-    cluster: { clock },
-    cache,
-    deadlineMs,
-  } = trial;
-  const what = `${trial.what} lost the network after ${afterMs} ms, and`;
-  const startMs = clock.now().monoMs;
-  trial.cutAfter(afterMs);
-  const end = await account(cache, what, trial.run);
-  const [error, tookMs] = [failureOf(end), clock.now().monoMs - startMs];
-  mustBe(
-    isUnanswered(error) ? tookMs === deadlineMs : tookMs <= deadlineMs,
-    `${what} took`,
-    tookMs,
-    deadlineMs,
-  );
-  if (isUnanswered(error) && deadlineMs > afterMs + 2 * ONE_WAY_MS) requireBlame(trial, what, error, end);
-}
-
-/** The error and the audit log name the nodes that kept silent. The error also tells what the node itself has said. */
-function requireBlame(
-  { cluster, cache, key, version }: Trial,
-  what: string,
-  error: UnavailableError,
-  { events }: Account,
-): void {
-  const silent = cluster.caches.map(({ self }) => self).filter((node) => node !== cache.self);
-  const { answers } = error;
-  const told = answers && { ...answers, silent: answers.silent.toSorted() };
-  const expected = { needed: 2, answered: [cache.self], silent };
-  mustBe(has(told, expected), `${what} its error said`, error, expected);
-  const type = error instanceof IndeterminateError ? "cache.replication.failure" : "cache.node.error";
-  const blamed = events.flatMap((event) => (event.type === type ? [event.nodeId] : []));
-  mustBe(
-    isDeepStrictEqual([...new Set(blamed)].toSorted(), silent),
-    `${what} told of`,
-    events,
-    `${type} of ${silent.join()}`,
-  );
-  if (!error.message.includes(key)) return;
-  const said = answers?.replicas.find(({ node }) => node === cache.self)?.said;
-  // A call that changes nothing may have had the value stored again.
-  const right = error instanceof IndeterminateError || said === "stored" ? "stored" : { version };
-  mustBe(isDeepStrictEqual(said, right), `${what} its error had the node itself say`, said, right);
 }
 
 /** The machines lose some time, which need not be whole milliseconds. What is left of the deadline is no wrong argument. */

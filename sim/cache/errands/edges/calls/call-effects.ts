@@ -1,45 +1,10 @@
 /** Every call on one key, and what the docs say that it does in each state of the key. */
-import type { Entry, EntryChange, KeyedOperations, OperationOptions } from "../../../../../src/index.ts";
-import type { Pick } from "../../drawn-messages.ts";
 import { oneOf } from "../timed-cluster.ts";
-import { DEAD_TAG, freshOf, type Held, LIVE_TAG, plain } from "./key-states.ts";
+import { type Call, DEFAULT_TTL_MS, type DrawCall, drawTtl, entryOf, PRESENT } from "./drawn-calls.ts";
+import { DEAD_TAG, freshOf, LIVE_TAG, plain } from "./key-states.ts";
+import { UPDATES } from "./update-effects.ts";
 
-export const DEFAULT_TTL_MS = 777;
-/** Stands for the version of the value that is there after the call. */
-export const PRESENT = "the present version";
 const OTHER_VERSION = "1.nobody@1";
-const THROWN = new RangeError("the program does not like the value");
-
-export interface Target {
-  readonly part: KeyedOperations;
-  readonly key: string;
-  readonly options: OperationOptions | undefined;
-  /** Of the value that reads find, or null. */
-  readonly version: string | null;
-}
-
-export interface Call {
-  readonly name: string;
-  /** As the types of its events name it. */
-  readonly kind: "get" | "set" | "delete" | "touch" | "compare_and_set" | "update";
-  readonly run: (target: Target) => Promise<unknown>;
-  readonly result: unknown;
-  /** What the key holds afterwards, if the call changes it. */
-  readonly next?: Held | null | undefined;
-  /** What the events of its start and of its end say. */
-  readonly starts?: object;
-  readonly ends?: object;
-}
-
-type DrawCall = (held: Held | null, pick: Pick) => Call;
-
-const drawTtl = (pick: Pick): number | undefined => oneOf(pick, [undefined, undefined, 200, 400, Infinity]);
-
-function entryOf(held: Held | null): Entry | undefined {
-  const fresh = freshOf(held);
-  if (fresh === null) return undefined;
-  return { value: fresh.value, version: PRESENT, remainingMs: fresh.leftMs - fresh.staleMs };
-}
 
 const read: DrawCall = (held, pick) => {
   const entry = entryOf(held);
@@ -109,91 +74,10 @@ const compareAndSet: DrawCall = (held, pick) => {
   };
 };
 
-/** An update keeps the tags of the value that it finds, and without a time of its own also its times. */
-function updated(fresh: Held | null, value: unknown, ttlMs: number | undefined): Held | null {
-  if (value === undefined) return null;
-  if (fresh !== null && ttlMs === undefined) return { ...fresh, value };
-  return { ...plain(value, ttlMs ?? DEFAULT_TTL_MS), tags: fresh?.tags ?? [] };
-}
-
-function asUpdate(name: string, run: Call["run"], result: unknown, next?: Held | null): Call {
-  return { name, kind: "update", run, result, next, ends: { isChanged: next !== undefined } };
-}
-
-const update: DrawCall = (held, pick) => {
-  const [fresh, ttlMs] = [freshOf(held), drawTtl(pick)];
-  const change = oneOf<(value: unknown) => unknown>(pick, [
-    (old) => old,
-    (old) => [String(old)],
-    () => undefined,
-    () => null,
-  ]);
-  const value = change(fresh?.value);
-  const next = value === fresh?.value && ttlMs === undefined ? undefined : updated(fresh, value, ttlMs);
-  const run: Call["run"] = ({ part, key, options }) => part.update(key, change, ttlMs, options);
-  return asUpdate(`update to ${JSON.stringify(value)} for ${ttlMs} ms`, run, value, next);
-};
-
-const updateEntry: DrawCall = (held, pick) => {
-  const [fresh, entry, ttlMs] = [freshOf(held), entryOf(held), drawTtl(pick)];
-  const next = oneOf(pick, [
-    undefined,
-    ...[8, null, fresh?.value, undefined].map((value) => ({ value, ttlMs })),
-  ]);
-  const run: Call["run"] = ({ part, key, options, version }) =>
-    part.updateEntry(
-      key,
-      (seen) => ({ next, result: seen?.version === version ? { ...seen, version: PRESENT } : seen }),
-      options,
-    );
-  return asUpdate(
-    `updateEntry to ${JSON.stringify(next)}`,
-    run,
-    entry,
-    next && updated(fresh, next.value, ttlMs),
-  );
-};
-
-const increment: DrawCall = (held, pick) => {
-  const [fresh, ttlMs, by] = [freshOf(held), drawTtl(pick), oneOf(pick, [undefined, -7, 0.5])];
-  const name = `increment by ${by} for ${ttlMs} ms`;
-  const run: Call["run"] = ({ part, key, options }) => part.increment(key, by, ttlMs, options);
-  if (fresh?.value === null) return asUpdate(name, run, { code: "invalid-value" });
-  const sum = Number(fresh?.value ?? 0) + (by ?? 1);
-  return asUpdate(name, run, sum, updated(fresh, sum, ttlMs));
-};
-
-const failingUpdate: DrawCall = (_held, pick) => {
-  const [change, result] = oneOf<readonly [() => unknown, unknown]>(pick, [
-    [
-      () => {
-        throw THROWN;
-      },
-      THROWN,
-    ],
-    [() => ({ next: { value: 8, ttlMs: oneOf(pick, [0, -1, Number.NaN]) } }), { code: "invalid-ttl" }],
-    [() => ({ next: { value: Number.NaN } }), { code: "invalid-value" }],
-    [() => Promise.resolve({ next: { value: 8 } }), { code: "invalid-value" }],
-  ]);
-  const run: Call["run"] = ({ part, key, options }) =>
-    part.updateEntry(key, change as () => EntryChange<void>, options);
-  return asUpdate("updateEntry with a wrong function", run, result);
-};
-
 /** The calls that the policy supports. */
 export function callsOf(policy: string): readonly DrawCall[] {
   const usual = [read, read, read, set, remove, touch];
   if (policy === "async-primary") return [...usual, compareAndSet, compareAndSet];
   if (policy !== "paxos") return usual;
-  return [
-    ...usual,
-    compareAndSet,
-    compareAndSet,
-    update,
-    update,
-    updateEntry,
-    updateEntry,
-    increment,
-    failingUpdate,
-  ];
+  return [...usual, compareAndSet, compareAndSet, ...UPDATES];
 }

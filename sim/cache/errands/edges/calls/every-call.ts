@@ -1,12 +1,13 @@
 /** Every call meets every state of a key. Its result, its events, its counts and what it leaves are as the docs say. */
 import { isDeepStrictEqual } from "node:util";
-import { type Cache, edgeOf, type Namespace } from "../../../../../src/index.ts";
+import { type Cache, edgeOf, type Hit, type Namespace } from "../../../../../src/index.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { ERRANDS } from "../../errand.ts";
 import { keysOf, QUIET } from "../settings.ts";
 import { inTimedCluster, oneOf, POLICIES, type TimedCluster } from "../timed-cluster.ts";
 import { account, has, mustBe } from "./accounts.ts";
-import { type Call, callsOf, DEFAULT_TTL_MS, PRESENT } from "./call-effects.ts";
+import { callsOf } from "./call-effects.ts";
+import { type Call, DEFAULT_TTL_MS, PRESENT } from "./drawn-calls.ts";
 import { AGE_MS, DEAD_TAG, freshOf, type Held, heldBy, prepare, STATES } from "./key-states.ts";
 
 interface Meeting {
@@ -79,6 +80,11 @@ async function meet(
   const starts = { type: `cache.${call.kind}.started`, ...call.starts };
   const ends = { type: `cache.${call.kind}.completed`, ...call.ends };
   mustBe(has(start, starts) && has(named(end), ends), `${what} told of`, [start, end], [starts, ends]);
+
+  if (has(value, { status: "hit" })) {
+    const { source } = value as Hit<unknown>;
+    mustBe(has(end, { source }), `${what} told of`, end, { source });
+  }
 
   if (part === cache) return;
   const grown = (["hits", "misses", "writes", "getErrors", "writeErrors"] as const).filter(

@@ -1,8 +1,12 @@
 import type { EdgeCheck } from "../edge-check.ts";
+import { checkAskedMembers } from "./asked-members.ts";
 import { checkBatches, checkChangingSilence } from "./batches.ts";
 import { checkBrokenCalls } from "./broken-calls.ts";
+import { checkCallArguments } from "./call-arguments.ts";
 import { checkCallsAlone, checkCallsTogether } from "./every-call.ts";
 import { checkJitter, checkPeeks, checkTurnsOfOthers } from "./lone-calls.ts";
+import { checkLostNetworks } from "./lost-networks.ts";
+import { checkNodePromises } from "./node-promises.ts";
 import { checkProgramQuestions } from "./program-questions.ts";
 import { checkRetryPhases } from "./retry-phases.ts";
 import { checkThrownPolicies } from "./thrown-policies.ts";
@@ -11,6 +15,7 @@ import { checkThrownPolicies } from "./thrown-policies.ts";
 export const CALL_CHECKS: readonly EdgeCheck[] = [
   checkCallsAlone,
   checkCallsTogether,
+  checkLostNetworks,
   checkBrokenCalls,
   checkThrownPolicies,
   checkBatches,
@@ -20,4 +25,7 @@ export const CALL_CHECKS: readonly EdgeCheck[] = [
   checkJitter,
   checkPeeks,
   checkTurnsOfOthers,
+  checkCallArguments,
+  checkNodePromises,
+  checkAskedMembers,
 ];

@@ -11,10 +11,13 @@ import { AGE_MS, DEAD_TAG, freshOf, prepare, STATES } from "./key-states.ts";
 const ALONE = { policy: "paxos", nodes: ["a"], timing: QUIET };
 const TTL_MS = 10_000;
 const TURN_MS = 3;
+const AT_ONCE_MAX = 300;
 
-type Write = (part: KeyedOperations, key: string, ttlMs: number | undefined) => Promise<unknown>;
+type Use = (part: KeyedOperations, key: string, ttlMs: number | undefined) => Promise<unknown>;
 
-const WRITES: Readonly<Record<string, Write>> = {
+const read: Use = (part, key) => part.get(key);
+
+const WRITES: Readonly<Record<string, Use>> = {
   set: (part, key, ttlMs) => part.set(key, 1, ttlMs),
   "set with a tag": (part, key, ttlMs) => part.set(key, 1, ttlMs, { tags: ["tag"] }),
   setMany: (part, key, ttlMs) => part.setMany([[key, 1]], ttlMs),
@@ -41,6 +44,9 @@ export function checkJitter(pick: Pick): Promise<string | null> {
         areRight && new Set(timesMs).size > 1,
         `${name} for ${fullMs} ms left values with ${timesMs.join(", ")} ms`,
       );
+      await write(cache, `${name} for good`, Infinity);
+      const endlessMs = await cache.remainingMs(`${name} for good`);
+      must(endlessMs === Infinity, `${name} without an end left a value with ${endlessMs} ms`);
       await write(cache, name, ttlMs);
       await cache.touch(name, 3 * TTL_MS);
       const touchedMs = await cache.remainingMs(name);
@@ -91,6 +97,13 @@ export function checkTurnsOfOthers(pick: Pick): Promise<string | null> {
     giveWay: () => clock.sleep(ms(TURN_MS)),
   });
   return inTimedCluster(pick, { ...ALONE, clockOf }, async ({ caches: [cache], clock }) => {
+    for (const [name, call] of Object.entries({ ...WRITES, get: read })) {
+      const startMs = clock.now().monoMs;
+      for (let calls = 0; clock.now().monoMs === startMs; calls++) {
+        must(calls < AT_ONCE_MAX, `${calls} calls of ${name} let nobody else have a turn`);
+        await call(cache, name, TTL_MS);
+      }
+    }
     for (let round = 0; round < 20; round++) {
       const ttlMs = 1 + pick(TURN_MS + 1);
       const endMs = clock.now().monoMs + ttlMs;
