@@ -25,8 +25,14 @@ const WAYS_OF: Readonly<Record<string, typeof WAYS>> = {
 };
 
 /** Returns what is wrong, or null. */
-export function checkDriftingEnds(pick: Pick): Promise<string | null> {
-  const [policy, clockDriftPpm] = [oneOf(pick, POLICIES), oneOf(pick, [1000, 20_000])];
+export async function checkDriftingEnds(pick: Pick): Promise<string | null> {
+  let problem: string | null = null;
+  for (const policy of POLICIES) problem ??= await tryPolicy(pick, policy);
+  return problem;
+}
+
+function tryPolicy(pick: Pick, policy: string): Promise<string | null> {
+  const clockDriftPpm = oneOf(pick, [1000, 20_000]);
   const drift = clockDriftPpm / 1_000_000;
   const options = { policy, ttlMode: "relative", clockDriftPpm, replication: oneOf(pick, [1, 3]) } as const;
   return inTimedCluster(pick, options, async ({ caches, pass }) => {

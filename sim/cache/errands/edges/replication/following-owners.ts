@@ -3,55 +3,24 @@
  * A primary that hears of a successor stops sending, and counts exactly the writes that the successor has not found.
  */
 import type { Cache, CacheRecord } from "../../../../../src/index.ts";
-import type { WriteEnd } from "../../../../../src/durable/record-log.ts";
 import type { Version } from "../../../../../src/local/version.ts";
 import type { CacheEvent } from "../../../../../src/observe/events.ts";
 import { asyncPrimary } from "../../../../../src/policies/async-primary.ts";
-import type { Policy, PolicyKit, PolicyNode } from "../../../../../src/policies/policy.ts";
+import type { Policy } from "../../../../../src/policies/policy.ts";
 import { counterAt } from "../../../../../src/primary/epochs.ts";
-import type { Json, PolicyRequest, ReplyMessage } from "../../../../../src/wire/messages.ts";
+import type { Json } from "../../../../../src/wire/messages.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { must } from "../../errand.ts";
 import { named } from "../node-states.ts";
 import { type OwnTime, START_MS } from "../own-time.ts";
 import { KEY, LIFE_MS, QUIET } from "../settings.ts";
 import { inTimedCluster, oneOf } from "../timed-cluster.ts";
-import { createLinks, type Links, ownersAmong } from "../watched-links.ts";
+import { createLinks, type Links } from "../watched-links.ts";
 import { mustMatch } from "./expected.ts";
+import { ASKED, FOLLOWER, Owner, PRIMARY, SUCCESSOR } from "./played-owner.ts";
 
-const [PRIMARY, SUCCESSOR, FOLLOWER] = ownersAmong(["a", "b", "c"]) as [string, string, string];
 const STEPS = 40;
 const RETRY_MS = 10;
-/** The number of each request, and the life of its sender. */
-const ASKED = { request: 1000, incarnation: 1 };
-
-/** An owner whose disk a check controls. */
-class Owner {
-  kit!: PolicyKit;
-  node!: PolicyNode;
-  end: WriteEnd = "kept";
-  /** Null if the disk answers at once. */
-  writes: (() => void)[] | null = null;
-  readonly replies: ReplyMessage[] = [];
-
-  create(kit: PolicyKit): PolicyNode {
-    const keep: PolicyKit["keep"] = (record, done) => {
-      const write = (): void => (this.end === "kept" ? kit.keep(record, done) : done(this.end));
-      if (this.writes === null) write();
-      else this.writes.push(write);
-    };
-    const reply: PolicyKit["reply"] = (to, message) => void (to === SUCCESSOR && this.replies.push(message));
-    this.kit = kit;
-    return (this.node = asyncPrimary.create({ ...kit, keep, reply }));
-  }
-
-  /** Hands it a request of the successor. */
-  ask(kind: string, record: CacheRecord | null, body: Json): void {
-    const request: PolicyRequest = { type: "policy", ...ASKED, kind, key: KEY, record, body };
-    const reply = this.node.answer(SUCCESSOR, request);
-    if (reply !== null) this.replies.push(reply);
-  }
-}
 
 function recordAt(counter: number): CacheRecord {
   const version = { counter, node: SUCCESSOR, incarnation: 1 };
@@ -66,7 +35,8 @@ function tryFollower(pick: Pick, owner: Owner): void {
     const record = pick(3) === 0 ? null : recordAt(counterAt(epoch) + 1 + pick(4));
     const isNew = epoch >= heard && (record?.version.counter ?? 0) > (held?.version.counter ?? 0);
     owner.end = oneOf(pick, ["kept", "kept", "full", "failed"] as const);
-    owner.writes = pick(2) === 0 ? [] : null;
+    owner.hasRoom = !isNew || owner.end !== "full" || pick(2) === 0;
+    owner.writes = owner.hasRoom && pick(2) === 0 ? [] : null;
     const done = `an owner in epoch ${heard} got ${JSON.stringify({ epoch, record })}, and its disk said "${owner.end}"`;
     owner.ask(record === null ? "lead" : "append", record, record === null ? { epoch } : { base: null });
     must(!isNew || owner.writes === null || owner.replies.length === 0, `${done}: it answered before that`);
@@ -89,13 +59,25 @@ function tryFollower(pick: Pick, owner: Owner): void {
   }
 }
 
-async function tryPrimary(
-  pick: Pick,
-  owner: Owner,
-  cache: Cache,
-  links: Links,
-  time: OwnTime,
-): Promise<void> {
+interface Scene extends OwnTime {
+  readonly primary: Owner;
+  readonly follower: Owner;
+  readonly links: Links;
+}
+
+/** The primary sends its last write again, and the follower refuses that. */
+async function hearRefusal({ primary, links, pass }: Scene, epoch: number): Promise<void> {
+  links.delayOf = (...ends) => (ends.includes(SUCCESSOR) ? Infinity : 1);
+  await pass(8 * RETRY_MS);
+  links.delayOf = () => Infinity;
+  primary.ask("lead", null, { epoch: epoch - 1 });
+  mustMatch("a follower has refused a primary", primary.replies.at(-1) ?? {}, {
+    body: { outcome: "refuses", epoch },
+  });
+}
+
+async function tryPrimary(pick: Pick, scene: Scene, cache: Cache): Promise<void> {
+  const { primary: owner, follower, links } = scene;
   const written: (Version | null)[] = [null];
   const events: CacheEvent[] = [];
   cache.subscribe((event) => void (event.type === "cache.failover.deposed" && events.push(event)));
@@ -107,10 +89,12 @@ async function tryPrimary(
   const base = written.at(-1 - writesLost) as Json;
   const write = (): void => owner.ask("append", recordAt(counterAt(epoch) + 1), { base });
   // It may have missed the request to follow.
-  if (pick(2) === 0) owner.ask("lead", null, { epoch });
-  else write();
+  const news = oneOf(pick, ["asked", "refused", "written"]);
+  if (news === "written") write();
+  else (news === "asked" ? owner : follower).ask("lead", null, { epoch });
+  if (news === "refused") await hearRefusal(scene, epoch);
   const before = links.sent.length;
-  await time.pass(4 * RETRY_MS);
+  await scene.pass(4 * RETRY_MS);
   must(links.sent.length === before, "a primary has heard of its successor, and goes on sending its writes");
   write();
   write();
@@ -120,15 +104,15 @@ async function tryPrimary(
 }
 
 export function checkFollowingOwners(pick: Pick): Promise<string | null> {
-  const [primary, follower, links] = [new Owner(), new Owner(), createLinks(1)];
+  const [primary, follower, bystander, links] = [new Owner(), new Owner(), new Owner(), createLinks(1)];
   const create: Policy["create"] = (kit) =>
-    ({ [PRIMARY]: primary, [FOLLOWER]: follower })[kit.self]?.create(kit) ?? asyncPrimary.create(kit);
+    (kit.self === PRIMARY ? primary : kit.self === FOLLOWER ? follower : bystander).create(kit);
   const policy = { ...asyncPrimary, create, toJSON: () => asyncPrimary.name };
   const options = { policy, timing: { ...QUIET, retryMs: RETRY_MS }, connect: links.connect };
   return inTimedCluster(pick, options, async (cluster) => {
     await cluster.pass(RETRY_MS);
     links.delayOf = () => Infinity;
-    await tryPrimary(pick, primary, named(cluster.caches, PRIMARY), links, cluster);
-    tryFollower(pick, follower);
+    await tryPrimary(pick, { ...cluster, primary, follower, links }, named(cluster.caches, PRIMARY));
+    tryFollower(pick, bystander);
   });
 }

@@ -1,6 +1,8 @@
 import type { EdgeCheck } from "../edge-check.ts";
 import { checkFollowingOwners } from "./following-owners.ts";
+import { checkLastMoments } from "./last-moments.ts";
 import { checkLoadsInPlace } from "./loads-in-place.ts";
+import { checkRenewedValues } from "./renewed-values.ts";
 import { checkQuorumParts, checkRepairParts } from "./replica-parts.ts";
 import { checkAbdReads, checkAbdWrites, checkQuorumReads, checkQuorumWrites } from "./staged-policies.ts";
 
@@ -14,4 +16,6 @@ export const REPLICATION_CHECKS: readonly EdgeCheck[] = [
   checkQuorumWrites,
   checkFollowingOwners,
   checkLoadsInPlace,
+  checkRenewedValues,
+  checkLastMoments,
 ];

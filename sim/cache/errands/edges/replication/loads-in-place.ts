@@ -16,6 +16,7 @@ const SETTLED_MS = 3 * SOON_MS;
 
 interface Scene extends OwnTime {
   readonly key: string;
+  readonly policy: string;
   readonly cache: Cache;
   /** In their order. */
   readonly owners: readonly PolicyKit[];
@@ -50,7 +51,7 @@ const CALLS = {
 };
 
 async function tryLoad(pick: Pick, scene: Scene, caches: readonly Cache[], links: Links): Promise<void> {
-  const { key, cache, owners, pass } = scene;
+  const { key, policy, cache, owners, pass } = scene;
   const [met, makePast] = oneOf(pick, PASTS);
   const calls = [0, 1]
     .slice(pick(3))
@@ -61,26 +62,35 @@ async function tryLoad(pick: Pick, scene: Scene, caches: readonly Cache[], links
   await pass(SETTLED_MS);
   // The load reads from other owners than those that confirm its value.
   slowDown(owners[2]);
+  let isStored: boolean | undefined;
+  const unsubscribe = cache.subscribe(
+    (event) => void (event.type === "cache.load.completed" && ({ isStored } = event)),
+  );
   await cache.getOrLoad(key, async () => {
     slowDown(owners[1]);
     for (const call of calls) await CALLS[call](oneOf(pick, caches), key);
     return "loaded";
   });
   await pass(3 * SETTLED_MS);
+  unsubscribe();
   const last = calls.findLast((call) => call === "set" || call === "delete");
   const expected = { value: last === undefined ? "loaded" : last === "set" ? "written" : undefined };
   const value = await oneOf(pick, caches).get(key);
-  mustMatch(`a load met ${met}, and these calls came meanwhile: [${calls.join()}]`, { value }, expected);
+  const done = `a load met ${met}, and these calls came meanwhile: [${calls.join()}]`;
+  mustMatch(done, { value }, expected);
+  // `abd` does not learn whether an owner holds something newer.
+  if (last === undefined || policy !== "abd") mustMatch(done, { isStored }, { isStored: last === undefined });
 }
 
 export function checkLoadsInPlace(pick: Pick): Promise<string | null> {
   const [[policy, kits], links] = [withKits(oneOf(pick, [...POLICIES, "paxos", "paxos"])), createLinks(1)];
-  return inTimedCluster(pick, { policy, timing: QUIET, connect: links.connect }, async (cluster) => {
+  const nodes = pick(4) === 0 ? ["a"] : ["a", "b", "c"];
+  return inTimedCluster(pick, { policy, nodes, timing: QUIET, connect: links.connect }, async (cluster) => {
     for (const key of keysOf(STORIES)) {
       const names = kits[0]?.placement.ownersOf(key) ?? [];
       const owners = names.flatMap((name) => kits.filter(({ self }) => self === name));
-      const cache = named(cluster.caches, names[pick(2)]);
-      await tryLoad(pick, { ...cluster, key, cache, owners }, cluster.caches, links);
+      const cache = named(cluster.caches, oneOf(pick, names.slice(0, 2)));
+      await tryLoad(pick, { ...cluster, key, policy: policy.name, cache, owners }, cluster.caches, links);
     }
   });
 }

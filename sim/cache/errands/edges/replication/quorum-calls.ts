@@ -83,7 +83,14 @@ function compare(
   const isHeard = sent.every(({ request }) => node.listeners.get(request) === call);
   must(isHeard, `${done}: the call does not listen for the answers that it has asked for`);
   model.compare(pick, done, call);
-  if (model.asked.size === 0) return;
+  if (model.asked.size === 0) return compareUnasked(done, model, call);
   const awaited = model.silent().filter((peer) => model.asked.has(peer));
   mustMatch(done, { awaited: call.unanswered() }, { awaited });
+}
+
+/** The node's own answer was enough. Then a read awaits nobody, and all others lack what a store has kept. */
+function compareUnasked(done: string, model: QuorumModel, call: QuorumCall): void {
+  const { type } = call.request;
+  if (type !== "read" && type !== "store") return;
+  mustMatch(done, { awaited: call.unanswered() }, { awaited: type === "read" ? [] : model.silent() });
 }

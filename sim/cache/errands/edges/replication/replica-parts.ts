@@ -7,9 +7,9 @@ import { tryLateReplies } from "./late-replies.ts";
 import { tryNewestAnswer } from "./newest-answers.ts";
 import { tryPolicyNumbers } from "./policy-numbers.ts";
 import { tryQuorumCall } from "./quorum-calls.ts";
-import { tryDigests, trySharedKeys } from "./shared-keys.ts";
+import { tryDigests, tryKnownDigest, trySharedKeys, tryShrinkingTree } from "./shared-keys.ts";
 import { tryRevisions, tryStamps } from "./version-order.ts";
-import { tryVotingAgain } from "./voting-again.ts";
+import { tryOnlyOwner, tryVotingAgain } from "./voting-again.ts";
 
 type Trial = (pick: Pick, clock: Clock) => void | Promise<void>;
 
@@ -43,6 +43,9 @@ export function checkRepairParts(pick: Pick, clock: Clock): Promise<string | nul
   return tryAll(pick, clock, [
     [tryVotingAgain, 8],
     [trySharedKeys, 1],
-    [tryDigests, 1],
+    [tryOnlyOwner, 1],
+    [tryShrinkingTree, 1],
+    [tryDigests, 2],
+    [tryKnownDigest, 1],
   ]);
 }

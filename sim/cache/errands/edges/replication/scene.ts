@@ -41,10 +41,11 @@ function drawScene(stage: Stage, key: string): Scene {
     else if (owner === asker || pick(2) === 0) owner.votes = "not";
     else owner.distanceMs = Infinity;
   }
+  links.sent.length = 0;
   links.delayOf = (...ends) =>
     nodes.reduce((sum, node) => (ends.includes(node.name) ? sum + node.distanceMs : sum), 0);
   const voters = owners.filter((owner) => !silent.has(owner));
-  const counter = (Math.floor(clock.now().wallMs) + oneOf(pick, [-20, 20])) * STAMPS_PER_MS;
+  const counter = (Math.floor(clock.now().wallMs) + oneOf(pick, [-20, 0, 20, 20])) * STAMPS_PER_MS;
   const notes = [`${asker.name} asks ${namesOf(owners).join()}, of which ${namesOf(voters).join()} answer`];
   return { ...stage, key, asker, owners, voters, counter, notes };
 }

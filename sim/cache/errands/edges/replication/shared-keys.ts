@@ -12,7 +12,7 @@ import { createInitialState } from "../../../../../src/state.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { must } from "../../errand.ts";
 import { keysOf } from "../settings.ts";
-import { oneOf } from "../timed-cluster.ts";
+import { oneOf, shuffled } from "../timed-cluster.ts";
 import { mustMatch } from "./expected.ts";
 
 const NODES = ["a", "b", "c", "d"];
@@ -21,6 +21,8 @@ const [SELF, ...PEERS] = NODES as [string, ...string[]];
 const KEYS = [...keysOf(30), "Key", "ä", "z", "\uffff", "😀"];
 const STEPS = 50;
 const HASH_BITS = 32;
+const COUNTER_BITS = 51;
+const KNOWN_DIGEST = 1_800_583_820_081_482;
 const FIRST = { incarnation: 1, mustCatchUp: false, replication: 3, configuration: firstConfiguration([]) };
 
 function recordOf(key: string, version: Version): CacheRecord {
@@ -61,6 +63,35 @@ export function trySharedKeys(pick: Pick, clock: Clock): void {
   }
 }
 
+/** A tree is cut while it grows, and grows together while it shrinks. */
+export function tryShrinkingTree(pick: Pick): void {
+  const tree = merkle.createMerkleTree(2 + pick(10));
+  const records = shuffled(pick, KEYS).map((key) =>
+    recordOf(key, { counter: 1, node: SELF, incarnation: 1 }),
+  );
+  for (const record of records) tree.put(record);
+  for (const [place, { key }] of records.entries()) {
+    tree.remove(key);
+    tryRange(
+      pick,
+      tree,
+      records.slice(place + 1).toSorted((a, b) => (a.key < b.key ? -1 : 1)),
+    );
+  }
+}
+
+/** Nodes of different releases compare their trees, so a digest never changes. */
+export function tryKnownDigest(): void {
+  const maker = { node: "node", incarnation: 3 };
+  const write = { counter: 2 ** 50 + 7, ...maker };
+  const load = { number: 2 ** HASH_BITS + 5, ...maker };
+  const tree = merkle.createMerkleTree();
+  tree.put(recordOf("written", write));
+  tree.put(recordOf("loaded", { ...write, revision: load }));
+  tree.put(recordOf("touched", { ...write, revision: { ...load, touch: { number: 9, ...maker } } }));
+  mustMatch("a tree of known records", { digest: tree.digestAt(merkle.ROOT) }, { digest: KNOWN_DIGEST });
+}
+
 /** The peer may have cut its tree in another way. */
 function tryRange(pick: Pick, tree: merkle.MerkleTree, records: readonly CacheRecord[]): void {
   const depth = oneOf(pick, [0, 1, 1, 2, 3, merkle.DEPTH_MAX]);
@@ -91,7 +122,7 @@ export function tryDigests(pick: Pick): void {
   const maker = { node: oneOf(pick, NODES), incarnation: 1 + pick(3) };
   const makers = [maker, { ...maker, node: "other" }, { ...maker, incarnation: maker.incarnation + 1 }];
   const number = 1 + pick(1000);
-  const numbers = [number, number + 1, number + 2 ** HASH_BITS];
+  const numbers = [number, number + 1, number + 2 ** (1 + pick(COUNTER_BITS))];
   const writes = makers.flatMap((each) => numbers.map((counter) => ({ counter, ...each })));
   const revisions = makers.flatMap((each) => numbers.slice(0, 2).map((own) => ({ number: own, ...each })));
   const write = oneOf(pick, writes);

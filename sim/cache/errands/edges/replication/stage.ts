@@ -11,9 +11,16 @@ import { inTimedCluster, oneOf } from "../timed-cluster.ts";
 import { createLinks, type Links } from "../watched-links.ts";
 
 export const DEADLINE_MS = 200;
+/** A node ignores answers that come more than this after the end of their call: an eighth of the grace. */
+export const LATE_MS = 150;
 export const LIMITS = { recordsMax: 4, bytesMax: 4000 };
 /** No call asks twice before its deadline. */
-const TIMING = { deadlineMs: DEADLINE_MS, retryMs: 4 * DEADLINE_MS, retryMsMax: 4 * DEADLINE_MS };
+const TIMING = {
+  graceMs: 8 * LATE_MS,
+  deadlineMs: DEADLINE_MS,
+  retryMs: 4 * DEADLINE_MS,
+  retryMsMax: 4 * DEADLINE_MS,
+};
 
 export class StagedNode {
   kit!: PolicyKit;
@@ -24,6 +31,8 @@ export class StagedNode {
   votes: "on all keys" | "on this key" | "not" = "on all keys";
   /** The highest counter in the journal of its last life. */
   recoveredUpTo = 0;
+  /** This node has heard that the other one owns no key any more. */
+  formerOwner: string | undefined;
   readonly events: CacheEvent[] = [];
   readonly shift: Shift = { wallMs: 0, monoMs: 0 };
   readonly name: string;
@@ -42,7 +51,10 @@ export class StagedNode {
     const isDone = (): boolean => this.votes === "on all keys";
     const forgottenEver = (): number => Math.max(kit.store.forgottenEver(), this.recoveredUpTo);
     const catchUp = { ...kit.catchUp, isDone, mayVote: () => this.votes !== "not" };
-    return { ...kit, catchUp, store: { ...kit.store, forgottenEver } };
+    const ownersOf = (key: string): string[] =>
+      kit.placement.ownersOf(key).filter((name) => name !== this.formerOwner);
+    const placement = { ...kit.placement, replication: kit.placement.replication, ownersOf };
+    return { ...kit, catchUp, placement, store: { ...kit.store, forgottenEver } };
   }
 
   /** Forgets the last story. */
@@ -53,6 +65,7 @@ export class StagedNode {
     this.events.length = 0;
     this.votes = "on all keys";
     this.recoveredUpTo = 0;
+    this.formerOwner = undefined;
   }
 }
 
@@ -78,14 +91,15 @@ function staged(name: string, nodeOf: (name: string) => StagedNode): Policy {
 /** Returns what is wrong, or null. */
 export function onStage(
   pick: Pick,
-  policy: "abd" | "quorum",
+  { policy, eviction }: { readonly policy: "abd" | "quorum"; readonly eviction?: "lru" },
   play: (stage: Stage) => Promise<void>,
 ): Promise<string | null> {
-  const replication = oneOf(pick, [3, 3, 3, 4, 5]);
+  const replication = oneOf(pick, [3, 3, 4, 5]);
   const nodes = FIVE.slice(0, replication + 1).map((name) => new StagedNode(name));
   const nodeOf = (name: string): StagedNode => nodes[FIVE.indexOf(name)] as StagedNode;
   const [isAbd, majority] = [policy === "abd", Math.floor(replication / 2) + 1];
-  const drawSize = (): number => (isAbd || pick(2) === 0 ? majority : 1 + pick(replication));
+  const drawSize = (): number =>
+    isAbd || pick(2) === 0 ? majority : oneOf(pick, [1, 1 + pick(replication)]);
   const [read, write, clockSkewMs] = [drawSize(), drawSize(), oneOf(pick, [0, 20])];
   const links = createLinks(0);
   const options = {
@@ -95,6 +109,7 @@ export function onStage(
     nodes: nodes.map(({ name }) => name),
     syncMs: oneOf(pick, [undefined, undefined, 0]),
     clockSkewMs,
+    eviction,
     limits: LIMITS,
     timing: TIMING,
     connect: links.connect,

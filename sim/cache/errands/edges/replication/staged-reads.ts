@@ -3,85 +3,20 @@
  * value ends meanwhile, the call does not miss one that has replaced it in time.
  */
 import type { CacheRecord } from "../../../../../src/index.ts";
-import { isValue } from "../../../../../src/local/stored-value.ts";
 import { formatVersion } from "../../../../../src/local/version.ts";
 import { must } from "../../errand.ts";
 import { LIFE_MS } from "../settings.ts";
 import { oneOf } from "../timed-cluster.ts";
+import { drawReading, mayReadAgain, presentAt, type Reading } from "./drawn-reading.ts";
 import { mustMatch } from "./expected.ts";
-import {
-  closeVersions,
-  compareRecords,
-  eventsOf,
-  give,
-  holdersOf,
-  recordsOf,
-  type Scene,
-  SETTLED_MS,
-  tripMs,
-} from "./scene.ts";
-
-/** A loader has said that there is no value. */
-const NO_VALUE = "@0:";
-const MOMENT_MS = 0.5;
-
-interface Reading {
-  readonly startMs: number;
-  /** All records that the story has made. */
-  readonly made: readonly CacheRecord[];
-  readonly newest: CacheRecord | undefined;
-  readonly isAgreed: boolean;
-  /** Reaches all owners while their first answers are on the way. */
-  readonly replacement: CacheRecord | undefined;
-}
-
-function drawReading(scene: Scene): Reading {
-  const { pick, key, owners, voters, read, clock, clockSkewMs, counter } = scene;
-  const [startMs, answersMs] = [clock.now().wallMs, tripMs(scene, read)];
-  const lifetimes = [LIFE_MS, LIFE_MS, 0, answersMs - MOMENT_MS, answersMs + MOMENT_MS];
-  const made = closeVersions(scene).map((version, place): CacheRecord => {
-    const value = oneOf(pick, [null, NO_VALUE, ...lifetimes.map(() => String(place))]);
-    const leftMs = value === NO_VALUE ? LIFE_MS : oneOf(pick, lifetimes);
-    const expireAtMs = startMs + (value === null ? 0 : clockSkewMs + leftMs);
-    return { key, version, value, expireAtMs, operation: 1 };
-  });
-  const choices = [0, 1, 2].slice(pick(3)).map(() => made[pick(made.length + 1)]);
-  for (const owner of owners) {
-    const record = oneOf(pick, choices);
-    if (record !== undefined) give(scene, owner, record);
-  }
-  const heard = voters.slice(0, read);
-  const [newest] = recordsOf(scene, heard);
-  const isAgreed = heard.every((owner) => owner.recordOf(key) === newest);
-  if (answersMs === 0 || pick(3) > 0) return { startMs, made, newest, isAgreed, replacement: undefined };
-  const version = { counter: counter + 2, node: "y", incarnation: 1 };
-  const replacement = { key, version, value: "9", expireAtMs: startMs + LIFE_MS, operation: 1 };
-  void scene
-    .pass(answersMs - 2 * MOMENT_MS)
-    .then(() => owners.map((owner) => give(scene, owner, replacement)));
-  return { startMs, made: [...made, replacement], newest, isAgreed, replacement };
-}
-
-function isLive({ clockSkewMs }: Scene, record: CacheRecord | undefined, atMs: number): boolean {
-  return record !== undefined && isValue(record.value) && atMs + clockSkewMs < record.expireAtMs;
-}
-
-/** What a call must go by that decides at this time. */
-function presentAt(scene: Scene, { startMs, newest, replacement }: Reading, atMs: number) {
-  if (isLive(scene, newest, atMs)) return newest;
-  return isLive(scene, newest, startMs) ? replacement : undefined;
-}
-
-/** A value that ends during a call may cost more round trips. */
-function mayReadAgain(scene: Scene, { startMs, newest }: Reading): boolean {
-  const leftMs = (newest?.expireAtMs ?? 0) - scene.clockSkewMs - startMs;
-  return leftMs > 0 && leftMs < LIFE_MS;
-}
+import { compareRecords, eventsOf, holdersOf, recordsOf, type Scene, SETTLED_MS, tripMs } from "./scene.ts";
+import type { StagedNode } from "./stage.ts";
 
 export async function tryRead(scene: Scene): Promise<void> {
   const { key, asker, clock, isAbd, read } = scene;
   const reading = drawReading(scene);
   const [held, [newestOfAll]] = [asker.recordOf(key), recordsOf(scene, scene.voters)];
+  const sentMax = requestsMax(scene, reading);
   const value = await asker.cache.get<number>(key);
   const tookMs = clock.now().wallMs - reading.startMs;
   const found = presentAt(scene, reading, clock.now().wallMs);
@@ -94,6 +29,21 @@ export async function tryRead(scene: Scene): Promise<void> {
   must(tookMs <= mostMs || mayReadAgain(scene, reading), `a get took ${tookMs} ms, and not ${mostMs}`);
   await requireRepair(scene, reading, newestOfAll);
   must(newRecords(scene, reading).length === 0, "a get has left a record that nobody wrote");
+  const sent = scene.links.sent.filter(({ from }) => from === asker.name).length;
+  const isUsual = reading.replacement === undefined && !mayReadAgain(scene, reading);
+  must(sent <= sentMax || !isUsual, `a get sent ${sent} requests, where ${sentMax} are enough`);
+}
+
+/** A get asks each owner once. It sends no owner a record twice, and none that this owner has said to hold. */
+function requestsMax(scene: Scene, { newest, isAgreed }: Reading): number {
+  const { key, asker, owners, voters, read, isAbd } = scene;
+  const told = [...new Set(recordsOf(scene, voters))];
+  function storesAt(owner: StagedNode): number {
+    const held = owner.recordOf(key);
+    if (!isAbd) return told.filter((record) => compareRecords(record, held) > 0).length;
+    return isAgreed || (held === newest && voters.slice(0, read).includes(owner)) ? 0 : 1;
+  }
+  return owners.reduce((sum, owner) => (owner === asker ? sum : sum + 1 + storesAt(owner)), 0);
 }
 
 export async function tryTouch(scene: Scene): Promise<void> {

@@ -3,7 +3,7 @@ import { IndeterminateError } from "../../../../../src/index.ts";
 import { endOf, FOREVER_MS, must } from "../../errand.ts";
 import { mustMatch } from "./expected.ts";
 import { give, namesOf, type Scene, SETTLED_MS, STAMPS_PER_MS } from "./scene.ts";
-import { requireRefusals } from "./staged-writes.ts";
+import { requireRefusals } from "./staged-room.ts";
 
 const FAR_MS = 20_000;
 

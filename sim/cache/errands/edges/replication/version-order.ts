@@ -28,6 +28,7 @@ export function tryRevisions(pick: Pick): void {
   const number = oneOf(pick, [0, 0, LOAD_STEP - 2 - pick(3), (LOADS_MAX - pick(2)) * LOAD_STEP + 1]);
   const first = number === 0 ? write : { ...write, revision: { number, node: "m", incarnation: 2 } };
   const made: Made[] = [{ version: first, origin: number < LOAD_STEP ? write : first }];
+  if (first !== write && number < LOAD_STEP) made.unshift({ version: write, origin: write });
   const laterWrites = [{ ...write, counter: COUNTER + 1, node: "a", incarnation: 1 }];
   // When the numbers of loads run out, a load takes the next counter.
   if (number < LOAD_STEP) laterWrites.push({ ...write, node: "n" }, { ...write, incarnation: 3 });

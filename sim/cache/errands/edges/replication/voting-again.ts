@@ -29,11 +29,9 @@ function drawConfiguration(pick: Pick, epoch: number, replication: number): Conf
   return { epoch, members: draw(), previous: pick(3) === 0 ? draw() : null };
 }
 
-function createScene(pick: Pick, clock: Clock) {
-  const replication = oneOf(pick, [2, 3, 3, 4, 5, 5]);
+function createScene(pick: Pick, clock: Clock, replication: number, configuration: Configuration) {
   // A policy may confirm writes with other numbers than majorities.
-  const needed = pick(3) === 0 ? 1 + pick(replication - 1) : undefined;
-  const configuration = drawConfiguration(pick, 1, replication);
+  const needed = replication > 1 && pick(3) === 0 ? 1 + pick(replication - 1) : undefined;
   const first = { incarnation: 2, mustCatchUp: true, replication, configuration };
   const state = createAtom(createInitialState(SELF, PEERS, first), clock);
   const membership = createMembership({ self: SELF, peers: PEERS, state, replication, hasFixedOwners: true });
@@ -83,7 +81,8 @@ function disturb({ pick, membership, catchUp, gifts }: Scene): string {
 }
 
 export function tryVotingAgain(pick: Pick, clock: Clock): void {
-  const scene = createScene(pick, clock);
+  const replication = oneOf(pick, [2, 3, 3, 4, 5, 5]);
+  const scene = createScene(pick, clock, replication, drawConfiguration(pick, 1, replication));
   const { state, membership, catchUp, gifts } = scene;
   const done = [
     `a node needs ${gifts.needed} of ${membership.replication} in ${JSON.stringify(membership.configuration)}`,
@@ -105,4 +104,12 @@ export function tryVotingAgain(pick: Pick, clock: Clock): void {
     const lastGifts = PEERS.map((peer) => gifts.last.get(peer));
     mustMatch(done.join("; "), seen, { ...gifts.standing(KEYS), lastGifts });
   }
+}
+
+/** The only member has nobody to wait for. */
+export function tryOnlyOwner(pick: Pick, clock: Clock): void {
+  const members = [{ id: SELF, zone: null }];
+  const { catchUp } = createScene(pick, clock, 1, { epoch: 1, members, previous: null });
+  const seen = { isDone: catchUp.isDone(), votes: catchUp.mayVote(oneOf(pick, KEYS)) };
+  mustMatch("the only member came back empty", seen, { isDone: true, votes: true });
 }
