@@ -14,8 +14,8 @@ import { WireError } from "../../../../../src/wire/wire-error.ts";
 import type { Pick } from "../../drawn-messages.ts";
 
 export const PEERS = ["b", "c"];
-/** The life of the node at this end. */
-export const LIFE = 3;
+/** The life of the node at this end. Nodes that do not count their lives take the number from the wall clock. */
+export const LIFE = 1_800_000_000_003;
 export const MILLION = 1_000_000;
 /** With one of a later release, so that the node has a version to choose. */
 const FORMATS = [...WIRE_FORMATS, { ...(WIRE_FORMATS.at(-1) as WireFormat), version: WIRE_VERSION + 1 }];

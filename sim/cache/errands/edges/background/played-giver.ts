@@ -1,6 +1,5 @@
 /** A played peer that gives its records in pages. It restarts, and keeps a list of the pages that have reached the node. */
 import type { CacheRecord } from "../../../../../src/index.ts";
-import { NO_VOTES } from "../../../../../src/membership/agreement.ts";
 import type { PullReply, PullRequest } from "../../../../../src/wire/messages.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { LIFE_MS } from "../settings.ts";
@@ -60,7 +59,7 @@ export function playGiver(pick: Pick, { kit, after, onSend, tell }: Stage): Play
       records: given,
       coveredTo: given.length < newer.length ? (given.at(-1)?.key ?? null) : null,
       missing: pick(2) === 0 ? [] : ["c"],
-      votes: NO_VOTES,
+      votes: { promised: { counter: pick(100), node: "c", incarnation: 1 }, accepted: null },
       ...(counter > 0 && { forgotten: counter }),
     };
   }

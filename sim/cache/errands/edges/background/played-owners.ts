@@ -1,5 +1,6 @@
 /** Played owners that a node asks to hold ended records. They keep a list of what they have confirmed, and judge what the node does. */
 import { isDeepStrictEqual } from "node:util";
+import { sizeOf } from "../../../../../src/hooks.ts";
 import type { CacheRecord } from "../../../../../src/index.ts";
 import type { SettleRequest } from "../../../../../src/wire/messages.ts";
 import { must } from "../../errand.ts";
@@ -50,6 +51,8 @@ export function playOwners(stage: Stage, { treat, lifeOf, onDrop }: OwnersOption
     membership.ownersOf(key).filter((owner) => owner !== SELF);
 
   function answer(owner: string, request: SettleRequest): void {
+    const length = request.records.slice(0, -1).reduce((sum, { key }) => sum + key.length, 0);
+    must(length < sizeOf(kit.hooks, "charactersPerPage"), `the node sent ${owner} more keys than fit a page`);
     const records = request.records.map((sent) => {
       const record = held.get(sent.key);
       const isHeld = record !== undefined && isDeepStrictEqual(sent, { ...record, value: null });

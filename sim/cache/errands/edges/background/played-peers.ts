@@ -10,7 +10,7 @@ import { failedByItself } from "../../../witness/failed-process.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { problemOf } from "../../errand.ts";
 import { MemoryDisk } from "../../memory-disk.ts";
-import { createOwnTime, type OwnTime } from "../own-time.ts";
+import { createOwnTime, type OwnTime, START_MS } from "../own-time.ts";
 import { withKits } from "../with-kits.ts";
 
 export const SELF = "a";
@@ -84,6 +84,8 @@ export async function amongPlayedPeers(
 ): Promise<string | null> {
   const { peers, works, policy: traits, syncMs, ...setup } = options;
   const time = createOwnTime();
+  // The two clocks are far apart, as on a real machine.
+  time.shift.monoMs = pick(PARTS) - START_MS;
   const [policy, kits] = withKits("quorum");
   const listeners: ((to: string, message: Message) => void)[] = [];
   let problem: string | null = null;

@@ -21,6 +21,7 @@ const STEP_MS = 12;
 const EVENTS = 16;
 const SIZES = [
   "recordsPerSettling",
+  "charactersPerPage",
   "recordsPerLook",
   "dropsPerStep",
   "dropsTogether",

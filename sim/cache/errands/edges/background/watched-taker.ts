@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { PullHost } from "../../../../../src/background/pull.ts";
 import { NO_HOOKS } from "../../../../../src/hooks.ts";
 import type { CacheRecord } from "../../../../../src/index.ts";
-import { NO_VOTES } from "../../../../../src/membership/agreement.ts";
+import { NO_VOTES, type Votes } from "../../../../../src/membership/agreement.ts";
 import type { Pulled } from "../../../../../src/state.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { must } from "../../errand.ts";
@@ -28,7 +28,11 @@ export function hostOf(pick: Pick, stage: Stage, giver: PlayedGiver): PullHost {
   const { kit, after, judged } = stage;
   const { store, membership } = kit;
 
-  function notePulled(_peer: string, { incarnation, missing, known, hadNothing }: Pulled): void {
+  function notePulled(
+    _peer: string,
+    { incarnation, missing, known, hadNothing }: Pulled,
+    votes: Votes,
+  ): void {
     const run = giver.pages.slice(giver.pages.findLastIndex(({ request }) => request.after === null));
     const [first, last] = [run[0], run.at(-1)] as [Page, Page];
     const isOne = run.every(
@@ -43,6 +47,10 @@ export function hostOf(pick: Pick, stage: Stage, giver: PlayedGiver): PullHost {
     must(
       isDeepStrictEqual(known, last.reply.known),
       "the node did not count the restarts that the giver knew of when a pull ended",
+    );
+    must(
+      isDeepStrictEqual(votes, last.reply.votes),
+      "the node did not take over what bound the giver as a voter",
     );
     const wasEmpty = first.held.length + first.request.held.length === 0;
     must(

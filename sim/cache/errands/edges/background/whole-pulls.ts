@@ -28,6 +28,7 @@ export function checkWholePulls(pick: Pick): Promise<string | null> {
     const { cache, kit, clock, judged, nowMs, pass } = stage;
     const giver = playGiver(pick, stage);
     const pulls = createPulls(hostOf(pick, stage, giver));
+    watchBeginnings(stage, pulls);
     const waiters: Waiter[] = [];
     const waiting = (): Waiter[] => waiters.filter(({ state }) => state === "waits");
 
@@ -83,6 +84,20 @@ export function checkWholePulls(pick: Pick): Promise<string | null> {
     must(
       waiting().length === 0,
       "the giver answered, and the node did not tell all who waited that it had all",
+    );
+  });
+}
+
+/** A pull is under way since it asked for its first page. */
+function watchBeginnings({ nowMs, onSend }: Stage, pulls: Pulls): void {
+  let first = { request: 0, sentMs: 0 };
+  onSend((_to, page) => {
+    if (page.type !== "pull") return;
+    if (page.after === null && page.request !== first.request)
+      first = { request: page.request, sentMs: nowMs() };
+    must(
+      pulls.oldestMs() <= first.sentMs,
+      `a pull began at ${first.sentMs}, and the node said ${pulls.oldestMs()}`,
     );
   });
 }
