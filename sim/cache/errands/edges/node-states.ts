@@ -13,6 +13,11 @@ export function holds(cache: Cache, value: string): boolean {
   return [...cache.getStateSnapshot().records.values()].some((record) => record.value?.includes(value));
 }
 
+/** Whether it suspects all of these nodes. */
+export function suspects(cache: Cache, nodes: readonly string[]): boolean {
+  return nodes.every((node) => cache.getStateSnapshot().nodes.get(node)?.isSuspected);
+}
+
 /** Finds the latest cache of a node. */
 export function named(caches: readonly Cache[], node: string | undefined): Cache {
   return caches.findLast(({ self }) => self === node) as Cache;

@@ -1,4 +1,7 @@
-/** However often a namespace was cleared, it keeps the promises of the cache about versions, values, keys and refused calls. */
+/**
+ * However often a namespace was cleared, it keeps the promises of the cache about versions, values, keys and
+ * refused calls.
+ */
 import { type Cache, InvalidArgumentError, type Namespace } from "../../../../../src/index.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { endOf, must } from "../../errand.ts";

@@ -1,11 +1,13 @@
 /**
- * No step of a load waits for nodes that are known to be gone: to read its key, its namespace or its tags, to have its turn, or to
- * store its value. The network reports them, before the load or during it, or they have left two pings unanswered.
+ * No step of a load waits for nodes that are known to be gone: to read its key, its namespace or its tags, to have
+ * its turn, or to store its value. The network reports them, before the load or during it, or they have left two
+ * pings unanswered.
  */
 import type { Cache } from "../../../../../src/index.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { endOf, must } from "../../errand.ts";
 import { load } from "../../ways-to-load.ts";
+import { suspects } from "../node-states.ts";
 import { FIVE, keysOf, LIFE_MS, QUIET } from "../settings.ts";
 import { inTimedCluster, oneOf, SAFE_POLICIES, shuffled, type TimedCluster } from "../timed-cluster.ts";
 import { createLinks } from "../watched-links.ts";
@@ -57,10 +59,6 @@ export function checkGoneNodes(pick: Pick): Promise<string | null> {
       calls.map((call) => requireSoon(pick, cluster, cache, call, `${gone.length} nodes ${way}`)),
     );
   });
-}
-
-function suspects(cache: Cache, gone: readonly string[]): boolean {
-  return gone.every((node) => cache.getStateSnapshot().nodes.get(node)?.isSuspected);
 }
 
 /** Some keys have a value, which a read may give only when it has asked for its tag. */

@@ -1,6 +1,7 @@
 /**
- * A call for many keys works on `concurrency` keys at a time, and begins with none after its deadline. `getOrLoadMany` asks its loader
- * for each missing key once: for all together, or a tenth of `loadMs` after it has missed the first one.
+ * A call for many keys works on `concurrency` keys at a time, and begins with none after its deadline.
+ * `getOrLoadMany` asks its loader for each missing key once: for all together, or a tenth of `loadMs` after it has
+ * missed the first one.
  */
 import { type Cache, type KeyedOperations, type ManyOptions } from "../../../../../src/index.ts";
 import { namedKeyOf } from "../../../../../src/local/key-names.ts";

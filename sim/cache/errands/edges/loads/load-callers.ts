@@ -1,6 +1,7 @@
 /**
- * Callers come while slow loads of their key are under way, and some give up. Each waits exactly until its own deadline, its own
- * signal, or the end of a load whose time to live was not over when it came. A node begins a load only if there is no such load.
+ * Callers come while slow loads of their key are under way, and some give up. Each waits exactly until its own
+ * deadline, its own signal, or the end of a load whose time to live was not over when it came. A node begins a
+ * load only if there is no such load.
  */
 import { AbortedError, LoadError, UnavailableError } from "../../../../../src/index.ts";
 import type { Pick } from "../../drawn-messages.ts";
@@ -68,19 +69,21 @@ async function crowd(
     return { ...end, startMs, endMs: nowMs(), limit, limitMs: limit === "none" ? Infinity : startMs + forMs };
   }
   const calls = await Promise.all(Array.from({ length: CALLERS }, () => call(pick(12))));
-  const what = `in ${place.text}, values lived ${ttlMs} ms${isDecided ? " by a function" : ""}, the loads were ${JSON.stringify(loads)}`;
+  const life = `${ttlMs} ms${isDecided ? " by a function" : ""}`;
+  const what = `in ${place.text}, values lived ${life}, the loads were ${JSON.stringify(loads)}`;
   for (const each of calls) {
-    must(
-      isRight(each, loads, ttlMs),
-      `${what}, and a call was ${JSON.stringify({ ...each, error: String(each.error) })}`,
-    );
+    const seen = JSON.stringify({ ...each, error: String(each.error) });
+    must(isRight(each, loads, ttlMs), `${what}, and a call was ${seen}`);
   }
   for (const [number, { startMs }] of loads.entries()) {
     must(isNeeded(startMs, loads.slice(0, number), ttlMs), `${what}, and nobody needed load ${number}`);
   }
 }
 
-/** Whether the last one of the earlier loads has failed, is too old, or was overtaken by what another one has stored. */
+/**
+ * Whether the last one of the earlier loads has failed, is too old, or was overtaken by what another one has
+ * stored.
+ */
 function isNeeded(nowMs: number, earlier: readonly Load[], ttlMs: number): boolean {
   const last = earlier.at(-1);
   if (last === undefined || nowMs >= last.startMs + ttlMs || (last.fails && nowMs >= last.endMs)) return true;

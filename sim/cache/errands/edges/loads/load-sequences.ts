@@ -1,6 +1,7 @@
 /**
- * Calls load a few keys one after the other, with any options, while sources give anything or fail, and others write and delete.
- * Messages take no time. So the docs say exactly what each call does, and what the cache holds at each moment.
+ * Calls load a few keys one after the other, with any options, while sources give anything or fail, and others
+ * write and delete. Messages take no time. So the docs say exactly what each call does, and what the cache holds
+ * at each moment.
  */
 import type { Cache } from "../../../../../src/index.ts";
 import type { Pick } from "../../drawn-messages.ts";
@@ -75,7 +76,10 @@ function drawWaitMs({ pick, cluster }: Scene, { kept, failures, pauseMs }: KeyMo
   return waitMs > 0 && waitMs < Infinity ? waitMs : 1;
 }
 
-/** Writes or deletes something, and tells the models. Returns whether that outdates a load of the key with these tags. */
+/**
+ * Writes or deletes something, and tells the models. Returns whether that outdates a load of the key with these
+ * tags.
+ */
 async function disturb(
   scene: Scene,
   model: KeyModel,

@@ -28,7 +28,7 @@ export interface KeyModel {
   readonly failures: Map<Cache, { readonly atMs: number; readonly thrown: Error | null }>;
 }
 
-export interface LoadStep {
+interface LoadStep {
   readonly cache: Cache;
   readonly place: Place;
   readonly model: KeyModel;

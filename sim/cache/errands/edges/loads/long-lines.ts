@@ -1,4 +1,7 @@
-/** With `waitForOthersMs`, a node waits while another one loads, for its own time at most, and never for a load that is over. */
+/**
+ * With `waitForOthersMs`, a node waits while another one loads, for its own time at most, and never for a load
+ * that is over.
+ */
 import type { Cache, KeyedOperations, LoadOptions } from "../../../../../src/index.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { endOf, must } from "../../errand.ts";
@@ -147,11 +150,12 @@ async function restartInTurn(scene: Scene): Promise<void> {
   network.heal();
   await place.at(back as Cache).get("restarted", { deadlineMs: LIFE_MS });
   await pass(RETRY_MS);
-  const startMs = clock.now().monoMs;
-  const next = named(caches, oneOf(pick, WITH_GUEST.members));
-  mustBeSoon(
-    await failAfter(scene, next, "restarted", 1),
-    startMs,
-    "a node restarted during its load, and another",
-  );
+  const [startMs, next] = [clock.now().monoMs, named(caches, oneOf(pick, WITH_GUEST.members))];
+  const nextMs = await failAfter(scene, next, "restarted", 1);
+  mustBeSoon(nextMs, startMs, "a node restarted during its load, and another");
+  const [backMs, laterMs] = await Promise.all([
+    failAfter(scene, back as Cache, "restarted", 4 * SOON_MS),
+    pass(SOON_MS).then(() => failAfter(scene, next, "restarted", 1)),
+  ]);
+  mustBeSoon(laterMs, backMs + 4 * SOON_MS, "a node loaded after its restart, and another");
 }

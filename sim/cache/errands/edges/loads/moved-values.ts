@@ -1,6 +1,7 @@
 /**
- * A node exports keys in every state, and another cluster imports them, which has a past of its own. The import stores exactly
- * what nothing there has overtaken, each value with its end, its stale time and its tags, and counts all of them right.
+ * A node exports keys in every state, and another cluster imports them, which has a past of its own. The import
+ * stores exactly what nothing there has overtaken, each value with its end, its stale time and its tags, and
+ * counts all of them right.
  */
 import { createSnapshotFiles } from "../../../../../src/durable/snapshot-file.ts";
 import { NO_HOOKS } from "../../../../../src/hooks.ts";

@@ -1,6 +1,6 @@
 /**
- * With near copies, a node may find a cleared value for `staleMsMax`, and no longer. It does not find it at all after its own
- * clearing. What it writes after a clearing stays, and it keeps copies of that again.
+ * With near copies, a node may find a cleared value for `staleMsMax`, and no longer. It does not find it at all
+ * after its own clearing. What it writes after a clearing stays, and it keeps copies of that again.
  */
 import type { Namespace } from "../../../../../src/index.ts";
 import type { Pick } from "../../drawn-messages.ts";
@@ -95,15 +95,22 @@ async function clearHere(scene: Scene): Promise<void> {
   await reading;
 }
 
+/** The node has not heard of the clearing, and each of its writes goes to the new keys all the same. */
 async function writeAfterClearing({ caches, policy, place, part }: Scene): Promise<void> {
-  const other = place.at(caches[0]);
+  const [other, what] = [place.at(caches[0]), `another node cleared ${place.text}, and the next`];
   await other.clear();
-  const writes = Object.entries(storesOf(policy)).map(async ([name, store]) => {
+  await other.setMany(
+    [
+      ["deleted", 1],
+      ["touched", 1],
+    ],
+    LIFE_MS,
+  );
+  const stores = Object.entries(storesOf(policy)).map(async ([name, store]) => {
     await store(part, name);
-    must(
-      (await other.read(name)).value === 1,
-      `another node cleared ${place.text}, and the next ${name} was lost`,
-    );
+    must((await other.read(name)).value === 1, `${what} ${name} was lost`);
   });
-  await Promise.all(writes);
+  const [isTouched] = await Promise.all([part.touch("touched", LIFE_MS), part.delete("deleted"), ...stores]);
+  must(isTouched, `${what} touch found no value`);
+  must((await other.read("deleted")).value === undefined, `${what} delete was lost`);
 }

@@ -1,6 +1,6 @@
 /**
- * Calls that begin together in a namespace have their own deadlines, shorter or longer than the usual one, while the network fails
- * at some step. Each one has all of its time and no more, and the namespace counts it once.
+ * Calls that begin together in a namespace have their own deadlines, shorter or longer than the usual one, while
+ * the network fails at some step. Each one has all of its time and no more, and the namespace counts it once.
  */
 import { IndeterminateError, type Namespace, UnavailableError } from "../../../../../src/index.ts";
 import type { Pick } from "../../drawn-messages.ts";
@@ -8,53 +8,56 @@ import { endOf, must } from "../../errand.ts";
 import { named } from "../node-states.ts";
 import { LIFE_MS, QUIET } from "../settings.ts";
 import { inTimedCluster, oneOf, POLICIES, type TimedCluster } from "../timed-cluster.ts";
-import { createLinks } from "../watched-links.ts";
+import { createLinks, type Links } from "../watched-links.ts";
 import { LOADS, OTHER_WRITES, type PartCall, READS, storesOf } from "./part-calls.ts";
 import { drawNamespace, GUEST, WITH_GUEST } from "./places.ts";
 import { growthOf, mustBeSame } from "./same.ts";
 
 const ONE_WAY_MS = 5;
 const USUAL_MS = 60;
-const DEADLINES_MS = [undefined, 10, 27, 43, 90];
+/** Some are over in the millisecond in which an answer comes. */
+const DEADLINES_MS = [10, 11, 11, 21, 27, 43, 90];
 
-const COUNTED_READS = {
+const COUNTED_READS: Readonly<Record<string, PartCall>> = {
   ...READS,
-  remainingMs: ((part, key, options) => part.remainingMs(key, options)) as PartCall,
+  remainingMs: (part, key, options) => part.remainingMs(key, options),
 };
+
+type NamedCall = readonly [name: string, call: PartCall];
+
+interface Scene extends TimedCluster {
+  readonly pick: Pick;
+  readonly links: Links;
+  readonly part: Namespace;
+  readonly answeredTrips: number;
+  readonly what: string;
+}
+
+/** Without a deadline, each step of such a call has the usual time. */
+const hasSteps = ([name]: NamedCall): boolean => name in LOADS || name.endsWith("Many");
 
 /** Returns what is wrong, or null. */
 export function checkOwnDeadlines(pick: Pick): Promise<string | null> {
-  const [links, policy] = [createLinks(0), oneOf(pick, POLICIES)];
-  const options = {
-    policy,
-    ...WITH_GUEST,
-    timing: { ...QUIET, deadlineMs: USUAL_MS },
-    connect: links.connect,
-  };
+  const [links, policy, timing] = [createLinks(0), oneOf(pick, POLICIES), { ...QUIET, deadlineMs: USUAL_MS }];
   const calls = Object.entries({ ...COUNTED_READS, ...LOADS, ...OTHER_WRITES, ...storesOf(policy) });
-  return inTimedCluster(pick, options, async (cluster) => {
-    const { caches, clock, pass } = cluster;
+  return inTimedCluster(pick, { policy, ...WITH_GUEST, timing, connect: links.connect }, async (cluster) => {
     for (const answeredTrips of [0, 1, 1 + pick(3)]) {
       links.delayOf = () => 0;
-      const place = await drawNamespace(pick, caches);
-      const part = place.at(named(caches, GUEST));
+      const place = await drawNamespace(pick, cluster.caches);
+      const part = place.at(named(cluster.caches, GUEST));
       // Otherwise the node may hear of a clearing only now.
       if (pick(2) === 0) await part.set("other", 0, LIFE_MS);
-      await pass(1);
-      const [before, lostMs] = [countsOf(part), clock.now().monoMs + answeredTrips * 2 * ONE_WAY_MS];
-      links.delayOf = () => (clock.now().monoMs < lostMs ? ONE_WAY_MS : Infinity);
+      await cluster.pass(1);
       const what = `nothing came after ${answeredTrips} round trips in ${place.text}`;
-      const some = calls.filter(([name]) => !/Many|Load/.test(name));
-      const counted = await Promise.all(some.map((call) => tryCall(pick, cluster, part, call, what)));
-      const wanted = Object.fromEntries(
-        counted.map((name) => [name, counted.filter((each) => each === name).length]),
+      const [scene, before] = [{ ...cluster, pick, links, part, answeredTrips, what }, countsOf(part)];
+      const counted = await tryCalls(
+        scene,
+        calls.filter((call) => !hasSteps(call)),
       );
+      const wanted: Record<string, number> = {};
+      for (const name of counted) wanted[name] = (wanted[name] ?? 0) + 1;
       mustBeSame(growthOf(before, countsOf(part)), growthOf({}, wanted), `${what}, and it counted`);
-      const againMs = clock.now().monoMs + answeredTrips * 2 * ONE_WAY_MS;
-      links.delayOf = () => (clock.now().monoMs < againMs ? ONE_WAY_MS : Infinity);
-      await Promise.all(
-        calls.filter((call) => !some.includes(call)).map((call) => tryCall(pick, cluster, part, call, what)),
-      );
+      await tryCalls(scene, calls.filter(hasSteps));
     }
   });
 }
@@ -64,26 +67,29 @@ function countsOf(part: Namespace): Record<string, number> {
   return { reads: hits + misses, getErrors, writes, writeErrors };
 }
 
-/** Returns the count to which the call adds. */
-async function tryCall(
-  pick: Pick,
-  { clock }: TimedCluster,
-  part: Namespace,
-  [name, call]: [string, PartCall],
-  what: string,
-): Promise<string> {
-  const isLoad = name in LOADS;
-  // Without a deadline, each step of a load or of a call for many keys has the usual time.
-  const deadlineMs = oneOf(pick, DEADLINES_MS.slice(isLoad || name.endsWith("Many") ? 1 : 0));
-  const startMs = clock.now().monoMs;
-  const { error } = await endOf(
-    call(part, `${name} ${startMs}`, deadlineMs === undefined ? undefined : { deadlineMs }),
+/** Returns the count to which each call adds. */
+function tryCalls(scene: Scene, calls: readonly NamedCall[]): Promise<string[]> {
+  const { pick, clock, shift, pass, links, answeredTrips } = scene;
+  const lostMs = clock.now().monoMs + answeredTrips * 2 * ONE_WAY_MS;
+  links.delayOf = () => (clock.now().monoMs < lostMs ? ONE_WAY_MS : Infinity);
+  // A real clock counts parts of milliseconds.
+  const partMs = pick(2) / 2;
+  void pass(1).then(() =>
+    Object.assign(shift, { monoMs: shift.monoMs + partMs, wallMs: shift.wallMs + partMs }),
   );
-  if (error !== null && !(error instanceof UnavailableError || error instanceof IndeterminateError))
-    throw error;
-  const [tookMs, limitMs] = [clock.now().monoMs - startMs, deadlineMs ?? USUAL_MS];
-  const isInTime = tookMs <= limitMs + 1 && (error === null || tookMs >= limitMs);
-  must(isInTime, `${what}, and ${name} with ${limitMs} ms ended after ${tookMs} ms with ${String(error)}`);
+  return Promise.all(calls.map((call) => tryCall(scene, call)));
+}
+
+async function tryCall({ pick, clock, part, what }: Scene, [name, call]: NamedCall): Promise<string> {
+  const options =
+    hasSteps([name, call]) || pick(5) > 0 ? { deadlineMs: oneOf(pick, DEADLINES_MS) } : undefined;
+  const startMs = clock.now().monoMs;
+  const { error } = await endOf(call(part, `${name} ${startMs}`, options));
+  const [tookMs, limitMs] = [clock.now().monoMs - startMs, options?.deadlineMs ?? USUAL_MS];
+  const isOver =
+    (error instanceof UnavailableError || error instanceof IndeterminateError) && tookMs > limitMs - 1;
+  const isRight = tookMs < limitMs + 2 && (error === null || isOver);
+  must(isRight, `${what}, and ${name} with ${limitMs} ms ended after ${tookMs} ms with ${String(error)}`);
   if (name in COUNTED_READS) return error === null ? "reads" : "getErrors";
   return error === null ? "writes" : "writeErrors";
 }

@@ -1,7 +1,5 @@
 /** Every call for keys, in one form. A call for many keys throws what its first key has failed with. */
 import type { KeyedOperations, OperationOptions } from "../../../../../src/index.ts";
-import { isGenerationKey } from "../../../../../src/local/key-names.ts";
-import type { Message } from "../../../../../src/wire/messages.ts";
 import { load } from "../../ways-to-load.ts";
 import { LIFE_MS } from "../settings.ts";
 
@@ -60,9 +58,4 @@ export const OTHER_WRITES: Calls = {
 export function storesOf(policy: string): Calls {
   if (policy === "paxos") return { ...SETS, ...SWAPS, ...UPDATES };
   return policy === "async-primary" ? { ...SETS, ...SWAPS } : SETS;
-}
-
-/** Whether it asks for the generation of a namespace or a tag. */
-export function isOfGeneration(message: Message): boolean {
-  return "key" in message && isGenerationKey(message.key);
 }

@@ -1,6 +1,7 @@
 /**
- * Several listings take turns, of the same namespace and of others, while keys are added. Each has every key that was there at its
- * first page, and nothing that a read would not find. Counts are exact, also while a node is silent.
+ * Several listings take turns, of the same namespace and of others, while keys are added. Each has every key that
+ * was there at its first page, and nothing that a read would not find. Counts are exact, also while a node is
+ * silent.
  */
 import { NO_HOOKS } from "../../../../../src/hooks.ts";
 import type { Cache } from "../../../../../src/index.ts";

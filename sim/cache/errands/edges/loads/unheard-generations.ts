@@ -1,95 +1,50 @@
-/** A node reaches the owners of keys, while its questions for the generations of namespaces and tags are lost. */
+/**
+ * A node cannot find out whether a namespace was cleared or a tag deleted. Loads go on and store nothing, and
+ * other calls fail.
+ */
 import { LoadError, type Namespace, UnavailableError } from "../../../../../src/index.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { endOf, must } from "../../errand.ts";
 import { load, lookUpOrLoad } from "../../ways-to-load.ts";
-import { Gate } from "../held-frames.ts";
 import { named } from "../node-states.ts";
-import { KEY, LIFE_MS, QUIET } from "../settings.ts";
-import { inTimedCluster, oneOf, POLICIES, type TimedCluster } from "../timed-cluster.ts";
-import { isOfGeneration, LOADS, READS } from "./part-calls.ts";
-import { drawNamespace, GUEST, type NamedPlace, WITH_GUEST } from "./places.ts";
+import { KEY, keysOf, LIFE_MS } from "../settings.ts";
+import { oneOf } from "../timed-cluster.ts";
+import { type Scene, TIMING, withLostQuestions } from "./lost-questions.ts";
+import { GUEST, WITH_GUEST } from "./places.ts";
 import { mustBeSame } from "./same.ts";
-
-const TIMING = { ...QUIET, deadlineMs: 100, retryMs: 10, retryMsMax: 10 };
-const LOST_MS = 45;
-
-interface Scene extends TimedCluster {
-  readonly pick: Pick;
-  readonly place: NamedPlace;
-  /** That of the node which asks in vain. */
-  readonly part: Namespace;
-  readonly lose: (isLost: boolean) => void;
-}
 
 /** Returns what is wrong, or null. */
 export function checkUnheardGenerations(pick: Pick): Promise<string | null> {
-  const gate = new Gate();
-  const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing: TIMING, connect: gate.connect };
-  function lose(isLost: boolean): void {
-    gate.rule = isLost ? (from, _to, message) => from === GUEST && isOfGeneration(message) : null;
-  }
-  return inTimedCluster(pick, options, async (cluster) => {
-    const place = await drawNamespace(pick, cluster.caches);
-    const scene = { ...cluster, pick, place, part: place.at(named(cluster.caches, GUEST)), lose };
-    await scene.part.get(KEY);
-    for (const fate of ["lasts", "ends", "is replaced"] as const) await readLate(scene, fate);
+  return withLostQuestions(pick, async (scene) => {
     await loadBlindly(scene);
-    await doubtTags(scene);
+    await failEachKey(scene);
+    await doubtTags(scene, "load");
+    await doubtTags(scene, "fail");
     await pauseBlindly(scene);
+    const { hits, misses, hitRate } = scene.part.getStats();
+    mustBeSame(hitRate, hits / (hits + misses), `${scene.place.text} had errors too, and its hit rate was`);
   });
 }
 
-/** The answer comes at last. Each read tells what is true then, and counts once. */
-async function readLate(scene: Scene, fate: "lasts" | "ends" | "is replaced"): Promise<void> {
-  const { pick, caches, clock, pass, place, part, lose } = scene;
-  const [key, writer] = [`it ${fate}`, place.at(caches[0])];
-  const lifeMs = fate === "lasts" ? LIFE_MS : 10 + pick(LOST_MS - 10);
-  let endMs = clock.now().monoMs + lifeMs;
-  await writer.set(key, oneOf(pick, [null, "old"]), lifeMs);
-  const before = part.getStats();
-  const what = `a read in ${place.text} found a value that ${fate} while the read waits, and`;
-  lose(true);
-  const reads = Object.entries({ ...READS, ...LOADS }).map(async ([name, read]) => {
-    const found = await read(part, key);
-    const isRight = fate === "is replaced" ? found === "new" : (found === undefined) === (fate === "ends");
-    must(isRight, `${what} ${name} gave ${String(found)}`);
-  });
-  const times = [part.remainingMs(key), part.read(key).then(({ remainingMs }) => remainingMs)].map(
-    async (told) => {
-      const toldMs = (await told) ?? 0;
-      mustBeSame(toldMs, Math.max(0, endMs - clock.now().monoMs), `${what} the time that it had left was`);
-    },
-  );
-  async function meanwhile(): Promise<void> {
-    await pass(5);
-    if (fate === "is replaced") {
-      endMs = clock.now().monoMs + LIFE_MS;
-      await writer.set(key, "new", LIFE_MS);
-    }
-    await pass(LOST_MS - 5);
-    lose(false);
-  }
-  await Promise.all([...reads, ...times, meanwhile()]);
-  const [{ hits, misses }, count] = [part.getStats(), reads.length + times.length];
-  const counted = [hits - before.hits, misses - before.misses];
-  mustBeSame(counted, fate === "ends" ? [0, count] : [count, 0], `${what} the hits and misses were`);
-}
-
-/** No answer comes. Each call asks its loader and stores nothing, unless it must read the cache. */
-async function loadBlindly({ pick, caches, place, part, lose }: Scene): Promise<void> {
+/** Each call asks its loader and stores nothing, unless it must read the cache. */
+async function loadBlindly({ pick, caches, clock, place, part, lose }: Scene): Promise<void> {
   const what = `a node could not ask whether ${place.text} was cleared, and`;
   const options = {
     ttlMs: oneOf(pick, [LIFE_MS, () => LIFE_MS]),
     negativeTtlMs: LIFE_MS,
     staleMs: pick(2) * LIFE_MS,
+    deadlineMs: oneOf(pick, [undefined, 20 * TIMING.deadlineMs]),
   };
   lose(true);
   for (const value of [undefined, "first", "second", undefined]) {
+    const [startMs, before] = [clock.now().monoMs, readsOf(part)];
     const result = await lookUpOrLoad(pick(2), part, KEY, () => value, options);
     const wanted =
       value === undefined ? { status: "negative" } : { status: "loaded", value, isStored: false };
     mustBeSame(result, wanted, `${what} a load gave`);
+    const tookMs = clock.now().monoMs - startMs;
+    must(tookMs <= 2 * TIMING.deadlineMs, `${what} a load took ${tookMs} ms`);
+    mustBeSame(readsOf(part) - before, 1, `${what} the number of reads that a load counted as was`);
   }
   const { error } = await endOf(load(pick(6), part, KEY, () => "third", { whenUnavailable: "fail" }));
   must(error instanceof UnavailableError, `${what} a load with "fail" ended with ${String(error)}`);
@@ -97,36 +52,74 @@ async function loadBlindly({ pick, caches, place, part, lose }: Scene): Promise<
   mustBeSame(await place.at(oneOf(pick, caches)).lookup(KEY), { status: "miss" }, `${what} its loads left`);
 }
 
-/** A tag is deleted while its value is being loaded. A later caller who must read the cache does not get that value. */
-async function doubtTags({ pick, caches, pass, lose }: Scene): Promise<void> {
-  const [guest, tags] = [named(caches, GUEST), ["tag"]];
+function readsOf(part: Namespace): number {
+  const { hits, misses, getErrors } = part.getStats();
+  return hits + misses + getErrors;
+}
+
+/** A call for many keys still has a result for each key, also if it can go through them only once, or is aborted. */
+async function failEachKey({ pass, place, part, lose }: Scene): Promise<void> {
+  const [keys, giving] = [keysOf(2), new AbortController()];
+  lose(true);
+  void pass(TIMING.deadlineMs / 2).then(() => giving.abort());
+  const results = await Promise.all([
+    part.getMany(keys.values()),
+    part.setMany(new Map(keys.map((key) => [key, 1])).entries()),
+    part.getOrLoadMany(keys.values(), () => new Map(), { signal: giving.signal }),
+  ]);
+  lose(false);
+  const seen = results.map((result) =>
+    [...result].map(([key, end]) => [key, "error" in end && end.error.code]),
+  );
+  const wanted = ["unavailable", "unavailable", "aborted"].map((code) => keys.map((key) => [key, code]));
+  mustBeSame(
+    seen,
+    wanted,
+    `a node could not ask whether ${place.text} was cleared, and calls for many keys gave`,
+  );
+}
+
+/**
+ * A tag is deleted while its value is being loaded. A later caller who can ask for the tag, or must, does not get
+ * that value.
+ */
+async function doubtTags(
+  { pick, caches, pass, lose }: Scene,
+  whenUnavailable: "load" | "fail",
+): Promise<void> {
+  const [guest, key, tags] = [named(caches, GUEST), `doubted ${whenUnavailable}`, ["tag"]];
+  async function loadAfterDeletion(): Promise<string | undefined> {
+    await pass(2 * TIMING.deadlineMs);
+    await caches[0].deleteTag("tag");
+    lose(whenUnavailable === "fail");
+    return load(pick(6), guest, key, () => "new", { tags, whenUnavailable });
+  }
   lose(true);
   const [, { value }] = await Promise.all([
-    load(pick(6), guest, KEY, () => pass(3 * TIMING.deadlineMs).then(() => "old"), { tags }),
-    pass(2 * TIMING.deadlineMs)
-      .then(() => caches[0].deleteTag("tag"))
-      .then(() => endOf(load(pick(6), guest, KEY, () => "new", { tags, whenUnavailable: "fail" }))),
+    load(pick(6), guest, key, () => pass(3 * TIMING.deadlineMs).then(() => "old"), { tags }),
+    endOf(loadAfterDeletion()),
   ]);
   must(
     value !== "old",
-    `a node could not ask for a deleted tag, and a call with "fail" shared a load from before`,
+    `a load could not ask for its tag, and a call with "${whenUnavailable}" shared it after a deletion`,
   );
   lose(false);
 }
 
-/** The source gets its pause also while the node reaches nobody. */
-async function pauseBlindly({ pick, caches, network, place, part }: Scene): Promise<void> {
+/** The source gets its whole pause, also while the node reaches nobody, and while the sources of other keys fail. */
+async function pauseBlindly({ pick, caches, pass, network, place, part }: Scene): Promise<void> {
   const parts = [part, named(caches, GUEST)];
-  const ask = (loader: () => unknown) =>
-    Promise.all(parts.map((each) => endOf(load(pick(6), each, "paused", loader, { pauseMs: LIFE_MS }))));
+  const ask = (key: string, loader: () => unknown) =>
+    Promise.all(parts.map((each) => endOf(load(pick(6), each, key, loader, { pauseMs: LIFE_MS }))));
+  const fail = (): Promise<never> => Promise.reject(new Error("the source is down"));
   const cutOff = (): void => network.cut([GUEST], WITH_GUEST.members);
   if (pick(2) === 0) cutOff();
-  await ask(() => Promise.reject(new Error("the source is down")));
+  await ask("paused", fail);
+  await pass(pick(3000));
+  await ask("other", fail);
   cutOff();
-  for (const { value, error } of await ask(() => "a value")) {
-    must(
-      error instanceof LoadError,
-      `a node was cut off in a pause, in or beside ${place.text}, and a call gave ${String(value ?? error)}`,
-    );
+  for (const { value, error } of await ask("paused", () => "a value")) {
+    const what = `a node was cut off during a pause, in or beside ${place.text}`;
+    must(error instanceof LoadError, `${what}, and a call gave ${String(value ?? error)}`);
   }
 }

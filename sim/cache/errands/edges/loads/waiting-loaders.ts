@@ -1,13 +1,13 @@
 /**
- * Loaders ask for each other's keys, give up, and end, in any order. The cache refuses a call at once if its load waits for the
- * loader that makes it, and refuses no other call.
+ * Loaders ask for each other's keys, give up, and end, in any order. The cache refuses a call at once if its load
+ * waits for the loader that makes it, and refuses no other call.
  */
 import { InvalidArgumentError, type KeyedOperations } from "../../../../../src/index.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { type End, endOf, must } from "../../errand.ts";
 import { load } from "../../ways-to-load.ts";
 import { keysOf, LIFE_MS, QUIET } from "../settings.ts";
-import { inTimedCluster, oneOf, POLICIES, shuffled } from "../timed-cluster.ts";
+import { inTimedCluster, oneOf, POLICIES, shuffled, type TimedCluster } from "../timed-cluster.ts";
 import { drawPlace } from "./places.ts";
 
 const KEYS = keysOf(5);
@@ -57,48 +57,53 @@ class Loaders {
 
 const openWaits = ({ waits }: Runner): Wait[] => waits.filter(({ end }) => end === undefined);
 
-/** Returns what is wrong, or null. */
-export function checkWaitingLoaders(pick: Pick): Promise<string | null> {
-  return inTimedCluster(
-    pick,
-    { policy: oneOf(pick, POLICIES), replication: 1, timing: QUIET },
-    async ({ caches, pass }) => {
-      const part = (await drawPlace(pick, caches)).at(oneOf(pick, caches));
-      const [loaders, trail] = [new Loaders(), [] as string[]];
-      for (let step = 0; step < STEPS; step++) {
-        const runner = [...loaders.running][pick(loaders.running.size + 1)];
-        const kind = oneOf(pick, ["ask", "ask", "ask", "ask", "ask", "give up", "give up", "end"]);
-        const name = runner?.keys.join("+");
-        if (runner === undefined) {
-          const keys = shuffled(pick, KEYS).slice(0, 1 + pick(2));
-          trail.push(`the program asks for ${keys.join("+")}`);
-          void endOf(part.getOrLoadMany(keys, loaders.run, { ttlMs: LIFE_MS }));
-        } else if (kind === "ask") {
-          await ask(pick, part, loaders, runner, { trail, pass });
-        } else if (kind === "give up") {
-          const [wait] = shuffled(pick, openWaits(runner));
-          if (wait !== undefined) trail.push(`${name} gives up on ${wait.key}`);
-          wait?.giving.abort();
-        } else {
-          trail.push(`${name} ends`);
-          runner.tell(null);
-          await pass(1);
-          await Promise.all(runner.keys.map((key) => part.delete(key)));
-        }
-        await pass(1);
-      }
-      for (const runner of loaders.running) runner.tell(null);
-    },
-  );
+interface Scene extends TimedCluster {
+  readonly pick: Pick;
+  readonly part: KeyedOperations;
+  readonly loaders: Loaders;
+  /** What has happened so far, for the message. */
+  readonly trail: string[];
 }
 
-async function ask(
-  pick: Pick,
-  part: KeyedOperations,
-  loaders: Loaders,
-  runner: Runner,
-  { trail, pass }: { readonly trail: string[]; readonly pass: (durationMs: number) => Promise<void> },
-): Promise<void> {
+/** Returns what is wrong, or null. */
+export function checkWaitingLoaders(pick: Pick): Promise<string | null> {
+  const options = { policy: oneOf(pick, POLICIES), replication: 1, timing: QUIET };
+  return inTimedCluster(pick, options, async (cluster) => {
+    const { caches, pass } = cluster;
+    const [part, loaders] = [(await drawPlace(pick, caches)).at(oneOf(pick, caches)), new Loaders()];
+    const scene = { ...cluster, pick, part, loaders, trail: [] };
+    for (let step = 0; step < STEPS; step++) {
+      const runner = [...loaders.running][pick(loaders.running.size + 1)];
+      if (runner === undefined) begin(scene);
+      else await oneOf(pick, [ask, ask, ask, ask, ask, giveUp, giveUp, finish])(scene, runner);
+      await pass(1);
+    }
+    for (const runner of loaders.running) runner.tell(null);
+  });
+}
+
+function begin({ pick, part, loaders, trail }: Scene): void {
+  const keys = shuffled(pick, KEYS).slice(0, 1 + pick(2));
+  trail.push(`the program asks for ${keys.join("+")}`);
+  void endOf(part.getOrLoadMany(keys, loaders.run, { ttlMs: LIFE_MS }));
+}
+
+async function giveUp({ pick, trail }: Scene, runner: Runner): Promise<void> {
+  const [wait] = shuffled(pick, openWaits(runner));
+  if (wait === undefined) return;
+  trail.push(`${runner.keys.join("+")} gives up on ${wait.key}`);
+  wait.giving.abort();
+}
+
+/** Its keys are deleted, so that they are loaded again. */
+async function finish({ pass, part, trail }: Scene, runner: Runner): Promise<void> {
+  trail.push(`${runner.keys.join("+")} ends`);
+  runner.tell(null);
+  await pass(1);
+  await Promise.all(runner.keys.map((key) => part.delete(key)));
+}
+
+async function ask({ pick, pass, part, loaders, trail }: Scene, runner: Runner): Promise<void> {
   const wait: Wait = { key: oneOf(pick, KEYS), giving: new AbortController() };
   const { key, giving } = wait;
   const isCircle = loaders.waitsFor(key, runner);
@@ -112,8 +117,6 @@ async function ask(
   const isRight = isCircle
     ? error instanceof InvalidArgumentError && error.code === "invalid-loader"
     : wait.end === undefined;
-  must(
-    isRight,
-    `${trail.join("; ")}: the last call ${wait.end === undefined ? "waits" : `ended with ${String(error)}`}`,
-  );
+  const seen = wait.end === undefined ? "waits" : `ended with ${String(error)}`;
+  must(isRight, `${trail.join("; ")}: the last call ${seen}`);
 }

@@ -8,7 +8,7 @@ import type { DrawnLoad } from "./drawn-loads.ts";
 import type { Place } from "./places.ts";
 import { growthOf } from "./same.ts";
 
-export interface LoadCall {
+interface LoadCall {
   readonly cache: Cache;
   readonly place: Place;
   readonly key: string;
