@@ -46,15 +46,16 @@ export function checkDiskCalls(pick: Pick): Promise<string | null> {
     trail.push(isCrash ? "a crash" : "close");
     if (isCrash) files.crash(() => pick(100) / 100);
     else await close(machine, disk, expected);
-    const found = await computerOf(files)
-      .readFile(`${FOLDER}/log`, "utf8")
-      .catch(() => "");
+    const found = await textOn(computerOf(files));
     const { text, safe } = expected;
     const isSafe = safe.some((start) => found.startsWith(start));
     const isKnown = text === null || (isCrash ? text.startsWith(found) : text === found);
     must(isSafe && isKnown, `the file held "${found}", and should hold "${text ?? safe.join()}"`);
   });
 }
+
+const textOn = (computer: Computer): Promise<string> =>
+  computer.readFile(`${FOLDER}/log`, "utf8").catch(() => "");
 
 /** The folder is missing, or has a journal and what a crash has left of the next one. */
 async function prepare(pick: Pick, computer: Computer): Promise<Expected> {
@@ -105,7 +106,8 @@ async function playRound(
   const second = oneOf(pick, [undefined, undefined, "EIO"]);
   machine.met = null;
   machine.plan(mishap, pick(oneOf(pick, [4, 12, 40])), second);
-  const calls = Array.from({ length: 1 + pick(CALLS_MAX) }, () => ask(pick, disk, oneOf(pick, KINDS)));
+  const kinds = pick(3) === 0 ? (["append"] as const) : KINDS;
+  const calls = Array.from({ length: 1 + pick(CALLS_MAX) }, () => ask(pick, disk, oneOf(pick, kinds)));
   const ends = await Promise.all(calls.map(({ end }) => end));
   machine.plan(mishap, Infinity);
   trail.push(`${calls.map(({ kind }) => kind).join(" + ")} with ${machine.met ?? "no mishap"}`);
@@ -113,7 +115,7 @@ async function playRound(
   for (const [place, end] of ends.entries()) {
     const call = calls[place] as Call;
     const { error } = end;
-    const mayBeFull = machine.met !== null && mishap !== "EIO";
+    const mayBeFull = machine.met !== null && mishap !== "EIO" && !met.endsWith(" truncate");
     // A folder that cannot be synced leaves open which file a crash keeps.
     const mayFail = met.startsWith("EIO") || (call.kind === "replace" && / (open|sync)$/.test(met));
     const isRight = error instanceof DiskError && (isDiskFull(error) ? mayBeFull : mayFail);
@@ -124,6 +126,8 @@ async function playRound(
     const isReached = error === null || /write|rename/.test(met);
     must(!isReached || !names.includes("log.new"), "half a journal stayed, and takes up room");
   }
+  const found = await textOn(machine.lucky);
+  must(found === (expected.text ?? found), `the file held "${found}", and not "${expected.text}"`);
 }
 
 function follow(

@@ -4,6 +4,7 @@ import { checkDiskCalls } from "./disk-calls.ts";
 import { checkFolderOwners } from "./folder-owners.ts";
 import { checkJournalBytes } from "./journal-bytes.ts";
 import { checkJournalSteps } from "./journal-steps.ts";
+import { checkOtherReleases } from "./other-releases.ts";
 import { checkPromisesAndVotes } from "./promises-and-votes.ts";
 import { checkReadJournals } from "./read-journals.ts";
 import { checkReserves } from "./reserves.ts";
@@ -17,6 +18,7 @@ export const DURABLE_CHECKS: readonly EdgeCheck[] = [
   checkFolderOwners,
   checkJournalBytes,
   checkJournalSteps,
+  checkOtherReleases,
   checkPromisesAndVotes,
   checkReadJournals,
   checkReserves,

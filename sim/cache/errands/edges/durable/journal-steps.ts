@@ -46,9 +46,13 @@ export function checkJournalSteps(pick: Pick): Promise<string | null> {
 
 async function begin(pick: Pick, trail: string[]): Promise<Story> {
   const [clock, disk, node] = [createControlledClock(), new SteppedDisk(), new LoggingNode()];
-  const slackBytes = oneOf(pick, [1, 1, 100, 1000]);
+  const slackBytes = oneOf(pick, [1, 1, 1, 100, 3000]);
   const options = { disk, clock, format: createLogFormat(), slackBytes, ...RETRY };
-  const starting = startRecordLog(options, node.life(), node.held, false);
+  const isCramped = pick(4) === 0;
+  if (isCramped) disk.safe = disk.bytes = options.format.life(node.life());
+  const starting = startRecordLog(options, node.life(), node.held, isCramped);
+  trail.push(isCramped ? "a start without room for a second file" : "a start");
+  await disk.step(isCramped ? "disk-full" : "done");
   await disk.drain();
   const log = await starting;
   log.follow(node);
@@ -87,6 +91,7 @@ async function stepDisk({ pick, trail, disk, node, outcomes }: Story): Promise<v
   trail.push(`${name}: ${outcome}`);
   const [{ safe }, { failureCount }, endCount] = [disk, node, node.ends.length];
   await disk.step(outcome);
+  must(disk.jobs.filter((job) => job.name === "replace").length <= 1, "it began two rewrites at once");
   const isTold = node.failureCount > failureCount;
   must(isTold || name !== "replace" || outcome !== "disk-failed", "nobody was told of the failure");
   const hasFailed = node.failureCount > 0 || node.ends.includes("failed");

@@ -29,6 +29,7 @@ const CHANGES: Readonly<Record<string, (life: Life, number: number) => Life>> = 
     return { ...life, membership: { configuration, votes: { promised, accepted: null } } };
   },
   "move on": (life) => inEpoch(life, epochOf(life) + 1),
+  "move on twice": (life) => inEpoch(life, epochOf(life) + 2),
 };
 
 export class LoggingNode implements LogOwner {
@@ -54,9 +55,10 @@ export class LoggingNode implements LogOwner {
 
   /** Returns what it has done. */
   change(pick: Pick): string {
-    const [name, change] = oneOf(pick, [...Object.entries(CHANGES), ...Object.entries(CHANGES).slice(-1)]);
+    const [name, change] = oneOf(pick, Object.entries(CHANGES));
+    const epoch = this.epoch();
     this.lives.push(change(this.life(), this.lives.length + 1));
-    for (const key of this.held.keys()) if (!this.mayHold(key)) this.held.delete(key);
+    for (const key of this.held.keys()) if (!wasOwned(key, epoch, this.epoch())) this.held.delete(key);
     return name;
   }
 

@@ -19,6 +19,8 @@ import { tellStories } from "./stories.ts";
 
 const STORIES = 5;
 const STEPS = 30;
+/** With its vote. */
+const RECORD_BYTES_MAX = 100;
 const SECOND_MS = 1000;
 /** Counters that follow the clock rise by so much in a second. */
 const SECOND = 1_024_000;
@@ -28,7 +30,7 @@ export async function checkPromisesAndVotes(pick: Pick): Promise<string | null> 
   return (
     (await tellStories("the promises of a journal", STORIES, (trail) => promise(pick, trail))) ??
     (await tellStories("the votes of a journal", STORIES, (trail) => vote(pick, trail))) ??
-    tellStories("many votes of a journal", pick(2), (trail) => voteOften(pick, trail))
+    tellStories("many votes of a journal", 1, (trail) => voteOften(pick, trail))
   );
 }
 
@@ -111,7 +113,7 @@ function vote(pick: Pick, trail: string[]): void {
 /** They take more than one entry. */
 async function voteOften(pick: Pick, trail: string[]): Promise<void> {
   const [clock, disk, format] = [createControlledClock(), new MemoryDisk(), createLogFormat()];
-  const voted = keysOf(VOTES_MAX + oneOf(pick, [0, 1, 30])).map((key) => recordOf(key, 1));
+  const voted = keysOf(VOTES_MAX + oneOf(pick, [0, 1, 30, 100])).map((key) => recordOf(key, 1));
   const records = new Map([recordOf("copy", 1), ...voted].map((record) => [record.key, record]));
   trail.push(`${voted.length} votes and a rewrite`);
   const [votes, noted] = [new Votes(), [] as number[]];
@@ -121,6 +123,7 @@ async function voteOften(pick: Pick, trail: string[]): Promise<void> {
   must(noted.length === voted.length, `${noted.length} were noted`);
   const options = { disk, clock, format, retryMs: 1, retryMsMax: 1, random: () => 0, slackBytes: 1 };
   await startRecordLog(options, firstLife(), records, false, votes.has);
+  must(disk.safe().length < RECORD_BYTES_MAX * records.size, `they took ${disk.safe().length} bytes`);
   const found = await readLog(disk, format);
   must(found.records.size === records.size, `${found.records.size} records were left`);
   must(found.votes.size === voted.length && !found.votes.has("copy"), `${found.votes.size} votes were left`);

@@ -9,7 +9,7 @@ import { InvalidArgumentError } from "../../../../../src/errors.ts";
 import { FileTree } from "../../../../world/disks/file-tree.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { endOf, must } from "../../errand.ts";
-import { oneOf } from "../timed-cluster.ts";
+import { oneOf, shuffled } from "../timed-cluster.ts";
 import { UnluckyComputer } from "../unlucky-computer.ts";
 import { tellStories } from "./stories.ts";
 
@@ -37,7 +37,7 @@ async function useReserve(pick: Pick, trail: string[]): Promise<void> {
   const start = async (bytes: number): Promise<unknown> =>
     (await endOf(disk.appendFirst?.(new Uint8Array(bytes)) ?? Promise.resolve())).error;
   for (let round = 0; round < ROUNDS; round++) {
-    for (roomBytes of [oneOf(pick, [100, 20_000, Infinity]), Infinity].slice(pick(2))) {
+    for (roomBytes of shuffled(pick, [oneOf(pick, [100, 20_000, Infinity]), Infinity])) {
       trail.push(`a rewrite with room for ${roomBytes} bytes`);
       await disk.replace([Uint8Array.of(1)]);
     }

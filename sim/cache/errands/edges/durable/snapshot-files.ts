@@ -15,11 +15,11 @@ import { FileTree } from "../../../../world/disks/file-tree.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { endOf, must } from "../../errand.ts";
 import { oneOf } from "../timed-cluster.ts";
-import { systemError, UnluckyComputer } from "../unlucky-computer.ts";
+import { intercepted, systemError, UnluckyComputer } from "../unlucky-computer.ts";
 import { tellStories } from "./stories.ts";
 
 const STORIES = 5;
-const [FILE, LINK, SOCKET, FOLDER] = ["/values", "/link", "/socket", "/folder"];
+const [FILE, LINK, SOCKET, FOLDER] = ["/values", "/folder/link", "/socket", "/folder"];
 const SUFFIX = ".new";
 const TEXTS = ["", "values", "caf\u00e9 \u{1f600}", "\ufeff\r\n\u2028", " ", "\ud800", "long ".repeat(60)];
 const EDITS: Readonly<Record<string, (text: string) => string>> = {
@@ -50,12 +50,14 @@ export function checkSnapshotFiles(pick: Pick): Promise<string | null> {
     const { lucky } = story.machine;
     await lucky.writeFile(FILE, EARLIER);
     must((await story.read(FILE))[0]?.key === "key", "one of the first release was read wrongly");
-    await lucky.symlink(FILE.slice(1), LINK);
+    await lucky.mkdir(FOLDER, { recursive: true });
+    await lucky.symlink(FILE, LINK);
     const entries = Array.from({ length: pick(6) }, () => drawEntry(pick));
     const path = oneOf(pick, [FILE, LINK]);
     if (pick(2) === 0) await lucky.writeFile(FILE + SUFFIX, "what a crash has left ".repeat(100));
     trail.push(`${entries.length} values for ${path} beside ${(await lucky.readdir("/")).join()}`);
     must((await story.write(path, entries)) === entries.length, "it counted wrongly");
+    must(!story.machine.mayLoseName(), "it ended while a power cut could bring the old file back");
     await failToWrite(story);
     const [name, edit] = oneOf(pick, Object.entries(EDITS));
     trail.push(name);
@@ -69,12 +71,17 @@ export function checkSnapshotFiles(pick: Pick): Promise<string | null> {
 
 function createStory(pick: Pick, trail: string[]): Story {
   const machine = new UnluckyComputer(new FileTree(() => 0));
+  let lastCall = "";
   const isPipe = pick(3) === 0;
   const computer: Computer = {
     ...machine.computer,
     realpath: (path) => machine.computer.realpath(path === LINK ? FILE : path),
+    rename(from, to) {
+      must(lastCall.endsWith("sync"), "it replaced the old file before the new one was on the disk");
+      return machine.computer.rename(from, to);
+    },
     async open(path, flags) {
-      const file = await machine.computer.open(path, flags);
+      const file = intercepted(await machine.computer.open(path, flags), (call) => void (lastCall = call));
       return isPipe ? { ...file, stat: async () => ({ size: 0 }) } : file;
     },
   };
@@ -106,7 +113,6 @@ function drawEntry(pick: Pick): SnapshotEntry {
 
 /** Each attempt leaves all as it was. */
 async function failToWrite({ pick, machine: { lucky }, trail, write }: Story): Promise<void> {
-  await lucky.mkdir(FOLDER, { recursive: true });
   await lucky.listen(SOCKET);
   const names = (await lucky.readdir("/")).join();
   trail.push("exports that fail");

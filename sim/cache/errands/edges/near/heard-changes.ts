@@ -7,7 +7,7 @@ import type { Cache, KeyChange } from "../../../../../src/index.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { must } from "../../errand.ts";
 import { hearsLate } from "../../slow-nodes.ts";
-import { keysOf, LIFE_MS, PATIENT, QUIET } from "../settings.ts";
+import { KEY, keysOf, LIFE_MS, PATIENT, QUIET } from "../settings.ts";
 import { inTimedCluster, oneOf, POLICIES, type TimedCluster, type TimedOptions } from "../timed-cluster.ts";
 
 const KEYS = keysOf(6);
@@ -69,6 +69,7 @@ export function checkHeardChanges(pick: Pick): Promise<string | null> {
       must(story.heard[0]?.splice(0).includes(null) === true, "owners changed, and a follower was not told");
     }
     await changeKeys(story, "after a change of members");
+    await hearDeletion(story);
     must(ended.length === 0, "a follower had ended, and heard more");
   });
 }
@@ -94,6 +95,15 @@ async function changeKeys(story: Story, when: string): Promise<void> {
       .toSorted((one, other) => (String(one?.key) < String(other?.key) ? -1 : 1));
     must(isDeepStrictEqual(told, due), `${when}, ${JSON.stringify(due)} was told as ${JSON.stringify(told)}`);
   }
+}
+
+async function hearDeletion({ cluster, replication, heard: [own = []] }: Story): Promise<void> {
+  const [, writer] = cluster.caches;
+  await writer.set(KEY, 1, LIFE_MS);
+  await writer.delete(KEY);
+  await cluster.pass(TOLD_MS);
+  const count = own.filter((change) => change?.key === KEY && !change.hasValue).length;
+  must(count === replication, `a value and its deletion were told as ${JSON.stringify(own)}`);
 }
 
 function lastWriteOf(cache: Cache): string {

@@ -21,6 +21,8 @@ export class NearClient {
   readonly written: Written[] = [];
   /** By key, the highest counter that the reader has met. */
   readonly seen = new Map<string, number>();
+  /** The keys that it has read since it last dropped them. */
+  readonly offered = new Set<string>();
   private readonly world: NearWorld;
   private readonly pick: Pick;
 
@@ -51,7 +53,9 @@ export class NearClient {
     const { near } = this.world;
     this.seen.set(key, Math.max(version.counter, this.seen.get(key) ?? 0));
     near.noteNewer(key, version);
-    if (isOffered) near.offer(key, value as string, version, String(version.counter), staleMs);
+    if (!isOffered) return;
+    this.offered.add(key);
+    near.offer(key, value as string, version, String(version.counter), staleMs);
   }
 
   /** Returns whether there is a copy. */
@@ -67,11 +71,13 @@ export class NearClient {
     const { record, staleMs } = this.written[Number(hit.version) - 1] as Written;
     const { counter } = record.version;
     const next = this.written.find((other, place) => place >= counter && other.record.key === key);
-    const replacedMs = world.nowMs() - (next?.acknowledgedMs ?? Infinity);
+    const untilMs = world.nowMs() + world.servedMs(key);
+    const replacedMs = untilMs - (next?.acknowledgedMs ?? Infinity);
     const served = `it served version ${counter} of ${key}`;
-    must(replacedMs <= staleMsMax, `${served} ${replacedMs} ms after it was replaced`);
-    must(world.nowMs() < record.expireAtMs - staleMs, `${served} after its end`);
+    must(replacedMs <= staleMsMax, `${served} until ${replacedMs} ms after it was replaced`);
+    must(world.nowMs() < untilMs && untilMs <= record.expireAtMs - staleMs, `${served} after its end`);
     must(counter >= (this.seen.get(key) ?? 0), `${served} after it had seen a later one`);
+    must(this.offered.has(key), `${served} after it was dropped`);
     const isRight = record.key === key && JSON.stringify(hit.value) === record.value;
     must(isRight && hit.staleMsMax === staleMsMax && hit.source === "local", `${served} wrongly`);
     // A program may change what it has read.

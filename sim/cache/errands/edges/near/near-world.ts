@@ -1,7 +1,7 @@
 /** A reader with near copies and the owners that back them, without the rest of the cache. That makes thousands of steps cheap. */
 import { createControlledClock } from "@phyxius/clock";
 import { DEFAULT_LIMITS } from "../../../../../src/index.ts";
-import type { CacheRecord } from "../../../../../src/local/record.ts";
+import { type CacheRecord, isNewer } from "../../../../../src/local/record.ts";
 import { createValues } from "../../../../../src/local/serializer.ts";
 import type { Store } from "../../../../../src/local/store.ts";
 import type { Owners } from "../../../../../src/membership/placement.ts";
@@ -23,6 +23,15 @@ export interface NearSettings {
   readonly watchesMax: number;
   readonly sizes: { readonly nearSlots: number; readonly watcherSilenceMs: number };
 }
+
+export const USUAL_SETTINGS: NearSettings = {
+  replication: 1,
+  acknowledgedBy: 1,
+  staleMsMax: 90,
+  recordsMax: 100,
+  watchesMax: 100,
+  sizes: { nearSlots: 16, watcherSilenceMs: 60_000 },
+};
 
 interface Node {
   readonly link: NearLink;
@@ -54,6 +63,9 @@ export class NearWorld {
   nowMs = (): number => this.timers.now().wallMs + this.shifts.others.wallMs;
   nodeOf = (name: string): Node => this.nodes.get(name) as Node;
 
+  /** For how long the reader will serve its copy if it hears nothing more. */
+  servedMs = (key: string): number => (this.near.peek(key)?.untilMs ?? 0) - this.timers.now().monoMs;
+
   sleep(durationMs: number): void {
     this.shifts.reader.wallMs += durationMs;
     this.shifts.others.wallMs += durationMs;
@@ -62,7 +74,8 @@ export class NearWorld {
 
   hold(name: string, record: CacheRecord): void {
     const { held, watches } = this.nodeOf(name);
-    if ((held.get(record.key)?.version.counter ?? 0) >= record.version.counter) return;
+    const before = held.get(record.key);
+    if (before !== undefined && !isNewer(record, before)) return;
     held.set(record.key, record);
     watches.noteHeld(record);
     if (name === READER) this.near.noteNewer(record.key, record.version);
@@ -91,6 +104,10 @@ export class NearWorld {
     const message =
       request.type === "watch" ? watches.answerWatch(from, request) : watches.answerRenew(from, request);
     if (message !== null) this.letters.push({ from: to, to: from, message });
+  }
+
+  deliverAll(): void {
+    while (this.letters.length > 0) this.deliver(this.letters.shift() as Letter);
   }
 
   private start(name: string, incarnation: number, missing: Node["missing"]): void {

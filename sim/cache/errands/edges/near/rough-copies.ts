@@ -8,12 +8,11 @@ import { tellStories } from "../durable/stories.ts";
 import { keysOf, LIFE_MS } from "../settings.ts";
 import { oneOf, shuffled } from "../timed-cluster.ts";
 import { NearClient, type Written } from "./near-client.ts";
-import type { Letter } from "./near-links.ts";
-import { type NearSettings, NearWorld, NODES, READER } from "./near-world.ts";
+import { type NearSettings, NearWorld, NODES, READER, USUAL_SETTINGS } from "./near-world.ts";
 
-const STORIES = 20;
+const STORIES = 15;
 const STEPS = 100;
-const STALE_MS = 90;
+const STALE_MS = USUAL_SETTINGS.staleMsMax;
 
 interface Story {
   readonly pick: Pick;
@@ -25,9 +24,9 @@ interface Story {
 /** Returns what it has done. */
 type Step = (story: Story) => string;
 
-const USUAL: readonly Step[] = [write, find, find, wait, wait, wait];
+const USUAL: readonly Step[] = [write, find, copy, wait, wait, wait];
 /** A story has some of them. */
-const UNUSUAL: readonly Step[] = [restart, restart, move, sleep, spread, spread, reset];
+const UNUSUAL: readonly Step[] = [restart, restart, move, sleep, spread, spread, reset, drop];
 const FATES = ["arrives", "arrives", "arrives", "waits", "waits", "is lost", "is repeated"] as const;
 
 /** Returns what is wrong, or null. */
@@ -81,6 +80,22 @@ function find({ pick, client, keys }: Story): string {
   return `read version ${found?.record.version.counter}`;
 }
 
+/** The reader gets the latest value, and all messages arrive. */
+function copy({ pick, world, client, keys }: Story): string {
+  const found = client.writesOf(oneOf(pick, keys)).at(-1);
+  if (found !== undefined) client.found(found, true);
+  world.deliverAll();
+  return `copy version ${found?.record.version.counter}`;
+}
+
+/** The reader begins to write. */
+function drop({ pick, world, client, keys }: Story): string {
+  const key = oneOf(pick, keys);
+  world.near.drop(key);
+  client.offered.delete(key);
+  return `drop ${key}`;
+}
+
 function wait({ pick, world }: Story): string {
   const durationMs = 1 + pick(STALE_MS / 2);
   world.timers.advanceBy(durationMs);
@@ -124,6 +139,7 @@ function move({ pick, world, client }: Story): string {
   for (const { record } of client.written) for (const name of next ?? []) world.hold(name, record);
   world.groups = next === undefined ? [old, shuffled(pick, NODES).slice(0, old.length)] : [next];
   world.near.dropAll();
+  client.offered.clear();
   return `the owners are ${world.groups.join(" and ")}`;
 }
 
@@ -131,7 +147,7 @@ function calmDown(story: Story): void {
   const { pick, world, client, keys } = story;
   function pass(durationMs: number): void {
     for (let leftMs = durationMs; leftMs >= 0; leftMs -= STALE_MS / 3) {
-      while (world.letters.length > 0) world.deliver(world.letters.shift() as Letter);
+      world.deliverAll();
       if (leftMs > 0) world.timers.advanceBy(STALE_MS / 3);
     }
   }

@@ -21,6 +21,9 @@ const SILENCE_MS = 30_000;
 /** With the smallest values, an answer has room for so many characters of keys. */
 const CHARACTERS_MAX = 8192;
 const TURNS = 4;
+/** A node keeps a few keys of that length, and not some hundreds. */
+const HUGE_KEY_LENGTH = 100_000;
+const HUGE_KEYS = 300;
 
 interface Follower {
   position: Json;
@@ -42,7 +45,13 @@ interface Story {
 }
 
 /** Returns what is wrong, or null. */
-export function checkToldChanges(pick: Pick): Promise<string | null> {
+export async function checkToldChanges(pick: Pick): Promise<string | null> {
+  return (
+    (await tellStories("a node with many changes", 1, (trail) => overflow(pick, trail))) ?? tellAll(pick)
+  );
+}
+
+function tellAll(pick: Pick): Promise<string | null> {
   return tellStories("a node that tells of changes", STORIES, async (trail) => {
     const clock = createControlledClock();
     const sizes = { changesTold: oneOf(pick, [1, 2, 3, 8]), changesPerAnswer: oneOf(pick, [1, 2, 100]) };
@@ -59,6 +68,26 @@ export function checkToldChanges(pick: Pick): Promise<string | null> {
     story.log.stop();
     must(clock.getPendingTimerCount() === 0, "a timer outlived it");
   });
+}
+
+/** A node keeps only so many characters of keys, and none when nobody asks. */
+async function overflow(pick: Pick, trail: string[]): Promise<void> {
+  const clock = createControlledClock();
+  const log = createChangeLog(clock, LIFE, 1);
+  const key = "k".repeat(HUGE_KEY_LENGTH);
+  function note(count: number): void {
+    trail.push(`${count} changes of a huge key`);
+    for (let left = count; left > 0 && log.isFollowed; left--) log.note(undefined, recordOf(key, 1));
+  }
+  for (const count of [HUGE_KEYS + pick(HUGE_KEYS), 3 + pick(10)]) {
+    const position = await log.answer(null);
+    note(count);
+    const [, , told] = (await log.answer(position)) as readonly Json[];
+    must((told === null) === count >= HUGE_KEYS, `it kept ${told === null ? "too few" : "them all"}`);
+  }
+  clock.advanceBy(SILENCE_MS);
+  note(HUGE_KEYS);
+  must(!log.isFollowed, "it kept changes though nobody had asked for long");
 }
 
 function ask({ clock, log }: Story, follower: Follower): string {
@@ -87,6 +116,7 @@ function change({ pick, log, changes, sizes }: Story): string {
       [undefined, record],
       [old, record],
       [old, again],
+      [recordOf(key, counter, "A"), record],
       [old, stub],
       [undefined, stub],
       [record, stub],
