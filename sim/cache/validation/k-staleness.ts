@@ -4,6 +4,7 @@ import type { System } from "../../contract/system.ts";
 import { type Comparison, judged } from "./comparison.ts";
 import { shareInterval } from "./intervals.ts";
 import { machineNames, quietPlan } from "./quiet-plan.ts";
+import { power } from "../../kernel/power.ts";
 
 const ROUNDS = 2000;
 const WITHIN = [1, 2, 3, 5, 10];
@@ -68,8 +69,4 @@ async function countFresh(system: System, k: number): Promise<number> {
   }
   const { record } = await run({ ...plan, operations }, { system, invariants: [] });
   return record.history.filter(({ kind, value }) => kind === "get" && value !== null).length;
-}
-
-function power(base: number, exponent: number): number {
-  return Array.from({ length: exponent }).reduce((product: number) => product * base, 1);
 }

@@ -16,6 +16,7 @@ import { START_MS } from "../own-time.ts";
 import { oneOf } from "../timed-cluster.ts";
 import { MILLION } from "./link-end.ts";
 import { recordOf } from "./played-words.ts";
+import { power } from "../../../../kernel/power.ts";
 
 const STORIES = 20;
 const YEAR_MS = 31_557_600_000;
@@ -77,7 +78,8 @@ function tryDrift(pick: Pick): string | null {
 
 function tryForever(pick: Pick): string | null {
   const ttlMs = oneOf(pick, [Infinity, Infinity, 1 + pick(1000), (1 + pick(100)) * YEAR_MS]);
-  const aged = slowestRate() ** pick(TRANSFERS_MAX) * recordedTtlMs(ttlMs) - pick(2) * pick(20) * YEAR_MS;
+  const aged =
+    power(slowestRate(), pick(TRANSFERS_MAX)) * recordedTtlMs(ttlMs) - pick(2) * pick(20) * YEAR_MS;
   // The clock of whoever reads it may be behind.
   const leftMs = oneOf(pick, [aged, recordedTtlMs(ttlMs) + pick(1000)]);
   const [toldMs, hasNoEnd] = [toldRemainingMs(leftMs), ttlMs === Infinity];

@@ -4,8 +4,6 @@ import { oneOf } from "../timed-cluster.ts";
 import { type Call, DEFAULT_TTL_MS, type DrawCall, drawTtl, entryOf, PRESENT } from "./drawn-calls.ts";
 import { freshOf, type Held, plain } from "./key-states.ts";
 
-const THROWN = new RangeError("the program does not like the value");
-
 /** An update keeps the tags of the value that it finds, and without a time of its own also its times. */
 function updated(fresh: Held | null, value: unknown, ttlMs: number | undefined): Held | null {
   if (value === undefined) return null;
@@ -61,12 +59,13 @@ const increment: DrawCall = (held, pick) => {
 };
 
 const failingUpdate: DrawCall = (_held, pick) => {
+  const thrown = new RangeError("the program does not like the value");
   const [change, result] = oneOf<readonly [() => unknown, unknown]>(pick, [
     [
       () => {
-        throw THROWN;
+        throw thrown;
       },
-      THROWN,
+      thrown,
     ],
     [() => ({ next: { value: 8, ttlMs: oneOf(pick, [0, -1, Number.NaN]) } }), { code: "invalid-ttl" }],
     [() => ({ next: { value: Number.NaN } }), { code: "invalid-value" }],

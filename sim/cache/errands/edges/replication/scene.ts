@@ -81,7 +81,7 @@ export function holdersOf({ key, owners }: Scene, record: CacheRecord | undefine
 /** Versions in their order, each as close to the one before as it can be. */
 export function closeVersions({ counter }: Scene): Version[] {
   const write = { counter, node: "y", incarnation: 1 };
-  const load = { number: 2 ** 32, node: "y", incarnation: 1 };
+  const load = { number: 0x1_0000_0000, node: "y", incarnation: 1 };
   const writes = [{ incarnation: 2 }, { node: "z" }, { counter: counter + 1 }];
   return [write, { ...write, revision: load }, ...writes.map((other) => ({ ...write, ...other }))];
 }

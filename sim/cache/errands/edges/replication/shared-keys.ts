@@ -14,6 +14,7 @@ import { must } from "../../errand.ts";
 import { keysOf } from "../settings.ts";
 import { oneOf, shuffled } from "../timed-cluster.ts";
 import { mustMatch } from "./expected.ts";
+import { power } from "../../../../kernel/power.ts";
 
 const NODES = ["a", "b", "c", "d"];
 const [SELF, ...PEERS] = NODES as [string, ...string[]];
@@ -83,8 +84,8 @@ export function tryShrinkingTree(pick: Pick): void {
 /** Nodes of different releases compare their trees, so a digest never changes. */
 export function tryKnownDigest(): void {
   const maker = { node: "node", incarnation: 3 };
-  const write = { counter: 2 ** 50 + 7, ...maker };
-  const load = { number: 2 ** HASH_BITS + 5, ...maker };
+  const write = { counter: power(2, 50) + 7, ...maker };
+  const load = { number: power(2, HASH_BITS) + 5, ...maker };
   const tree = merkle.createMerkleTree();
   tree.put(recordOf("written", write));
   tree.put(recordOf("loaded", { ...write, revision: load }));
@@ -95,7 +96,7 @@ export function tryKnownDigest(): void {
 /** The peer may have cut its tree in another way. */
 function tryRange(pick: Pick, tree: merkle.MerkleTree, records: readonly CacheRecord[]): void {
   const depth = oneOf(pick, [0, 1, 1, 2, 3, merkle.DEPTH_MAX]);
-  const bitsOf = (key: string): number => Math.floor(hashText(key) / 2 ** (HASH_BITS - 4 * depth));
+  const bitsOf = (key: string): number => Math.floor(hashText(key) / power(2, HASH_BITS - 4 * depth));
   const path = { depth, bits: bitsOf(oneOf(pick, KEYS)) };
   const within = records.filter(({ key }) => bitsOf(key) === path.bits);
   const other = merkle.createMerkleTree(Infinity);
@@ -122,7 +123,7 @@ export function tryDigests(pick: Pick): void {
   const maker = { node: oneOf(pick, NODES), incarnation: 1 + pick(3) };
   const makers = [maker, { ...maker, node: "other" }, { ...maker, incarnation: maker.incarnation + 1 }];
   const number = 1 + pick(1000);
-  const numbers = [number, number + 1, number + 2 ** (1 + pick(COUNTER_BITS))];
+  const numbers = [number, number + 1, number + power(2, 1 + pick(COUNTER_BITS))];
   const writes = makers.flatMap((each) => numbers.map((counter) => ({ counter, ...each })));
   const revisions = makers.flatMap((each) => numbers.slice(0, 2).map((own) => ({ number: own, ...each })));
   const write = oneOf(pick, writes);

@@ -10,7 +10,7 @@ import { oneOf } from "../timed-cluster.ts";
 const STEPS = 30;
 const COUNTER = 7;
 /** The numbers of loads are multiples of this. A node that has been busy for weeks comes near it with its touches. */
-const LOAD_STEP = 2 ** 32;
+const LOAD_STEP = 0x1_0000_0000;
 const LOADS_MAX = Math.floor(Number.MAX_SAFE_INTEGER / LOAD_STEP) - 1;
 
 interface Made {
