@@ -4,8 +4,8 @@ import type { EdgeCheck } from "../../sim/cache/errands/edges/edge-check.ts";
 import { EDGE_CHECKS } from "../../sim/cache/errands/edges/edges.ts";
 import { createPick } from "../../sim/cache/errands/errand.ts";
 
-/** Each check once, with its name. */
-export const EDGES = [...new Set(EDGE_CHECKS)].map((check) => [check.name, check] as const);
+/** Each check with its name. */
+export const EDGES = Object.entries(EDGE_CHECKS);
 
 /** The first problem that the check reports in so many draws, of those that are wanted. */
 export async function firstProblem(check: EdgeCheck, draws: number, wanted = /./): Promise<string | null> {

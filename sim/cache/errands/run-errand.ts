@@ -6,6 +6,7 @@ import type { Clock } from "@phyxius/clock";
 import { type Cache, IndeterminateError, LoadError } from "../../../src/index.ts";
 import { type Data, REFUSED } from "../../contract/history.ts";
 import type { OperationAnswer } from "../../contract/workload.ts";
+import type { EdgeInput } from "../workload/cache-input.ts";
 import type { CacheRequest } from "../workload/cache-request.ts";
 import type { ErrandName } from "../workload/errand-names.ts";
 import { choiceOf, createPick, type Errand, isFailure, must } from "./errand.ts";
@@ -103,8 +104,8 @@ export async function runErrand(
   { f, key, input, deadlineMs }: CacheRequest,
   surroundings: ErrandSurroundings,
 ): Promise<OperationAnswer> {
-  const { value: id = "" } = (input ?? {}) as { readonly value?: string };
-  if (f === "edge") return tryEdge(id);
+  const { value: id = "", check } = (input ?? {}) as Partial<EdgeInput>;
+  if (f === "edge") return tryEdge(id, check);
   if (!surroundings.isRegular && !WITHOUT_PROMISES.has(f)) return { result: "fail", error: REFUSED };
   if (f === "model" && !suitsModel(surroundings, deadlineMs)) return { result: "fail", error: REFUSED };
   const untilMs = clock.now().monoMs + deadlineMs;
@@ -137,8 +138,8 @@ export async function runErrand(
 }
 
 /** It needs nothing of the run, and takes none of its time. */
-async function tryEdge(id: string): Promise<OperationAnswer> {
-  const problem = await checkEdge(createPick(id));
+async function tryEdge(id: string, check: EdgeInput["check"]): Promise<OperationAnswer> {
+  const problem = await checkEdge(createPick(id), check);
   must(problem === null, problem ?? "");
   return { result: "ok", output: null, error: null };
 }

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import type { PlanOperation } from "../../contract/plan.ts";
+import { EDGE_NAMES } from "./edge-names.ts";
 
 const millis = z.number().min(0).max(2_592_000_000);
 
@@ -34,6 +35,10 @@ export const INPUTS = {
 /** The input of all other operations (`errand-names.ts`): a text that only this one has, and that decides what it does. */
 export const ERRAND_INPUT = z.strictObject({ value: written.value });
 
+/** The input of `edge`, which may name its check. */
+export const EDGE_INPUT = ERRAND_INPUT.extend({ check: z.enum(EDGE_NAMES).optional() });
+
+export type EdgeInput = z.infer<typeof EDGE_INPUT>;
 export type CacheOperation = keyof typeof INPUTS;
 export type CacheInput = Partial<z.infer<typeof INPUTS.getOrLoad>>;
 

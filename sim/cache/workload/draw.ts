@@ -9,6 +9,7 @@ import {
   SEVERAL_ERRANDS,
 } from "./errand-names.ts";
 import { wholeMicros } from "../../world/quantities/quantity-text.ts";
+import { EDGE_NAMES } from "./edge-names.ts";
 
 type Words = Pick<Scenario["workload"], "mix" | "ttl" | "valueLength" | "loads" | "waitForOthersMs">;
 
@@ -18,6 +19,7 @@ export function drawOperation(turn: Turn): Asked {
   // The scenario's schema has checked these fields.
   const { mix, ttl, valueLength, loads, waitForOthersMs } = turn.words as Words;
   const f = turn.recorded ?? drawKind(mix, draw);
+  if (f === EDGE) return { f, input: { value: drawErrandId(turn), check: draw.pick("check", EDGE_NAMES) } };
   if (isName(f)) return { f: drawErrand(f, draw), input: { value: drawErrandId(turn) } };
   if (f === "get" || f === "delete") return { f };
   const isTouch = f === "touch";

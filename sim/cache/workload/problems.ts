@@ -4,7 +4,7 @@ import { findingsOf } from "../../plan/load/load-issues.ts";
 import { shown } from "../../plan/load/load-problem.ts";
 import { didYouMean, oneOf } from "../../text/suggest.ts";
 import { ERRAND_NAMES, isErrand } from "./errand-names.ts";
-import { type CacheOperation, ERRAND_INPUT, INPUTS, inputOf } from "./cache-input.ts";
+import { type CacheOperation, EDGE_INPUT, ERRAND_INPUT, INPUTS, inputOf } from "./cache-input.ts";
 
 /** Finds problems in the operations of a plan. */
 export function problemsOf(operations: readonly PlanOperation[]): readonly OperationProblem[] {
@@ -29,7 +29,8 @@ function problemsIn({ f, input = null }: PlanOperation): Omit<OperationProblem, 
     const message = `expected ${oneOf("operations of the cache", names)}, got ${shown(f)}${didYouMean(f, names)}`;
     return [{ path: ["f"], at: "value", message, isVoid: true }];
   }
-  const schema = isErrand(f) ? ERRAND_INPUT : INPUTS[f as CacheOperation];
+  const errandInput = f === "edge" ? EDGE_INPUT : ERRAND_INPUT;
+  const schema = isErrand(f) ? errandInput : INPUTS[f as CacheOperation];
   const given = input ?? {};
   const { error } = schema.safeParse(given);
   if (error === undefined) return [];

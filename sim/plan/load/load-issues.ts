@@ -4,6 +4,9 @@ import { shown } from "./load-problem.ts";
 import { keysAt, valueAt } from "./load-schema.ts";
 import { alternatives, didYouMean } from "../../text/suggest.ts";
 
+/** More would fill the screen. */
+const NAMES_LISTED_MAX = 100;
+
 /**
  * Converts the issues of a schema to problems that people understand: what was expected, what was found, and
  * what the author most likely meant.
@@ -60,7 +63,10 @@ function likeliestBranch({ errors, message }: z.core.$ZodIssueInvalidUnion): Iss
 /** What the schema expects, as a phrase after the word "expected". */
 function expectation(issue: Issue): string {
   if (issue.code === "invalid_type") return TYPE_NAMES[issue.expected] ?? issue.expected;
-  if (issue.code === "invalid_value") return alternatives(issue.values.map(String));
+  if (issue.code === "invalid_value") {
+    const names = issue.values.map(String);
+    return names.length > NAMES_LISTED_MAX ? `one of the ${names.length} names` : alternatives(names);
+  }
   if (issue.code === "invalid_union" && tagsOf(issue).length > 0) return alternatives(tagsOf(issue));
   if (issue.code === "invalid_key") {
     const [inner] = issue.issues;

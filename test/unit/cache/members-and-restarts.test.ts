@@ -2,9 +2,12 @@ import { afterEach, expect, test, vi } from "vitest";
 import {
   checkCrampedComparison,
   checkCrampedHandover,
-} from "../../../sim/cache/errands/edges/cramped-replicas.ts";
-import { checkChangedZones, checkPlannedMembers } from "../../../sim/cache/errands/edges/planned-members.ts";
-import { checkSilentNodes } from "../../../sim/cache/errands/edges/silent-nodes.ts";
+} from "../../../sim/cache/errands/edges/background/cramped-replicas.ts";
+import {
+  checkChangedZones,
+  checkPlannedMembers,
+} from "../../../sim/cache/errands/edges/members/planned-members.ts";
+import { checkSilentNodes } from "../../../sim/cache/errands/edges/members/silent-nodes.ts";
 import { PullSession } from "../../../src/background/pull.ts";
 import { TreeSession } from "../../../src/background/tree-session.ts";
 import * as configuration from "../../../src/membership/configuration.ts";

@@ -1,7 +1,10 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { checkSums } from "../../../sim/cache/errands/edges/exact-sums.ts";
-import { checkLargeValues, checkOvertakenValues } from "../../../sim/cache/errands/edges/large-values.ts";
-import { checkSlowLoads } from "../../../sim/cache/errands/edges/slow-loads.ts";
+import { checkSums } from "../../../sim/cache/errands/edges/calls/exact-sums.ts";
+import {
+  checkLargeValues,
+  checkOvertakenValues,
+} from "../../../sim/cache/errands/edges/calls/large-values.ts";
+import { checkSlowLoads } from "../../../sim/cache/errands/edges/loads/slow-loads.ts";
 import { Beginnings } from "../../../src/background/beginnings.ts";
 import * as library from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edge-check.ts";

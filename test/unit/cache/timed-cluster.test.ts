@@ -4,102 +4,109 @@ import {
   checkHalfClearing,
   checkListedTags,
   checkTagAfterRead,
-} from "../../../sim/cache/errands/edges/ended-generations.ts";
+} from "../../../sim/cache/errands/edges/loads/ended-generations.ts";
 import {
   checkLongLoads,
   checkPauses,
   checkWaitingWrites,
-} from "../../../sim/cache/errands/edges/exact-times.ts";
+} from "../../../sim/cache/errands/edges/ttl/exact-times.ts";
 import {
   checkLateAnswers,
   checkSlowExport,
   checkTwinClearings,
-} from "../../../sim/cache/errands/edges/late-generations.ts";
-import { checkFollowedRestart } from "../../../sim/cache/errands/edges/followed-restarts.ts";
+} from "../../../sim/cache/errands/edges/loads/late-generations.ts";
+import { checkFollowedRestart } from "../../../sim/cache/errands/edges/near/followed-restarts.ts";
 import {
   checkDroppedCopies,
   checkMissedInvalidation,
   checkSplitOwners,
-} from "../../../sim/cache/errands/edges/backed-copies.ts";
+} from "../../../sim/cache/errands/edges/near/backed-copies.ts";
 import {
   checkAwaitedVote,
   checkRareWrite,
   checkSilentOfFive,
-} from "../../../sim/cache/errands/edges/empty-voters.ts";
-import { checkForgottenKeys } from "../../../sim/cache/errands/edges/forgotten-keys.ts";
-import { checkBusyBarriers } from "../../../sim/cache/errands/edges/busy-barriers.ts";
-import { checkRefusedRecords, checkSlowRounds } from "../../../sim/cache/errands/edges/made-room.ts";
+} from "../../../sim/cache/errands/edges/members/empty-voters.ts";
+import { checkForgottenKeys } from "../../../sim/cache/errands/edges/members/forgotten-keys.ts";
+import { checkBusyBarriers } from "../../../sim/cache/errands/edges/background/busy-barriers.ts";
+import {
+  checkRefusedRecords,
+  checkSlowRounds,
+} from "../../../sim/cache/errands/edges/background/made-room.ts";
 import {
   checkLoneMember,
   checkOvertakenChange,
   checkOvertakenRead,
-} from "../../../sim/cache/errands/edges/overtaken-members.ts";
-import { checkCosts, checkHedgedReads, checkLastKeys } from "../../../sim/cache/errands/edges/round-trips.ts";
+} from "../../../sim/cache/errands/edges/members/overtaken-members.ts";
+import {
+  checkCosts,
+  checkHedgedReads,
+  checkLastKeys,
+} from "../../../sim/cache/errands/edges/replication/round-trips.ts";
 import {
   checkLostConfirmation,
   checkRenewedMeanwhile,
-} from "../../../sim/cache/errands/edges/unheard-answers.ts";
-import { checkUnluckyJournal } from "../../../sim/cache/errands/edges/unlucky-journals.ts";
-import { checkSharedTrips, checkTurns } from "../../../sim/cache/errands/edges/waiting-calls.ts";
+} from "../../../sim/cache/errands/edges/replication/unheard-answers.ts";
+import { checkUnluckyJournal } from "../../../sim/cache/errands/edges/durable/unlucky-journals.ts";
+import { checkSharedTrips, checkTurns } from "../../../sim/cache/errands/edges/paxos/waiting-calls.ts";
 import {
   checkDeletedLeftovers,
   checkReplacedTags,
   checkRetaggedCounts,
   checkTakenLeftovers,
-} from "../../../sim/cache/errands/edges/overtaken-tags.ts";
+} from "../../../sim/cache/errands/edges/loads/overtaken-tags.ts";
 import {
   checkCutOffPages,
   checkMovedPages,
   checkTwinKeys,
-} from "../../../sim/cache/errands/edges/listed-pages.ts";
-import { checkSteppedClocks } from "../../../sim/cache/errands/edges/stepped-clocks.ts";
-import { checkFailingPrimaries } from "../../../sim/cache/errands/edges/failing-primaries.ts";
-import { checkFollowedOutages } from "../../../sim/cache/errands/edges/followed-outages.ts";
-import { checkLineCosts, checkLoadLines } from "../../../sim/cache/errands/edges/load-lines.ts";
+} from "../../../sim/cache/errands/edges/calls/listed-pages.ts";
+import { checkSteppedClocks } from "../../../sim/cache/errands/edges/ttl/stepped-clocks.ts";
+import { checkFailingPrimaries } from "../../../sim/cache/errands/edges/primary/failing-primaries.ts";
+import { checkFollowedOutages } from "../../../sim/cache/errands/edges/near/followed-outages.ts";
+import { checkLineCosts, checkLoadLines } from "../../../sim/cache/errands/edges/loads/load-lines.ts";
 import {
   checkBlindLoads,
   checkLoadEnds,
   checkOneCallForMany,
-} from "../../../sim/cache/errands/edges/troubled-loads.ts";
-import { checkRetryWaits } from "../../../sim/cache/errands/edges/retry-waits.ts";
-import { checkKeptPromises } from "../../../sim/cache/errands/edges/kept-promises.ts";
-import { checkForgottenChange } from "../../../sim/cache/errands/edges/forgotten-changes.ts";
-import { checkUnreadableValue } from "../../../sim/cache/errands/edges/unreadable-values.ts";
-import { checkLateHits, checkUsualDeadlines } from "../../../sim/cache/errands/edges/slow-answers.ts";
-import { checkGoneOwners } from "../../../sim/cache/errands/edges/gone-owners.ts";
-import { checkDriftingEnds } from "../../../sim/cache/errands/edges/drifting-ends.ts";
-import { checkMissedWrites } from "../../../sim/cache/errands/edges/missed-writes.ts";
-import { checkSilentMembers } from "../../../sim/cache/errands/edges/silent-members.ts";
-import { checkIdleNodes } from "../../../sim/cache/errands/edges/idle-nodes.ts";
-import { checkMovingKeys } from "../../../sim/cache/errands/edges/moving-keys.ts";
-import { checkSilentOwners } from "../../../sim/cache/errands/edges/silent-owners.ts";
-import { checkRivalLoads } from "../../../sim/cache/errands/edges/rival-loads.ts";
-import { checkLeftReaders } from "../../../sim/cache/errands/edges/left-readers.ts";
-import { checkFarClocks } from "../../../sim/cache/errands/edges/far-clocks.ts";
-import { checkManyKeys } from "../../../sim/cache/errands/edges/many-keys.ts";
-import { checkMixedEnds } from "../../../sim/cache/errands/edges/mixed-ends.ts";
-import { checkFollowedRivals } from "../../../sim/cache/errands/edges/followed-rivals.ts";
-import { checkLostConductor } from "../../../sim/cache/errands/edges/lost-conductors.ts";
-import { checkReturningOwners } from "../../../sim/cache/errands/edges/returning-owners.ts";
-import { checkSleptCopies } from "../../../sim/cache/errands/edges/slept-copies.ts";
-import { checkRivalClears } from "../../../sim/cache/errands/edges/rival-clears.ts";
-import { checkLongKeys } from "../../../sim/cache/errands/edges/long-keys.ts";
-import { checkUnknownTags } from "../../../sim/cache/errands/edges/unknown-tags.ts";
-import { checkCountedRepairs } from "../../../sim/cache/errands/edges/counted-repairs.ts";
+} from "../../../sim/cache/errands/edges/loads/troubled-loads.ts";
+import { checkRetryWaits } from "../../../sim/cache/errands/edges/calls/retry-waits.ts";
+import { checkKeptPromises } from "../../../sim/cache/errands/edges/paxos/kept-promises.ts";
+import { checkForgottenChange } from "../../../sim/cache/errands/edges/paxos/forgotten-changes.ts";
+import { checkUnreadableValue } from "../../../sim/cache/errands/edges/calls/unreadable-values.ts";
+import { checkLateHits, checkUsualDeadlines } from "../../../sim/cache/errands/edges/calls/slow-answers.ts";
+import { checkGoneOwners } from "../../../sim/cache/errands/edges/loads/gone-owners.ts";
+import { checkDriftingEnds } from "../../../sim/cache/errands/edges/ttl/drifting-ends.ts";
+import { checkMissedWrites } from "../../../sim/cache/errands/edges/replication/missed-writes.ts";
+import { checkSilentMembers } from "../../../sim/cache/errands/edges/members/silent-members.ts";
+import { checkIdleNodes } from "../../../sim/cache/errands/edges/background/idle-nodes.ts";
+import { checkMovingKeys } from "../../../sim/cache/errands/edges/members/moving-keys.ts";
+import { checkSilentOwners } from "../../../sim/cache/errands/edges/calls/silent-owners.ts";
+import { checkRivalLoads } from "../../../sim/cache/errands/edges/loads/rival-loads.ts";
+import { checkLeftReaders } from "../../../sim/cache/errands/edges/members/left-readers.ts";
+import { checkFarClocks } from "../../../sim/cache/errands/edges/ttl/far-clocks.ts";
+import { checkManyKeys } from "../../../sim/cache/errands/edges/calls/many-keys.ts";
+import { checkMixedEnds } from "../../../sim/cache/errands/edges/ttl/mixed-ends.ts";
+import { checkFollowedRivals } from "../../../sim/cache/errands/edges/near/followed-rivals.ts";
+import { checkLostConductor } from "../../../sim/cache/errands/edges/members/lost-conductors.ts";
+import { checkReturningOwners } from "../../../sim/cache/errands/edges/members/returning-owners.ts";
+import { checkSleptCopies } from "../../../sim/cache/errands/edges/near/slept-copies.ts";
+import { checkRivalClears } from "../../../sim/cache/errands/edges/loads/rival-clears.ts";
+import { checkLongKeys } from "../../../sim/cache/errands/edges/calls/long-keys.ts";
+import { checkUnknownTags } from "../../../sim/cache/errands/edges/loads/unknown-tags.ts";
+import { checkCountedRepairs } from "../../../sim/cache/errands/edges/background/counted-repairs.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
-import { checkUnheardDecision } from "../../../sim/cache/errands/edges/unheard-decisions.ts";
-import { checkWaysOfValues } from "../../../sim/cache/errands/edges/ways-of-values.ts";
+import { checkUnheardDecision } from "../../../sim/cache/errands/edges/members/unheard-decisions.ts";
+import { checkWaysOfValues } from "../../../sim/cache/errands/edges/calls/ways-of-values.ts";
 import {
   checkCutOffWriters,
   checkWritesBeyondRoom,
-} from "../../../sim/cache/errands/edges/crowded-writes.ts";
+} from "../../../sim/cache/errands/edges/calls/crowded-writes.ts";
 import {
   checkFollowedForgetting,
   checkForgottenBesideSilent,
-} from "../../../sim/cache/errands/edges/forgotten-deletions.ts";
-import { checkPageSizes } from "../../../sim/cache/errands/edges/page-sizes.ts";
-import { checkKeptVotes } from "../../../sim/cache/errands/edges/kept-votes.ts";
-import { checkLateGiver } from "../../../sim/cache/errands/edges/late-givers.ts";
+} from "../../../sim/cache/errands/edges/background/forgotten-deletions.ts";
+import { checkPageSizes } from "../../../sim/cache/errands/edges/calls/page-sizes.ts";
+import { checkKeptVotes } from "../../../sim/cache/errands/edges/paxos/kept-votes.ts";
+import { checkLateGiver } from "../../../sim/cache/errands/edges/members/late-givers.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
 import type { EdgeCheck } from "../../../sim/cache/errands/edges/edge-check.ts";

@@ -10,7 +10,7 @@ import { computerOf } from "../../../simulated-computer.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { type End, endOf, must } from "../../errand.ts";
 import { oneOf } from "../timed-cluster.ts";
-import { NO_ROOM, UnluckyComputer } from "../unlucky-computer.ts";
+import { NO_ROOM, UnluckyComputer } from "./unlucky-computer.ts";
 import { tellStories } from "./stories.ts";
 
 const FOLDER = "/data/journal";

@@ -8,7 +8,7 @@ import { createSimulatedComputer, type SimulatedComputer } from "../../../simula
 import type { Pick } from "../../drawn-messages.ts";
 import { endOf, must, problemOf } from "../../errand.ts";
 import { oneOf } from "../timed-cluster.ts";
-import { intercepted, systemError } from "../unlucky-computer.ts";
+import { intercepted, systemError } from "./unlucky-computer.ts";
 import { tellStories } from "./stories.ts";
 
 const STEPS = 50;

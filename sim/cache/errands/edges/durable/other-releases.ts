@@ -17,7 +17,7 @@ import type { Pick } from "../../drawn-messages.ts";
 import { endOf, must } from "../../errand.ts";
 import { MemoryDisk } from "../../memory-disk.ts";
 import { oneOf } from "../timed-cluster.ts";
-import { systemError } from "../unlucky-computer.ts";
+import { systemError } from "./unlucky-computer.ts";
 import { firstLife, recordOf } from "./entries.ts";
 import { tellStories } from "./stories.ts";
 

@@ -10,7 +10,7 @@ import { FileTree } from "../../../../world/disks/file-tree.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { endOf, must } from "../../errand.ts";
 import { oneOf, shuffled } from "../timed-cluster.ts";
-import { UnluckyComputer } from "../unlucky-computer.ts";
+import { UnluckyComputer } from "./unlucky-computer.ts";
 import { tellStories } from "./stories.ts";
 
 const FOLDER = "/journal";

@@ -15,7 +15,7 @@ import { FileTree } from "../../../../world/disks/file-tree.ts";
 import type { Pick } from "../../drawn-messages.ts";
 import { endOf, must } from "../../errand.ts";
 import { oneOf } from "../timed-cluster.ts";
-import { intercepted, systemError, UnluckyComputer } from "../unlucky-computer.ts";
+import { intercepted, systemError, UnluckyComputer } from "./unlucky-computer.ts";
 import { tellStories } from "./stories.ts";
 
 const STORIES = 5;

@@ -1,19 +1,28 @@
-import type { EdgeCheck } from "../edge-check.ts";
+import type { EdgeChecks } from "../edge-check.ts";
 import { checkBallotCosts } from "./ballot-costs.ts";
 import { checkCrowdedKeys, checkCrowdedMoves } from "./crowded-keys.ts";
+import { checkForgottenChange } from "./forgotten-changes.ts";
 import { checkFullOwners, checkRefusedVotes } from "./full-owners.ts";
+import { checkKeptPromises } from "./kept-promises.ts";
+import { checkKeptVotes } from "./kept-votes.ts";
+import { checkKnownEnds } from "./known-ends.ts";
 import { checkNamedChanges } from "./named-changes.ts";
 import { checkOwnerRules } from "./owner-rules.ts";
-import { checkSharedEnds } from "./shared-ends.ts";
+import { checkSharedTrips, checkTurns } from "./waiting-calls.ts";
 
 /** The checks of the policy `paxos`. */
-export const PAXOS_CHECKS: readonly EdgeCheck[] = [
-  checkOwnerRules,
-  checkNamedChanges,
-  checkSharedEnds,
-  checkCrowdedKeys,
-  checkCrowdedMoves,
-  checkBallotCosts,
-  checkFullOwners,
-  checkRefusedVotes,
-];
+export const PAXOS_CHECKS = {
+  "ballot-costs": checkBallotCosts,
+  "crowded-keys": checkCrowdedKeys,
+  "crowded-moves": checkCrowdedMoves,
+  "forgotten-change": checkForgottenChange,
+  "full-owners": checkFullOwners,
+  "kept-promises": checkKeptPromises,
+  "kept-votes": checkKeptVotes,
+  "known-ends": checkKnownEnds,
+  "named-changes": checkNamedChanges,
+  "owner-rules": checkOwnerRules,
+  "refused-votes": checkRefusedVotes,
+  "shared-trips": checkSharedTrips,
+  turns: checkTurns,
+} as const satisfies Partial<EdgeChecks>;
