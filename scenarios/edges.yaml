@@ -14,7 +14,8 @@ story: >
   Programs open nodes of their own and try one promise at its edge: at a limit, or at the worst moment. They know exactly
   what must come of it.
 
-weight: 50
+# Of all scenarios, this one finds the most unknown mistakes for its time.
+weight: 150
 
 cluster: { machines: 1, replication: 1 }
 
