@@ -223,7 +223,7 @@ class EventLoop extends EventQueue implements Kernel {
     if (++this.eventCount > eventsMax) {
       throw new RunawayError(
         `the run did not end within ${eventsMax} events (virtual time ${this.nowUs / 1000} ms): ` +
-          "something schedules work without end; raise eventsMax if the plan is really that large",
+          "something schedules work without end; if the plan is really that large, give run() of the library a greater eventsMax",
       );
     }
     this.stepCount = 0;
