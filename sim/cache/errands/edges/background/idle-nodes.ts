@@ -54,6 +54,7 @@ export function checkIdleNodes(pick: Pick): Promise<string | null> {
   return inTimedCluster(pick, options, async ({ caches, network, pass, within, restart }) => {
     const present = new Map(caches.map((cache) => [cache.self, cache]));
     const story: string[] = [];
+    let isFollowed = false;
     for (let step = 0; step < STEPS; step++) {
       const [first = "", ...others] = shuffled(pick, nodes);
       // Calls under `naive` wait for a silent node for ever.
@@ -64,12 +65,15 @@ export function checkIdleNodes(pick: Pick): Promise<string | null> {
       for (const cache of await restart(killed)) present.set(cache.self, cache);
       const [name, call] = oneOf(pick, Object.entries(CALLS));
       await endOf(call(oneOf(pick, [...present.values()])));
+      isFollowed ||= name === "followChanges";
       story.push(`${fault}, ${name}`);
-      await pass(oneOf(pick, [1, 60, 300]));
-      must(
-        await within(LINGER_MS, () => running.size === 0),
-        `no call was under way, and a timer kept the process alive after: ${story.join("; ")}`,
-      );
+      for (const idleMs of [1, oneOf(pick, [0, 60, 300])]) {
+        await pass(idleMs);
+        must(
+          await within(isFollowed ? LINGER_MS : 0, () => running.size === 0),
+          `no call was under way, and a timer kept the process alive after: ${story.join("; ")}`,
+        );
+      }
     }
   });
 }

@@ -27,7 +27,7 @@ import { checkSilentListings } from "./silent-listings.ts";
 import { checkSlowLoads } from "./slow-loads.ts";
 import { checkTroubledImports } from "./troubled-imports.ts";
 import { checkBlindLoads, checkLoadEnds, checkOneCallForMany } from "./troubled-loads.ts";
-import { checkUnheardGenerations } from "./unheard-generations.ts";
+import { checkUnheardGenerations, checkUnheardClearing } from "./unheard-generations.ts";
 import { checkUnknownTags } from "./unknown-tags.ts";
 import { checkWaitingLoaders } from "./waiting-loaders.ts";
 import { checkWaitingReads } from "./waiting-reads.ts";
@@ -67,6 +67,7 @@ export const LOAD_CHECKS = {
   "taken-leftovers": checkTakenLeftovers,
   "troubled-imports": checkTroubledImports,
   "twin-clearings": checkTwinClearings,
+  "unheard-clearing": checkUnheardClearing,
   "unheard-generations": checkUnheardGenerations,
   "unknown-tags": checkUnknownTags,
   "waiting-loaders": checkWaitingLoaders,

@@ -8,7 +8,7 @@ import { endOf, must } from "../../errand.ts";
 import { load, lookUpOrLoad } from "../../ways-to-load.ts";
 import { named } from "../node-states.ts";
 import { KEY, keysOf, LIFE_MS } from "../settings.ts";
-import { oneOf } from "../timed-cluster.ts";
+import { oneOf, shuffled } from "../timed-cluster.ts";
 import { type Scene, TIMING, withLostQuestions } from "./lost-questions.ts";
 import { GUEST, WITH_GUEST } from "./places.ts";
 import { mustBeSame } from "./same.ts";
@@ -23,6 +23,28 @@ export function checkUnheardGenerations(pick: Pick): Promise<string | null> {
     await pauseBlindly(scene);
     const { hits, misses, hitRate } = scene.part.getStats();
     mustBeSame(hitRate, hits / (hits + misses), `${scene.place.text} had errors too, and its hit rate was`);
+  });
+}
+
+/** The node can still read the keys of the generation that it knows. It must not. Returns what is wrong, or null. */
+export function checkUnheardClearing(pick: Pick): Promise<string | null> {
+  return withLostQuestions(pick, async ({ caches, place, part, lose }) => {
+    await part.set(KEY, "cleared", LIFE_MS);
+    lose(true);
+    await place.at(caches[0]).clear();
+    const calls: Readonly<Record<string, () => Promise<unknown>>> = {
+      get: () => part.get(KEY),
+      lookup: () => part.lookup(KEY),
+      getMany: async () => [...(await part.getMany([KEY]))],
+      "a load": () => load(pick(6), part, KEY, () => "new", {}),
+    };
+    for (const [name, call] of shuffled(pick, Object.entries(calls))) {
+      const { value = null } = await endOf(call());
+      must(
+        !JSON.stringify(value).includes('"cleared"'),
+        `a node could not ask whether ${place.text} was cleared, and ${name} found a cleared value`,
+      );
+    }
   });
 }
 

@@ -12,6 +12,7 @@ import { checkMalformedChanges } from "./malformed-changes.ts";
 import { checkMemberVotes } from "./member-votes.ts";
 import { checkMissedChanges } from "./missed-changes.ts";
 import { checkMovingKeys } from "./moving-keys.ts";
+import { checkOutvotedChange } from "./outvoted-changes.ts";
 import { checkLoneMember, checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
 import { checkPlacedKeys } from "./placed-keys.ts";
 import { checkChangedZones, checkPlannedMembers } from "./planned-members.ts";
@@ -38,6 +39,7 @@ export const MEMBER_CHECKS = {
   "member-votes": checkMemberVotes,
   "missed-changes": checkMissedChanges,
   "moving-keys": checkMovingKeys,
+  "outvoted-change": checkOutvotedChange,
   "overtaken-change": checkOvertakenChange,
   "overtaken-read": checkOvertakenRead,
   "placed-keys": checkPlacedKeys,
