@@ -18,10 +18,12 @@ import {
   checkRetaggedCounts,
   checkTakenLeftovers,
 } from "./overtaken-tags.ts";
+import { checkOvertakenQuestions } from "./overtaken-questions.ts";
 import { checkOwnDeadlines } from "./own-deadlines.ts";
 import { checkRivalClears } from "./rival-clears.ts";
 import { checkRivalListings } from "./rival-listings.ts";
 import { checkRivalLoads } from "./rival-loads.ts";
+import { checkSecondCallers } from "./second-callers.ts";
 import { checkSharedEnds } from "./shared-ends.ts";
 import { checkSilentListings } from "./silent-listings.ts";
 import { checkSlowLoads } from "./slow-loads.ts";
@@ -31,6 +33,7 @@ import { checkUnheardGenerations, checkUnheardClearing } from "./unheard-generat
 import { checkUnknownTags } from "./unknown-tags.ts";
 import { checkWaitingLoaders } from "./waiting-loaders.ts";
 import { checkWaitingReads } from "./waiting-reads.ts";
+import { checkWrongLoaders } from "./wrong-loaders.ts";
 
 /** The checks of loaders, tags and namespaces. */
 export const LOAD_CHECKS = {
@@ -53,12 +56,14 @@ export const LOAD_CHECKS = {
   "moved-values": checkMovedValues,
   "near-clearings": checkNearClearings,
   "one-call-for-many": checkOneCallForMany,
+  "overtaken-questions": checkOvertakenQuestions,
   "own-deadlines": checkOwnDeadlines,
   "replaced-tags": checkReplacedTags,
   "retagged-counts": checkRetaggedCounts,
   "rival-clears": checkRivalClears,
   "rival-listings": checkRivalListings,
   "rival-loads": checkRivalLoads,
+  "second-callers": checkSecondCallers,
   "shared-ends": checkSharedEnds,
   "silent-listings": checkSilentListings,
   "slow-export": checkSlowExport,
@@ -72,4 +77,5 @@ export const LOAD_CHECKS = {
   "unknown-tags": checkUnknownTags,
   "waiting-loaders": checkWaitingLoaders,
   "waiting-reads": checkWaitingReads,
+  "wrong-loaders": checkWrongLoaders,
 } as const satisfies Partial<EdgeChecks>;

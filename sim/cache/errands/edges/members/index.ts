@@ -20,6 +20,7 @@ import { checkReturningOwners } from "./returning-owners.ts";
 import { checkRollCalls } from "./roll-calls.ts";
 import { checkSilentMembers } from "./silent-members.ts";
 import { checkSilentNodes } from "./silent-nodes.ts";
+import { checkStoppedChange } from "./stopped-changes.ts";
 import { checkUnheardDecision } from "./unheard-decisions.ts";
 
 /** The checks of changes of members, and of nodes that restart empty. */
@@ -50,5 +51,6 @@ export const MEMBER_CHECKS = {
   "silent-members": checkSilentMembers,
   "silent-nodes": checkSilentNodes,
   "silent-of-five": checkSilentOfFive,
+  "stopped-change": checkStoppedChange,
   "unheard-decision": checkUnheardDecision,
 } as const satisfies Partial<EdgeChecks>;

@@ -6,7 +6,9 @@ import { checkFullOwners, checkRefusedVotes } from "./full-owners.ts";
 import { checkKeptPromises } from "./kept-promises.ts";
 import { checkKeptVotes } from "./kept-votes.ts";
 import { checkKnownEnds } from "./known-ends.ts";
+import { checkLockSuccessors } from "./lock-successors.ts";
 import { checkNamedChanges } from "./named-changes.ts";
+import { checkInheritedPromises, checkOutbidRead } from "./outside-proposers.ts";
 import { checkOwnerRules } from "./owner-rules.ts";
 import { checkSharedTrips, checkTurns } from "./waiting-calls.ts";
 
@@ -17,10 +19,13 @@ export const PAXOS_CHECKS = {
   "crowded-moves": checkCrowdedMoves,
   "forgotten-change": checkForgottenChange,
   "full-owners": checkFullOwners,
+  "inherited-promises": checkInheritedPromises,
   "kept-promises": checkKeptPromises,
   "kept-votes": checkKeptVotes,
   "known-ends": checkKnownEnds,
+  "lock-successors": checkLockSuccessors,
   "named-changes": checkNamedChanges,
+  "outbid-read": checkOutbidRead,
   "owner-rules": checkOwnerRules,
   "refused-votes": checkRefusedVotes,
   "shared-trips": checkSharedTrips,
