@@ -169,6 +169,7 @@ export const EDGE_NAMES = [
   "many-tags",
   "member-votes",
   "missed-changes",
+  "moved-count",
   "moved-values",
   "named-changes",
   "near-clearings",

@@ -12,6 +12,7 @@ import { checkJitter, checkPeeks, checkTurnsOfOthers } from "./lone-calls.ts";
 import { checkLongKeys } from "./long-keys.ts";
 import { checkLostNetworks } from "./lost-networks.ts";
 import { checkManyKeys } from "./many-keys.ts";
+import { checkMovedCount } from "./moved-counts.ts";
 import { checkNodePromises } from "./node-promises.ts";
 import { checkPageSizes } from "./page-sizes.ts";
 import { checkProgramQuestions } from "./program-questions.ts";
@@ -40,6 +41,7 @@ export const CALL_CHECKS = {
   "long-keys": checkLongKeys,
   "lost-networks": checkLostNetworks,
   "many-keys": checkManyKeys,
+  "moved-count": checkMovedCount,
   "moved-pages": checkMovedPages,
   "node-promises": checkNodePromises,
   "overtaken-values": checkOvertakenValues,
