@@ -19,6 +19,7 @@ import { createDns } from "./dns/dns.ts";
 import type { StandardStreams } from "./files/byte-functions.ts";
 import { createDiagnosticsChannel } from "./diagnostics-channel.ts";
 import { createFs } from "./files/fs.ts";
+import { createHttp2 } from "./http2/http2.ts";
 import { httpOf, httpsOf } from "./http/http.ts";
 import type { ProgramInstance } from "./program-instance.ts";
 import { addonError, unknownBuiltIn } from "./loading-errors.ts";
@@ -64,7 +65,7 @@ const SAME: ReadonlySet<string> = new Set(
 
 /** Programs may load these, for some part that they never use here. */
 const UNSIMULATED: ReadonlySet<string> = new Set(
-  `child_process cluster http2 inspector inspector/promises repl trace_events
+  `child_process cluster inspector inspector/promises repl trace_events
   wasi worker_threads`.split(/\s+/),
 );
 
@@ -74,7 +75,6 @@ const INSTEAD: Readonly<Record<string, string>> = {
   cluster: "let several machines run the program, as a load balancer sees them",
   worker_threads: "do the work in the program itself, where it takes no time unless a fault says so",
   domain: "catch errors where they happen, and keep what belongs to a request in an AsyncLocalStorage",
-  http2: "use node:http or node:https, which clients and servers fall back to",
 };
 
 /** Looks like Node's own, which is not loaded: it changes all emitters of the process for good. */
@@ -100,6 +100,7 @@ export function createRequireOf(instance: ProgramInstance, parts: BuiltInParts):
       const { globalAgent } = load("http") as typeof http;
       return changedModule(realRequire("node:_http_agent") as object, { globalAgent });
     },
+    http2: () => createHttp2(instance),
     https: () => httpsOf(instance),
     module: () =>
       changedModule(realRequire("node:module") as object, {

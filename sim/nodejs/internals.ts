@@ -104,7 +104,7 @@ export function isNormalized(given: unknown): given is NormalizedArguments {
 const sample = new net.Socket({ handle: new JSStream(), manualStart: true } as net.SocketConstructorOpts);
 const sampleHandle = (sample as unknown as { readonly _handle: StreamHandle })._handle;
 
-function symbolOf(owner: object, description: string): symbol {
+export function symbolOf(owner: object, description: string): symbol {
   const found = Object.getOwnPropertySymbols(owner).find((symbol) => symbol.description === description);
   if (found !== undefined) return found;
   throw new Error(
@@ -117,9 +117,14 @@ const BEGIN_HANDLE = symbolOf(net.Socket.prototype, "kReinitializeHandle");
 /** Where a socket keeps the timer of its `setTimeout`. */
 export const TIMEOUT = symbolOf(sample, "timeout");
 
-/** The socket that a handle belongs to. */
-export function ownerOf(handle: StreamHandle): net.Socket {
-  return (handle as unknown as Record<symbol, net.Socket>)[OWNER] as net.Socket;
+/** What Node keeps in an object under a symbol of its own. */
+export function hiddenOf<T>(owner: object, description: string): T {
+  return (owner as Record<symbol, T>)[symbolOf(owner, description)] as T;
+}
+
+/** The socket or session that a handle belongs to. */
+export function ownerOf<T = net.Socket>(handle: object): T {
+  return (handle as Record<symbol, T>)[OWNER] as T;
 }
 
 export function setOwner(handle: object, socket: object): void {

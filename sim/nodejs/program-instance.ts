@@ -21,6 +21,8 @@ export interface ProgramInstance {
   folder: string;
   /** What others may not do with the files that it makes. */
   umask: number;
+  /** One of Node's modules, as the program gets it. */
+  builtIn(name: string): object;
   /** As `process.emitWarning`. */
   warn(warning: string | Error, ...rest: readonly unknown[]): void;
   /**

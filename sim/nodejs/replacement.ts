@@ -23,6 +23,16 @@ export function replaceMethod<T extends (...args: never[]) => unknown>(
   };
 }
 
+/** Gives one object a method of its own, for good. @param make is given the original */
+export function wrapMethod<T extends (...args: never[]) => unknown>(
+  owner: object,
+  property: PropertyKey,
+  make: (original: T) => T,
+): void {
+  const value = make(Reflect.get(owner, property) as T);
+  Object.defineProperty(owner, property, { value, writable: true, configurable: true });
+}
+
 /** Puts an accessor in the place of a property, or where there is none. */
 export function replaceProperty(
   owner: object,

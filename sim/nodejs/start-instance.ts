@@ -54,6 +54,7 @@ export function startInstance(machine: MachineEnv, options: StartOptions): Start
     folder,
     umask: UMASK,
     warn: (warning, ...rest) => process.emitWarning(warning, ...rest),
+    builtIn: (name) => (globals.require as NodeJS.Require)(name) as object,
     connections: new Set(),
     get isOver() {
       return isOver;

@@ -11,7 +11,7 @@ import { createHookBoard, type HookBoard, type HookOptions } from "./machines/ho
 import { lanesOf } from "./machines/lanes.ts";
 import { createJourneys, type KindOf } from "./network/journeys.ts";
 import type { LatencyModel } from "./network/latency.ts";
-import { createMachine, type Machine, type MachineObserver } from "./machines/machine.ts";
+import { type CrashOptions, createMachine, type Machine, type MachineObserver } from "./machines/machine.ts";
 import { type CreateProcessor, createProcessor } from "./machines/processor.ts";
 import { createNetwork, type Network, type NetworkOptions } from "./network/network.ts";
 import { createPlaces, type Places } from "./network/places.ts";
@@ -28,12 +28,8 @@ export interface World {
   readonly hooks: HookBoard;
   readonly sockets: WorldSockets;
   disk(machine: string): SimulatedDisk;
-  /**
-   * Ends the machine's current life, and empties its disk unless `keepsDisk` is true. Does nothing if the
-   * machine is down. With `isSilent`, nobody is notified, and nobody answers at its address until it
-   * restarts.
-   */
-  crash(machine: string, options?: { readonly keepsDisk?: boolean; readonly isSilent?: boolean }): void;
+  /** Ends the machine's current life. Does nothing if the machine is down. */
+  crash(machine: string, options?: CrashOptions): void;
   /** Sends SIGTERM to the program of a machine. Returns false if the machine runs none. */
   terminate(machine: string): boolean;
   /**
@@ -156,7 +152,7 @@ export function createWorld(
     diskStatistics,
     machine,
     disk: (id) => machine(id).disk,
-    crash: (id, { keepsDisk = false, isSilent = false } = {}) => machine(id).crash(keepsDisk, isSilent),
+    crash: (id, options) => machine(id).crash(options),
     terminate: (id) => observer.terminate?.(id) ?? false,
     restart(id, next) {
       if (!outOfUse.has(id)) machine(id).start(next);
@@ -169,7 +165,7 @@ export function createWorld(
     },
     dismiss(id, isLost) {
       outOfUse.add(id);
-      if (isLost) machine(id).crash(false);
+      if (isLost) machine(id).crash();
       else machine(id).exit();
     },
     isInUse: (id) => !outOfUse.has(id),

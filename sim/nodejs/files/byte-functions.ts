@@ -137,11 +137,11 @@ export function createByteFunctions(instance: ProgramInstance, files: OpenFiles,
 
     futimes(fd: number, accessed: unknown, modified: unknown): void {
       const times = { accessedMs: timeOf(accessed), modifiedMs: timeOf(modified) };
-      Object.assign(files.entryOf(fd, "futime").attributes, times);
+      instance.machine.disk.files.modify(files.entryOf(fd, "futime"), times);
     },
 
     fchmod(fd: number, mode: number | string): void {
-      files.entryOf(fd, "fchmod").attributes.mode = modeOf(mode, 0);
+      instance.machine.disk.files.modify(files.entryOf(fd, "fchmod"), { mode: modeOf(mode, 0) });
     },
 
     fchown: (fd: number): void => void files.entryOf(fd, "fchown"),

@@ -35,11 +35,11 @@ export function createEntryFunctions(instance: ProgramInstance, walk: TreeWalk) 
 
   const utimes = (path: unknown, accessed: unknown, modified: unknown): void => {
     const times = { accessedMs: timeOf(accessed), modifiedMs: timeOf(modified) };
-    Object.assign(walk.entryAt(pathOf(path), "utime").attributes, times);
+    walk.tree.modify(walk.entryAt(pathOf(path), "utime"), times);
   };
   const chmod = (path: unknown, mode: number | string): void => {
-    const { attributes } = walk.entryAt(pathOf(path), "chmod");
-    attributes.mode = (attributes.mode & fs.constants.S_IFMT) | modeOf(mode, 0);
+    const entry = walk.entryAt(pathOf(path), "chmod");
+    walk.tree.modify(entry, { mode: (entry.attributes.mode & fs.constants.S_IFMT) | modeOf(mode, 0) });
   };
   const chown = (path: unknown): void => void walk.entryAt(pathOf(path), "chown");
 

@@ -18,6 +18,8 @@ import { createOpenFiles } from "./open-files.ts";
 import { OpenFolder } from "./open-folder.ts";
 import { abortError, encoded, signalOf } from "./results.ts";
 import { createTreeWalk } from "./tree-walk.ts";
+import { createWatching } from "./watch.ts";
+import { createPolling } from "./watch-file.ts";
 
 type Work = (...args: readonly unknown[]) => unknown;
 type Later = (...args: readonly unknown[]) => Promise<unknown>;
@@ -170,11 +172,13 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
   const handles = { promised, callbacks, ...streaming };
   const open: Later = async (...args) =>
     new FileHandle((await promised["open"]?.(...args)) as number, handles);
+  const { watch, changes } = createWatching(instance, walk);
   const promises = changedModule(fs.promises, {
     ...REFUSED_PROMISES,
     ...inBoth(promised, fs.promises),
     readFile: (file: unknown, options: unknown) => promised["readFile"]?.(numberOf(file), options),
     open,
+    watch: changes,
   });
   const atOnce = Object.fromEntries(
     Object.entries(now).map(([name, work]) => {
@@ -195,6 +199,8 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
     WriteStream,
     FileReadStream: ReadStream,
     FileWriteStream: WriteStream,
+    watch,
+    ...createPolling(instance, walk),
     exists,
     existsSync,
     openAsBlob: async (path: unknown, { type = "" } = {}) =>
@@ -295,13 +301,9 @@ function attempt(
   }
 }
 
-const NO_WATCHING =
-  "only the program itself changes files on its machine: read them again when you need them";
 const NO_LINKS = "give the file itself, or a copy";
 
 const HINTS: Readonly<Record<string, string>> = {
-  watch: NO_WATCHING,
-  watchFile: NO_WATCHING,
   symlink: NO_LINKS,
   link: NO_LINKS,
 };

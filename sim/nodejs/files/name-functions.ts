@@ -169,7 +169,7 @@ export function createNameFunctions(instance: ProgramInstance, walk: TreeWalk) {
       const copy = old ?? new StoredFile(tree.attributes(permissions, nowMs()));
       if (old === null) change({ folder, name, entry: copy });
       copy.truncate(0, tree.nowUs);
-      Object.assign(copy.attributes, { mode: permissions, modifiedMs: nowMs() });
+      tree.modify(copy, { mode: permissions, modifiedMs: nowMs() });
       try {
         instance.machine.disk.takeRoom(entry.length);
       } catch {

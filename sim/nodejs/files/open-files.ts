@@ -74,7 +74,7 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
     if (isWriting && (flags & O_TRUNC) !== 0 && !(entry instanceof Device)) {
       // The disk has nothing to do for one that is empty.
       if (entry.length > 0) resize(entry, 0);
-      else entry.attributes.modifiedMs = timers.now().wallMs;
+      else tree.modify(entry, { modifiedMs: timers.now().wallMs });
     }
     return entry;
   }
@@ -82,7 +82,7 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
   function resize(file: StoredFile, length: number): void {
     if (length > file.length) takeRoom(disk, length - file.length, "ftruncate");
     file.truncate(length, tree.nowUs);
-    file.attributes.modifiedMs = timers.now().wallMs;
+    tree.modify(file, { modifiedMs: timers.now().wallMs });
   }
 
   return {
@@ -117,7 +117,7 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
       const grown = at + bytes.length - entry.length;
       if (grown > 0) takeRoom(disk, grown, "write");
       entry.write(at, bytes, tree.nowUs);
-      entry.attributes.modifiedMs = timers.now().wallMs;
+      tree.modify(entry, { modifiedMs: timers.now().wallMs });
       if (position === null) file.position = at + bytes.length;
       return bytes.length;
     },

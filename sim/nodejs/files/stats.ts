@@ -1,5 +1,6 @@
 import fs from "node:fs";
 import type { Entry } from "../../world/disks/file-tree.ts";
+import { StoredFile } from "../../world/disks/stored-file.ts";
 
 const { S_IFMT, S_IFREG, S_IFDIR, S_IFSOCK, S_IFCHR } = fs.constants;
 const BLOCK_BYTES = 4096;
@@ -44,6 +45,14 @@ export function statsOf(entry: Entry, { bigint = false }: { readonly bigint?: bo
     { value, writable: true, enumerable: true, configurable: true },
   ]);
   return Object.create(prototype, Object.fromEntries(properties) as PropertyDescriptorMap) as fs.Stats;
+}
+
+/** What `watchFile` reports for a file that is not there: all zeros. */
+export function missingStats(options: { readonly bigint?: boolean }): fs.Stats {
+  const attributes = { number: 0, mode: 0, createdMs: 0, modifiedMs: 0, accessedMs: 0 };
+  const zero = options.bigint === true ? 0n : 0;
+  const others = ["dev", "mode", "nlink", "uid", "gid", "blksize"].map((name) => [name, zero] as const);
+  return Object.assign(statsOf(new StoredFile(attributes), options), Object.fromEntries(others));
 }
 
 const SAMPLE = fs.statSync("/");

@@ -4,6 +4,7 @@ import https from "node:https";
 import net from "node:net";
 import { type ProgramInstance, runningInstance } from "../program-instance.ts";
 import { type Replacement, replaceMethod } from "../replacement.ts";
+import { httpDateOf, namesDate } from "./date-header.ts";
 import { limitRequests } from "./request-limits.ts";
 
 interface Response extends http.ServerResponse {
@@ -19,7 +20,7 @@ const BEGIN = "setupConnectionsTracking";
 const DATE_LINE = /\r\nDate: [^\r]*\r\n/;
 
 /** Before the program hears that the server listens: it may close it at once. */
-function limitWhenListening(instance: ProgramInstance, server: http.Server): void {
+export function limitWhenListening(instance: ProgramInstance, server: http.Server): void {
   const begin = server.listeners("listening").find(({ name }) => name === BEGIN);
   if (begin === undefined) return;
   server.off("listening", begin as () => void);
@@ -47,17 +48,7 @@ export const httpReplacements: readonly Replacement[] = [
       Reflect.apply(original, this, [firstLine, headers]);
       const instance = runningInstance();
       if (instance === null || !this.sendDate || this.hasHeader("date") || namesDate(headers)) return;
-      const date = new Date(Math.floor(instance.machine.timers.now().wallMs)).toUTCString();
-      this._header = this._header.replace(DATE_LINE, `\r\nDate: ${date}\r\n`);
+      this._header = this._header.replace(DATE_LINE, `\r\nDate: ${httpDateOf(instance)}\r\n`);
     };
   }),
 ];
-
-/** Headers come as an object, as pairs, or as names and values in turn. */
-function namesDate(headers: unknown): boolean {
-  if (typeof headers !== "object" || headers === null) return false;
-  const names = Array.isArray(headers)
-    ? headers.flatMap((each, index) => (Array.isArray(each) ? [each[0]] : index % 2 === 0 ? [each] : []))
-    : Object.keys(headers);
-  return names.some((name) => String(name).toLowerCase() === "date");
-}

@@ -1,20 +1,18 @@
 /** Gives sockets and servers of simulated programs simulated handles. All else about them is Node's own code. */
 import net from "node:net";
-import { type ProgramInstance, runningInstance } from "../program-instance.ts";
+import { runningInstance } from "../program-instance.ts";
 import { type Replacement, replaceMethod } from "../replacement.ts";
-import { Timeout } from "../time/timeout.ts";
-import { giveHandle, isNormalized, normalizeArguments, TIMEOUT } from "../internals.ts";
+import { giveHandle, isNormalized, normalizeArguments } from "../internals.ts";
 import { ANY_6 } from "./addresses.ts";
 import { withAllAddresses } from "./attempts.ts";
+import { withMachineTimer } from "./idle-timer.ts";
 import { ForeignHandle, PathServerHandle, ServerHandle } from "./server-handle.ts";
 import { TcpHandle } from "./tcp-handle.ts";
 
 interface SocketInside extends net.Socket {
   _handle: object | null;
   _peername: object | null;
-  _onTimeout(): void;
   _reset(): void;
-  [TIMEOUT]?: unknown;
 }
 
 interface ServerInside extends net.Server {
@@ -81,26 +79,5 @@ export const netReplacements: readonly Replacement[] = [
     };
   }),
 
-  replaceMethod(net.Socket.prototype, "setTimeout", (original: net.Socket["setTimeout"]) => {
-    return function setTimeout(this: SocketInside, delayMs: number, callback?: () => void): net.Socket {
-      const instance = runningInstance();
-      const before = this[TIMEOUT];
-      if (before instanceof Timeout) {
-        // Some versions would use it again, as one of their own.
-        before.close();
-        this[TIMEOUT] = null;
-      }
-      const result = Reflect.apply(original, this, callback === undefined ? [delayMs] : [delayMs, callback]);
-      if (instance !== null && this[TIMEOUT] !== null && this[TIMEOUT] !== before)
-        replaceTimer(instance, this, delayMs);
-      return result;
-    };
-  }),
+  replaceMethod(net.Socket.prototype, "setTimeout", withMachineTimer),
 ];
-
-/** Node ends and refreshes what is there, whoever has made it. */
-function replaceTimer(instance: ProgramInstance, socket: SocketInside, delayMs: number): void {
-  clearTimeout(socket[TIMEOUT] as NodeJS.Timeout);
-  const callback = (): void => socket._onTimeout();
-  socket[TIMEOUT] = new Timeout(instance, 0, new Map(), { callback, delayMs }).unref();
-}

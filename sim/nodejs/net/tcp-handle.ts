@@ -4,7 +4,12 @@
  */
 import { AsyncResource } from "node:async_hooks";
 import type { Socket } from "node:net";
-import type { Socket as Connection, SocketAddress, SocketProblem } from "../../world/sockets/port.ts";
+import type {
+  KeepaliveSettings,
+  Socket as Connection,
+  SocketAddress,
+  SocketProblem,
+} from "../../world/sockets/port.ts";
 import { Hold } from "../hold.ts";
 import { type ProgramInstance, nextTurn, tellClosed } from "../program-instance.ts";
 import {
@@ -34,6 +39,8 @@ import { WritingStream } from "./writing-stream.ts";
 /** How much Node reads at a time. */
 const BYTES_AT_ONCE = 65_536;
 
+const LINUX_KEEPALIVE: KeepaliveSettings = { idleMs: 7_200_000, intervalMs: 75_000, probes: 9 };
+
 export class TcpHandle extends WritingStream {
   /** How much the program wants at a time: the size of the buffer that it has given for that. */
   private bytesAtOnce = BYTES_AT_ONCE;
@@ -55,6 +62,7 @@ export class TcpHandle extends WritingStream {
   private isConnecting = false;
   private isClosed = false;
   private written = 0;
+  private keepalive = LINUX_KEEPALIVE;
   /** Those that wait for room. */
   private waiting: Request[] = [];
 
@@ -233,9 +241,12 @@ export class TcpHandle extends WritingStream {
     return 0;
   }
 
-  setKeepAlive(isOn: boolean, delayS: number): number {
-    // Without a delay it is that of the operating system, which is two hours.
-    this.connection?.probeAfter?.(isOn && delayS > 0 ? delayS * 1000 : Infinity);
+  /** The defaults are those of libuv. Without a delay, the settings stay as they are. */
+  setKeepAlive(isOn: boolean, delayS: number, intervalS?: number, probes?: number): number {
+    if (isOn && delayS > 0) {
+      this.keepalive = { idleMs: delayS * 1000, intervalMs: (intervalS || 1) * 1000, probes: probes || 10 };
+    }
+    this.connection?.keepAlive?.(isOn ? this.keepalive : null);
     return 0;
   }
 
@@ -347,6 +358,7 @@ export class TcpHandle extends WritingStream {
       connection.reset();
       return;
     }
+    connection.keepAlive?.(null);
     connection.end();
     connection.open({ bytes: () => connection.reset(), drained() {}, ended() {}, closed() {} });
   }

@@ -1,5 +1,6 @@
 /** A scenario speaks of machines that are alike, and says how many there are. Here it happens to those of one system. */
 import { type AnyFaultKind, faultKind } from "../../world/faults/index.ts";
+import type { StopsSpec } from "../../world/faults/kept-kernel.ts";
 import type { System } from "../../contract/system.ts";
 import type { FaultSpec } from "../../plan/scenario/scenario-faults.ts";
 import type { Scenario } from "../../plan/scenario/scenario.ts";
@@ -36,7 +37,7 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
     return index < 0 ? "*" : (services[index % services.length] as string);
   }
 
-  function placedFault(spec: FaultSpec & { readonly grace?: number | undefined }): FaultSpec {
+  function placedFault(spec: FaultSpec & StopsSpec & { readonly grace?: number | undefined }): FaultSpec {
     // The checksum of TCP finds what is damaged, and drops it.
     const kind = spec.kind === "corrupt" ? "loss" : spec.kind;
     const { specShape } = faultKind(kind) as AnyFaultKind;
@@ -50,6 +51,8 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
       ...(to !== undefined && { to: placed(to) }),
       // As in a deployment: Docker waits for ten seconds, and a run is short.
       ...("grace" in specShape && { grace: spec.grace ?? GRACE_MS }),
+      // Services are killed far more often than their hosts fail, and power cuts have faults of their own.
+      ...("stops" in specShape && { stops: spec.stops ?? "process" }),
       // A machine that restarts still has its disk: what a service keeps is its own business.
       ...("disk" in specShape && !losesDisks && { disk: "kept" }),
     };

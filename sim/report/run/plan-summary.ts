@@ -147,6 +147,7 @@ export function faultText(fault: { readonly kind: string }): string {
     return visible(partitionText(fault as Extract<Fault, { kind: "partition" }>) + condition);
   }
   const fields = Object.entries(rest).map(([name, value]) => {
+    if (name === "keepsKernel") return value === true ? "(process killed)" : "(machine stopped)";
     if (name === "keepsDisk") return value === true ? "disk kept" : "disk lost";
     return `${name} ${Array.isArray(value) ? names(value.map(itemText)) : String(value)}`;
   });

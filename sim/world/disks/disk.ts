@@ -186,8 +186,12 @@ export class SimulatedDisk {
     this.powerCut = null;
   }
 
-  /** The machine has crashed. All its calls are dropped. */
-  crash(keepsFile: boolean): void {
+  /**
+   * The machine has crashed. All its calls are dropped.
+   *
+   * @param keepsCache only the process has died: unsynced data stays, though a later power cut may still take it
+   */
+  crash(keepsFile: boolean, keepsCache = false): void {
     const { file, statistics } = this;
     this.works = [];
     this.later = null;
@@ -198,10 +202,10 @@ export class SimulatedDisk {
       this.number++;
       return;
     }
-    this.files.crash(() => this.choose(this.treeSite));
+    if (!keepsCache) this.files.crash(() => this.choose(this.treeSite));
     if (file.isReplacing) file.endReplacing(this.choose(this.replacedSite) < 0.5);
     const unsafe = file.length - file.safeLength;
-    if (unsafe === 0) return;
+    if (unsafe === 0 || keepsCache) return;
     const lost = Math.floor(this.choose(this.lossSite) * (unsafe + 1));
     file.loseEnd(lost);
     statistics.bytesLost += lost;

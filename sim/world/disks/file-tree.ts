@@ -29,6 +29,14 @@ export interface Renaming {
   readonly entry: Entry | typeof GONE | null;
 }
 
+/** Learns of changes as they happen, as through inotify. */
+export interface FileObserver {
+  /** The content or the attributes have changed. */
+  modified(entry: Entry): void;
+  /** These names are about to change. */
+  renaming(renamings: readonly Renaming[]): void;
+}
+
 interface Change {
   readonly atUs: number;
   readonly undo: () => void;
@@ -44,6 +52,7 @@ export class FileTree {
   private readonly now: () => number;
   private unsafe: Change[] = [];
   private numberCount = 1;
+  private observers: Set<FileObserver> | null = null;
 
   /** @param now returns the present, in microseconds of virtual time */
   constructor(now: () => number) {
@@ -58,9 +67,22 @@ export class FileTree {
     return { number: ++this.numberCount, mode, createdMs: nowMs, modifiedMs: nowMs, accessedMs: nowMs };
   }
 
+  /** @returns a function that ends the observation */
+  observe(observer: FileObserver): () => void {
+    (this.observers ??= new Set()).add(observer);
+    return () => void this.observers?.delete(observer);
+  }
+
+  /** Sets attributes of an entry. Call it also after a change of the content. */
+  modify(entry: Entry, attributes: Partial<Attributes>): void {
+    Object.assign(entry.attributes, attributes);
+    for (const observer of this.observers ?? []) observer.modified(entry);
+  }
+
   /** Applies all changes together. */
   change(renamings: readonly Renaming[]): void {
     this.forgetSafe();
+    for (const observer of this.observers ?? []) observer.renaming(renamings);
     const undo = renamings.map(({ folder, name, entry }) => {
       const before = folder.entries.get(name) ?? null;
       set(folder, name, entry);

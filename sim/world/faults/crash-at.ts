@@ -10,6 +10,7 @@ import {
   keptOrLost,
   wantsDisk,
 } from "./kept-disk.ts";
+import { keepsKernelField, keepsKernelOf, stopsShape, type StopsSpec } from "./kept-kernel.ts";
 import { faultWindow, machineName, type FaultKind } from "./fault-kind.ts";
 
 const EVENTS_MAX = 1_000_000;
@@ -24,11 +25,12 @@ const faultSchema = z.strictObject({
    */
   afterEvents: z.number().int().min(1).max(EVENTS_MAX),
   ...keepsDiskField,
+  ...keepsKernelField,
 });
 
 type CrashAt = z.infer<typeof faultSchema>;
 
-interface CrashAtSpec extends DiskSpec {
+interface CrashAtSpec extends DiskSpec, StopsSpec {
   readonly afterEvents: Range;
 }
 
@@ -38,6 +40,7 @@ export const crashAt = {
     "A machine crashes right after its n-th event, perhaps in the middle of an operation, and restarts with empty memory when the fault ends. This finds crashes between sending and receiving, which crashes at a given time miss.",
   specShape: {
     disk: keptOrLost,
+    ...stopsShape,
     ...amongShape,
     afterEvents: countRangeBetween(1, EVENTS_MAX)
       .prefault("1..100")
@@ -53,14 +56,15 @@ export const crashAt = {
     machine: draw.pick("machine", targets),
     afterEvents: draw.int("afterEvents", spec.afterEvents.min, spec.afterEvents.max),
     ...keepsDiskOf(spec),
+    ...keepsKernelOf(spec),
   }),
   machines: (fault) => [fault.machine],
   forgets: (fault, cluster) => (isForgetting(fault, cluster) ? [fault.machine] : []),
   outages: ({ machine, startMs, endMs }) => [{ machine, startMs, endMs }],
   needsJournal: wantsDisk,
   start(world, fault) {
-    const { machine, afterEvents, keepsDisk = false } = fault;
-    world.machine(machine).processor.countDown(fault, afterEvents, () => world.crash(machine, { keepsDisk }));
+    const { machine, afterEvents } = fault;
+    world.machine(machine).processor.countDown(fault, afterEvents, () => world.crash(machine, fault));
   },
   stop(world, fault) {
     world.machine(fault.machine).processor.stopCounting(fault);

@@ -10,6 +10,7 @@ import {
   keptOrLost,
   wantsDisk,
 } from "./kept-disk.ts";
+import { keepsKernelField, keepsKernelOf, stopsShape, type StopsSpec } from "./kept-kernel.ts";
 import { faultWindow, type FaultStep, machineName, type FaultKind } from "./fault-kind.ts";
 
 const CRASHES_MAX = 1000;
@@ -23,22 +24,24 @@ const faultSchema = z.strictObject({
   downMs: stretch,
   upMs: stretch,
   ...keepsDiskField,
+  ...keepsKernelField,
 });
 
 type CrashLoop = z.infer<typeof faultSchema>;
 
-interface CrashLoopSpec extends DiskSpec {
+interface CrashLoopSpec extends DiskSpec, StopsSpec {
   readonly down: Range;
   readonly up: Range;
 }
 
-function stepsOf({ startMs, endMs, downMs, upMs, machine, keepsDisk = false }: CrashLoop): FaultStep[] {
+function stepsOf(fault: CrashLoop): FaultStep[] {
+  const { startMs, endMs, downMs, upMs, machine } = fault;
   const steps: FaultStep[] = [];
   for (let cycle = 0; ; cycle++) {
     const crashMs = wholeMicros(startMs + cycle * (downMs + upMs));
     const restartMs = wholeMicros(crashMs + downMs);
     if (cycle > 0 && crashMs < endMs) {
-      const run: FaultStep["run"] = (world) => world.crash(machine, { keepsDisk });
+      const run: FaultStep["run"] = (world) => world.crash(machine, fault);
       steps.push({ atMs: crashMs, what: `stops ${machine}`, run });
     }
     if (restartMs >= endMs) return steps;
@@ -52,6 +55,7 @@ export const crashLoop = {
     "A machine crashes again and again, each time shortly after it restarted with empty memory. Causes: a bad release, a message that it cannot handle, a memory limit that is too low.",
   specShape: {
     disk: keptOrLost,
+    ...stopsShape,
     ...amongShape,
     down: durationRange.prefault("100ms..500ms").describe("How long the machine is down each time."),
     up: durationRange.prefault("50ms..500ms").describe("How long each life lasts until the next crash."),
@@ -78,6 +82,7 @@ export const crashLoop = {
       downMs: within("down", spec.down),
       upMs: within("up", spec.up),
       ...keepsDiskOf(spec),
+      ...keepsKernelOf(spec),
     };
   },
   machines: (fault) => [fault.machine],
@@ -85,7 +90,7 @@ export const crashLoop = {
   outages: ({ machine, startMs, endMs }) => [{ machine, startMs, endMs }],
   needsJournal: wantsDisk,
   steps: stepsOf,
-  start: (world, { machine, keepsDisk = false }) => world.crash(machine, { keepsDisk }),
+  start: (world, fault) => world.crash(fault.machine, fault),
   stop: (world, fault) => world.restart(fault.machine),
 } satisfies FaultKind<CrashLoopSpec, CrashLoop>;
 

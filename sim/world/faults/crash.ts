@@ -7,6 +7,7 @@ import {
   keptOrLost,
   wantsDisk,
 } from "./kept-disk.ts";
+import { keepsKernelField, keepsKernelOf, stopsShape, type StopsSpec } from "./kept-kernel.ts";
 import { faultWindow, machineName, type FaultKind } from "./fault-kind.ts";
 import { amongShape } from "./fault-places.ts";
 
@@ -15,6 +16,7 @@ const faultSchema = z.strictObject({
   ...faultWindow,
   machine: machineName,
   ...keepsDiskField,
+  ...keepsKernelField,
 });
 
 type Crash = z.infer<typeof faultSchema>;
@@ -25,6 +27,7 @@ export const crash = {
     "A machine crashes between two events and restarts later with empty memory. Causes: a power failure, an out-of-memory kill, a redeployed container.",
   specShape: {
     disk: keptOrLost,
+    ...stopsShape,
     ...amongShape,
   },
   faultSchema,
@@ -36,12 +39,13 @@ export const crash = {
     endMs,
     machine: draw.pick("machine", targets),
     ...keepsDiskOf(spec),
+    ...keepsKernelOf(spec),
   }),
   machines: (fault) => [fault.machine],
   forgets: (fault, cluster) => (isForgetting(fault, cluster) ? [fault.machine] : []),
   outages: ({ machine, startMs, endMs }) => [{ machine, startMs, endMs }],
   isOneCrash: true,
   needsJournal: wantsDisk,
-  start: (world, fault) => world.crash(fault.machine, { keepsDisk: fault.keepsDisk === true }),
+  start: (world, fault) => world.crash(fault.machine, fault),
   stop: (world, fault) => world.restart(fault.machine),
-} satisfies FaultKind<DiskSpec, Crash>;
+} satisfies FaultKind<DiskSpec & StopsSpec, Crash>;

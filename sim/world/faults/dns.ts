@@ -12,12 +12,14 @@ import {
   keptOrLost,
   wantsDisk,
 } from "./kept-disk.ts";
+import { keepsKernelField, keepsKernelOf, stopsShape, type StopsSpec } from "./kept-kernel.ts";
 
 const staleSchema = z.strictObject({
   kind: z.literal("stale-dns"),
   ...faultWindow,
   machine: machineName,
   ...keepsDiskField,
+  ...keepsKernelField,
   /** Somebody else has the old address, and refuses connections. Otherwise nobody has it, and nothing comes back. */
   isTaken: z.boolean().optional(),
 });
@@ -33,7 +35,7 @@ export const staleDns = {
   kind: "stale-dns",
   summary:
     "A machine crashes and returns at another address, while DNS still names the old one. Causes: a pod that moved to another node, a virtual machine that was replaced, a record that is cached for too long.",
-  specShape: { disk: keptOrLost, ...amongShape },
+  specShape: { disk: keptOrLost, ...stopsShape, ...amongShape },
   faultSchema: staleSchema,
   machinesMin: 2,
   impairsNetwork: true,
@@ -45,6 +47,7 @@ export const staleDns = {
     endMs,
     machine: draw.pick("machine", targets),
     ...keepsDiskOf(spec),
+    ...keepsKernelOf(spec),
     ...(draw.between("taken", 0, 1) < 0.5 && { isTaken: true }),
   }),
   machines: (fault) => [fault.machine],
@@ -62,11 +65,11 @@ export const staleDns = {
     },
   ],
   start(world, fault) {
-    world.crash(fault.machine, { keepsDisk: fault.keepsDisk === true });
+    world.crash(fault.machine, fault);
     world.sockets.names.impose(fault, { outdated: fault.machine });
   },
   stop: (world, fault) => world.sockets.names.lift(fault),
-} satisfies FaultKind<DiskSpec, StaleDns>;
+} satisfies FaultKind<DiskSpec & StopsSpec, StaleDns>;
 
 const failureSchema = z.strictObject({
   kind: z.literal("dns-failure"),

@@ -7,7 +7,7 @@ export const keptOrLost = z
   .enum(["kept", "lost"])
   .default("lost")
   .describe(
-    "Whether the machine still has its disk when it restarts. What it had not synced is lost in part, or all of it.",
+    "Whether the machine still has its disk when it restarts. If the whole machine stops, what it had not synced is lost in part, or all of it.",
   );
 
 /** The field in a plan. If it is missing or false, the disk is lost too. */

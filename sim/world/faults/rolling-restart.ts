@@ -9,6 +9,7 @@ import {
   keptOrLost,
   wantsDisk,
 } from "./kept-disk.ts";
+import { keepsKernelField, keepsKernelOf, stopsShape, type StopsSpec } from "./kept-kernel.ts";
 import { faultWindow, machineName, type FaultKind, type FaultStep, type Outage } from "./fault-kind.ts";
 import { amongShape, type AmongSpec } from "./fault-places.ts";
 import { machinesAt } from "../network/places.ts";
@@ -30,11 +31,12 @@ const faultSchema = z.strictObject({
   /** The release that the machines run from then on. Default: the one before. */
   release: releaseName.optional(),
   ...keepsDiskField,
+  ...keepsKernelField,
 });
 
 type RollingRestart = z.infer<typeof faultSchema>;
 
-interface RollingRestartSpec extends DiskSpec, AmongSpec {
+interface RollingRestartSpec extends DiskSpec, StopsSpec, AmongSpec {
   readonly down: Range;
   readonly grace?: number | undefined;
   readonly release?: string | undefined;
@@ -70,6 +72,7 @@ export const rollingRestart = {
           "they ran before.",
       ),
     disk: keptOrLost,
+    ...stopsShape,
     ...amongShape,
   },
   faultSchema,
@@ -108,6 +111,7 @@ export const rollingRestart = {
     ...(spec.grace !== undefined && { graceMs: Math.max(0.001, spec.grace) }),
     ...releaseOf(spec, releases),
     ...keepsDiskOf(spec),
+    ...keepsKernelOf(spec),
   }),
   machines: (fault) => fault.machines,
   forgets: (fault, cluster) => (isForgetting(fault, cluster) ? fault.machines : []),
@@ -115,8 +119,7 @@ export const rollingRestart = {
   outages: outagesOf,
   steps(fault) {
     const { graceMs } = fault;
-    const stop = (world: World, machine: string): void =>
-      world.crash(machine, { keepsDisk: fault.keepsDisk === true });
+    const stop = (world: World, machine: string): void => world.crash(machine, fault);
     /** The lives that got SIGTERM. */
     const told = new Map<string, number>();
     const stopIfStillThere = (world: World, machine: string): void => {

@@ -36,6 +36,15 @@ export interface MachineObserver {
   error(machine: string, error: unknown): void;
 }
 
+export interface CrashOptions {
+  /** Otherwise the machine restarts with an empty disk. */
+  readonly keepsDisk?: boolean | undefined;
+  /** Only the process is killed. Unsynced data stays in the page cache, and connections close as after an exit. */
+  readonly keepsKernel?: boolean | undefined;
+  /** Peers get no resets, and nobody answers at the machine's address until it restarts. */
+  readonly isSilent?: boolean | undefined;
+}
+
 export interface Machine extends Endpoint {
   readonly incarnation: number;
   readonly bootedAtUs: number;
@@ -46,12 +55,8 @@ export interface Machine extends Endpoint {
   readonly disk: SimulatedDisk;
   /** @param release what the machine runs from now on; by default what it ran before */
   start(release?: string): void;
-  /**
-   * Ends the life of the machine. It always loses its memory.
-   *
-   * @param isSilent its peers get no resets, and its operating system does not answer until it restarts
-   */
-  crash(keepsDisk: boolean, isSilent?: boolean): void;
+  /** Ends the life of the machine. It always loses its memory. */
+  crash(options?: CrashOptions): void;
   /**
    * Ends the program, while the operating system runs on. The disk stays as it is. Connections are closed in
    * order, unless they have unread data.
@@ -198,7 +203,7 @@ class SimulatedMachine implements Machine {
       receive: null,
       reset: null,
       reportError: (error) => this.reportError(error),
-      crash: (keepsDisk) => this.crash(keepsDisk),
+      crash: (keepsDisk) => this.crash({ keepsDisk }),
       countGhost: () => {
         this.ghostCount++;
       },
@@ -222,12 +227,13 @@ class SimulatedMachine implements Machine {
     });
   }
 
-  crash(keepsDisk: boolean, isSilent = false): void {
+  crash({ keepsDisk = false, keepsKernel = false, isSilent = false }: CrashOptions = {}): void {
     this.endLife("machine.crash", isSilent, () => {
       this.stopCalculating();
-      this.ownDisk?.crash(keepsDisk);
+      this.ownDisk?.crash(keepsDisk, keepsKernel);
       if (!isSilent) this.network().announceCrash(this);
-      this.usedSockets?.crash(this, isSilent);
+      if (keepsKernel) this.usedSockets?.exit(this);
+      else this.usedSockets?.crash(this, isSilent);
     });
   }
 

@@ -19,8 +19,8 @@ export interface FlowEnd {
    */
   readonly isReachable: boolean;
   readonly isKnown: boolean;
-  /** After how long without any data its operating system asks whether the other side is still there. */
-  readonly probeUs: number;
+  /** When the other side last sent or acknowledged anything. */
+  heardUs: number;
   receive(piece: Piece): void;
   /** The other side has broken the connection off, or has not answered for too long. */
   lose(problem: "ECONNRESET" | "ETIMEDOUT"): void;
@@ -111,6 +111,23 @@ export class Flow {
     }
   }
 
+  /**
+   * Sends a keepalive probe. One that is answered makes no choices, so keepalive changes nothing in a healthy run.
+   *
+   * @returns false if it counts as unanswered
+   */
+  probe(): boolean {
+    // While data is unacknowledged, Linux sends no probes: retransmission decides when to give up.
+    if (this.resending !== null || this.underWay.size > 0) return true;
+    const isCut = (link: Link): boolean => {
+      this.wire.routes.refresh(link);
+      return link.isBlocked || link.isClogged || link.loss >= 1;
+    };
+    if (!this.passes() || isCut(this.there) || isCut(this.back) || !this.to.isReachable) return false;
+    if (!this.to.isKnown) this.refuse();
+    return true;
+  }
+
   /** Ends the flow. Pieces under way still arrive, but nothing is sent again. */
   breakOff(): void {
     if (this.isOver) return;
@@ -183,20 +200,19 @@ export class Flow {
   }
 
   private carry(segment: Segment): void {
-    const { passage, from, to, there, impairments } = this;
+    if (!this.passes()) this.miss(segment);
+    else if (this.wire.send(this.there, segment.packet) !== null) this.underWay.add(segment);
+  }
+
+  /** Whether what stands between both sides still knows the connection, and lets a packet through. */
+  private passes(): boolean {
+    const { passage, there, impairments } = this;
     const { kernel } = this.wire;
-    const { nowUs } = kernel;
-    const idleUsMax = impairments.idleUsMax(there.from.id, there.to.id);
-    const wasKnown = !passage.isForgotten;
-    passage.use(nowUs, idleUsMax, Math.min(from.probeUs, to.probeUs));
-    if (passage.isForgotten) {
-      if (wasKnown && kernel.isTracing) {
-        kernel.trace("socket.forgotten", there.from.id, { peer: there.to.id });
-      }
-      this.miss(segment);
-      return;
-    }
-    if (this.wire.send(this.there, segment.packet) !== null) this.underWay.add(segment);
+    if (passage.isForgotten) return false;
+    passage.use(kernel.nowUs, impairments.idleUsMax(there.from.id, there.to.id));
+    if (passage.isForgotten && kernel.isTracing)
+      kernel.trace("socket.forgotten", there.from.id, { peer: there.to.id });
+    return !passage.isForgotten;
   }
 
   private land(segment: Segment): void {
@@ -218,7 +234,9 @@ export class Flow {
       return;
     }
     this.wire.routes.refresh(back);
+    to.heardUs = this.wire.kernel.nowUs;
     if (back.isBlocked) this.awaitAnswer();
+    else this.from.heardUs = to.heardUs;
     this.arrivals.take(segment);
   }
 

@@ -10,13 +10,9 @@ export class Passage {
     this.usedUs = nowUs;
   }
 
-  /**
-   * Something is sent.
-   *
-   * @param probeUs after how long an operating system shows that the connection is alive
-   */
-  use(nowUs: number, idleUsMax: number, probeUs: number): void {
-    if (Math.min(nowUs - this.usedUs, probeUs) > idleUsMax) this.isForgotten = true;
+  /** Something is sent. */
+  use(nowUs: number, idleUsMax: number): void {
+    if (nowUs - this.usedUs > idleUsMax) this.isForgotten = true;
     this.usedUs = nowUs;
   }
 }

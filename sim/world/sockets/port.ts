@@ -59,15 +59,19 @@ export interface Socket {
   write(bytes: Uint8Array): void;
   pause(): void;
   resume(): void;
-  /**
-   * Lets the operating system ask whether the other side is still there after so long without any data; Infinity for never. Only simulated
-   * connections have it here.
-   */
-  probeAfter?(delayMs: number): void;
+  /** Turns TCP keepalive on, or off with null. Only simulated connections have it here. */
+  keepAlive?(settings: KeepaliveSettings | null): void;
   /** Ends this direction after everything that was written. */
   end(): void;
   /** Breaks the connection off and notifies the other side. This side gets no further calls. */
   reset(): void;
+}
+
+/** `TCP_KEEPIDLE`, `TCP_KEEPINTVL` and `TCP_KEEPCNT`. */
+export interface KeepaliveSettings {
+  readonly idleMs: number;
+  readonly intervalMs: number;
+  readonly probes: number;
 }
 
 export interface SocketReader {

@@ -3,7 +3,8 @@ import type { Endpoint } from "../network/link.ts";
 import type { Flow, FlowEnd } from "./flow.ts";
 import type { Piece } from "./in-order.ts";
 import { Inbox, type Item } from "./inbox.ts";
-import type { Socket, SocketAddress, SocketProblem, SocketReader } from "./port.ts";
+import { Keepalive } from "./keepalive.ts";
+import type { KeepaliveSettings, Socket, SocketAddress, SocketProblem, SocketReader } from "./port.ts";
 import { RESEND_US, RESEND_US_MAX, type Wire } from "./wire.ts";
 
 /** What connections need to know about one life of a machine. */
@@ -40,7 +41,8 @@ export class SimulatedSocket implements Socket, FlowEnd {
   waitingBytes = 0;
   /** False if the operating system has forgotten the connection, or has not heard of it yet. */
   isKnown = true;
-  probeUs = Infinity;
+  heardUs = 0;
+  private keepalive: Keepalive | null = null;
   private readonly options: SocketOptions;
   private readonly inbox: Inbox;
   private out: Flow | null = null;
@@ -108,8 +110,15 @@ export class SimulatedSocket implements Socket, FlowEnd {
     if (this.reader !== null) this.inbox.resume();
   }
 
-  probeAfter(delayMs: number): void {
-    this.probeUs = delayMs * 1000;
+  keepAlive(settings: KeepaliveSettings | null): void {
+    const { kernel } = this.options.wire;
+    this.keepalive?.stop();
+    const isOn = settings !== null && this.isKnown && !(this.hasSentEnd && this.hasReadEnd);
+    this.keepalive = isOn ? new Keepalive(kernel, this.host.endpoint.lane, this, settings) : null;
+  }
+
+  probe(): boolean {
+    return this.waiting.length > 0 || (this.out?.probe() ?? true);
   }
 
   end(): void {
@@ -139,7 +148,9 @@ export class SimulatedSocket implements Socket, FlowEnd {
     this.hasProgram = false;
     this.waiting = [];
     this.waitingBytes = 0;
-    this.end();
+    // Its own end may have waited behind the bytes that are dropped.
+    this.endedBy ??= this.options.wire.kernel.cause;
+    this.pump();
     // The program may only have waited for the connection to end.
     this.closeInOrder();
   }
@@ -188,6 +199,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
 
   private forget(): void {
     this.isKnown = false;
+    this.keepAlive(null);
     this.waiting = [];
     this.waitingBytes = 0;
     this.options.gone();
@@ -241,6 +253,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
     if (!this.hasSentEnd || !this.hasReadEnd) return;
     const { reader } = this;
     this.reader = null;
+    this.keepAlive(null);
     // The operating system continues to send what it has buffered.
     this.options.gone();
     if (reader !== null) this.later(() => reader.closed(null));

@@ -21,7 +21,7 @@ const STRANGER_US = 1000;
 /**
  * All connections of the world. In a run without connections, this makes no choices and takes no time.
  *
- * If the program of a machine ends, its operating system resets the connections. If a machine loses power,
+ * If the program of a machine ends, its operating system closes the connections. If a machine loses power,
  * nobody is notified. Its peers then keep half-open connections until they send something and a machine is
  * there to refuse it.
  */

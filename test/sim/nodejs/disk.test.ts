@@ -87,3 +87,20 @@ test("a crash after a copy onto a file may leave neither the old content nor the
   }
   expect([...found]).toEqual(expect.arrayContaining(["\n", "new\n", "the old settings\n"]));
 });
+
+test("a killed process loses nothing that it wrote, but a later power cut may", async () => {
+  const afterPowerCut = new Set<string | undefined>();
+  for (let seed = 1; seed <= 8; seed++) {
+    const { kernel, world, said, ...machines } = await runWith(seed);
+    const foundAfter = async (keepsKernel: boolean): Promise<Record<string, string>> => {
+      world.crash("n1", { keepsDisk: true, keepsKernel });
+      world.restart("n1");
+      await kernel.run(kernel.nowUs);
+      return Object.fromEntries(said().at(-1)?.found ?? []);
+    };
+    expect(await foundAfter(true)).toEqual({ log: "safeunsafe", renamed: WHOLE });
+    afterPowerCut.add((await foundAfter(false))["renamed"]);
+    machines.stop();
+  }
+  expect(afterPowerCut.size).toBeGreaterThan(1);
+});

@@ -79,7 +79,7 @@ test.each([
   ["worker_threads", "new worker_threads.Worker", 'new (require("node:worker_threads").Worker)("./x.js")'],
   ["domain", "create", 'require("node:domain").create()'],
   ["cluster", "fork", 'require("node:cluster").fork()'],
-  ["fs", "watch", 'require("node:fs").watch(".")'],
+  ["fs", "linkSync", 'require("node:fs").linkSync("a", "b")'],
 ])("%s ends the program with the place and what to do, though it is caught", async (_module, name, call) => {
   const file = writeProgram(
     "uses.cjs",

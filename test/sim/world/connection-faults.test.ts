@@ -156,7 +156,7 @@ test("idle-timeout: what is sent on a connection that was idle is lost, and neit
   const { registry, accepted, callAt, runUntil } = begin();
   const [idle, busy, probed] = [callAt(10, "n1", "n2"), callAt(20, "n1", "n2"), callAt(30, "n1", "n2")];
   injure(registry, "idle-timeout", { afterMs: 500, startMs: 100, endMs: 2000 });
-  registry.at(50, () => probed.ear?.socket.probeAfter?.(400));
+  registry.at(50, () => probed.ear?.socket.keepAlive?.({ idleMs: 400, intervalMs: 1000, probes: 10 }));
   for (const atMs of [400, 800, 1200]) registry.at(atMs, () => say(busy.ear as Ear, "."));
   registry.at(1500, () => [idle, busy, probed].forEach(({ ear }) => say(ear as Ear, "still there?")));
   // Nobody remembers it when the timeout is longer again.

@@ -1,0 +1,105 @@
+/** Puts an HTTP/2 session on the machine's clock, and frees its native memory when the program is gone. */
+import type { Http2Session, Http2Stream } from "node:http2";
+import type { Socket } from "node:net";
+import { hiddenOf, ownerOf, setOwner, type StreamHandle } from "../internals.ts";
+import { withMachineTimer } from "../net/idle-timer.ts";
+import type { ProgramInstance } from "../program-instance.ts";
+import { wrapMethod } from "../replacement.ts";
+import { adoptStream } from "./stream.ts";
+import { Transport } from "./transport.ts";
+
+type Acknowledged = (isAcknowledged: boolean, durationMs: number, payload?: Buffer) => void;
+
+/** Node's C++ object. */
+export interface NativeSession {
+  consume(stream: StreamHandle): void;
+  receive(bytes: Uint8Array): void;
+  ping(payload: Uint8Array | undefined, told: Acknowledged): boolean;
+  settings(told: Acknowledged): boolean;
+  destroy(code: number, isSocketClosed: boolean): void;
+  ondone: (() => void) | null;
+  ongracefulclosecomplete: () => void;
+}
+
+/** Native code keeps a callback until the peer answers. An emptied box no longer keeps the program in memory. */
+interface Box {
+  told: Acknowledged | null;
+}
+
+const SERVER = 0;
+const PING_BYTES = 8;
+const setImmediateNow = setImmediate;
+const nothing = (): void => {};
+/** Node's callbacks do nothing for such an owner. */
+const DESTROYED = { destroyed: true, destroy: nothing };
+
+const callbackOf =
+  (box: Box): Acknowledged =>
+  (...results) =>
+    box.told?.(...results);
+
+/** For a client this comes before it is connected. */
+export function adoptSession(instance: ProgramInstance, session: Http2Session): void {
+  wrapMethod(session, "setTimeout", withMachineTimer);
+  session.prependListener("stream", (stream: Http2Stream) => adoptStream(instance, stream));
+  if (session.type === SERVER) return;
+  wrapMethod(session, "request", (request: (...args: unknown[]) => Http2Stream) => {
+    return (...args) => adoptStream(instance, request.apply(session, args));
+  });
+}
+
+/** @returns what the native session is to read and write in place of the socket */
+export function connectSession(instance: ProgramInstance, native: NativeSession, socket: Socket): Transport {
+  const session = ownerOf<Http2Session>(native);
+  const isServer = session.type === SERVER;
+  if (isServer) adoptSession(instance, session);
+  const transport = new Transport(instance, socket, isServer);
+  // The transport also gets what the socket had buffered.
+  native.receive = nothing;
+
+  const boxes = new Set<Box>();
+  const nowMs = (): number => instance.watch.now().monoMs;
+  function timed(told: Acknowledged): Acknowledged {
+    const sentMs = nowMs();
+    const box: Box = {
+      told(isAcknowledged, _realMs, payload) {
+        boxes.delete(box);
+        told(isAcknowledged, nowMs() - sentMs, payload);
+      },
+    };
+    boxes.add(box);
+    return callbackOf(box);
+  }
+  wrapMethod(
+    native,
+    "settings",
+    (settings: NativeSession["settings"]) => (told) => settings.call(native, timed(told)),
+  );
+  wrapMethod(native, "ping", (ping: NativeSession["ping"]) => (payload, told) => {
+    // Node's default payload is the real time.
+    const time = Buffer.alloc(PING_BYTES);
+    time.writeDoubleBE(nowMs());
+    return ping.call(native, payload ?? time, timed(told));
+  });
+
+  instance.atEnd(() => {
+    for (const box of boxes) box.told = null;
+    // It may be at work right now.
+    setImmediateNow(() => release(session, native, transport));
+  });
+  return transport;
+}
+
+/** No listener of the program hears of this. */
+function release(session: Http2Session, native: NativeSession, transport: Transport): void {
+  const { streams } = hiddenOf<{ readonly streams: Map<number, Http2Stream> }>(session, "state");
+  for (const stream of streams.values()) {
+    stream.destroy = () => stream;
+    stream.emit = () => true;
+    hiddenOf<{ destroy(): void } | undefined>(stream, "kHandle")?.destroy();
+  }
+  setOwner(native, DESTROYED);
+  native.ondone = native.ongracefulclosecomplete = nothing;
+  transport.cancelWrites();
+  native.destroy(0, true);
+}

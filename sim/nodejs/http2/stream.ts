@@ -1,0 +1,54 @@
+/** Gives an HTTP/2 stream the machine's clock and files. */
+import type { Http2Stream, OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
+import { httpDateOf, namesDate } from "../http/date-header.ts";
+import { symbolOf } from "../internals.ts";
+import { withMachineTimer } from "../net/idle-timer.ts";
+import type { ProgramInstance } from "../program-instance.ts";
+import { wrapMethod } from "../replacement.ts";
+import { createFileResponses } from "./file-responses.ts";
+
+type Method = (...args: unknown[]) => unknown;
+type Respond = (headers?: OutgoingHttpHeaders | string[], options?: { readonly sendDate?: boolean }) => void;
+
+export function adoptStream(instance: ProgramInstance, stream: Http2Stream): Http2Stream {
+  wrapMethod(stream, "setTimeout", withMachineTimer);
+  // Freeing the session of a dead program cancels its writes, which must not wake it.
+  for (const name of ["_write", "_writev"]) {
+    wrapCallback(stream, name, (done) => (error) => instance.isOver || done(error));
+  }
+  if ("respond" in stream) adoptServerStream(instance, stream as ServerHttp2Stream);
+  return stream;
+}
+
+function adoptServerStream(instance: ProgramInstance, stream: ServerHttp2Stream): void {
+  wrapMethod(stream, "respond", (respond: Respond): Respond => (headers = {}, options) => {
+    const needsDate = typeof headers === "object" && (options?.sendDate ?? true) && !namesDate(headers);
+    respond.call(stream, needsDate ? withDate(headers, httpDateOf(instance)) : headers, options);
+  });
+  // A write without `respond` sends the headers through this.
+  wrapMethod(
+    stream,
+    symbolOf(Object.getPrototypeOf(stream) as object, "proceed"),
+    () => () => stream.respond(),
+  );
+  wrapCallback(stream, "pushStream", (told) => (error, pushed, ...rest) => {
+    return told(error, pushed && adoptStream(instance, pushed as Http2Stream), ...rest);
+  });
+  for (const [name, method] of Object.entries(createFileResponses(instance, stream))) {
+    wrapMethod(stream, name, () => method);
+  }
+}
+
+function withDate(headers: OutgoingHttpHeaders | string[], date: string): OutgoingHttpHeaders | string[] {
+  // An array may have a symbol that lists its sensitive headers.
+  return Array.isArray(headers) ? Object.assign([...headers, "date", date], headers) : { ...headers, date };
+}
+
+function wrapCallback(stream: Http2Stream, name: string, wrap: (callback: Method) => Method): void {
+  wrapMethod(stream, name, (method: Method): Method => (...args) => {
+    return method.apply(
+      stream,
+      args.map((each) => (typeof each === "function" ? wrap(each as Method) : each)),
+    );
+  });
+}
