@@ -71,6 +71,10 @@ export const form = {
   chunkFileNames: "chunks/[name].js",
   // Errors are called by the names of their classes.
   keepNames: true,
+  // Every thread parses the bundle. The types keep their comments, and `notices.js` collects the licences.
+  comments: false,
+  // V8 checks at each use of a top-level `const` that it has been initialized.
+  topLevelVar: true,
   // The tripwire tells its own frames in a stack by the folder that they are in.
   codeSplitting: {
     groups: [{ name: "kernel/tripwire", test: /\/kernel\/(caller|guards?|tripwire)\.js$/ }],

@@ -85,6 +85,7 @@ export function createCacheSystem(
     smallWorld: SMALL_WORLD,
     parametersOf: (plan) => parametersOf(plan, policyOf(plan, choice).parameters),
     tellsRecovery: true,
+    samplesMonitors: true,
     protocols: PROTOCOLS,
     tell: tellCache,
     owners(key, plan) {

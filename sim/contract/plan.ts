@@ -181,6 +181,8 @@ export const planSchema = z.strictObject({
   thresholds: z.record(z.string().min(1).max(64), thresholdCount).optional(),
   /** The invariants to check: names, or paths of the user's files. */
   invariants: z.array(text),
+  /** Which of the system's monitors check its internal state during the run: `all` (the default), or only the `basic` ones. */
+  monitors: z.enum(["all", "basic"]).optional(),
   /** Choices that are set by hand: identity -> quantile in [0, 1). They override those of the seed. */
   choices: z.record(z.string(), z.number().min(0).lt(1)).optional(),
   /** Where all other choices come from: the seed (`drawn`, the default), or the mildest outcome of each (0). */

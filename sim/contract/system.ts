@@ -262,6 +262,8 @@ export interface System {
    * survive. Otherwise the scenario's budget keeps them apart for as long as they may last.
    */
   readonly tellsRecovery?: boolean;
+  /** Whether the system has expensive monitors, which it leaves out of a plan with `monitors: "basic"`. */
+  readonly samplesMonitors?: boolean;
   /**
    * Whether the system keeps its promises if this machine loses synced data in this way. If not, the machine only crashes.
    * Default: it does, within the fault budget.

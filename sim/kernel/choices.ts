@@ -59,7 +59,7 @@ export function createOverridingChooser(
 ): OverridingChooser {
   const byIdentity = new Map(Object.entries(overrides));
   // This is the usual case, and saves a step for each choice.
-  if (byIdentity.size === 0) return { ...chooser, handSet: () => ({ appliedCount: 0, notApplied: [] }) };
+  if (byIdentity.size === 0) return { handSet: () => ({ appliedCount: 0, notApplied: [] }), ...chooser };
   const applied = new Set<string>();
   return {
     quantile(place, cause, ordinal) {

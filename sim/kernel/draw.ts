@@ -86,7 +86,8 @@ class PathDraw implements Draw {
     const valueOf = this.uniforms(label);
     let best = -1;
     let bestTime = Infinity;
-    for (const [i, weight] of weights.entries()) {
+    for (let i = 0; i < weights.length; i++) {
+      const weight = weights[i] as number;
       // Of several exponential clocks, each rings first with a probability in proportion to its rate.
       const time = weight > 0 ? -Math.log(1 - valueOf(i)) / weight : Infinity;
       if (time >= bestTime) continue;

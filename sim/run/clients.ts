@@ -89,20 +89,14 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
     { takenUs, request }: Partial<Pick<OpenOperation, "takenUs" | "request">> = {},
   ): Recorded {
     const { id, client, f, key, input = null } = planned;
-    const recorded: Recorded = {
-      id,
-      client,
-      machine,
-      f,
-      key,
-      input,
-      ...side.recorded(planned, answer, request ?? null),
+    const view = side.recorded(planned, answer, request ?? null);
+    const recorded: Recorded = Object.assign({ id, client, machine, f, key, input }, view, {
       callUs,
       returnUs,
       deadlineUs: callUs + grantedUs(planned),
       result: answer.result,
       error: answer.error,
-    };
+    });
     if (takenUs !== undefined) recorded.takenUs = takenUs;
     finished.push(recorded);
     return recorded;

@@ -12,13 +12,24 @@ export class QuietLooks {
   private readonly lowest = new Map<string, readonly Gauge[]>();
 
   look(machine: string, node: Pick<SystemNode, "leftovers"> | undefined): void {
+    // Another look could only lower the levels.
+    if (this.isClean(machine)) return;
     const now = node?.leftovers?.();
     if (now === undefined) return;
     const before = new Map(this.of(machine)?.map(({ name, level }) => [name, level]));
     this.lowest.set(
       machine,
-      now.map((gauge) => ({ ...gauge, level: Math.min(gauge.level, before.get(gauge.name) ?? Infinity) })),
+      now.map(({ name, level, max }) => ({
+        name,
+        level: Math.min(level, before.get(name) ?? Infinity),
+        max,
+      })),
     );
+  }
+
+  private isClean(machine: string): boolean {
+    const gauges = this.of(machine) ?? [];
+    return gauges.length > 0 && gauges.every(({ level, max }) => level <= max);
   }
 
   /** Undefined for a machine that reports nothing. */

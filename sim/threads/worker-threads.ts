@@ -15,6 +15,9 @@ export interface WorkerThreads<Task, Result> {
   close(): Promise<void>;
 }
 
+/** A run allocates about 10 MB. With room for several, its objects are garbage before the collector would promote them. */
+const YOUNG_GENERATION_MB = 192;
+
 const deaths = new WeakSet<Error>();
 
 /** Whether a task was rejected because its thread died, for example out of memory, and not because it threw. */
@@ -39,6 +42,7 @@ export function startThreads<Task, Result>(
     minThreads: threadCount,
     maxThreads: threadCount,
     workerData: setup,
+    resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
   });
   const watched = new WeakSet<TinypoolWorker>();
   /** For each open task, a function that rejects it. */

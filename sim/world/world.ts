@@ -15,6 +15,7 @@ import { type CrashOptions, createMachine, type Machine, type MachineObserver } 
 import { type CreateProcessor, createProcessor } from "./machines/processor.ts";
 import { createNetwork, type Network, type NetworkOptions } from "./network/network.ts";
 import { createPlaces, type Places } from "./network/places.ts";
+import { lazyProperty } from "./lazy-property.ts";
 import { Moments } from "./moments.ts";
 import { PRESENT } from "./machines/release.ts";
 import { Routes } from "./network/routes.ts";
@@ -140,13 +141,10 @@ export function createWorld(
     return found;
   }
 
-  return {
+  const world: Omit<BuiltWorld, "sockets"> = {
     machines: ids,
     places,
     network,
-    get sockets() {
-      return sockets();
-    },
     hooks,
     moments,
     diskStatistics,
@@ -170,4 +168,7 @@ export function createWorld(
     },
     isInUse: (id) => !outOfUse.has(id),
   };
+  return withSockets(world, sockets);
 }
+
+const withSockets = lazyProperty("sockets");

@@ -17,15 +17,13 @@ export interface FailStop {
 
 /** @param fail told once */
 export function createFailStop(fail: (problem: string) => void): FailStop {
-  let problem: string | null = null;
-  return {
-    get problem() {
-      return problem;
-    },
+  const failStop: FailStop & { problem: string | null } = {
+    problem: null,
     holds(condition, say) {
       if (condition) return true;
-      if (problem === null) fail((problem = say()));
+      if (failStop.problem === null) fail((failStop.problem = say()));
       return false;
     },
   };
+  return failStop;
 }

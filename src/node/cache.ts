@@ -226,16 +226,12 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
   };
 
   return {
-    ...parts.createKeyedOperations(keyed, "", () => {}),
-
     namespace: (name) => createNamespace(keyed, name),
 
     async deleteTag(tag, options) {
       client.admit(() => requireTag(tag, limits));
       await generations.end(tagKeyOf(tag), options, options?.deadlineMs ?? timing.deadlineMs);
     },
-
-    ...createSnapshots(node, client, generations, resolved),
 
     lock: createLocks(node, client, resolved),
 
@@ -309,6 +305,10 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
       stopping ??= node.stop();
       return stopping;
     },
+
+    ...parts.createKeyedOperations(keyed, "", () => {}),
+
+    ...createSnapshots(node, client, generations, resolved),
   };
 }
 

@@ -90,7 +90,8 @@ export function createMessaging(messaging: MessagingOptions): Messaging {
       ? parts.createRelativeLink({ transport, codec, clock, life: () => rpc.incarnation, clockDriftPpm })
       : { transport, codec };
   const rpc: Rpc = parts.createRpc({
-    ...link,
+    transport: link.transport,
+    codec: link.codec,
     incarnation,
     incarnations,
     membership,

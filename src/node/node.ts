@@ -188,10 +188,10 @@ export function createNode(
   });
 
   const answerOnMembers = parts.createMemberAnswers({
-    ...knowledge,
     onAwaited() {
       for (const peer of handover.missing()) if (peer !== self) pulls.urge(peer);
     },
+    ...knowledge,
   });
   const reconfiguration = parts.createReconfiguration({
     self,

@@ -65,8 +65,13 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
 
   const quorum = policy.acknowledgedBy?.(replication, parameters) ?? 1;
   const arrival = createArrival({
-    ...options,
-    ...knowledge,
+    self,
+    clock: options.clock,
+    rpc,
+    membership,
+    incarnations,
+    catchUp,
+    hooks,
     // With a journal, a node that is down may hold what the others have lost.
     isPossible: log === null && policy.hasFixedOwners,
     quorum: Math.max(quorum, hasForgotten ? 2 : 1),

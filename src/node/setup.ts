@@ -60,10 +60,10 @@ export function completeOptions(setup: CacheSetup | undefined): CacheOptions {
     throw invalid("onEvent", describe(others.onEvent), "a function");
   }
   return {
-    ...others,
     transport: transport === undefined ? aloneTransport() : requireTransport(transport),
     clock: clock === undefined ? createSystemClock() : requireMethods("clock", clock, CLOCK),
     policy: policy === undefined ? undefined : policyOf(policy),
+    ...others,
   };
 }
 

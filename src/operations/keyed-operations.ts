@@ -195,9 +195,6 @@ export function createKeyedOperations(
     loadOne(key, loader, options, () => {});
 
   return {
-    ...reads,
-    ...writes,
-    ...createUpdates(parts, calls),
     lookupOrLoad,
     async getOrLoad<T>(key: string, loader: Loader<T>, options?: LoadOptions<T>): Promise<T | undefined> {
       const result = await lookupOrLoad<T>(key, loader, options);
@@ -213,5 +210,8 @@ export function createKeyedOperations(
     getMany: (keys, options) => getMany(reads, timeParts, keys, options),
     setMany: async (entries, ttlMs, options) =>
       setMany(writes, timeParts, distinctEntries(entries, parts.values), ttlMs, options),
+    ...reads,
+    ...writes,
+    ...createUpdates(parts, calls),
   };
 }

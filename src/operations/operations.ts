@@ -114,10 +114,11 @@ export function createOperations(options: OperationsOptions): Operations {
       operation.context.timeout(0);
       quorumCall.abandon();
     };
-    quorumCall.whenReset = (peer) => {
+    const noteGone = (peer: string): void => {
       gone.add(peer);
       look();
     };
+    quorumCall.whenReset = noteGone;
     look();
   }
 
@@ -167,7 +168,8 @@ export function createOperations(options: OperationsOptions): Operations {
       const quorumCall = new QuorumCall(host, callOptions);
       operation.gather = quorumCall;
       // Owners that do not know the new configuration yet keep silent, and must be asked again soon.
-      quorumCall.whenMoved = () => operation.retries?.startAnew();
+      const retrySoon = (): void => operation.retries?.startAnew();
+      quorumCall.whenMoved = retrySoon;
       // It never ends then, as the operation is about to.
       if (isLate(operation)) return quorumCall;
       quorumCall.start();

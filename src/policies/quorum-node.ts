@@ -42,7 +42,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     waitingMax: sizeOf(hooks, "lateAnswers"),
   });
   const revisions = createRevisions(self, incarnation);
-  hooks.holds?.("quorum calls whose late answers are awaited", () => lateAnswers.size);
+  hooks.holds?.("quorum calls whose late answers are awaited", () => lateAnswers.size());
   kit.underWay.include(() => lateAnswers.oldestMs());
   kit.onStop(() => lateAnswers.stop());
 

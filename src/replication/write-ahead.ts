@@ -213,9 +213,7 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
       }
     },
     keep: keepOne,
-    *underWay() {
-      for (const { record } of ahead.values()) yield record;
-    },
+    underWay: () => Array.from(ahead.values(), ({ record }) => record),
     takeOver(records, done) {
       const wanted = store.wanted(records);
       if (wanted.length === 0) done(true);

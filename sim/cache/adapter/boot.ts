@@ -87,9 +87,8 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
       void journal.folder?.requireOwn();
       return performerOf(cache);
     };
-    return lateNode(machine, plan, contents, performerAfter, () =>
-      journal.fullStarts.tried(() => openFromDisk(journal.disk, machine.disk.number, options, starts)),
-    );
+    const open = (): Promise<Cache> => openFromDisk(journal.disk, machine.disk.number, options, starts);
+    return lateNode(machine, plan, contents, performerAfter, () => journal.fullStarts?.tried(open) ?? open());
   }
   const isToldNew = plan.thresholds?.["toldNew"] !== undefined && machine.incarnation === 1;
   const cache = starts.createCache(isToldNew ? { ...options, start: "new" } : options);
@@ -105,8 +104,9 @@ function optionsOf(
   const { machine, plan, timing, ttlMode, hasNear } = life;
   const { health, sizes, limits, eviction, parameters } = life.settings;
   const { clockSkewMs = 0, clockDriftPpm = 0 } = plan;
+  const network = watches.witness?.listenTo(ending.network) ?? ending.network;
   return {
-    transport: withInnerFrames(watches.witness?.listenTo(ending.network) ?? ending.network),
+    transport: plan.monitors === "basic" ? network : withInnerFrames(network),
     clock: machine.clock,
     policy: watches.policy,
     members: membersOf(plan, membersAtFirst(plan)),
@@ -118,7 +118,7 @@ function optionsOf(
     ...((plan.timing !== undefined || plan.protocol === "redis") && { timing }),
     health,
     random: () => machine.random(),
-    hooks: { ...watches.hooks, sizes, files, wireFormats: wireFormatsOf(plan, machine.id) },
+    hooks: { sizes, files, wireFormats: wireFormatsOf(plan, machine.id), ...watches.hooks },
     ...(hasNear && { nearCopies: nearCopiesOf(plan) }),
     serializer: serializerOf(plan),
     limits: {
@@ -156,5 +156,5 @@ function contentsOf(life: Incarnation, watches: Watches, ending: Ending, options
 function openFromDisk(disk: Disk, number: number, options: CacheOptions, starts: Starts): Promise<Cache> {
   // Whoever replaces a disk knows that the last one had a journal.
   const told = number === 1 ? {} : ({ start: "rejoin" } as const);
-  return starts.openCache({ ...options, ...told, durability: "journal", disk });
+  return starts.openCache({ durability: "journal", disk, ...options, ...told });
 }

@@ -240,6 +240,17 @@ function diskFailuresIn(
   return faults.some(({ kind }) => kind === "sync-failure") ? 0 : (disk?.failures ?? 0);
 }
 
+/** How much the node uses of each of its limits. */
+export function usageOf(cache: Cache, plan: Pick<Plan, "thresholds">, hasStartedAgain: boolean): Gauge[] {
+  return cache.getUsage().map(({ what, level, max }) => {
+    return {
+      name: NAMES[what],
+      level,
+      max: refuses(plan) ? boundWhereFull(what, max, hasStartedAgain) : max,
+    };
+  });
+}
+
 /** @param stats those of the cache now: computing them takes long */
 export function gaugesOf(
   cache: Cache,
@@ -248,13 +259,7 @@ export function gaugesOf(
   stats = cache.getStats(),
 ): Gauge[] {
   const { failover } = stats;
-  const usage = cache.getUsage().map(({ what, level, max }) => {
-    return {
-      name: NAMES[what],
-      level,
-      max: refuses(plan) ? boundWhereFull(what, max, hasStartedAgain) : max,
-    };
-  });
+  const usage = usageOf(cache, plan, hasStartedAgain);
   const unread = { name: "messages that it could not read", level: unreadIn(stats, plan), max: 0 };
   // Each failure has a code of the cache.
   const unexpected = { name: "unexpected failures", level: stats.failuresByKind?.unexpected ?? 0, max: 0 };

@@ -1,4 +1,6 @@
 import type { CacheRecord } from "../../../src/index.ts";
+import { compareVersions } from "../../../src/base/version.ts";
+import type { Plan } from "../../contract/plan.ts";
 import type { Insight } from "../../../src/base/witness.ts";
 import type { MachineEnv } from "../../world/machines/machine-env.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
@@ -65,6 +67,44 @@ export const createView = (): ClusterView => ({
 
 /** The view of the run in which the machine begins an incarnation. */
 export const viewOf = sharedInRun(createView);
+
+/** By machine: in which configuration its last incarnation ended, and the number of the disk that it had. */
+const lastLivesOf = sharedInRun(() => new Map<string, { readonly epoch: number; readonly disk: number }>());
+
+/** Adds a new incarnation to the view. Call `end` when it is over. @param isKept whether the node has a write-ahead log */
+export function enterView(
+  view: ClusterView,
+  machine: MachineEnv,
+  plan: Plan,
+  isKept: boolean,
+  backing: Backing | null,
+): { readonly self: SeenNode; readonly end: () => void } {
+  const { id, clock } = machine;
+  const lastLives = lastLivesOf(plan, machine);
+  const last = lastLives.get(id);
+  const isEmpty = last !== undefined && !(isKept && last.disk === machine.disk.number);
+  const emptied = isEmpty ? { atUs: machine.trueUs(), epoch: last.epoch } : undefined;
+  const self: SeenNode = { id, insights: [], clock, backing, isUp: true, emptied };
+  view.nodes.set(id, self);
+  return {
+    self,
+    end() {
+      self.isUp = false;
+      const present = ask(self, ({ standing }) => standing?.());
+      if (present !== null) lastLives.set(id, { epoch: present.epoch, disk: machine.disk.number });
+      view.endedUs.set(id, machine.trueUs());
+      if (!isKept) view.nodes.delete(id);
+    },
+  };
+}
+
+/** Notes that a quorum has acknowledged the record. */
+export function noteConfirmed({ confirmed }: ClusterView, record: CacheRecord, atUs: number): void {
+  const last = confirmed.get(record.key);
+  if (last === undefined || compareVersions(record.version, last.record.version) > 0) {
+    confirmed.set(record.key, { record, atUs });
+  }
+}
 
 /** What the part of a node says that can answer. Null if none can. */
 export function ask<Answer>(

@@ -1,12 +1,6 @@
 import { compareVersions, formatVersion } from "../../../src/base/version.ts";
-import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { ask, type ClusterView } from "./cluster-view.ts";
 import { isOutdated } from "./missed-write.ts";
-
-/** By machine: in which configuration its last incarnation ended, and the number of the disk that it had. */
-export const lastLivesOf = sharedInRun(
-  () => new Map<string, { readonly epoch: number; readonly disk: number }>(),
-);
 
 /**
  * A node that has lost its memory votes on a key once it has taken over what the other owners hold. Otherwise a read finds an old

@@ -29,12 +29,19 @@ export function missedRead(
   version: string,
   readers: number,
 ): string | null {
-  const held = [...nodes.values()].flatMap((node) => ask(node, ({ heldOf }) => heldOf?.(key)) ?? []);
-  const record = held.find((each) => formatVersion(each.version) === version);
+  const record = heldIn(nodes, key, version);
   const owners = record && enoughOf(nodes, key, readers, (vote) => isOutdated(vote, record));
   if (!owners) return null;
   const said = [...owners].map(([owner, vote]) => sayVote(owner, vote));
   return `a read has returned ${version} of "${key}", and the next one can miss it: ${said.join(", ")}`;
+}
+
+function heldIn(nodes: ClusterView["nodes"], key: string, version: string): CacheRecord | undefined {
+  for (const node of nodes.values()) {
+    const held = ask(node, ({ heldOf }) => heldOf?.(key));
+    if (held !== null && formatVersion(held.version) === version) return held;
+  }
+  return undefined;
 }
 
 /**
@@ -67,17 +74,19 @@ function enoughOf(
   needed: number,
   meets: (vote: Vote) => boolean,
 ): ReadonlyMap<string, Vote> | null {
-  const votes = new Map<string, Vote>();
+  const votes: (readonly [string, Vote])[] = [];
   for (const node of nodes.values()) {
     const vote = node.isUp ? ask(node, ({ voteOn }) => voteOn?.(key)) : null;
-    if (vote !== null) votes.set(node.id, vote);
+    if (vote !== null && vote.owners.nodes.includes(node.id) && meets(vote)) votes.push([node.id, vote]);
   }
-  const byEpoch = new Map([...votes.values()].map((vote) => [vote.epoch, vote.owners]));
+  if (votes.length < needed) return null;
+  const byOwner = new Map(votes);
+  const byEpoch = new Map(votes.map(([, vote]) => [vote.epoch, vote.owners]));
   for (const [epoch, { nodes: owners, groups }] of byEpoch) {
     const meeting = new Map<string, Vote>();
     for (const owner of owners) {
-      const vote = votes.get(owner);
-      if (vote?.epoch === epoch && meets(vote)) meeting.set(owner, vote);
+      const vote = byOwner.get(owner);
+      if (vote?.epoch === epoch) meeting.set(owner, vote);
     }
     const isEnough = (places: readonly number[]): boolean =>
       places.filter((place) => meeting.has(owners[place] as string)).length >= needed;

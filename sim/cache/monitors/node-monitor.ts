@@ -3,24 +3,22 @@
  * certain nodes at a certain moment.
  */
 import { type CacheEvent, edgeOf } from "../../../src/index.ts";
-import { compareVersions } from "../../../src/base/version.ts";
-import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { Standing, Witness } from "../../../src/base/witness.ts";
 import type { Plan } from "../../contract/plan.ts";
 import { contradictionNote } from "../../contract/system-note.ts";
 import { clockDriftPpmMax } from "../../plan/clock-band.ts";
 import type { MachineEnv, NetworkPort } from "../../world/machines/machine-env.ts";
-import { evicts, NEAR_STALE_MS, refuses, refusesLonger } from "../adapter/cache-settings.ts";
+import { NEAR_STALE_MS, refusesLonger } from "../adapter/cache-settings.ts";
 import { notingAuthors } from "./authors.ts";
-import { createBacking } from "./backing.ts";
+import { type Backing, createBacking } from "./backing.ts";
 import { passedTooEarly } from "./barrier-watch.ts";
-import { ask, type SeenNode, viewOf } from "./cluster-view.ts";
+import { ask, enterView, noteConfirmed, viewOf } from "./cluster-view.ts";
 import { caughtUpUndecided, createVoteWatch, decidedTwice } from "./decisions.ts";
 import { removedTooEarly } from "./early-removal.ts";
 import { failedByItself } from "./failed-process.ts";
 import { keepingPromises } from "./kept-promises.ts";
-import { lastLivesOf, votesTooEarly } from "./lost-memory.ts";
+import { votesTooEarly } from "./lost-memory.ts";
 import { missedRead, missedWrite, tooFarAhead } from "./missed-write.ts";
 import { placementOf } from "./placement-watch.ts";
 import { readyTooEarly } from "./readiness.ts";
@@ -49,6 +47,10 @@ export interface MonitorOptions extends Times {
   readonly writesBack: boolean;
   /** How many owners confirm a write. */
   readonly writers: number;
+  /** Whether nodes take every record that a peer names. */
+  readonly takesAll: boolean;
+  /** Whether a node that has lost its memory gets every acknowledged write back before it votes. */
+  readonly recoversAll: boolean;
   /** After which time nodes remove a member that is away. Null if only operators do. */
   readonly removeAfterMs: number | null;
   /** Whether a node that has crashed comes back with what it held. */
@@ -81,10 +83,10 @@ export interface NodeMonitor {
 }
 
 export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: MonitorOptions): NodeMonitor {
-  const { id, clock } = machine;
-  const { readers, writers, holders, isKept, removeAfterMs } = options;
+  const { id } = machine;
+  const { readers, writers, holders, isKept, removeAfterMs, takesAll, recoversAll } = options;
   const { replication } = plan.cluster;
-  const backing =
+  const backing: Backing | null =
     holders === null
       ? null
       : createBacking(machine, { replication, holders, staleMsMax: NEAR_STALE_MS }, (key, version) =>
@@ -92,21 +94,14 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
         );
   const view = viewOf(plan, machine);
   const begunUs = machine.trueUs();
-  const lastLives = lastLivesOf(plan, machine);
-  const last = lastLives.get(id);
-  const isEmpty = last !== undefined && !(isKept && last.disk === machine.disk.number);
-  const emptied = isEmpty ? { atUs: begunUs, epoch: last.epoch } : undefined;
-  const self: SeenNode = { id, insights: [], clock, backing, isUp: true, emptied };
+  const { self, end } = enterView(view, machine, plan, isKept, backing);
   const order = createWriteOrder(view, options);
   // Nobody tells it how long values are.
   const refusals = refusesLonger(plan)
     ? null
     : createRefusalWatch(view, self, () => machine.trueUs(), plan.thresholds?.["recordsMax"]);
   const placement = placementOf(plan, machine);
-  view.nodes.set(id, self);
 
-  // Who is full does not take everything, and nobody says that a list was cut short by chance.
-  const takesAll = !refuses(plan) && !evicts(plan) && plan.detours?.["short-lists"] === undefined;
   const lookAtVotes = createVoteWatch(self);
   const lookAtRhythm = createRhythmWatch(self, plan);
 
@@ -138,7 +133,7 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
         outlivedLease(view, key, machine.trueUs(), limits) ??
         (holders === null ? null : forgottenWatch(view, key)),
     );
-    if (takesAll && writers >= majorityOf(replication)) tell(votesTooEarly(view, key));
+    if (recoversAll) tell(votesTooEarly(view, key));
   }
 
   return {
@@ -186,13 +181,7 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
       if (probe === "forgotten-early") tell(passedTooEarly(view, self));
     },
     ready: (members) => tell(readyTooEarly(view, id, members, begunUs)),
-    end() {
-      self.isUp = false;
-      const present = standing();
-      if (present !== null) lastLives.set(id, { epoch: present.epoch, disk: machine.disk.number });
-      view.endedUs.set(id, machine.trueUs());
-      if (!isKept) view.nodes.delete(id);
-    },
+    end,
     hooks: {
       meet(insight) {
         self.insights.push(insight);
@@ -201,13 +190,9 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
       ...recordHooks({ machine, plan, view, self, order, refusals, takesAll, nowMs: options.nowMs, tell }),
       ...requestHooks(view, self, plan, tell),
       confirmed(record) {
-        const { key, version } = record;
-        const last = view.confirmed.get(key);
-        if (last === undefined || compareVersions(version, last.record.version) > 0) {
-          view.confirmed.set(key, { record, atUs: machine.trueUs() });
-        }
+        noteConfirmed(view, record, machine.trueUs());
         tell(order.confirmed(record) ?? tooFarAhead(view, record, writers));
-        look(key);
+        look(record.key);
       },
     },
   };

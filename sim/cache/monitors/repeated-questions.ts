@@ -66,7 +66,7 @@ function follow(
   }
 
   const resend = call.resend.bind(call);
-  call.resend = () => {
+  const checkAndResend = (): void => {
     if (!call.isOver) {
       const passedMs = look();
       if (hasRepeated && passedMs !== null && passedMs < retryMs * SHORTEST - 1) {
@@ -77,6 +77,7 @@ function follow(
     }
     resend();
   };
+  call.resend = checkAndResend;
   operation.context.defer(() => {
     // Only what it asked last is repeated.
     if (!call.isOver && operation.gather === call) look();

@@ -2,6 +2,7 @@
  * What the disk has of a journal, whenever the machine crashes. A node may rely on that and on nothing else, so it can be
  * compared with what the node holds and says at any time, and no crash has to come at the right moment.
  */
+import { tapped } from "../../../src/base/iterables.ts";
 import { type CacheRecord, type CacheState, type Disk } from "../../../src/index.ts";
 import { createLogFormat, type Life } from "../../../src/storage/wal/log-format.ts";
 import type { FoundLog } from "../../../src/storage/wal/read-log.ts";
@@ -82,13 +83,8 @@ export function watchSafeJournal(disk: Disk): SafeJournal {
       replace(parts) {
         const before = [...pieces];
         const written: Uint8Array[] = [];
-        function* noted(): Generator<Uint8Array> {
-          for (const part of parts) {
-            written.push(part);
-            yield part;
-          }
-        }
-        return heard(disk.replace(noted()), (isDone) => {
+        const noted = tapped(parts, (part) => written.push(part));
+        return heard(disk.replace(noted), (isDone) => {
           if (!isDone) return;
           for (const piece of before) pieces.delete(piece);
           isDoubtful = false;

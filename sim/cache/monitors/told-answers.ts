@@ -72,12 +72,12 @@ export function watchAnswers(
       return reply.incarnation < incarnations.latestOf(node) ? null : reply;
     }
 
-    call.onReply = (from, reply) => {
+    const noteReply: QuorumCall["onReply"] = (from, reply) => {
       const isFirst = call.replies[call.targets.indexOf(from)] === null;
       if (isFirst && reply.type !== "configuration") heard.set(from, reply);
       onReply(from, reply);
     };
-    call.answers = () => {
+    const checkedAnswers: QuorumCall["answers"] = () => {
       const told = answers();
       for (const { node, said } of told.replicas) {
         const reply = answerOf(node);
@@ -93,6 +93,8 @@ export function watchAnswers(
       }
       return told;
     };
+    call.onReply = noteReply;
+    call.answers = checkedAnswers;
     return call;
   };
 }

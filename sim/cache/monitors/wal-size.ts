@@ -1,4 +1,5 @@
 /** Compares how long the journal of a node gets with how long it may get. */
+import { tapped } from "../../../src/base/iterables.ts";
 import type { Gauge } from "../../contract/accounts.ts";
 import type { Disk } from "../../../src/index.ts";
 
@@ -33,12 +34,8 @@ export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
   let lateSyncs = 0;
   let lateSyncsMax = 0;
 
-  function* counted(parts: Iterable<Uint8Array>): Generator<Uint8Array> {
-    for (const part of parts) {
-      bytes += part.length;
-      yield part;
-    }
-  }
+  const counted = (parts: Iterable<Uint8Array>): Iterable<Uint8Array> =>
+    tapped(parts, ({ length }) => (bytes += length));
 
   function append(added: Uint8Array, work: Promise<void>): Promise<void> {
     bytes += added.length;

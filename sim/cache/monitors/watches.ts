@@ -2,25 +2,26 @@
 import { type Cache, type CacheOptions, type Disk, edgeOf, type Policy } from "../../../src/index.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import { createAuditTail } from "./audit-tail.ts";
-import { gaugesOf, leftoversOf } from "../adapter/cache-accounts.ts";
+import { gaugesOf, leftoversOf, usageOf } from "../adapter/cache-accounts.ts";
 import type { Contents } from "../adapter/cache-node.ts";
 import { REMOVE_AFTER_MS } from "../adapter/joined.ts";
 import { createFigures } from "./statistics.ts";
-import type { createHoldings } from "./holdings.ts";
+import type { Holdings } from "./holdings.ts";
 import { openFolder } from "../adapter/wal-folder.ts";
 import { watchJournal } from "./wal-size.ts";
 import { watchSafeJournal } from "./synced-wal.ts";
 import { createChangeWatch } from "./change-watch.ts";
 import { followed } from "./followed-policy.ts";
 import { createTrailWatch } from "./operation-events.ts";
-import { createNodeMonitor } from "./node-monitor.ts";
+import { createBasicMonitor } from "./basic-monitor.ts";
+import { createNodeMonitor, type MonitorOptions } from "./node-monitor.ts";
 import { watchFailovers } from "./failovers.ts";
-import { watchFullStarts } from "./full-starts.ts";
+import { type FullStarts, watchFullStarts } from "./full-starts.ts";
 import { watchKeptIncarnations } from "./kept-incarnations.ts";
 import { createEvictionWatch } from "./evictions.ts";
 import type { SystemNote } from "../../contract/system-note.ts";
 import { PRESENT } from "../../world/machines/release.ts";
-import { keepingOf } from "../adapter/cache-settings.ts";
+import { evicts, keepingOf, refuses } from "../adapter/cache-settings.ts";
 import { isRegular } from "../adapter/uses.ts";
 import { checkedIn, mistakeIn, stateIn } from "../adapter/cache-states.ts";
 import { isJoining, JOURNAL_ENTRIES_MAX, type Incarnation, LOG_SLACK_BYTES } from "../adapter/incarnation.ts";
@@ -29,32 +30,81 @@ type Witness = ReturnType<typeof createNodeMonitor>;
 type Hooks = NonNullable<CacheOptions["hooks"]>;
 
 export interface Watches extends Pick<Contents, "changes" | "gauges" | "leftovers" | "cutOff"> {
-  /** Null if the policy promises too little for one. */
+  /** Null if the policy promises too little for one, or the plan has only basic monitors. */
   readonly witness: Witness | null;
   /** The policy, with those who follow its steps. */
   readonly policy: Policy;
   readonly hooks: Hooks;
   /** Null if the node has no journal. */
-  readonly journal: DiskWatches | null;
+  readonly journal: WatchedDisk | null;
   readonly onEvent: NonNullable<CacheOptions["onEvent"]>;
   /** The node has started. */
   started(cache: Cache): void;
 }
 
-interface DiskWatches {
+interface WatchedDisk {
   /** What the node gets as its disk. */
   readonly disk: Disk;
   readonly folder: ReturnType<typeof openFolder>;
+  readonly fullStarts: FullStarts | null;
+}
+
+interface DiskWatches extends WatchedDisk {
   readonly safe: ReturnType<typeof watchSafeJournal> | null;
   readonly keptLives: ReturnType<typeof watchKeptIncarnations> | null;
   readonly size: ReturnType<typeof watchJournal>;
-  readonly fullStarts: ReturnType<typeof watchFullStarts>;
+  readonly fullStarts: FullStarts;
 }
 
-export function watchIncarnation(life: Incarnation, holdings: ReturnType<typeof createHoldings>): Watches {
+export function watchIncarnation(life: Incarnation, holdings: Holdings): Watches {
+  return life.plan.monitors === "basic" ? basicWatches(life, holdings) : allWatches(life, holdings);
+}
+
+/** Wraps neither the policy, nor the network, nor the disk. */
+function basicWatches(life: Incarnation, holdings: Holdings): Watches {
+  const { machine, plan, policy, isKept } = life;
+  // A load that has found nothing may replace what was evicted.
+  const isMonitored = isRegular(plan, policy) && life.settings.eviction === "refuse";
+  const monitor = isMonitored ? createBasicMonitor(machine, plan, monitorOptionsOf(life)) : null;
+  const folder = isKept ? openFolder(plan, machine.disk) : null;
+  const changes = createChangeWatch(machine, plan, !isJoining(plan, policy));
+  const keeping = keepingOf(plan, policy);
+  return {
+    witness: null,
+    journal: isKept ? { disk: folder?.disk ?? machine.disk, folder, fullStarts: null } : null,
+    changes,
+    policy,
+    hooks: {
+      holds: holdings.add,
+      whenCutOff: holdings.whenCutOff,
+      ...machine.hooks,
+      sometimes(probe) {
+        machine.hooks.sometimes(probe);
+        monitor?.reached(probe);
+      },
+      witness: monitor?.hooks,
+    },
+    onEvent(event) {
+      machine.journal(noteOf(event, undefined));
+      changes.note(event);
+      monitor?.note(event);
+    },
+    started: (cache) => changes.add(cache),
+    gauges: (cache) => usageOf(cache, plan, machine.incarnation > 1),
+    leftovers: (cache) => leftoversOf(cache, holdings, machine.timers, keeping),
+    cutOff() {
+      monitor?.end();
+      changes.end();
+      holdings.cutOff();
+      folder?.cutOff();
+    },
+  };
+}
+
+function allWatches(life: Incarnation, holdings: Holdings): Watches {
   const { machine, plan, policy, isKept, nowMs } = life;
   const { limits, eviction } = life.settings;
-  const witness = isRegular(plan, policy) ? monitorOf(life) : null;
+  const witness = isRegular(plan, policy) ? createNodeMonitor(machine, plan, monitorOptionsOf(life)) : null;
   const journal = isKept ? watchDisk(life, witness) : null;
   // Nobody tells what a node reads from its disk.
   const isTold = !isKept || machine.incarnation === 1;
@@ -74,6 +124,8 @@ export function watchIncarnation(life: Incarnation, holdings: ReturnType<typeof 
     changes,
     policy: followed(witness?.follow(policy) ?? policy, machine, plan, journal?.safe ?? null),
     hooks: {
+      holds: holdings.add,
+      whenCutOff: holdings.whenCutOff,
       ...machine.hooks,
       sometimes(probe) {
         machine.hooks.sometimes(probe);
@@ -82,8 +134,6 @@ export function watchIncarnation(life: Incarnation, holdings: ReturnType<typeof 
       },
       witness: evictions?.besides(witness?.hooks) ?? witness?.hooks,
       ...(journal !== null && journalHooksOf(journal)),
-      holds: holdings.add,
-      whenCutOff: holdings.whenCutOff,
     },
     onEvent(event) {
       auditTail.note(event);
@@ -124,8 +174,7 @@ export function watchIncarnation(life: Incarnation, holdings: ReturnType<typeof 
   };
 }
 
-function monitorOf({
-  machine,
+function monitorOptionsOf({
   plan,
   policy,
   settings,
@@ -133,12 +182,18 @@ function monitorOf({
   hasNear,
   ttlMode,
   nowMs,
-}: Incarnation): Witness {
+}: Incarnation): MonitorOptions {
   const { parameters } = settings;
-  return createNodeMonitor(machine, plan, {
-    readers: parameters["read"] ?? majorityOf(plan.cluster.replication),
+  const majority = majorityOf(plan.cluster.replication);
+  const writers = parameters["write"] ?? majority;
+  // A full node does not take everything, and a peer does not say that a detour has cut its list short.
+  const takesAll = !refuses(plan) && !evicts(plan) && plan.detours?.["short-lists"] === undefined;
+  return {
+    readers: parameters["read"] ?? majority,
     writesBack: policy.name === "abd",
-    writers: parameters["write"] ?? majorityOf(plan.cluster.replication),
+    writers,
+    takesAll,
+    recoversAll: takesAll && writers >= majority,
     removeAfterMs: isJoining(plan, policy) && plan.changes !== undefined ? REMOVE_AFTER_MS : null,
     isKept,
     holders: hasNear
@@ -146,7 +201,7 @@ function monitorOf({
       : null,
     isRelative: ttlMode === "relative",
     nowMs,
-  });
+  };
 }
 
 function watchDisk({ machine, plan, settings }: Incarnation, witness: Witness | null): DiskWatches {

@@ -43,6 +43,8 @@ export const SEVERAL_OPERATIONS = ["overtake", "count", "batch", "ask", "deleteT
 /** Those that build on what is there. */
 export const CHANGE_OPERATIONS = ["increment", "update"] as const;
 
+const NAMES: ReadonlySet<string> = new Set(API_NAMES);
+
 export function isApiOperation(f: string): f is ApiName {
-  return (API_NAMES as readonly string[]).includes(f);
+  return NAMES.has(f);
 }

@@ -19,12 +19,13 @@ export function drawOperation(turn: Turn): Asked {
   const isTouch = f === "touch";
   const isMortal = ttl !== undefined && (isTouch || draw.uniform("ttl") < ttl.share);
   const length = valueLength === undefined ? 0 : draw.int("length", valueLength.min, valueLength.max);
-  const input: Record<string, string | number> = {
-    ...(!isTouch && { value: `${client}:${number}`.padEnd(length, ".") }),
-    ...(isMortal && { ttlMs: drawTtlMs(ttl, turn) }),
-    ...(f === "getOrLoad" && { loadMs: wholeMicros(draw.between("load", loads.min, loads.max)) }),
-    ...(f === "getOrLoad" && waitForOthersMs !== undefined && { waitForOthersMs }),
-  };
+  const input: { value?: string; ttlMs?: number; loadMs?: number; waitForOthersMs?: number } = {};
+  if (!isTouch) input.value = `${client}:${number}`.padEnd(length, ".");
+  if (isMortal) input.ttlMs = drawTtlMs(ttl, turn);
+  if (f === "getOrLoad") {
+    input.loadMs = wholeMicros(draw.between("load", loads.min, loads.max));
+    if (waitForOthersMs !== undefined) input.waitForOthersMs = waitForOthersMs;
+  }
   return { f, input };
 }
 
@@ -67,12 +68,13 @@ function drawCallId({ draw, client, number }: Turn): string {
   return `${client}:${number}:${one}:${other}`;
 }
 
+const KINDS = [...WORKLOAD_KINDS, ...NAMES] as const;
+
 function drawKind(mix: Words["mix"], draw: Turn["draw"]): Drawn {
-  const kinds = [...WORKLOAD_KINDS, ...NAMES] as const;
-  return kinds[
+  return KINDS[
     draw.weighted(
       "kind",
-      kinds.map((kind) => mix[kind] ?? 0),
+      KINDS.map((kind) => mix[kind] ?? 0),
     )
   ] as Drawn;
 }

@@ -92,7 +92,7 @@ function drawSpec(
     const { catchUpMs, clockSkewMs } = budget;
     const releases = Object.keys(scenario.releases ?? {});
     const setting = { machines: cluster.machines, places, targets, crashpoints, catchUpMs, clockSkewMs };
-    const occasion = { ...setting, releases, clockDriftPpm, draw: weakened, startMs, endMs };
+    const occasion = { releases, clockDriftPpm, draw: weakened, startMs, endMs, ...setting };
     const fault = kind.draw(spec, occasion) as Fault;
     if (awaited === null) return fault;
     // A partition cuts off the machines on its left, whose message is then the last one.
@@ -144,7 +144,7 @@ function withinBudget(faults: readonly Fault[], { budget, cluster }: Scenario): 
     const own = downBy(fault).map((outage): Impairment => {
       const isForgetting = forgotten.includes(outage.machine);
       const untilMs = isForgetting ? caughtUpAtMs(outage.endMs, budget.catchUpMs, impairing) : outage.endMs;
-      return { ...outage, isForgetting, untilMs };
+      return { isForgetting, untilMs, ...outage };
     });
     const together = [...impairments, ...own];
     if (!isBearable(together, own, budget.forgetting)) return false;

@@ -43,13 +43,14 @@ export type DrawnSystem = Pick<
   | "states"
   | "smallWorld"
   | "tellsRecovery"
+  | "samplesMonitors"
   | "survives"
 > &
   Partial<Pick<System, "policies">>;
 
 /**
  * Draws an exact plan from a scenario. This is pure: the same scenario and seed give the same plan for every
- * policy, and, apart from operations, hook points, steps of the protocol and loss of synced data, for every system. Only a small world keeps
+ * policy, and, apart from operations, hook points, monitors, steps of the protocol and loss of synced data, for every system. Only a small world keeps
  * its machines if the parameters of the policy do not suit those that were drawn.
  *
  * Each decision has its own label (the n-th operation of a client, the i-th partition). So adding a client,
@@ -156,8 +157,17 @@ function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Pla
     ...(budget.clockSkewMs > 0 && { clockSkewMs: budget.clockSkewMs }),
     ...(isRelative && budget.clockDriftPpm > 0 && { clockDriftPpm: budget.clockDriftPpm }),
     invariants: [...(scenario.invariants ?? invariants)],
+    ...(system.samplesMonitors === true && !hasAllMonitors(scenario, seed, draw) && { monitors: "basic" }),
     ...(strategy !== undefined && { strategy }),
   };
+}
+
+/** A short campaign has all monitors in every run. A long one finds more bugs by running more seeds. */
+const ALL_MONITORS = { upToSeed: 10, share: 1 / 8 };
+
+function hasAllMonitors({ monitors, worlds }: Scenario, seed: number, draw: Draw): boolean {
+  if (monitors === "all" || (monitors === undefined && worlds === "small")) return true;
+  return seed <= ALL_MONITORS.upToSeed || draw.uniform("monitors") < ALL_MONITORS.share;
 }
 
 /**

@@ -132,6 +132,13 @@ export const scenarioSchema = z
         "small: each seed draws limits and periods of the system, copies of each key, and how many keys there are, so " +
           "that few records are too many for a page and what takes hours happens within seconds.",
       ),
+    monitors: z
+      .enum(["sampled", "all"])
+      .optional()
+      .describe(
+        "sampled: the cache's expensive monitors run in seeds up to 10, and in one of eight later seeds. " +
+          "Default: all in small worlds, otherwise sampled.",
+      ),
     timing: z
       .record(z.string().min(1).max(64), duration)
       .optional()

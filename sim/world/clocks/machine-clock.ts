@@ -140,7 +140,7 @@ export function createMachineTimers(
     else timer.scheduled = processor.enter(ring) ?? timer.scheduled;
   }
 
-  hardware.onChange = () => {
+  function rescheduleAll(): void {
     shown = null;
     if (!owner.isAlive) return;
     for (let link = waiting.after; link !== waiting; link = link.after) {
@@ -148,8 +148,9 @@ export function createMachineTimers(
       const us = dueUs(timer);
       kernel.reschedule(timer.scheduled as Scheduled, us, tieAt(us));
     }
-  };
+  }
 
+  hardware.onChange = rescheduleAll;
   return {
     count() {
       let count = 0;

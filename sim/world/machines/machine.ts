@@ -14,6 +14,7 @@ import type { DiskPort } from "../disks/disk-port.ts";
 import { type ClockOwner, createMachineClock, createMachineTimers } from "../clocks/machine-clock.ts";
 import type { Endpoint, Network } from "../network/network.ts";
 import type { CreateProcessor, Processor } from "./processor.ts";
+import { lazyProperty } from "../lazy-property.ts";
 import { PRESENT } from "./release.ts";
 import type { SocketsPort } from "../sockets/port.ts";
 import type { WorldSockets } from "../sockets/sockets.ts";
@@ -362,7 +363,7 @@ class SimulatedMachine implements Machine {
     let socketsPort: SocketsPort | null = null;
     const sockets = (): SocketsPort => (socketsPort ??= this.socketsOf(life));
     const timers = createMachineTimers(kernel, life, this.stillFromUs);
-    return {
+    const env: Omit<MachineEnv, "sockets" | "disk"> = {
       id,
       incarnation,
       release,
@@ -384,12 +385,6 @@ class SimulatedMachine implements Machine {
           life.reset = told;
         },
       },
-      get sockets() {
-        return sockets();
-      },
-      get disk() {
-        return diskPort();
-      },
       random() {
         const { cause } = kernel;
         return kernel.chooser.quantile(randomSite, cause, cause.nextOrdinal(RANDOM_PLACES + lane));
@@ -400,8 +395,12 @@ class SimulatedMachine implements Machine {
         else this.ghostCount++;
       },
     };
+    return withDisk(withSockets(env, sockets), diskPort);
   }
 }
+
+const withSockets = lazyProperty("sockets");
+const withDisk = lazyProperty("disk");
 
 /** Random numbers of a machine have ordinals of their own within a cause, apart from those of links. */
 const RANDOM_PLACES = 0x10000000;

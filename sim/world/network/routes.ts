@@ -30,8 +30,9 @@ export class Routes {
     this.endpoints = endpoints;
     this.indexOf = new Map(machines.map((id, index) => [id, index]));
     const between = linkSettings(machines, options);
-    this.settingsOf = (from, to) =>
+    const settingsOf = (from: string, to: string): LinkSettings =>
       from === to && options.slowLoopback !== true ? LOOPBACK : between(from, to);
+    this.settingsOf = settingsOf;
     this.transit = new Transit(kernel, this.conditions, longJourneyMs * 1000);
   }
 

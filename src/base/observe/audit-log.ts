@@ -45,7 +45,7 @@ export function readAuditLog(journal: Journal<CacheEvent>, filters: AuditFilters
   for (const { data, timestamp } of journal) {
     if (!isOf(data, filters)) continue;
     if (since !== undefined && timestamp.wallMs < since) continue;
-    entries.push({ ...data, wallMs: timestamp.wallMs, monoMs: timestamp.monoMs });
+    entries.push(Object.assign({}, data, { wallMs: timestamp.wallMs, monoMs: timestamp.monoMs }));
   }
   return entries;
 }

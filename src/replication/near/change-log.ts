@@ -49,7 +49,6 @@ export function createChangeLog(
     CHARACTERS_MAX,
     Math.max(ANSWERED_CHARACTERS_MIN, valueBytesMax / 8),
   );
-  let isFollowed = false;
   let askedMs = 0;
   let older: RecordChange[] = [];
   let newer: RecordChange[] = [];
@@ -75,7 +74,7 @@ export function createChangeLog(
     newer = [];
     characters = 0;
     if (clock.now().monoMs - askedMs < SILENCE_MS_MAX) return;
-    isFollowed = false;
+    log.isFollowed = false;
     // One number is left out, so nobody takes what comes later for the continuation.
     first = next() + 1;
     older = [];
@@ -93,10 +92,8 @@ export function createChangeLog(
     return found;
   }
 
-  return {
-    get isFollowed() {
-      return isFollowed;
-    },
+  const log: ChangeLog & { isFollowed: boolean } = {
+    isFollowed: false,
     note(before, now) {
       const record = now ?? before;
       if (record === undefined) return;
@@ -119,7 +116,7 @@ export function createChangeLog(
     },
     async answer(position) {
       askedMs = clock.now().monoMs;
-      isFollowed = true;
+      log.isFollowed = true;
       const [knownLife, from] = Array.isArray(position) ? position : [];
       if (knownLife !== life || typeof from !== "number" || from < first || from > next()) {
         return [life, next(), null];
@@ -135,4 +132,5 @@ export function createChangeLog(
     },
     stop: wake,
   };
+  return log;
 }

@@ -13,7 +13,7 @@ export interface LateListener {
 
 /** Goes on listening when a quorum call that lingers is complete, in its place. */
 export interface LateAnswers {
-  readonly size: number;
+  size(): number;
   /** @param sinceMs when the operation began that asked, by monotonic time */
   add(quorumCall: QuorumCall, listener: LateListener, sinceMs: number): void;
   /** The first of these; Infinity for none. */
@@ -55,9 +55,7 @@ export function createLateAnswers(
   }
 
   return {
-    get size() {
-      return waiting.size;
-    },
+    size: () => waiting.size,
     add(quorumCall, listener, sinceMs) {
       const { request } = quorumCall.request;
       const silent = quorumCall.unanswered();

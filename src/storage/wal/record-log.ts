@@ -15,6 +15,7 @@
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { type Disk, isDiskFull } from "./disk.ts";
 import { Backoff } from "../../base/backoff.ts";
+import { tapped } from "../../base/iterables.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { Life, LogFormat } from "./log-format.ts";
 import { signOf, VOTES_MAX } from "./vote-log.ts";
@@ -180,25 +181,9 @@ class DiskLog implements RecordLog {
     const underWay = [...this.unsettled].flatMap((write) => write.records).filter(({ key }) => mayHold(key));
     this.isRewriting = true;
     this.bytes = 0;
-    const count = (bytes: Uint8Array): Uint8Array => {
-      this.bytes += bytes.length;
-      return bytes;
-    };
-    function* parts(): Generator<Uint8Array> {
-      yield count(format.life(life));
-      let votes: number[] = [];
-      for (const record of records) {
-        yield count(format.record(record));
-        if (isVote(record)) votes.push(signOf(record));
-        if (votes.length < VOTES_MAX) continue;
-        yield count(format.life({ ...life, votes }));
-        votes = [];
-      }
-      if (votes.length > 0) yield count(format.life({ ...life, votes }));
-      for (const record of underWay) yield count(format.record(record));
-    }
+    const parts = partsOf(format, life, records, isVote, underWay);
     try {
-      await disk.replace(parts());
+      await disk.replace(tapped(parts, ({ length }) => (this.bytes += length)));
     } finally {
       this.isRewriting = false;
     }
@@ -338,4 +323,25 @@ function isSame(a: Life, b: Life | null): boolean {
     const other = b.known[place];
     return other?.node === node && other.incarnation === incarnation;
   });
+}
+
+/** The entries of a rewritten log. */
+function* partsOf(
+  format: LogFormat,
+  life: Life,
+  records: Iterable<CacheRecord>,
+  isVote: (record: CacheRecord) => boolean,
+  underWay: readonly CacheRecord[],
+): Generator<Uint8Array> {
+  yield format.life(life);
+  let votes: number[] = [];
+  for (const record of records) {
+    yield format.record(record);
+    if (isVote(record)) votes.push(signOf(record));
+    if (votes.length < VOTES_MAX) continue;
+    yield format.life({ ...life, votes });
+    votes = [];
+  }
+  if (votes.length > 0) yield format.life({ ...life, votes });
+  for (const record of underWay) yield format.record(record);
 }

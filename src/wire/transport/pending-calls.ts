@@ -76,9 +76,13 @@ class CallRing<Call> implements PendingCalls<Call> {
   }
 
   countUpTo(request: number, counts: (call: Call) => boolean = () => true): number {
-    const inRing = this.requests.map((own, slot) => [own, this.calls[slot]] as const);
-    const all = [...inRing, ...this.old];
-    return all.filter(([own, call]) => own <= request && call !== undefined && counts(call)).length;
+    let count = 0;
+    for (let slot = 0; slot < this.calls.length; slot++) {
+      const call = this.calls[slot];
+      if (call !== undefined && (this.requests[slot] as number) <= request && counts(call)) count++;
+    }
+    for (const [own, call] of this.old) if (own <= request && counts(call)) count++;
+    return count;
   }
 
   clear(): void {

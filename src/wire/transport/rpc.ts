@@ -119,7 +119,6 @@ export function createRpc(options: RpcOptions): Rpc {
   const spoken = new Map<string, number>();
   /** By peer: see `ignoreUpTo`. */
   const ignored = new Map<string, { readonly incarnation: number; readonly request: number }>();
-  let lastRequest = 0;
   let isStopped = false;
 
   function receive(from: string, frame: Uint8Array): void {
@@ -233,12 +232,12 @@ export function createRpc(options: RpcOptions): Rpc {
     for (const call of pending.all()) call.onReset(peer);
   });
 
-  const rpc: Rpc & { incarnation: number } = {
+  const rpc: Omit<Rpc, "unanswered"> & { incarnation: number; lastRequest: number } = {
     incarnation: options.incarnation,
     become(incarnation) {
       rpc.incarnation = incarnation;
     },
-    nextRequest: () => ++lastRequest,
+    nextRequest: () => ++rpc.lastRequest,
     encode,
     inThisLife,
     send,
@@ -251,12 +250,7 @@ export function createRpc(options: RpcOptions): Rpc {
     forget: (request) => pending.delete(request),
     // A node that has stopped sends nothing.
     awaits: (request) => isStopped || pending.get(request) !== undefined,
-    get unanswered() {
-      return pending.all().length;
-    },
-    get lastRequest() {
-      return lastRequest;
-    },
+    lastRequest: 0,
     unansweredUpTo: (request, monoMs) =>
       pending.countUpTo(request, ({ waitsUntilMs = monoMs }) => waitsUntilMs <= monoMs),
     ask(peer, request) {
@@ -291,8 +285,17 @@ export function createRpc(options: RpcOptions): Rpc {
       pending.clear();
     },
   };
-  return rpc;
+  return Object.defineProperty(rpc, "unanswered", UNANSWERED) as Rpc;
 }
+
+/** One getter for all nodes. A getter in the literal would turn each `rpc` into a hash table in V8. */
+const UNANSWERED: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: Rpc): number {
+    return this.unansweredUpTo(Infinity, Infinity);
+  },
+};
 
 function dependsOnEpoch({ type }: RequestMessage): boolean {
   return type !== "ping" && type !== "inform" && type !== "vote" && type !== "take-over";

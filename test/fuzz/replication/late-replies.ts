@@ -66,7 +66,7 @@ export function tryLateReplies(pick: RandomInt): void {
       isInTime && open.length <= waitingMax,
       `a node waits too long, or for too many, of ${open.length} calls`,
     );
-    const seen = { size: late.size, oldestMs: late.oldestMs(), awaited: [...node.listeners.keys()] };
+    const seen = { size: late.size(), oldestMs: late.oldestMs(), awaited: [...node.listeners.keys()] };
     mustMatch("a node waits for late answers", seen, {
       size: open.length,
       oldestMs: Math.min(...open.map(({ sinceMs }) => sinceMs)),
@@ -76,7 +76,7 @@ export function tryLateReplies(pick: RandomInt): void {
   if (pick(2) === 0) late.stop();
   else clock.advanceBy(2 * PATIENCE_MS);
   must(
-    clock.getPendingTimerCount() === 0 && late.size === 0,
+    clock.getPendingTimerCount() === 0 && late.size() === 0,
     "a node waits for no answer, and keeps a timer",
   );
 }

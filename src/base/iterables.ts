@@ -1,0 +1,12 @@
+/**
+ * Generators to use in place of one that is declared inside a function. V8 gives each of those a hidden class of its own, which
+ * keeps everything in its scope alive until the next full garbage collection.
+ */
+
+/** The same items. Calls `visit` with each one when it is taken. */
+export function* tapped<Item>(items: Iterable<Item>, visit: (item: Item) => void): Generator<Item> {
+  for (const item of items) {
+    visit(item);
+    yield item;
+  }
+}
