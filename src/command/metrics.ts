@@ -36,9 +36,9 @@ export function createMetrics(cache: Cache, server: CacheServer): Registry {
   total("commands", "Commands of clients", () => server.counts.commands);
   total("failed_commands", "Commands that were answered with an error", () => server.counts.failures);
   total("connections", "Connections of clients", () => server.counts.connections);
-  total("hits", "Reads that found a value", () => cache.getStats().hits);
-  total("misses", "Reads that found none", () => cache.getStats().misses);
-  total("writes", "Writes that were confirmed", () => cache.getStats().writes);
+  total("hits", "Reads that found a value", () => server.counts.hits);
+  total("misses", "Reads that found none", () => server.counts.misses);
+  total("writes", "Acknowledged writes; a batch on one key counts once", () => cache.getStats().writes);
   total("failures", "Operations that failed", () => cache.getStats().failures);
   total(
     "refused_writes",

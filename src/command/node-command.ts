@@ -122,6 +122,7 @@ async function serve(
       host,
       port,
       password,
+      notifyKeyspaceEvents: settings.notifyKeyspaceEvents,
       random: Math.random,
       processInfo: () => processInfoOf(process),
       settings: { isDurable: journal !== undefined, bytesMax: maxMemory },

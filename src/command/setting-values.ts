@@ -6,6 +6,7 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { didYouMean } from "../base/names.ts";
+import { parseFlags } from "../server/notification-flags.ts";
 import { UsageError } from "./usage-error.ts";
 
 const PORT_MAX = 65_535;
@@ -126,4 +127,9 @@ export function parsePath(text: string): string {
     throw new UsageError(`expected a path, got "${path}": give one, or remove the setting`);
   }
   return path;
+}
+
+export function parseEventFlags(text: string): string {
+  if (parseFlags(text) !== null) return text;
+  throw new UsageError(`expected Redis's flags for keyspace events, such as KEA or Ex, got "${text}"`);
 }

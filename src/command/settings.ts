@@ -11,6 +11,7 @@ import {
   parseAddresses,
   parseBytes,
   parseCount,
+  parseEventFlags,
   parsePath,
   parsePort,
   parseSecret,
@@ -57,6 +58,7 @@ export const SETTINGS = {
   journal: setting("FOLDER", "Folder for the write-ahead log, to survive a crash", parsePath),
   policy: setting("NAME", "Replication policy (paxos)", oneOf(policyNames)),
   maxMemory: setting("SIZE", "Memory limit for values, with LRU eviction", parseBytes),
+  notifyKeyspaceEvents: setting("FLAGS", "Keyspace notifications, such as KEA (none)", parseEventFlags),
   log: setting("text|json", "Log format (text on a terminal)", oneOf<"text" | "json">(["text", "json"])),
 } as const;
 

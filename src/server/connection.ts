@@ -1,7 +1,7 @@
 /**
  * One client's connection: runs its commands and sends the replies in the order of the commands.
  *
- * A command waits for the one before it; only what reads does not wait for what reads. The replies of one moment go out together.
+ * `pipeline.ts` says how many of them run at a time. The replies of one moment go out together.
  * From a client that does not take its replies nothing more is read, so it delays nobody but itself.
  */
 import type { Connection, Endpoint } from "../cluster/sockets.ts";
@@ -9,14 +9,15 @@ import type { Buffers, Client, Transaction } from "./client.ts";
 import { failureOf } from "./commands/failures.ts";
 import type { Commands } from "./commands/index.ts";
 import type { Host } from "./host.ts";
+import { type Deferred, type Load, Pipeline } from "./pipeline.ts";
 import { ProtocolError } from "./protocol/protocol-error.ts";
 import { Failure, Push, type Reply, Several } from "./protocol/reply.ts";
 import { ReplyWriter } from "./protocol/reply-writer.ts";
 import { type Request, type RequestLimits, RequestReader } from "./protocol/request-reader.ts";
 import type { Text } from "./text.ts";
 
-/** So many reads of one client are under way at a time. */
-const READS_MAX = 64;
+/** After so many commands in a row, other connections may get a turn. */
+const COMMANDS_PER_TURN = 32;
 /** With more commands that wait, nothing is read before some of them are done. */
 const WAITING_MAX = 1024;
 /** More replies than that do not wait for each other. */
@@ -28,15 +29,11 @@ export interface ConnectionParts {
   readonly host: Host;
   readonly commands: Commands;
   readonly limits: RequestLimits;
+  readonly load: Load;
   /** Calls back in a moment, together with others. */
   readonly soon: (run: () => void) => void;
   /** Called again when a command ends after that. */
   readonly onClose: (client: Client) => void;
-}
-
-/** The place of a reply that is not there yet, or whose turn has not come. */
-interface Awaited {
-  reply: Reply | undefined;
 }
 
 export class ClientConnection implements Client {
@@ -63,9 +60,9 @@ export class ClientConnection implements Client {
   private requests: Request[] = [];
   /** The next of them. */
   private next = 0;
-  private awaited: Awaited[] = [];
-  /** Whatever is under way only reads. */
-  private isReading = false;
+  private readonly pipeline: Pipeline;
+  /** Other connections have their turn. */
+  private isYielding = false;
   /** A command is being carried out, and its reply or the place of it is not there yet. */
   private isRunning = false;
   private isPaused = false;
@@ -86,6 +83,11 @@ export class ClientConnection implements Client {
     this.local = connection.local ?? host.endpoint;
     this.sinceMs = host.clock.now().monoMs;
     this.lastMs = this.sinceMs;
+    this.pipeline = new Pipeline(
+      parts.load,
+      (reply) => this.write(reply),
+      () => this.advance(),
+    );
     this.reader = new RequestReader(limits, (request) => {
       this.requests.push(request);
       // It may be the password, on which depends how long the next command may be.
@@ -119,12 +121,12 @@ export class ClientConnection implements Client {
   }
 
   get buffers(): Buffers {
-    const { awaited, connection, reader, writer } = this;
+    const { pipeline, connection, reader, writer } = this;
     return {
       ...reader.buffers,
       unwritten: writer.size,
       untaken: connection.waitingBytes,
-      replies: awaited.length,
+      replies: pipeline.length,
     };
   }
 
@@ -138,8 +140,8 @@ export class ClientConnection implements Client {
   }
 
   pushAfterReplies(reply: Reply): void {
-    if (this.awaited.length === 0) this.push(reply);
-    else this.awaited.push({ reply });
+    if (this.pipeline.length === 0) this.push(reply);
+    else this.pipeline.add(reply, { kind: "write", cost: 0 });
   }
 
   resume(): void {
@@ -178,66 +180,53 @@ export class ClientConnection implements Client {
   private advance(): void {
     // A command that lets its own client go on has its reply first.
     if (this.isRunning) return;
-    while (this.next < this.requests.length && this.end !== "now" && !this.isFull) {
-      const request = this.requests[this.next] as Request;
-      if (this.awaited.length > 0) {
-        const isFree = this.isReading && this.awaited.length < READS_MAX;
-        if (!isFree || !this.parts.commands.isRead(request.words)) break;
-      }
-      if (this.parts.commands.isHeld(this, request.words)) break;
-      this.next++;
-      this.run(request);
-      if (this.writer.size >= WRITTEN_AT_ONCE) this.flush();
-    }
+    this.runWaiting();
     // A client that never waits for its replies always has some that wait; those that were run are let go all the same.
     if (this.next > 0 && this.next >= this.requests.length / 2) {
       this.requests = this.requests.slice(this.next);
       this.next = 0;
     }
     this.regulate();
-    if (this.awaited.length === 0) this.settle();
+    if (this.pipeline.length === 0) this.settle();
     else this.flushSoon();
   }
 
-  private run({ words, droppedBytes }: Request): void {
-    const { host, commands, limits } = this.parts;
-    host.counts.commands++;
-    let reply: Reply | Promise<Reply>;
-    this.isRunning = true;
-    try {
-      if (droppedBytes > 0 && this.transaction !== null) this.transaction.hasFailed = true;
-      if (droppedBytes > 0) throw tooLong(droppedBytes, limits);
-      reply = commands.run(this, words);
-    } catch (error) {
-      reply = failureOf(error);
+  private runWaiting(): void {
+    const { commands, host } = this.parts;
+    for (let count = 1; this.next < this.requests.length; count++) {
+      if (this.end === "now" || this.isFull || this.isYielding) return;
+      const request = this.requests[this.next] as Request;
+      const overlap = commands.overlapOf(this, request.words);
+      if (!this.pipeline.admits(overlap) || commands.isHeld(this, request.words)) return;
+      this.next++;
+      this.isRunning = true;
+      this.pipeline.add(this.run(request), overlap);
+      this.isRunning = false;
+      if (this.writer.size >= WRITTEN_AT_ONCE) this.flush();
+      // Commands in flight are bounded by the pipeline, and should start together to share their sync.
+      if (count % COMMANDS_PER_TURN === 0 && this.pipeline.length === 0)
+        this.yieldUntil(host.clock.giveWay?.() ?? null);
     }
-    this.isRunning = false;
-    if (!(reply instanceof Promise) && this.awaited.length === 0) {
-      this.write(reply);
-      return;
-    }
-    const place: Awaited = { reply: undefined };
-    this.isReading = commands.isRead(words);
-    this.awaited.push(place);
-    const settle = (settled: Reply): void => {
-      place.reply = settled;
-      if (this.awaited[0] === place) this.writeAwaited();
-    };
-    if (reply instanceof Promise) reply.then(settle, (error: unknown) => settle(failureOf(error)));
-    else settle(reply);
   }
 
-  /** Writes what is there, up to the first reply that is not. */
-  private writeAwaited(): void {
-    const { awaited } = this;
-    let done = 0;
-    for (; done < awaited.length; done++) {
-      const { reply } = awaited[done] as Awaited;
-      if (reply === undefined) break;
-      this.write(reply);
+  private yieldUntil(turn: Promise<void> | null): void {
+    this.isYielding = turn !== null;
+    void turn?.then(() => {
+      this.isYielding = false;
+      this.advance();
+    });
+  }
+
+  private run({ words, droppedBytes }: Request): Reply | Promise<Reply> | Deferred {
+    const { host, commands, limits } = this.parts;
+    host.counts.commands++;
+    try {
+      if (droppedBytes === 0) return commands.run(this, words);
+    } catch (error) {
+      return failureOf(error);
     }
-    awaited.splice(0, done);
-    this.advance();
+    if (this.transaction !== null) this.transaction.hasFailed = true;
+    return tooLong(droppedBytes, limits);
   }
 
   private write(reply: Reply): void {

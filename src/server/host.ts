@@ -4,13 +4,15 @@ import type { Cache } from "../node/cache.ts";
 import type { Endpoint } from "../cluster/sockets.ts";
 import type { KeyedOperations } from "../operations/keyed-operations.ts";
 import type { Client } from "./client.ts";
+import type { Database } from "./commands/execute.ts";
 import type { Messages } from "./messages.ts";
 import type { Monitors } from "./monitors.ts";
+import type { Notifications } from "./notifications.ts";
 import type { Pause } from "./pause.ts";
 import type { KeptScripts } from "./scripts/kept-scripts.ts";
 import type { Text } from "./text.ts";
-import type { ClientKeys } from "./tracking/client-keys.ts";
 import type { Tracking } from "./tracking/tracking.ts";
+import type { Tunables } from "./tunables.ts";
 import type { CommandStatistics } from "./command-statistics.ts";
 
 export interface ServerCounts {
@@ -20,6 +22,9 @@ export interface ServerCounts {
   failures: number;
   readBytes: number;
   writtenBytes: number;
+  /** Keys that reads have found, and not found. */
+  hits: number;
+  misses: number;
 }
 
 /** What only the process knows. */
@@ -41,9 +46,12 @@ export interface Host {
   readonly databases: number;
   /** Most bytes that values may take; 0 without a bound. */
   readonly bytesMax: number;
+  readonly clientsMax: number;
+  readonly tunables: Tunables;
   readonly isDurable: boolean;
   readonly clients: ReadonlyMap<number, Client>;
   readonly messages: Messages;
+  readonly notifications: Notifications;
   readonly monitors: Monitors;
   readonly scripts: KeptScripts;
   readonly tracking: Tracking;
@@ -55,8 +63,8 @@ export interface Host {
   isPassword(user: Text, password: Text): boolean;
   /** The keys of a database. */
   keyedOf(database: number): KeyedOperations;
-  /** Those of the database that the client has chosen, as it reads and changes them. */
-  keysOf(client: Client): ClientKeys;
+  /** A database as the client reads and changes it; by default the one that it has selected. */
+  databaseOf(client: Client, index?: number): Database;
   readonly processInfo: () => ProcessInfo;
   /** Uniform in [0, 1). */
   readonly random: () => number;

@@ -2,9 +2,11 @@
  * Messages that clients publish, to subscribers at every node. As with Redis they reach whoever listens at that moment, once at
  * most.
  */
+import type { Clock } from "@phyxius/clock";
 import type { Client } from "./client.ts";
 import { createGlob, type Matches } from "./glob.ts";
 import { askOthers, decodeText, encodeText, type Nodes } from "./other-nodes.ts";
+import { createOutbox, type Outbox } from "./outbox.ts";
 import { Push } from "./protocol/reply.ts";
 import { clientKeyOf, keyOf, type Text } from "./text.ts";
 
@@ -15,7 +17,7 @@ import { clientKeyOf, keyOf, type Text } from "./text.ts";
 export type Topic = "channels" | "patterns" | "shards";
 
 export interface Messages {
-  /** Resolves with how many clients were reached. */
+  /** Resolves with how many clients were reached, at the nodes that answer in time. */
   publish(to: "channels" | "shards", channel: Text, message: Text): Promise<number>;
   subscribe(topic: Topic, client: Client, name: Text): void;
   unsubscribe(topic: Topic, client: Client, name: Text): void;
@@ -38,7 +40,8 @@ interface Listeners {
   readonly matches: Matches;
 }
 
-export function createMessages(nodes: Nodes): Messages {
+export function createMessages(nodes: Nodes, clock: Clock): Messages {
+  const outboxes = new Map<string, Outbox>();
   /** By their names in the form of keys, which is the same for the same bytes. */
   const listening: Readonly<Record<Topic, Map<string, Listeners>>> = {
     channels: new Map(),
@@ -75,8 +78,12 @@ export function createMessages(nodes: Nodes): Messages {
   const ends = [
     ...(["channels", "shards"] as const).map((to) =>
       nodes.onAsk(TOPICS[to], (body) => {
-        const [channel = "", message = ""] = Array.isArray(body) ? body : [];
-        return deliver(to, decodeText(String(channel)), decodeText(String(message)));
+        const texts = (body as readonly string[]).map(decodeText);
+        const reached: number[] = [];
+        for (let at = 0; at < texts.length; at += 2)
+          reached.push(deliver(to, texts[at] as Text, texts[at + 1] as Text));
+        // Nodes of earlier releases send one message, and expect a number.
+        return reached.length === 1 ? (reached[0] as number) : reached;
       }),
     ),
     nodes.onAsk(LISTENERS, (body) => countsHere(...(body as [Topic, string[] | null]))),
@@ -100,16 +107,27 @@ export function createMessages(nodes: Nodes): Messages {
     return counts;
   }
 
+  function outboxOf(peer: string): Outbox {
+    const outbox = outboxes.get(peer) ?? createOutbox(clock, (topic, body) => nodes.ask(peer, topic, body));
+    outboxes.set(peer, outbox);
+    return outbox;
+  }
+
   return {
     async publish(to, channel, message) {
-      if (nodes.members().members.every(({ id }) => id === nodes.self)) return deliver(to, channel, message);
-      const body = [encodeText(channel), encodeText(message)];
+      const peers = nodes
+        .members()
+        .members.map(({ id }) => id)
+        .filter((id) => id !== nodes.self);
+      for (const peer of outboxes.keys()) if (!peers.includes(peer)) outboxes.delete(peer);
+      if (peers.length === 0) return deliver(to, channel, message);
+      const texts = [encodeText(channel), encodeText(message)] as const;
       // This node is asked like the others, so what is too long for them reaches nobody.
-      const [others, here] = await Promise.all([
-        askOthers(nodes, TOPICS[to], body),
-        nodes.ask(nodes.self, TOPICS[to], body),
+      const counts = await Promise.all([
+        nodes.ask(nodes.self, TOPICS[to], texts),
+        ...peers.map((peer) => outboxOf(peer).send(TOPICS[to], ...texts)),
       ]);
-      return others.reduce<number>((sum, count) => sum + Number(count), Number(here));
+      return counts.reduce<number>((sum, count) => sum + Number(count), 0);
     },
     subscribe(topic, client, name) {
       const key = keyOf(name);

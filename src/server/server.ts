@@ -5,6 +5,7 @@
 import { type Clock, createSystemClock, ms } from "@phyxius/clock";
 import type { Cache } from "../node/cache.ts";
 import type { Connection, Endpoint, Sockets } from "../cluster/sockets.ts";
+import { InvalidArgumentError } from "../base/errors.ts";
 import { hashText } from "../base/hash.ts";
 import type { KeyedOperations } from "../operations/keyed-operations.ts";
 import { after } from "../base/timers.ts";
@@ -14,12 +15,17 @@ import { ClientConnection, type ConnectionParts } from "./connection.ts";
 import { isSecret } from "./digests.ts";
 import { type Host, namespaceOf, type ProcessInfo, type ServerCounts } from "./host.ts";
 import { inCommon } from "./shared-parts.ts";
+import { KeyQueues } from "./key-queues.ts";
 import { createMessages } from "./messages.ts";
 import { createMonitors } from "./monitors.ts";
+import { parseFlags } from "./notification-flags.ts";
+import { createNotifications } from "./notifications.ts";
 import { createPause } from "./pause.ts";
 import { createKeptScripts } from "./scripts/kept-scripts.ts";
+import { createScriptRandom } from "./scripts/random.ts";
 import { trackedKeysOf } from "./tracking/client-keys.ts";
 import { createTracking } from "./tracking/tracking.ts";
+import { TUNABLES } from "./tunables.ts";
 import { CommandStatistics } from "./command-statistics.ts";
 
 export interface ServerOptions {
@@ -44,7 +50,9 @@ export interface ServerOptions {
   readonly processInfo?: (() => ProcessInfo) | undefined;
   /** What CONFIG GET tells of the cache: whether it keeps a journal, and how much it may hold. */
   readonly settings?: { readonly isDurable?: boolean; readonly bytesMax?: number } | undefined;
-  /** Uniform in [0, 1), for RANDOMKEY. */
+  /** Which keyspace notifications are published, as Redis's flags, such as `KEA`. By default those of the other nodes, or none. */
+  readonly notifyKeyspaceEvents?: string | undefined;
+  /** Uniform in [0, 1), for RANDOMKEY, SPOP and the like. A fixed sequence by default. */
   readonly random?: (() => number) | undefined;
 }
 
@@ -63,7 +71,14 @@ const NO_PROCESS: ProcessInfo = { id: 0, usedBytes: 0, userCpuSeconds: 0, system
 export async function startServer(options: ServerOptions): Promise<CacheServer> {
   const { cache, sockets, clock = createSystemClock(), host: address = "127.0.0.1", port = 6379 } = options;
   const { password, databases = 16, clientsMax = 10_000, wordBytesMax = WORD_BYTES_MAX } = options;
-  const { processInfo = () => NO_PROCESS, settings = {}, random = () => 0 } = options;
+  const { processInfo = () => NO_PROCESS, settings = {}, notifyKeyspaceEvents } = options;
+  if (parseFlags(notifyKeyspaceEvents ?? "") === null) {
+    const problem = `notifyKeyspaceEvents must be Redis's flags, such as "KEA"; got "${notifyKeyspaceEvents}"`;
+    throw new InvalidArgumentError("invalid-options", problem);
+  }
+  const sequence = createScriptRandom();
+  const { random = () => sequence.next() } = options;
+  const queues: KeyQueues[] = [];
   const { self } = cache;
   const clients = new Map<number, ClientConnection>();
   const keyed = new Map<number, KeyedOperations>([[0, cache]]);
@@ -74,13 +89,17 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     failures: 0,
     readBytes: 0,
     writtenBytes: 0,
+    hits: 0,
+    misses: 0,
   };
   let lastClient = lastIdBefore(cache);
   let whenEmpty: (() => void) | null = null;
 
   const listener = await sockets.listen({ host: address, port }, accept);
   // After that: a server that cannot start leaves nothing behind.
-  const messages = inCommon(cache, createMessages);
+  const messages = inCommon(cache, createMessages, clock);
+  const notifications = inCommon(cache, createNotifications, messages);
+  notifications.start(notifyKeyspaceEvents);
   const scripts = inCommon(cache, createKeptScripts);
   const tracking = createTracking(cache, clock, clients);
   const host: Host = {
@@ -91,9 +110,12 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     startedMs: clock.now().monoMs,
     databases,
     bytesMax: settings.bytesMax ?? 0,
+    clientsMax,
+    tunables: { ...TUNABLES },
     isDurable: settings.isDurable ?? false,
     clients,
     messages,
+    notifications,
     monitors: createMonitors(clock),
     scripts,
     tracking,
@@ -107,10 +129,16 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
       keyed.set(database, known);
       return known;
     },
-    keysOf(client) {
+    databaseOf(client, index = client.database) {
       const { tracker, database } = client;
-      const keys = host.keyedOf(database);
-      return tracker === null ? keys : trackedKeysOf(cache, tracking, client, tracker, keys);
+      const keys = host.keyedOf(index);
+      return {
+        keyed:
+          tracker === null || index !== database
+            ? keys
+            : trackedKeysOf(cache, tracking, client, tracker, keys),
+        queues: (queues[index] ??= new KeyQueues(index, host)),
+      };
     },
     processInfo,
     random,
@@ -119,6 +147,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     host,
     commands: createCommands(host),
     limits: { wordBytesMax, commandBytesMax: 2 * wordBytesMax },
+    load: { connections: 0 },
     soon: createSoon(clock),
     onClose(client: Client) {
       messages.forget(client);
@@ -162,6 +191,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
         });
       }
       for (const client of clients.values()) client.kill();
+      notifications.stop();
       messages.stop();
       scripts.stop();
       tracking.stop();

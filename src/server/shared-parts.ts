@@ -12,10 +12,14 @@ const inUse = new WeakMap<Nodes, Map<unknown, { readonly part: Part; servers: nu
  *
  * @param create makes it for the first of them; it stops with the last one
  */
-export function inCommon<Made extends Part>(nodes: Nodes, create: (nodes: Nodes) => Made): Made {
+export function inCommon<Made extends Part, Owner extends Nodes, More extends unknown[]>(
+  nodes: Owner,
+  create: (nodes: Owner, ...more: More) => Made,
+  ...more: More
+): Made {
   const parts = inUse.get(nodes) ?? new Map<unknown, { readonly part: Part; servers: number }>();
   inUse.set(nodes, parts);
-  const shared = parts.get(create) ?? { part: create(nodes), servers: 0 };
+  const shared = parts.get(create) ?? { part: create(nodes, ...more), servers: 0 };
   parts.set(create, shared);
   shared.servers++;
   let isStopped = false;

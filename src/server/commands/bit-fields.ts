@@ -126,7 +126,7 @@ const bitField: KeyCommand = {
       if (last < 0) return steps.map((step) => run(held, step));
       const bytes = withRoom(held, Math.floor(last / 8), 1);
       const replies = steps.map((step) => run(bytes, step));
-      slot.put(textOf(bytes));
+      slot.put("setbit", textOf(bytes));
       return replies;
     };
   },
@@ -137,11 +137,11 @@ export const BIT_FIELDS: KeyCommands = {
   BITFIELD_RO: {
     ...bitField,
     kind: "read",
-    plan(words, nowMs) {
+    plan(words, nowMs, random) {
       if (stepsOf(words).some(({ write }) => write !== undefined)) {
         throw new Failure("ERR BITFIELD_RO only supports the GET subcommand");
       }
-      return bitField.plan(words, nowMs);
+      return bitField.plan(words, nowMs, random);
     },
   },
 };

@@ -82,7 +82,7 @@ export const BITS: KeyCommands = {
         const held = bytesOf(slot.text ?? "");
         const next = withRoom(held, offset >>> 3, 1);
         setBit(next, offset, Number(bit));
-        slot.put(textOf(next));
+        slot.put("setbit", textOf(next));
         return bitAt(held, offset);
       };
     },

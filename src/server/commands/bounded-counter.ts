@@ -63,7 +63,7 @@ function optionsOf([, , ...words]: readonly Text[]): Options {
 export function putCount(slot: Slot, total: bigint): void {
   const isExact = Number.isSafeInteger(Number(total));
   const isNumber = isExact && (slot.isEmpty || typeof slot.value === "number");
-  slot.put(isNumber ? Number(total) : String(total));
+  slot.put("incrby", isNumber ? Number(total) : String(total));
 }
 
 function opposite(text: string): string {
@@ -104,7 +104,7 @@ export const boundedCounter: KeyCommand = {
       const change = decimalSumOf(next, opposite(decimalSumOf(held, "0")));
       if (isWhole && !isInteger(change)) throw new Failure("ERR increment or decrement would overflow");
       if (isWhole) putCount(slot, BigInt(next));
-      else slot.put(next);
+      else slot.put("incrbyfloat", next);
       expire(slot, options, nowMs);
       return [told(next), told(change)];
     };

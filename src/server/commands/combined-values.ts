@@ -3,20 +3,14 @@ import type { Client } from "../client.ts";
 import type { Host } from "../host.ts";
 import { Failure, Pairs, type Reply } from "../protocol/reply.ts";
 import { bytesOf, keyOf, optionOf, type Text, textOf } from "../text.ts";
+import { change, readEach } from "./execute.ts";
 import { syntaxError } from "./failures.ts";
 import { type Common, commonOf, type Match } from "./longest-common.ts";
 import { countOf } from "./numbers.ts";
 import type { PlainCommands } from "./plain-command.ts";
-import { clientTextOf, storedFormOf } from "./slot.ts";
 
 function valuesOf(host: Host, client: Client, keys: readonly Text[]): Promise<readonly Buffer[]> {
-  const keyed = host.keysOf(client);
-  return Promise.all(
-    keys.map(async (key) => {
-      const value = await keyed.get(keyOf(key));
-      return bytesOf(value === undefined ? "" : clientTextOf(value));
-    }),
-  );
+  return readEach(host.databaseOf(client), keys, ({ text }) => bytesOf(text ?? ""));
 }
 
 type Operation = (one: number, other: number) => number;
@@ -52,9 +46,10 @@ async function bitOperation(
     throw new Failure("ERR BITOP NOT must be called with a single source key.");
   }
   const result = combine(await valuesOf(host, client, keys), operation);
-  const value = result.length === 0 ? undefined : storedFormOf(textOf(result));
-  const next = { value, ttlMs: Number.POSITIVE_INFINITY };
-  await host.keysOf(client).updateEntry(keyOf(target), () => ({ result: undefined, next }));
+  await change(host.databaseOf(client), keyOf(target), (slot) => {
+    if (result.length === 0) slot.remove();
+    else slot.put("set", textOf(result), Number.POSITIVE_INFINITY);
+  });
   return result.length;
 }
 

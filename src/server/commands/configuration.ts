@@ -1,16 +1,24 @@
-/** What may be asked of the server's settings. They are given when it starts, and do not change. */
+/** What may be asked of the server's settings. Most are fixed when it starts. */
 import { createGlob } from "../glob.ts";
 import type { Host } from "../host.ts";
-import { Failure, OK, Pairs } from "../protocol/reply.ts";
-import { wordOf } from "../text.ts";
+import { formatFlags, parseFlags } from "../notification-flags.ts";
+import { Failure, OK, Pairs, type Reply } from "../protocol/reply.ts";
+import { type Text, wordOf } from "../text.ts";
+import { tunableOf, type Tunables } from "../tunables.ts";
+import { syntaxError } from "./failures.ts";
 import type { PlainCommands } from "./plain-command.ts";
 import { withSubcommands } from "./subcommands.ts";
+
+const EVENTS = "notify-keyspace-events";
 
 function settingsOf({
   endpoint,
   databases,
   bytesMax,
   isDurable,
+  notifications,
+  clientsMax,
+  tunables,
 }: Host): readonly (readonly [string, string])[] {
   return [
     ["port", String(endpoint.port)],
@@ -18,14 +26,47 @@ function settingsOf({
     ["maxmemory", String(bytesMax)],
     ["maxmemory-policy", bytesMax === 0 ? "noeviction" : "allkeys-lru"],
     ["appendonly", isDurable ? "yes" : "no"],
+    ["maxclients", String(clientsMax)],
+    ...Object.entries(tunables).flatMap(([name, value]) =>
+      [...new Set([name, name.replace("listpack", "ziplist")])].map(
+        (alias) => [alias, String(value)] as const,
+      ),
+    ),
     ["save", ""],
     ["timeout", "0"],
-    ["notify-keyspace-events", ""],
+    [EVENTS, formatFlags(notifications.flags())],
   ];
 }
 
 function refuseChange(): never {
   throw new Failure("ERR settings are given when the server starts: see phyxius-cache --help");
+}
+
+function invalid(name: string, problem: string): Failure {
+  return new Failure(`ERR CONFIG SET failed (possibly related to argument '${name}') - ${problem}`);
+}
+
+/** Changes all or nothing. A fixed setting may be set to the value that it has. */
+async function configure(host: Host, words: readonly Text[]): Promise<Reply> {
+  if (words.length % 2 !== 0) throw syntaxError();
+  const settings = new Map(settingsOf(host));
+  const tuned: Partial<Tunables> = {};
+  let flags: string | null = null;
+  for (let at = 2; at < words.length; at += 2) {
+    const [name, value] = [wordOf(words[at] as Text).toLowerCase(), wordOf(words[at + 1] as Text)];
+    const tunable = tunableOf(name);
+    if (tunable !== null) {
+      if (!/^\d{1,15}$/.test(value)) throw invalid(name, "argument couldn't be parsed into an integer");
+      tuned[tunable] = Number(value);
+    } else if (name === EVENTS) {
+      flags = parseFlags(value);
+      if (flags === null) throw invalid(name, "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+    } else if (settings.get(name) !== value) refuseChange();
+  }
+  Object.assign(host.tunables, tuned);
+  host.tracking.keys.limit(host.tunables["tracking-table-max-keys"]);
+  if (flags !== null) await host.notifications.configure(flags);
+  return OK;
 }
 
 export const CONFIGURATION: PlainCommands = {
@@ -45,7 +86,7 @@ export const CONFIGURATION: PlainCommands = {
         return OK;
       },
     },
-    SET: { arity: -4, run: refuseChange },
+    SET: { arity: -4, run: (host, _client, words) => configure(host, words) },
     REWRITE: { arity: 2, run: refuseChange },
   }),
 };

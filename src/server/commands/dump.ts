@@ -9,7 +9,7 @@ import { countOf } from "./numbers.ts";
 
 const PROBLEMS: Readonly<Record<Extract<Restored, { problem: unknown }>["problem"], string>> = {
   checksum: "DUMP payload version or checksum are wrong",
-  type: "Bad data format: this server stores strings only",
+  type: "Bad data format: this server restores only strings, sets, and the hashes of Redis 7",
   format: "Bad data format",
 };
 
@@ -44,14 +44,21 @@ const restore: KeyCommand = {
       if ("problem" in restored) throw new Failure(`ERR ${PROBLEMS[restored.problem]}`);
       const isEndless = countOf(time) === 0;
       const ttlMs = lifeMsOf("restore", time, [1, flags.has("ABSTTL")], nowMs);
-      slot.put(restored.text, isEndless ? Number.POSITIVE_INFINITY : ttlMs);
+      slot.put("restore", restored.value, isEndless ? Number.POSITIVE_INFINITY : ttlMs);
       return OK;
     };
   },
 };
 
 export const DUMPS: KeyCommands = {
-  DUMP: { arity: 2, kind: "read", plan: () => (slot) => (slot.text === null ? null : payloadOf(slot.text)) },
+  DUMP: {
+    arity: 2,
+    kind: "read",
+    plan:
+      () =>
+      ({ content }) =>
+        content === null ? null : payloadOf(content),
+  },
   RESTORE: restore,
   // What MIGRATE of a node of Redis Cluster sends.
   "RESTORE-ASKING": restore,

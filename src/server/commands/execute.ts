@@ -2,22 +2,22 @@
  * Runs commands on keys: each key is read or changed in one step, whoever else writes. Several keys are not changed together.
  */
 import { eachOf } from "../../operations/many.ts";
-import type { Entry } from "../../operations/updates.ts";
-import { STORED } from "../../operations/writes.ts";
-import { Failure, OK, type Reply } from "../protocol/reply.ts";
+import type { KeyQueues, Step } from "../key-queues.ts";
+import { Failure, type Reply } from "../protocol/reply.ts";
 import { keyOf, type Text, wordOf } from "../text.ts";
 import type { ClientKeys } from "../tracking/client-keys.ts";
 import { failureOf, wrongArity } from "./failures.ts";
 import type { KeyCommand, Work } from "./key-command.ts";
 import { changeEach, failureAmong } from "./several-changes.ts";
-import { Slot, storedFormOf } from "./slot.ts";
+import type { Slot } from "./slot.ts";
 
-/** What is to be done with one key. */
-export interface Part {
-  readonly key: string;
-  readonly kind: KeyCommand["kind"];
-  readonly work: Work;
+/** A database as one client uses it. */
+export interface Database {
+  readonly keyed: ClientKeys;
+  readonly queues: KeyQueues;
 }
+
+type Part = Step<Reply>;
 
 export interface Planned {
   readonly parts: readonly Part[];
@@ -29,20 +29,29 @@ export const CONCURRENCY = 64;
 
 const only = ([reply = null]: readonly Reply[]): Reply => reply;
 
-/** @throws Failure */
-export function planOf(command: KeyCommand, words: readonly Text[], nowMs: number): Planned {
-  const { kind, step, join = only, plan } = command;
-  if (step === undefined) {
-    return { parts: [{ key: keyOf(words[1] as Text), kind, work: plan(words, nowMs) }], join };
-  }
+function partOf(
+  { kind, isBlind, plan }: KeyCommand,
+  words: readonly Text[],
+  nowMs: number,
+  random: () => number,
+): Part {
   return {
-    parts: wordsPerKey(step, words).map((part) => ({
-      key: keyOf(part[1] as Text),
-      kind,
-      work: plan(part, nowMs),
-    })),
-    join,
+    key: keyOf(words[1] as Text),
+    kind: isBlind?.(words, nowMs) === true ? "overwrite" : kind,
+    work: plan(words, nowMs, random),
   };
+}
+
+/** @throws Failure */
+export function planOf(
+  command: KeyCommand,
+  words: readonly Text[],
+  nowMs: number,
+  random: () => number,
+): Planned {
+  const { step, join = only } = command;
+  const perKey = step === undefined ? [words] : wordsPerKey(step, words);
+  return { parts: perKey.map((own) => partOf(command, own, nowMs, random)), join };
 }
 
 function wordsPerKey(step: number, words: readonly Text[]): readonly (readonly Text[])[] {
@@ -55,76 +64,48 @@ function wordsPerKey(step: number, words: readonly Text[]): readonly (readonly T
 
 /** One command, by the shortest way. */
 export function runKeyCommand(
-  keyed: ClientKeys,
+  { keyed, queues }: Database,
   command: KeyCommand,
   words: readonly Text[],
   nowMs: number,
+  random: () => number,
 ): Reply | Promise<Reply> {
-  const { blind, step } = command;
-  if (step === undefined) {
-    const key = keyOf(words[1] as Text);
-    const stored = blind?.(words, nowMs) ?? null;
-    if (stored !== null) {
-      const writing = keyed.set(key, storedFormOf(stored.value), stored.ttlMs);
-      return writing === STORED ? OK : writing.then(() => OK);
-    }
-    return runPart(keyed, { key, kind: command.kind, work: command.plan(words, nowMs) });
-  }
-  if (blind !== undefined) return setEach(keyed, wordsPerKey(step, words), blind, nowMs);
-  const { parts, join } = planOf(command, words, nowMs);
-  if (command.kind === "write")
-    return changeEach(parts, CONCURRENCY, (part) => runPart(keyed, part)).then(join);
-  return eachOf(parts, CONCURRENCY, async (part) => runPart(keyed, part)).then(join);
+  if (command.step === undefined) return queues.run(keyed, partOf(command, words, nowMs, random));
+  const { parts, join } = planOf(command, words, nowMs, random);
+  if (command.kind !== "write")
+    return eachOf(parts, CONCURRENCY, async (part) => queues.run(keyed, part)).then(join);
+  // Of several values for one key, nobody may see any but the last.
+  const writes =
+    command.isBlind === undefined ? parts : [...new Map(parts.map((part) => [part.key, part])).values()];
+  return changeEach(writes, CONCURRENCY, (part) => queues.run(keyed, part)).then(join);
 }
 
-async function setEach(
-  keyed: ClientKeys,
-  parts: readonly (readonly Text[])[],
-  blind: NonNullable<KeyCommand["blind"]>,
-  nowMs: number,
-): Promise<Reply> {
-  // Of several values for one key the last one counts.
-  const byKey = new Map(parts.map((words) => [keyOf(words[1] as Text), words]));
-  await changeEach([...byKey], CONCURRENCY, async ([key, words]) => {
-    const stored = blind(words, nowMs);
-    if (stored !== null) await keyed.set(key, storedFormOf(stored.value), stored.ttlMs);
-    return OK;
-  });
-  return OK;
-}
-
-function runPart(keyed: ClientKeys, { key, kind, work }: Part): Reply | Promise<Reply> {
-  switch (kind) {
-    case "read": {
-      const held = keyed.peek(key);
-      if (held !== undefined) return work(slotOf(held.value, Number.NaN));
-      return keyed.get(key).then((value) => work(slotOf(value, Number.NaN)));
-    }
-    case "time":
-      return keyed
-        .remainingMs(key)
-        .then((leftMs) => work(slotOf(leftMs === undefined ? undefined : "", leftMs ?? 0)));
-    case "write":
-      return change(keyed, key, work);
-  }
-}
-
-function slotOf(value: unknown, remainingMs: number): Slot {
-  return new Slot(value === undefined ? undefined : { value, remainingMs });
-}
-
-/** Changes a key in one step. What the work throws is thrown, and nothing has changed. */
-export function change<Result>(
-  keyed: ClientKeys,
+export async function read<Result>(
+  { keyed, queues }: Database,
   key: string,
   work: (slot: Slot) => Result,
 ): Promise<Result> {
-  return keyed.updateEntry(key, (entry: Entry | undefined) => {
-    const slot = new Slot(entry);
-    const result = work(slot);
-    return { result, next: slot.next() };
-  });
+  return queues.run(keyed, { key, kind: "read", work });
 }
+
+export function readEach<Result>(
+  database: Database,
+  keys: readonly Text[],
+  work: (slot: Slot) => Result,
+): Promise<Result[]> {
+  return eachOf(keys, CONCURRENCY, (key) => read(database, keyOf(key), work));
+}
+
+/** Changes a key in one step. What the work throws is thrown, and nothing has changed. */
+export async function change<Result>(
+  { keyed, queues }: Database,
+  key: string,
+  work: (slot: Slot) => Result,
+): Promise<Result> {
+  return queues.run(keyed, { key, kind: "write", work });
+}
+
+const isWrite = ({ kind }: Part): boolean => kind === "write" || kind === "overwrite";
 
 /**
  * Runs several commands: all that concern one key as one change, and keys side by side. A command that fails does not keep
@@ -132,7 +113,7 @@ export function change<Result>(
  * @param guard looks at a key first; what it throws is thrown, and nothing has changed
  */
 export async function runTogether(
-  keyed: ClientKeys,
+  database: Database,
   commands: readonly Planned[],
   guard: ((slot: Slot) => void) | null = null,
 ): Promise<Reply[]> {
@@ -152,10 +133,10 @@ export async function runTogether(
     };
     try {
       if (guard === null && steps.every(({ part }) => part.kind === "read"))
-        runAll(slotOf(await keyed.get(key), Number.NaN));
+        await read(database, key, runAll);
       else {
-        await change(keyed, key, runAll);
-        if (steps.some(({ part }) => part.kind !== "write")) keyed.giveUp?.(key);
+        await change(database, key, runAll);
+        if (steps.some(({ part }) => !isWrite(part))) database.keyed.giveUp?.(key);
       }
     } catch (error) {
       if (guard !== null) throw error;
@@ -164,8 +145,9 @@ export async function runTogether(
   });
   return commands.map(({ parts, join }, place) => {
     const own = replies[place] as Reply[];
-    const isWrite = parts[0]?.kind === "write";
-    return (isWrite ? failureAmong(own) : own.find((reply) => reply instanceof Failure)) ?? join(own);
+    return (
+      (parts.some(isWrite) ? failureAmong(own) : own.find((reply) => reply instanceof Failure)) ?? join(own)
+    );
   });
 }
 

@@ -1,7 +1,7 @@
 /** When a value ends, as options of several commands say it. */
 import { optionOf, type Text } from "../text.ts";
 import { invalidExpiry, syntaxError } from "./failures.ts";
-import { countOf } from "./numbers.ts";
+import { countOf, integerOf } from "./numbers.ts";
 
 /** In milliseconds, and whether it counts to a point in time. */
 type Unit = readonly [unitMs: number, isPoint: boolean];
@@ -55,7 +55,9 @@ export function ttlMsOf(command: string, { name, time = "" }: ExpiryOption, nowM
 /** The same where a time may be past. */
 export function lifeMsOf(command: string, time: Text, [unitMs, isPoint]: Unit, nowMs: number): number {
   const givenMs = countOf(time) * unitMs;
-  if (givenMs < -INT64_END || givenMs + (isPoint ? 0 : nowMs) > INT64_END) throw invalidExpiry(command);
+  // Near the limit a double is too coarse.
+  const isTooEarly = givenMs < 0 && integerOf(time) * BigInt(unitMs) < -INT64_END;
+  if (isTooEarly || givenMs + (isPoint ? 0 : nowMs) > INT64_END) throw invalidExpiry(command);
   const ttlMs = isPoint ? givenMs - nowMs : givenMs;
   return ttlMs > LIFE_MS_MAX ? Number.POSITIVE_INFINITY : ttlMs;
 }

@@ -4,6 +4,8 @@ import { Failure } from "../protocol/reply.ts";
 
 export const syntaxError = (): Failure => new Failure("ERR syntax error");
 export const notAnInteger = (): Failure => new Failure("ERR value is not an integer or out of range");
+export const wrongType = (): Failure =>
+  new Failure("WRONGTYPE Operation against a key holding the wrong kind of value");
 
 export function wrongArity(name: string): Failure {
   return new Failure(`ERR wrong number of arguments for '${name.toLowerCase()}' command`);

@@ -1,6 +1,7 @@
 /** All commands by name, and how one is run. */
 import { type Client, isSubscriber } from "../client.ts";
 import type { Host } from "../host.ts";
+import type { Deferred, Overlap } from "../pipeline.ts";
 import { Failure, QUEUED, type Reply, Several } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
 import { BITS } from "./bits.ts";
@@ -12,17 +13,21 @@ import { COMBINED_VALUES } from "./combined-values.ts";
 import { CONFIGURATION } from "./configuration.ts";
 import { CONNECTION } from "./connection.ts";
 import { DUMPS } from "./dump.ts";
-import { CONCURRENCY, runKeyCommand } from "./execute.ts";
+import { runKeyCommand } from "./execute.ts";
 import { wrongArity } from "./failures.ts";
+import { HASHES } from "./hashes.ts";
 import { INFO } from "./info.ts";
 import { hasArity } from "./key-command.ts";
 import { INSPECTION } from "./inspection.ts";
 import { KEYS } from "./keys.ts";
 import { MESSAGING } from "./messaging.ts";
 import { MOVES } from "./moves.ts";
+import { createOverlapOf } from "./overlap.ts";
 import { createScripting } from "./scripting.ts";
 import { SERVER_COMMANDS } from "./server-commands.ts";
 import { SET_MANY } from "./set-many.ts";
+import { SETS } from "./sets.ts";
+import { SET_ALGEBRA, SEVERAL_SETS } from "./several-sets.ts";
 import { STRINGS } from "./strings.ts";
 import { abortedBy, createTransactions } from "./transactions.ts";
 import { unknownCommand } from "./unsupported.ts";
@@ -30,9 +35,8 @@ import { WHOLE_DATABASE } from "./whole-database.ts";
 
 export interface Commands {
   /** @throws Failure */
-  run(client: Client, words: readonly Text[]): Reply | Promise<Reply>;
-  /** Whether it changes nothing, so that the next one that does not either need not wait for it. */
-  isRead(words: readonly Text[]): boolean;
+  run(client: Client, words: readonly Text[]): Reply | Promise<Reply> | Deferred;
+  readonly overlapOf: (client: Client, words: readonly Text[]) => Overlap;
   /** Whether it has to wait for the end of a pause. */
   isHeld(client: Client, words: readonly Text[]): boolean;
 }
@@ -57,14 +61,24 @@ export function createCommands(host: Host): Commands {
     ...MOVES,
     ...SERVER_COMMANDS,
     ...SET_MANY,
+    ...SEVERAL_SETS,
     ...WHOLE_DATABASE,
     ...createTransactions(runner),
     ...createScripting(runner.keyCommandOf, (words) => commandOf(words) !== undefined),
     ...createCatalogue(() => [...new Set(commands.values())]),
   };
   const commands = new Map<string, Command>();
-  for (const [name, key] of Object.entries({ ...STRINGS, ...BITS, ...BIT_FIELDS, ...DUMPS, ...KEYS }))
-    add({ name, key, plain: null });
+  const onKeys = {
+    ...STRINGS,
+    ...BITS,
+    ...BIT_FIELDS,
+    ...HASHES,
+    ...SETS,
+    ...SET_ALGEBRA,
+    ...DUMPS,
+    ...KEYS,
+  };
+  for (const [name, key] of Object.entries(onKeys)) add({ name, key, plain: null });
   for (const [name, command] of Object.entries(plain)) add({ name, key: null, plain: command });
 
   /** As most clients write it, too. */
@@ -92,7 +106,7 @@ export function createCommands(host: Host): Commands {
       reply =
         key === null
           ? plain.run(host, client, words)
-          : runKeyCommand(host.keysOf(client), key, words, wallMs);
+          : runKeyCommand(host.databaseOf(client), key, words, wallMs, host.random);
     } catch (error) {
       use.failures++;
       throw error;
@@ -129,7 +143,7 @@ export function createCommands(host: Host): Commands {
     client: Client,
     words: readonly Text[],
     command: Command | undefined,
-  ): Reply | Promise<Reply> {
+  ): Reply | Promise<Reply> | Deferred {
     if (command === undefined && HTTP.has(optionOf(words[0] ?? ""))) {
       client.kill();
       return new Several([]);
@@ -144,6 +158,7 @@ export function createCommands(host: Host): Commands {
     }
     client.lastCommand = command?.name ?? "";
     host.monitors.note(client, words);
+    if (transaction === null && command?.plain?.isDeferred === true) return () => runNow(client, words);
     if (transaction === null || command?.plain?.isImmediate === true) return runNow(client, words);
     transaction.commands.push(words);
     return QUEUED;
@@ -152,26 +167,26 @@ export function createCommands(host: Host): Commands {
   return {
     run(client, words) {
       const command = commandOf(words);
-      if (client.tracker === null || command?.name === "CLIENT") return runOrQueue(client, words, command);
+      // A transaction may turn tracking on.
+      const mayTrack = client.tracker !== null || command?.name === "EXEC";
+      if (!mayTrack || command?.name === "CLIENT") return runOrQueue(client, words, command);
+      const endCommand = (): void => host.tracking.endCommand(client);
       // CLIENT CACHING is about the next command or transaction, however that ends.
       const endException = (): void => {
         if (client.tracker !== null && client.transaction === null) client.tracker.isException = false;
       };
-      let reply: Reply | Promise<Reply> = null;
+      let reply: Reply | Promise<Reply> | Deferred = null;
       try {
         reply = runOrQueue(client, words, command);
         return reply;
       } finally {
+        if (reply instanceof Promise) reply.then(endCommand, endCommand);
         // A command on keys has begun its reads, and the next one may not wait for it. Others may read later.
         if (reply instanceof Promise && command?.key === null) reply.then(endException, endException);
         else endException();
       }
     },
-    isRead: (words) => {
-      const kind = commandOf(words)?.key?.kind;
-      // Of more keys some are read later, and the next command would overtake them.
-      return (kind === "read" || kind === "time") && words.length - 1 <= CONCURRENCY;
-    },
+    overlapOf: createOverlapOf(host, commandOf),
     isHeld({ transaction }, words) {
       const { kind } = host.pause;
       if (kind !== "write") return kind === "all";

@@ -49,7 +49,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     aof_enabled: isDurable ? 1 : 0,
   }),
   stats({ cache, counts }) {
-    const { hits, misses, evictions, expirations } = cache.getStats();
+    const { evictions, expirations } = cache.getStats();
     return {
       total_connections_received: counts.connections,
       total_commands_processed: counts.commands,
@@ -59,8 +59,8 @@ const SECTIONS: Readonly<Record<string, Section>> = {
       rejected_connections: counts.refusedConnections,
       expired_keys: expirations,
       evicted_keys: evictions,
-      keyspace_hits: hits,
-      keyspace_misses: misses,
+      keyspace_hits: counts.hits,
+      keyspace_misses: counts.misses,
     };
   },
   replication: () => ({ role: "master", connected_slaves: 0, master_repl_offset: 0 }),

@@ -1,18 +1,32 @@
 /** OBJECT and MEMORY: what tools ask of single values, to find those that are large. */
 import type { Client } from "../client.ts";
+import { type Collection, fieldsOf, isCollection, namesOf, typeOf } from "../collection.ts";
 import type { Host } from "../host.ts";
 import { Failure } from "../protocol/reply.ts";
 import { bytesOf, keyOf, optionOf, type Text, wordOf } from "../text.ts";
+import { read } from "./execute.ts";
 import { syntaxError } from "./failures.ts";
 import { isInteger } from "./numbers.ts";
 import type { PlainCommand, PlainCommands } from "./plain-command.ts";
-import { clientTextOf } from "./slot.ts";
 import { type Subcommands, withSubcommands } from "./subcommands.ts";
 
 /** What Redis calls the forms in which it keeps strings. */
 const SHORT_LENGTH_MAX = 44;
 
-function encodingOf(value: Text): string {
+function collectionEncodingOf(value: Collection, { tunables }: Host): string {
+  if (typeOf(value) === "set") {
+    return value.size <= tunables["set-max-intset-entries"] && namesOf(value).every(isInteger)
+      ? "intset"
+      : "hashtable";
+  }
+  const isShort = (text: Text): boolean => bytesOf(text).length <= tunables["hash-max-listpack-value"];
+  return value.size <= tunables["hash-max-listpack-entries"] && fieldsOf(value).flat().every(isShort)
+    ? "listpack"
+    : "hashtable";
+}
+
+function encodingOf(value: Text | Collection, _key: Text, host: Host): string {
+  if (isCollection(value)) return collectionEncodingOf(value, host);
   if (isInteger(value)) return "int";
   return bytesOf(value).length <= SHORT_LENGTH_MAX ? "embstr" : "raw";
 }
@@ -21,14 +35,19 @@ function encodingOf(value: Text): string {
 const OVERHEAD_BYTES = 200;
 
 /** Answers about the value of a key, if it has one. */
-function about(tell: (value: Text, key: Text) => string | number): PlainCommand["run"] {
+function about(
+  tell: (value: Text | Collection, key: Text, host: Host) => string | number,
+): PlainCommand["run"] {
   return async (host: Host, client: Client, [, , key = ""]: readonly Text[]) => {
-    const value = await host.keyedOf(client.database).get(keyOf(key));
-    return value === undefined ? null : tell(clientTextOf(value), key);
+    const value = await read(host.databaseOf(client), keyOf(key), ({ content }) => content);
+    return value === null ? null : tell(value, key, host);
   };
 }
 
-const usage = about((value, key) => bytesOf(key).length + bytesOf(value).length + OVERHEAD_BYTES);
+const usage = about(
+  (value, key) =>
+    bytesOf(key).length + bytesOf(isCollection(value) ? value.packed : value).length + OVERHEAD_BYTES,
+);
 
 function onKey(name: string, subcommands: Subcommands): PlainCommand {
   return { ...withSubcommands(name, subcommands), keys: { first: 2, last: 2, step: 1 } };
@@ -62,7 +81,7 @@ export const INSPECTION: PlainCommands = {
       arity: -3,
       run(host, client, words) {
         const [, , , option, count] = words;
-        // How many parts of a list to look at; a string has none.
+        // How many parts of a value to look at; here all count.
         const isCount =
           option !== undefined && optionOf(option) === "SAMPLES" && /^\d+$/.test(wordOf(count ?? ""));
         if (words.length > 3 && !(words.length === 5 && isCount)) throw syntaxError();

@@ -19,12 +19,9 @@ export interface KeyCommand {
    * Reads the words, from the name on; for one of several keys, these are the name and the words of that key.
    * @throws Failure
    */
-  readonly plan: (words: readonly Text[], nowMs: number) => Work;
-  /** What the words say to store, whatever is there; null when they say more. */
-  readonly blind?: (
-    words: readonly Text[],
-    nowMs: number,
-  ) => { readonly value: Text; readonly ttlMs: number } | null;
+  readonly plan: (words: readonly Text[], nowMs: number, random: () => number) => Work;
+  /** Whether the words say to store a value, whatever is there. Every policy can do that. */
+  readonly isBlind?: (words: readonly Text[], nowMs: number) => boolean;
 }
 
 export type KeyCommands = Readonly<Record<string, KeyCommand>>;

@@ -1,12 +1,10 @@
 /** Commands on keys, whatever their values are. */
-import { Failure, type Reply, type Status } from "../protocol/reply.ts";
+import { typeOf } from "../collection.ts";
+import { Failure } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
 import { lifeMsOf } from "./expiry-options.ts";
 import { type KeyCommand, type KeyCommands, sum } from "./key-command.ts";
 import type { Slot } from "./slot.ts";
-
-const STRING: Status = { status: "string" };
-const NONE: Status = { status: "none" };
 
 const remove: KeyCommand = {
   arity: -2,
@@ -87,14 +85,7 @@ export const KEYS: KeyCommands = {
   UNLINK: remove,
   EXISTS: exists,
   TOUCH: exists,
-  TYPE: {
-    arity: 2,
-    kind: "read",
-    plan:
-      () =>
-      (slot): Reply =>
-        slot.isEmpty ? NONE : STRING,
-  },
+  TYPE: { arity: 2, kind: "read", plan: () => (slot) => ({ status: typeOf(slot.value) }) },
   EXPIRE: expire(1000, false),
   PEXPIRE: expire(1, false),
   EXPIREAT: expire(1000, true),

@@ -48,6 +48,7 @@ function publication(to: "channels" | "shards"): PlainCommand {
   return {
     arity: 3,
     isWrite: true,
+    isDeferred: true,
     run: ({ messages }, _client, [, channel = "", message = ""]) => messages.publish(to, channel, message),
   };
 }

@@ -6,10 +6,11 @@ import type { Client } from "../client.ts";
 import type { Host } from "../host.ts";
 import type { KeyedOperations } from "../../operations/keyed-operations.ts";
 import type { Entry } from "../../operations/updates.ts";
+import type { KeyEvent } from "../notification-flags.ts";
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import { keyOf, optionOf, type Text } from "../text.ts";
-import type { ClientKeys } from "../tracking/client-keys.ts";
 import { databaseOf } from "./connection.ts";
+import { change, type Database } from "./execute.ts";
 import { failureOf, syntaxError } from "./failures.ts";
 import type { PlainCommands } from "./plain-command.ts";
 
@@ -18,7 +19,8 @@ interface Place {
   readonly key: string;
   readonly database: number;
   readonly keyed: KeyedOperations;
-  readonly changes: Pick<ClientKeys, "updateEntry" | "compareAndSet">;
+  readonly changes: Database;
+  readonly notify: (...events: KeyEvent[]) => void;
 }
 
 /** A copy at the new place, and what was there before. */
@@ -31,8 +33,14 @@ const isNothing = ({ value }: Entry): boolean => value === undefined;
 
 function placeOf(host: Host, client: Client, key: Text, database = client.database): Place {
   const keyed = host.keyedOf(database);
-  const changes = database === client.database ? host.keysOf(client) : keyed;
-  return { key: keyOf(key), database, keyed, changes };
+  const notify = (...events: KeyEvent[]): void => host.notifications.publish(database, keyOf(key), events);
+  return { key: keyOf(key), database, keyed, changes: host.databaseOf(client, database), notify };
+}
+
+/** Reads the key with its version, after the commands that are queued for it. */
+async function entryAt({ key, keyed, changes }: Place): Promise<Entry> {
+  await changes.queues.drained(keyed, key);
+  return keyed.read(key);
 }
 
 function isSame(from: Place, to: Place): boolean {
@@ -47,18 +55,18 @@ async function write(
   isKept: boolean,
 ): Promise<Copy | null> {
   for (;;) {
-    const held = await to.keyed.read(to.key);
+    const held = await entryAt(to);
     const isOwn = last !== null && held.version === last.version;
     if (isKept && !isOwn && !isNothing(held)) return null;
     const expected = isNothing(held) ? null : held.version;
-    const { isSet, version } = await to.changes.compareAndSet(to.key, expected, value, remainingMs);
+    const { isSet, version } = await to.changes.keyed.compareAndSet(to.key, expected, value, remainingMs);
     if (isSet) return { version, before: isOwn ? last.before : held };
   }
 }
 
 /** Removes the value if it is that version; otherwise says whether there is another one. */
 function removeVersion(from: Place, version: string | null): Promise<"removed" | "changed" | "gone"> {
-  return from.changes.updateEntry(from.key, (entry) => {
+  return from.changes.keyed.updateEntry(from.key, (entry) => {
     if (entry === undefined) return { result: "gone" };
     return entry.version === version
       ? { result: "removed", next: { value: undefined } }
@@ -68,7 +76,7 @@ function removeVersion(from: Place, version: string | null): Promise<"removed" |
 
 /** Puts back what the copy has replaced, unless somebody has changed the key since. */
 function undo(to: Place, { version, before }: Copy): Promise<void> {
-  return to.changes.updateEntry(to.key, (entry) => {
+  return to.changes.keyed.updateEntry(to.key, (entry) => {
     if (entry?.version !== version) return { result: undefined };
     const ttlMs = isNothing(before) ? undefined : before.remainingMs;
     return { result: undefined, next: { value: before.value, ttlMs } };
@@ -84,14 +92,19 @@ async function move(from: Place, to: Place, isKept: boolean): Promise<"moved" | 
   let copy: Copy | null = null;
   try {
     for (;;) {
-      const entry = await from.keyed.read(from.key);
+      const entry = await entryAt(from);
       if (isNothing(entry)) {
         if (copy !== null) await undo(to, copy);
         return "missing";
       }
       copy = await write(to, entry, copy, isKept);
       if (copy === null) return "occupied";
-      if ((await removeVersion(from, entry.version)) === "removed") return "moved";
+      if ((await removeVersion(from, entry.version)) !== "removed") continue;
+      const verb = from.database === to.database ? "rename" : "move";
+      to.notify("new");
+      from.notify(`${verb}_from`);
+      to.notify(`${verb}_to`);
+      return "moved";
     }
   } catch (error) {
     if (copy === null) throw error;
@@ -103,11 +116,12 @@ async function move(from: Place, to: Place, isKept: boolean): Promise<"moved" | 
 }
 
 async function copy(from: Place, to: Place, isReplaced: boolean): Promise<Reply> {
-  const { value, remainingMs } = await from.keyed.read(from.key);
+  const { value, remainingMs } = await entryAt(from);
   if (value === undefined) return 0;
-  return to.changes.updateEntry(to.key, (held) => {
-    if (held !== undefined && !isReplaced) return { result: 0 };
-    return { result: 1, next: { value, ttlMs: remainingMs } };
+  return change(to.changes, to.key, (slot) => {
+    if (!slot.isEmpty && !isReplaced) return 0;
+    slot.put("copy_to", value, remainingMs);
+    return 1;
   });
 }
 
@@ -121,7 +135,7 @@ async function rename(
 ): Promise<boolean> {
   const [from, to] = [placeOf(host, client, source), placeOf(host, client, target)];
   const end = isSame(from, to)
-    ? isNothing(await from.keyed.read(from.key))
+    ? isNothing(await entryAt(from))
       ? "missing"
       : "occupied"
     : await move(from, to, isKept);

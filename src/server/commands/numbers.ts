@@ -48,6 +48,20 @@ const INFINITE = /^[+-]?inf(?:inity)?$/i;
 /** Sums are rounded to so many places. */
 const PLACES_MAX = 17;
 
+export function isDecimal(text: Text): boolean {
+  try {
+    decimalOf(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** @throws Failure if it is no number */
+export function isFiniteDecimal(text: Text): boolean {
+  return decimalOf(text) !== null;
+}
+
 /** The exact sum of two decimal numbers. @throws Failure */
 export function decimalSumOf(one: Text, other: Text): string {
   const [a, b] = [decimalOf(one), decimalOf(other)];
@@ -55,7 +69,10 @@ export function decimalSumOf(one: Text, other: Text): string {
   const places = Math.max(a.places, b.places, PLACES_MAX);
   const sum = scaled(a, places) + scaled(b, places);
   const unit = powerOfTen(places - PLACES_MAX);
-  const digits = String(((sum < 0n ? -sum : sum) + unit / 2n) / unit).padStart(PLACES_MAX + 1, "0");
+  const size = sum < 0n ? -sum : sum;
+  // Ties round to even, so that adding a number and subtracting it again leaves 0.
+  const isUp = 2n * (size % unit) + ((size / unit) % 2n) > unit;
+  const digits = String(size / unit + BigInt(isUp)).padStart(PLACES_MAX + 1, "0");
   const whole = digits.slice(0, -PLACES_MAX);
   const fraction = digits.slice(-PLACES_MAX).replace(/0+$/, "");
   const text = fraction === "" ? whole : `${whole}.${fraction}`;

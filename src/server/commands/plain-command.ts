@@ -24,6 +24,8 @@ export interface PlainCommand {
   readonly hasSubcommands?: boolean;
   /** Others may find something changed after it. */
   readonly isWrite?: boolean;
+  /** Takes effect after the earlier commands of its connection, but later ones need not wait for it. */
+  readonly isDeferred?: boolean;
   /** Runs at once within a transaction, and does not wait for its end. */
   readonly isImmediate?: boolean;
   /** Clients may say it before they have shown a password. */

@@ -27,7 +27,13 @@ export function createScripting(
    *
    * @param isReader it may not change the key
    */
-  function commandsOn(slot: Slot | null, key: string | null, nowMs: number, isReader: boolean): RunCommand {
+  function commandsOn(
+    slot: Slot | null,
+    key: string | null,
+    nowMs: number,
+    random: () => number,
+    isReader: boolean,
+  ): RunCommand {
     return (words) => {
       const name = optionOf(words[0] as Text);
       if (name === "TIME") return timeReply(nowMs);
@@ -43,7 +49,7 @@ export function createScripting(
       if (isReader && command.kind === "write") {
         throw new Failure("ERR Write commands are not allowed from read-only scripts.");
       }
-      const { parts, join } = planOf(command, words, nowMs);
+      const { parts, join } = planOf(command, words, nowMs, random);
       if (slot === null || parts.some((part) => part.key !== key)) {
         throw new Failure("ERR Script attempted to access a non local key in a cluster node");
       }
@@ -78,12 +84,22 @@ export function createScripting(
       }
       const { wallMs } = host.clock.now();
       const isReader = mustRead || script.access === "reads";
-      const runOn = (slot: Slot | null): Reply =>
-        script.run(keys, args, commandsOn(slot, key, wallMs, isReader));
+      let hasRead = false;
+      const runOn = (slot: Slot | null): Reply => {
+        const runCommand = commandsOn(slot, key, wallMs, host.random, isReader);
+        return script.run(keys, args, (called) => {
+          hasRead ||= (keyCommandOf(called)?.kind ?? "write") !== "write";
+          return runCommand(called);
+        });
+      };
       if (key === null) return runOn(null);
-      const keyed = host.keysOf(client);
-      const ran = change(keyed, key, runOn);
-      return keyed.giveUp === undefined ? ran : ran.finally(() => keyed.giveUp?.(key));
+      const database = host.databaseOf(client);
+      const { keyed } = database;
+      const ran = change(database, key, runOn);
+      if (keyed.giveUp === undefined) return ran;
+      return ran.finally(() => {
+        if (hasRead) keyed.giveUp?.(key);
+      });
     };
     return found instanceof Promise ? found.then(runIt) : runIt(found);
   }
@@ -104,6 +120,17 @@ export function createScripting(
     EVAL_RO: { ...evaluate, isWrite: false },
     EVALSHA: evaluateKept,
     EVALSHA_RO: { ...evaluateKept, isWrite: false },
+    FUNCTION: withSubcommands("FUNCTION", {
+      // None can be loaded, so there is nothing to list or to delete.
+      LIST: { arity: -2, run: () => [] },
+      FLUSH: { arity: -2, run: () => OK },
+      LOAD: {
+        arity: -3,
+        run() {
+          throw new Failure("ERR this server has scripts but no functions; use EVAL or SCRIPT LOAD");
+        },
+      },
+    }),
     SCRIPT: withSubcommands("SCRIPT", {
       LOAD: {
         arity: 3,

@@ -30,9 +30,9 @@ export const SET_MANY: PlainCommands = {
       }
       const { wallMs } = host.clock.now();
       const planned = Array.from({ length: count }, (_, at) =>
-        planOf(set, ["SET", ...words.slice(2 * at, 2 * at + 2), ...options], wallMs),
+        planOf(set, ["SET", ...words.slice(2 * at, 2 * at + 2), ...options], wallMs, host.random),
       );
-      const replies = await runTogether(host.keysOf(client), planned);
+      const replies = await runTogether(host.databaseOf(client), planned);
       const failure = failureAmong(replies);
       if (failure !== undefined) throw failure;
       return replies.includes(null) ? 0 : 1;

@@ -4,8 +4,9 @@ import { bytesOf, optionOf, type Text } from "../text.ts";
 import { type ExpiryOption, expiryOptionAt, ttlMsOf } from "./expiry-options.ts";
 import { syntaxError } from "./failures.ts";
 import type { KeyCommand } from "./key-command.ts";
+import type { Slot } from "./slot.ts";
 
-type Condition = (held: Text | null) => boolean;
+type Condition = (slot: Slot) => boolean;
 
 interface SetOptions {
   readonly condition: Condition | null;
@@ -15,14 +16,23 @@ interface SetOptions {
 }
 
 const CONDITIONS: Readonly<Record<string, (text: Text) => Condition>> = {
-  IFEQ: (text) => (held) => held !== null && isSame(held, text),
-  IFNE: (text) => (held) => held === null || !isSame(held, text),
+  IFEQ:
+    (text) =>
+    ({ text: held }) =>
+      held !== null && isSame(held, text),
+  IFNE:
+    (text) =>
+    ({ text: held }) =>
+      held === null || !isSame(held, text),
 };
 
-const isThere: Condition = (held) => held !== null;
-const isMissing: Condition = (held) => held === null;
+const isThere: Condition = (slot) => !slot.isEmpty;
+const isMissing: Condition = (slot) => slot.isEmpty;
+
+const NO_OPTIONS: SetOptions = { condition: null, returnsOld: false, ttlMs: Number.POSITIVE_INFINITY };
 
 function readOptions(words: readonly Text[], nowMs: number): SetOptions {
+  if (words.length === 3) return NO_OPTIONS;
   let condition: Condition | null = null;
   let returnsOld = false;
   let expiry: ExpiryOption | null = null;
@@ -50,20 +60,17 @@ function readOptions(words: readonly Text[], nowMs: number): SetOptions {
 export const set: KeyCommand = {
   arity: -3,
   kind: "write",
-  blind(words, nowMs) {
-    const value = words[2] as Text;
-    if (words.length === 3) return { value, ttlMs: Number.POSITIVE_INFINITY };
+  isBlind(words, nowMs) {
     const { condition, returnsOld, ttlMs } = readOptions(words, nowMs);
-    const isBlind = condition === null && !returnsOld && ttlMs !== undefined && ttlMs > 0;
-    return isBlind ? { value, ttlMs } : null;
+    return condition === null && !returnsOld && ttlMs !== undefined && ttlMs > 0;
   },
   plan(words, nowMs) {
     const value = words[2] as Text;
     const { condition, returnsOld, ttlMs } = readOptions(words, nowMs);
     return (slot) => {
-      const held = slot.text;
-      const isSet = condition === null || condition(held);
-      if (isSet) slot.put(value, ttlMs);
+      const held = returnsOld ? slot.text : null;
+      const isSet = condition === null || condition(slot);
+      if (isSet) slot.put("set", value, ttlMs);
       if (returnsOld) return held;
       return isSet ? OK : null;
     };
@@ -90,7 +97,7 @@ export const deleteIf: KeyCommand = {
     }
     const isMet = compare(compared ?? "");
     return (slot) => {
-      if (slot.isEmpty || !isMet(slot.text)) return 0;
+      if (slot.isEmpty || !isMet(slot)) return 0;
       slot.remove();
       return 1;
     };

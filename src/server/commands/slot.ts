@@ -3,8 +3,17 @@
  * or several of them in a transaction or a script; and more than once, if somebody else was quicker.
  */
 import { jsonOf } from "../../storage/store/whole-json.ts";
-import type { Entry, EntryChange } from "../../operations/updates.ts";
+import type { EntryChange } from "../../operations/updates.ts";
+import {
+  type Collection,
+  type CollectionType,
+  emptyCollection,
+  isCollection,
+  typeOf,
+} from "../collection.ts";
+import type { KeyEvent } from "../notification-flags.ts";
 import { bytesOf, type Text, textOf } from "../text.ts";
+import { wrongType } from "./failures.ts";
 
 const FOREVER = Number.POSITIVE_INFINITY;
 /** How long a value of a server's node may be as JSON. */
@@ -17,36 +26,70 @@ export class Slot {
   value: unknown;
   /** `Infinity` for a value without an end. */
   remainingMs: number;
-  /** Names what was there; null for nothing. */
-  readonly version: string | null;
+  /** What has happened to it, for keyspace notifications. */
+  readonly events: KeyEvent[] = [];
+  private readonly version: string | null;
   private isKept = true;
   private isChanged = false;
 
-  constructor(entry: (Pick<Entry, "value" | "remainingMs"> & Partial<Entry>) | undefined) {
-    this.version = entry?.version ?? null;
-    this.value = entry?.value;
-    this.remainingMs = entry?.remainingMs ?? FOREVER;
+  constructor(value: unknown, remainingMs = FOREVER, version: string | null = null) {
+    this.value = value;
+    this.remainingMs = remainingMs;
+    this.version = version;
   }
 
   get isEmpty(): boolean {
     return this.value === undefined;
   }
 
-  /** What clients read; null for none. */
+  /** The string that clients read; null for none. @throws Failure for another type */
   get text(): Text | null {
+    if (isCollection(this.value)) throw wrongType();
     return this.isEmpty ? null : clientTextOf(this.value);
   }
 
+  /** The value, whatever its type; null for none. */
+  get content(): Text | Collection | null {
+    return isCollection(this.value) ? this.value : this.text;
+  }
+
+  /** An empty one if there is no value. @throws Failure for another type */
+  collection(type: CollectionType): Collection {
+    if (this.isEmpty) return emptyCollection(type);
+    if (typeOf(this.value) !== type) throw wrongType();
+    return this.value as Collection;
+  }
+
+  /** Whether it still holds that version; null stands for no value. */
+  isAt(version: string | null): boolean {
+    return this.version === version && this.events.length === 0;
+  }
+
   /** @param ttlMs by default it keeps the time that is left */
-  put(value: unknown, ttlMs?: number): void {
+  put(event: KeyEvent, value: unknown, ttlMs?: number): void {
     const isNew = this.isEmpty;
+    if (isNew) this.events.push("new");
+    this.events.push(event);
     this.value = value;
     this.isChanged = true;
-    if (ttlMs !== undefined || isNew) this.expire(ttlMs ?? FOREVER);
+    if (ttlMs !== undefined || isNew) this.setTtl(ttlMs ?? FOREVER);
+    if (event === "set" && ttlMs !== undefined && this.remainingMs !== FOREVER) this.events.push("expire");
   }
 
   /** What is over at once is deleted. */
   expire(ttlMs: number): void {
+    if (ttlMs === FOREVER && this.remainingMs === FOREVER) return;
+    if (ttlMs > 0) this.events.push(ttlMs === FOREVER ? "persist" : "expire");
+    this.setTtl(ttlMs);
+  }
+
+  remove(): void {
+    if (!this.isEmpty) this.events.push("del");
+    this.value = undefined;
+    this.setTtl(FOREVER);
+  }
+
+  private setTtl(ttlMs: number): void {
     if (ttlMs <= 0) {
       this.remove();
       return;
@@ -56,11 +99,24 @@ export class Slot {
     this.isChanged = true;
   }
 
-  remove(): void {
-    this.value = undefined;
-    this.remainingMs = FOREVER;
-    this.isKept = false;
-    this.isChanged = true;
+  /**
+   * Runs the work, and undoes its changes if it throws.
+   *
+   * @param waitedMs how long ago its command started. It sees and sets TTLs as of then, so waiting moves no point in time.
+   */
+  attempt<Result>(work: (slot: Slot) => Result, waitedMs: number): Result {
+    const { value, remainingMs, isKept, isChanged } = this;
+    const { length } = this.events;
+    this.remainingMs += waitedMs;
+    try {
+      const result = work(this);
+      this.remainingMs = Math.max(1, this.remainingMs - waitedMs);
+      return result;
+    } catch (error) {
+      Object.assign(this, { value, remainingMs, isKept, isChanged });
+      this.events.length = length;
+      throw error;
+    }
   }
 
   /** What has become of it. */
@@ -74,7 +130,7 @@ export class Slot {
 }
 
 /** What a program has stored that is no text and no bytes, clients see as JSON. */
-export function clientTextOf(value: unknown): Text {
+function clientTextOf(value: unknown): Text {
   if (typeof value === "string") return value;
   return value instanceof Uint8Array ? textOf(value) : jsonOf(value);
 }

@@ -1,4 +1,5 @@
 /** Commands on values. */
+import { isCollection } from "../collection.ts";
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import { bytesOf, type Text, textOf, wordOf } from "../text.ts";
 import { boundedCounter, putCount } from "./bounded-counter.ts";
@@ -40,11 +41,11 @@ function timed(option: "EX" | "PX"): KeyCommand {
   return {
     arity: 4,
     kind: "write",
-    blind: (words, nowMs) => ({ value: words[3] as Text, ttlMs: ttlOf(words, nowMs) }),
+    isBlind: () => true,
     plan(words, nowMs) {
       const ttlMs = ttlOf(words, nowMs);
       return (slot) => {
-        slot.put(words[3], ttlMs);
+        slot.put("set", words[3], ttlMs);
         return OK;
       };
     },
@@ -77,7 +78,7 @@ export const STRINGS: KeyCommands = {
       ([, , value]) =>
       (slot) => {
         if (!slot.isEmpty) return 0;
-        slot.put(value);
+        slot.put("set", value);
         return 1;
       },
   },
@@ -88,7 +89,7 @@ export const STRINGS: KeyCommands = {
       ([, , value]) =>
       (slot) => {
         const { text } = slot;
-        slot.put(value, FOREVER);
+        slot.put("set", value, FOREVER);
         return text;
       },
   },
@@ -117,17 +118,23 @@ export const STRINGS: KeyCommands = {
       };
     },
   },
-  MGET: { arity: -2, kind: "read", step: 1, join: (replies) => replies, plan: () => (slot) => slot.text },
+  MGET: {
+    arity: -2,
+    kind: "read",
+    step: 1,
+    join: (replies) => replies,
+    plan: () => (slot) => (isCollection(slot.value) ? null : slot.text),
+  },
   MSET: {
     arity: -3,
     kind: "write",
     step: 2,
     join: () => OK,
-    blind: ([, , value]) => ({ value: value as Text, ttlMs: FOREVER }),
+    isBlind: () => true,
     plan:
       ([, , value]) =>
       (slot) => {
-        slot.put(value, FOREVER);
+        slot.put("set", value, FOREVER);
         return OK;
       },
   },
@@ -144,7 +151,7 @@ export const STRINGS: KeyCommands = {
       }
       return (slot) => {
         if (!slot.isEmpty) return 0;
-        slot.put(words[2]);
+        slot.put("set", words[2]);
         return 1;
       };
     },
@@ -159,7 +166,7 @@ export const STRINGS: KeyCommands = {
       return (slot) => {
         const joined = Buffer.concat([bytesOf(slot.text ?? ""), bytesOf(more)]);
         requireLength(joined.length);
-        slot.put(textOf(joined));
+        slot.put("append", textOf(joined));
         return joined.length;
       };
     },
@@ -177,7 +184,7 @@ export const STRINGS: KeyCommands = {
         if (bytes.length === 0) return held.length;
         const next = withRoom(held, start, bytes.length);
         next.set(bytes, start);
-        slot.put(textOf(next));
+        slot.put("setrange", textOf(next));
         return next.length;
       };
     },
@@ -193,7 +200,7 @@ export const STRINGS: KeyCommands = {
       ([, , by = ""]) =>
       (slot) => {
         const total = decimalSumOf(slot.text ?? "0", by);
-        slot.put(total);
+        slot.put("incrbyfloat", total);
         return total;
       },
   },

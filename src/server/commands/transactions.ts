@@ -2,7 +2,7 @@
  * MULTI and EXEC. What concerns one key is done in one step; of several keys each is changed by itself, side by side, and others may
  * see some of them changed before the rest.
  */
-import type { Client, Transaction, Watched } from "../client.ts";
+import type { Client, Transaction } from "../client.ts";
 import type { Host } from "../host.ts";
 import { Failure, NO_LIST, OK, type Reply } from "../protocol/reply.ts";
 import { keyOf, optionOf, type Text } from "../text.ts";
@@ -10,7 +10,6 @@ import { planOf, type Planned, runTogether } from "./execute.ts";
 import { failureOf } from "./failures.ts";
 import type { KeyCommand } from "./key-command.ts";
 import type { PlainCommands } from "./plain-command.ts";
-import type { Slot } from "./slot.ts";
 
 export interface Runner {
   /** Null for a command that is not on keys. */
@@ -33,9 +32,14 @@ function takeTransaction(client: Client, name: string): Transaction {
   return transaction;
 }
 
-function plannedOf(command: KeyCommand, words: readonly Text[], nowMs: number): Planned {
+function plannedOf(
+  command: KeyCommand,
+  words: readonly Text[],
+  nowMs: number,
+  random: () => number,
+): Planned {
   try {
-    return planOf(command, words, nowMs);
+    return planOf(command, words, nowMs, random);
   } catch (error) {
     const failure = failureOf(error);
     return { parts: [], join: () => failure };
@@ -66,20 +70,26 @@ function countEach(
 /** These have nothing to do with keys, so they run behind the commands on keys around them, which stay one step. */
 const POSTPONED: ReadonlySet<string> = new Set(["PING", "ECHO", "TIME", "PUBLISH", "SPUBLISH", "UNWATCH"]);
 
-/** In the order in which they came, as far as anybody could tell: what is between two others on keys waits for them. */
+const isPostponed = ([name = ""]: readonly Text[]): boolean => POSTPONED.has(optionOf(name));
+
+/**
+ * In the order in which they came, as far as anybody could tell: what is between two others on keys waits for them.
+ *
+ * @param runKeys runs the commands on keys; what it throws ends the transaction
+ */
 async function runAll(
   host: Host,
   client: Client,
   commands: readonly (readonly Text[])[],
   runner: Runner,
+  runKeys = (planned: readonly Planned[]) => runTogether(host.databaseOf(client), planned),
 ): Promise<Reply> {
   const replies: Reply[] = [];
   const { wallMs } = host.clock.now();
-  let planned: Planned[] = [];
+  const planned: Planned[] = [];
   /** Runs the commands before that place that have no reply yet: first those on keys, together. */
   const runBefore = async (end: number): Promise<void> => {
-    const ofKeys = planned.length === 0 ? [] : await runTogether(host.keysOf(client), planned);
-    planned = [];
+    const ofKeys = await runKeys(planned.splice(0));
     let next = 0;
     for (const words of commands.slice(replies.length, end)) {
       try {
@@ -92,8 +102,8 @@ async function runAll(
   };
   for (const [place, words] of commands.entries()) {
     const command = runner.keyCommandOf(words);
-    if (command !== null) planned.push(plannedOf(command, words, wallMs));
-    else if (!POSTPONED.has(optionOf(words[0] as Text))) await runBefore(place + 1);
+    if (command !== null) planned.push(plannedOf(command, words, wallMs, host.random));
+    else if (!isPostponed(words)) await runBefore(place + 1);
   }
   await runBefore(commands.length);
   countEach(host, commands, replies, runner);
@@ -103,46 +113,44 @@ async function runAll(
 /** Others have changed what was watched. */
 class Overtaken extends Error {}
 
-/** Runs them if the key that was watched is as it was. */
+const crossSlot = (): Failure =>
+  new Failure("CROSSSLOT a transaction can watch one key, and then concerns that key alone");
+
+/** Runs them if the keys that were watched are as they were. */
 async function runWatched(
   host: Host,
   client: Client,
   commands: readonly (readonly Text[])[],
   runner: Runner,
 ): Promise<Reply> {
-  const [{ database, key, version }, ...others] = [...client.watched.values()] as [Watched];
-  const { wallMs } = host.clock.now();
-  const planned = commands.map((words) => {
-    const command = runner.keyCommandOf(words);
-    return command === null ? null : plannedOf(command, words, wallMs);
-  });
-  const isOne = planned.every((each) => each !== null && each.parts.every((part) => part.key === key));
-  if (others.length > 0 || !isOne || client.database !== database) {
-    throw new Failure("CROSSSLOT a transaction can watch one key, and then concerns that key alone");
+  const watched = [...client.watched.values()];
+  client.watched.clear();
+  if (commands.some((words) => runner.keyCommandOf(words) === null && !isPostponed(words))) throw crossSlot();
+
+  async function runKeys(planned: readonly Planned[]): Promise<Reply[]> {
+    const keys = planned.flatMap(({ parts }) => parts.map(({ key }) => key));
+    for (const { database, key, version } of watched) {
+      if (keys.some((used) => used !== key || database !== client.database)) throw crossSlot();
+      if (keys.length === 0 && (await versionOf(host, client, database, key)) !== version)
+        throw new Overtaken();
+    }
+    return runTogether(host.databaseOf(client), planned, (slot) => {
+      if (!watched.every(({ version }) => slot.isAt(version))) throw new Overtaken();
+    });
   }
-  const guard = (slot: Slot): void => {
-    if (slot.version !== version) throw new Overtaken();
-  };
+
   try {
-    const replies = await runTogether(host.keysOf(client), planned as Planned[], guard);
-    countEach(host, commands, replies, runner);
-    return replies;
+    return await runAll(host, client, commands, runner, runKeys);
   } catch (error) {
     if (error instanceof Overtaken) return NO_LIST;
     throw error;
   }
 }
 
-/** For a transaction that does nothing. */
-async function lookAgain(host: Host, { watched }: Client): Promise<Reply> {
-  for (const { database, key, version } of watched.values()) {
-    if ((await versionOf(host, database, key)) !== version) return NO_LIST;
-  }
-  return [];
-}
-
-async function versionOf(host: Host, database: number, key: string): Promise<string | null> {
-  const found = await host.keyedOf(database).lookup(key);
+async function versionOf(host: Host, client: Client, database: number, key: string): Promise<string | null> {
+  const keyed = host.keyedOf(database);
+  await host.databaseOf(client, database).queues.drained(keyed, key);
+  const found = await keyed.lookup(key);
   if (found.status === "unavailable") throw found.error;
   return found.status === "hit" ? found.version : null;
 }
@@ -153,13 +161,14 @@ export function createTransactions(runner: Runner): PlainCommands {
       arity: -2,
       keys: { first: 1, last: -1, step: 1 },
       isImmediate: true,
-      async run(host, { database, transaction, watched }, [, ...keys]) {
+      async run(host, client, [, ...keys]) {
+        const { database, transaction, watched } = client;
         if (transaction !== null) throw new Failure("ERR WATCH inside MULTI is not allowed");
         for (const key of keys.map(keyOf)) {
           const place = `${database} ${key}`;
           // What was there when it was watched first is what counts.
           if (!watched.has(place))
-            watched.set(place, { database, key, version: await versionOf(host, database, key) });
+            watched.set(place, { database, key, version: await versionOf(host, client, database, key) });
         }
         return OK;
       },
@@ -199,9 +208,7 @@ export function createTransactions(runner: Runner): PlainCommands {
           throw new Failure("EXECABORT Transaction discarded because of previous errors.");
         }
         if (client.watched.size === 0) return runAll(host, client, commands, runner);
-        const ended =
-          commands.length === 0 ? lookAgain(host, client) : runWatched(host, client, commands, runner);
-        return ended.finally(() => client.watched.clear());
+        return runWatched(host, client, commands, runner);
       },
     },
   };

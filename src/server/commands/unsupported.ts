@@ -2,17 +2,16 @@
 import { Failure } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
 
-const STRINGS_ONLY = "this server stores strings only, and no";
+const LACKS = "this server stores strings, hashes and sets, but no";
 
 const HINTS: readonly (readonly [names: RegExp, hint: string])[] = [
   [
     /^(?:B?[LR]M?(?:PUSHX?|POP|POPLPUSH|MOVE)|L(?:LEN|RANGE|INDEX|INSERT|SET|REM|TRIM|POS))$/,
-    `${STRINGS_ONLY} lists`,
+    `${LACKS} lists`,
   ],
-  [/^H(?!ELP$)[A-Z]+$/, `${STRINGS_ONLY} hashes`],
-  [/^S(?:ADD|REM|M?ISMEMBER|MEMBERS|CARD|POP|RANDMEMBER|MOVE|SCAN|INTER|UNION|DIFF)/, `${STRINGS_ONLY} sets`],
-  [/^(?:B?Z[A-Z]+|GEO[A-Z]+)$/, `${STRINGS_ONLY} sorted sets`],
-  [/^X[A-Z]+$/, `${STRINGS_ONLY} streams`],
+  [/^H(?:P?(?:EXPIRE(?:AT|TIME)?|TTL)|PERSIST|[GS]ETEX)$/, "fields have no TTL here; use EXPIRE on the hash"],
+  [/^(?:B?Z[A-Z]+|GEO[A-Z]+)$/, `${LACKS} sorted sets`],
+  [/^X[A-Z]+$/, `${LACKS} streams`],
   [/^(?:(?:BG)?SAVE|LASTSAVE|BGREWRITEAOF)$/, "with --journal each write is on disk before it is answered"],
   [/^SHUTDOWN$/, "end the node with SIGTERM, and it hands over its values first"],
 ];

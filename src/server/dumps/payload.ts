@@ -1,9 +1,21 @@
 /** A value as DUMP gives it and RESTORE takes it: as in a snapshot file of Redis, with the version of that format and a checksum. */
+import {
+  type Collection,
+  type CollectionType,
+  emptyCollection,
+  type Field,
+  fieldsOf,
+  isCollection,
+  namesOf,
+  typeOf,
+  withFields,
+} from "../collection.ts";
 import { bufferOf, bytesOf, type Text, textOf } from "../text.ts";
 import { crc64 } from "./crc64.ts";
+import { readIntset, readListpack } from "./listpack.ts";
 import { unpackLzf } from "./lzf.ts";
 
-const STRING = 0;
+const TYPES = { string: 0, set: 2, hash: 4, intset: 11, hashListpack: 16, setListpack: 20 } as const;
 /** That of Redis 5: newer ones read it, too. */
 const VERSION = 9;
 const VERSION_BYTES = 2;
@@ -38,8 +50,15 @@ function contentOf(text: Text): readonly Buffer[] {
   return [lengthBytes(bytes.length), bytes];
 }
 
-export function payloadOf(text: Text): Text {
-  const content = Buffer.concat([Buffer.of(STRING), ...contentOf(text), Buffer.of(VERSION, 0)]);
+function bodyOf(value: Text | Collection): readonly Buffer[] {
+  if (!isCollection(value)) return [Buffer.of(TYPES.string), ...contentOf(value)];
+  const [type, texts] =
+    typeOf(value) === "set" ? [TYPES.set, namesOf(value)] : [TYPES.hash, fieldsOf(value).flat()];
+  return [Buffer.of(type), lengthBytes(value.size), ...texts.flatMap(contentOf)];
+}
+
+export function payloadOf(value: Text | Collection): Text {
+  const content = Buffer.concat([...bodyOf(value), Buffer.of(VERSION, 0)]);
   return textOf(Buffer.concat([content, crc64(content)]));
 }
 
@@ -70,6 +89,12 @@ class Reader {
     throw new RangeError("the payload has an unknown length");
   }
 
+  texts(count: number): Text[] {
+    const texts: Text[] = [];
+    while (texts.length < count) texts.push(this.text());
+    return texts;
+  }
+
   text(): Text {
     const first = this.take(1)[0] as number;
     const size = INTEGER_BYTES[first];
@@ -82,7 +107,28 @@ class Reader {
   }
 }
 
-export type Restored = { readonly text: Text } | { readonly problem: "checksum" | "type" | "format" };
+/** @param texts members, or names and values in turn */
+function collectionOf(type: CollectionType, texts: readonly Text[]): Collection {
+  const step = type === "hash" ? 2 : 1;
+  const fields: Field[] = [];
+  for (let at = 0; at + step <= texts.length; at += step)
+    fields.push([texts[at] as Text, type === "hash" ? (texts[at + 1] as Text) : ""]);
+  const collection = withFields(emptyCollection(type), fields);
+  if (texts.length > 0 && collection.size * step === texts.length) return collection;
+  throw new RangeError("the payload has missing or repeated entries");
+}
+
+const READERS: Readonly<Record<number, (reader: Reader) => Text | Collection>> = {
+  [TYPES.string]: (reader) => reader.text(),
+  [TYPES.set]: (reader) => collectionOf("set", reader.texts(reader.length())),
+  [TYPES.hash]: (reader) => collectionOf("hash", reader.texts(2 * reader.length())),
+  [TYPES.intset]: (reader) => collectionOf("set", readIntset(bytesOf(reader.text()))),
+  [TYPES.hashListpack]: (reader) => collectionOf("hash", readListpack(bytesOf(reader.text()))),
+  [TYPES.setListpack]: (reader) => collectionOf("set", readListpack(bytesOf(reader.text()))),
+};
+
+export type Restored =
+  { readonly value: Text | Collection } | { readonly problem: "checksum" | "type" | "format" };
 
 export function restoredFrom(payload: Text): Restored {
   const bytes = bufferOf(bytesOf(payload));
@@ -92,9 +138,10 @@ export function restoredFrom(payload: Text): Restored {
   }
   const reader = new Reader(bytes.subarray(0, end - VERSION_BYTES));
   try {
-    if (reader.take(1)[0] !== STRING) return { problem: "type" };
-    const text = reader.text();
-    return reader.isAtEnd ? { text } : { problem: "format" };
+    const read = READERS[reader.take(1)[0] as number];
+    if (read === undefined) return { problem: "type" };
+    const value = read(reader);
+    return reader.isAtEnd ? { value } : { problem: "format" };
   } catch (error) {
     if (error instanceof RangeError) return { problem: "format" };
     throw error;

@@ -1,6 +1,18 @@
 /** Collects replies until somebody takes them, so that those of one moment go out together. */
 import { bufferOf, bytesOf, type Text } from "../text.ts";
-import { Decimal, Failure, Members, NO_LIST, Pairs, Push, type Reply, Several, Verbatim } from "./reply.ts";
+import {
+  Decimal,
+  Failure,
+  Members,
+  NO_LIST,
+  OK,
+  PairList,
+  Pairs,
+  Push,
+  type Reply,
+  Several,
+  Verbatim,
+} from "./reply.ts";
 
 export type ProtocolVersion = 2 | 3;
 
@@ -31,7 +43,8 @@ export class ReplyWriter {
 
   write(reply: Reply): void {
     if (this.text.length > PART_LENGTH_MAX) this.endPart();
-    if (typeof reply === "string" || reply instanceof Uint8Array) this.writeText(reply);
+    if (reply === OK) this.text += "+OK\r\n";
+    else if (typeof reply === "string" || reply instanceof Uint8Array) this.writeText(reply);
     else if (typeof reply === "number" || typeof reply === "bigint") this.text += `:${reply}\r\n`;
     else if (typeof reply === "boolean")
       this.text += this.protocol === 3 ? `#${reply ? "t" : "f"}\r\n` : `:${+reply}\r\n`;
@@ -39,6 +52,7 @@ export class ReplyWriter {
     else if (reply instanceof Verbatim) this.writeVerbatim(reply);
     else if (reply === null) this.text += this.protocol === 3 ? "_\r\n" : "$-1\r\n";
     else if (reply instanceof Failure) this.writeFailure(reply);
+    else if (reply instanceof PairList && this.protocol === 3) this.writeList("*", reply.entries);
     else if (reply instanceof Pairs) this.writePairs(reply);
     else if (reply instanceof Members) this.writeList(this.protocol === 3 ? "~" : "*", reply.members);
     else if (reply instanceof Push) this.writeList(this.protocol === 3 ? ">" : "*", reply.parts);

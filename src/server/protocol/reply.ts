@@ -65,6 +65,9 @@ export class Pairs {
   }
 }
 
+/** Pairs whose names may repeat: a list of lists, and for older clients one flat list. */
+export class PairList extends Pairs {}
+
 /** A set; older clients get a list. */
 export class Members {
   readonly members: readonly Reply[];

@@ -14,6 +14,8 @@ export interface KeptScripts {
   keep(source: Text): Script;
   /** The one of this name. @throws Failure if nobody knows it */
   called(name: string): Script | Promise<Script>;
+  /** Whether `called` needs no other node. */
+  isHere(name: string): boolean;
   has(name: string): Promise<boolean>;
   /** Forgets all of them, at all nodes. */
   clear(): Promise<void>;
@@ -65,6 +67,7 @@ export function createKeptScripts(nodes: Nodes, scriptsMax = SCRIPTS_MAX): KeptS
         return script;
       });
     },
+    isHere: (name) => scripts.has(name),
     has: async (name) => scripts.has(name) || (await find(name)) !== null,
     async clear() {
       scripts.clear();

@@ -1,7 +1,7 @@
 /** What commands and clients say, as values of Lua, and the other way round. */
 import fengari, { type LuaState } from "fengari";
 import type { ProtocolVersion } from "../protocol/reply-writer.ts";
-import { Decimal, Failure, Members, Pairs, type Reply, Verbatim } from "../protocol/reply.ts";
+import { Decimal, Failure, Members, PairList, Pairs, type Reply, Verbatim } from "../protocol/reply.ts";
 import { bytesOf, type Text, textOf, wordOf } from "../text.ts";
 
 const { lua } = fengari;
@@ -40,7 +40,31 @@ export function pushReply(state: LuaState, reply: Reply, protocol: ProtocolVersi
     lua["lua_pushstring"](state, new Uint8Array(bytesOf(reply)));
   } else if (reply instanceof Failure) pushNamed(state, "err", reply.message);
   else if (typeof reply === "object" && "status" in reply) pushNamed(state, "ok", reply.status);
+  else if (reply instanceof Members) {
+    if (protocol === 2) pushList(state, reply.members);
+    else
+      pushTable(
+        state,
+        "set",
+        reply.members.map((member) => [member, true]),
+      );
+  } else if (reply instanceof Pairs) {
+    if (protocol === 2) pushList(state, reply.entries.flat());
+    else if (reply instanceof PairList) pushList(state, reply.entries, protocol);
+    else pushTable(state, "map", reply.entries);
+  } else if (typeof reply === "boolean") lua["lua_pushboolean"](state, Number(reply));
   else pushList(state, Array.isArray(reply) ? reply : [], protocol);
+}
+
+/** A map or a set of RESP3: `{ map = { a = "1" } }`. */
+function pushTable(state: LuaState, kind: "map" | "set", entries: Pairs["entries"]): void {
+  lua["lua_createtable"](state, 0, 1);
+  lua["lua_createtable"](state, 0, entries.length);
+  for (const entry of entries) {
+    for (const part of entry) pushReply(state, part, 3);
+    lua["lua_rawset"](state, -3);
+  }
+  lua["lua_setfield"](state, -2, bytes(kind));
 }
 
 function pushDecimal(state: LuaState, { text }: Decimal, protocol: ProtocolVersion): void {

@@ -6,6 +6,7 @@
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 import type { KeyChange } from "../../operations/follow-changes.ts";
 import type { Entry } from "../../operations/updates.ts";
+import { TUNABLES } from "../tunables.ts";
 
 export interface ReadKeysParts<Reader> {
   /** Has a reader give up what it knows of a key. */
@@ -23,7 +24,11 @@ export interface ReadKeys<Reader> {
   drop(reader: Reader, database: number, key: string): boolean;
   /** The same for all that the reader has read. */
   dropAll(reader: Reader): boolean;
+  /** Beyond so many keys, readers are told of those that were read first; 0 for no limit. */
+  limit(keysMax: number): void;
   readonly size: number;
+  /** The sum of the keys of each reader. */
+  readonly items: number;
   /** For so many values it waits until their time is over. */
   readonly ending: number;
 }
@@ -41,8 +46,6 @@ interface Seen<Reader> {
   endTick: number;
 }
 
-/** As with Redis. Beyond that, readers are told of the keys that were read first. */
-const KEYS_MAX = 1_000_000;
 const TICK_MS = 100;
 
 /** @param tell has a reader give up what it knows of a key */
@@ -54,6 +57,7 @@ export function createReadKeys<Reader>(
   const names = new Map<Reader, Set<string>>();
   /** What ends in a tick, by the number of the tick. */
   const ends = new Map<number, Set<Seen<Reader>>>();
+  let keysMax = TUNABLES["tracking-table-max-keys"];
   let lastTick = 0;
   let ticking: TimerHandle | null = null;
 
@@ -83,6 +87,14 @@ export function createReadKeys<Reader>(
   function outdate(reader: Reader, name: string): void {
     forget(reader, name);
     tell(reader, keyOf(name));
+  }
+
+  function trim(): void {
+    if (keysMax === 0 || readers.size <= keysMax) return;
+    for (const [oldest, its] of readers) {
+      for (const [reader, { first }] of its) if (first !== undefined) outdate(reader, oldest);
+      if (readers.size <= keysMax) return;
+    }
   }
 
   function tick(): void {
@@ -133,9 +145,7 @@ export function createReadKeys<Reader>(
           changes.some((change) => change === null || isNews(change, read));
         if (isOutdated) outdate(reader, name);
         else if (first === undefined && read.value !== undefined) endLater(seen, read.remainingMs);
-        if (readers.size <= KEYS_MAX) return;
-        const [[oldest, its]] = readers as unknown as [[string, Map<Reader, Seen<Reader>>]];
-        for (const each of its.keys()) outdate(each, oldest);
+        trim();
       };
     },
     change(database, key, change) {
@@ -160,6 +170,13 @@ export function createReadKeys<Reader>(
         forget(reader, name);
       }
       return own.length > 0;
+    },
+    limit(given) {
+      keysMax = given;
+      trim();
+    },
+    get items() {
+      return [...names.values()].reduce((sum, { size }) => sum + size, 0);
     },
     get size() {
       return readers.size;

@@ -40,6 +40,8 @@ export interface Tracking {
   giveUp(client: Client, key: string): void;
   /** The client has changed the key, or, if that is not certain, may have. */
   noteOwn(client: Client, database: number, key: string, isCertain: boolean): void;
+  /** Its command is over. In broadcast mode, it is now told of all keys that the command changed. */
+  endCommand(client: Client): void;
   /** The client has emptied a database. Clients at all nodes are told that everything has changed. */
   noteFlush(client: Client): void;
   readonly clients: number;
@@ -75,6 +77,8 @@ export function createTracking(
   const trackers = new Set<Client>();
   /** Those of them who want to hear of all keys. */
   const listeners = new Set<Client>();
+  /** What the running command of each listener has changed. */
+  const written = new Map<Client, Text[]>();
   let following: Promise<() => void> | null = null;
   /** What they have not heard yet. */
   let changed: KeyChange[] = [];
@@ -155,6 +159,7 @@ export function createTracking(
     keys.dropAll(client);
     client.tracker = null;
     listeners.delete(client);
+    written.delete(client);
     if (!trackers.delete(client) || trackers.size > 0) return;
     void following?.then((stop) => stop()).catch(() => {});
     following = null;
@@ -177,11 +182,23 @@ export function createTracking(
       const { tracker } = client;
       if (tracker === null) return;
       const text = clientKeyOf(key);
-      const isKept =
-        tracker.prefixes === null
-          ? keys.drop(client, database, key)
-          : tracker.prefixes.some((prefix) => beginningOf(text).startsWith(prefix));
-      if (isKept && !(isCertain && tracker.isDeafToItself)) tell(client, [text]);
+      const wantsIt = !(isCertain && tracker.isDeafToItself);
+      if (tracker.prefixes === null) {
+        if (keys.drop(client, database, key) && wantsIt) tell(client, [text]);
+      } else if (wantsIt) {
+        const texts = written.get(client) ?? [];
+        written.set(client, texts);
+        texts.push(text);
+      }
+    },
+    endCommand(client) {
+      const texts = written.get(client);
+      if (texts === undefined) return;
+      written.delete(client);
+      for (const prefix of client.tracker?.prefixes ?? []) {
+        const ofPrefix = texts.filter((text) => beginningOf(text).startsWith(prefix));
+        if (ofPrefix.length > 0) tell(client, ofPrefix);
+      }
     },
     noteFlush(client) {
       // It must not read what it keeps from before.

@@ -39,5 +39,5 @@ test("BITOP may have more keys than a function can have arguments", async () => 
 test("BITFIELD may have more steps than a function can have arguments", () => {
   // Without a client: the longest command is too much for a main thread, but not for that of the tests.
   const steps = Array.from({ length: 520_000 }, () => ["SET", "u1", "0", "0"]).flat();
-  expect(() => BIT_FIELDS["BITFIELD"]?.plan(["BITFIELD", "k", ...steps], 0)).not.toThrow();
+  expect(() => BIT_FIELDS["BITFIELD"]?.plan(["BITFIELD", "k", ...steps], 0, () => 0)).not.toThrow();
 });

@@ -26,10 +26,11 @@ test("a client that never waits for its replies costs no more memory the longer 
     },
     commands: {
       run: () => new Promise<Reply>((resolve) => replies.push(resolve)),
-      isRead: () => false,
+      overlapOf: () => ({ kind: "exclusive", cost: 0 }),
       isHeld: () => false,
     },
     limits: { wordBytesMax: VALUE_BYTES, commandBytesMax: 2 * VALUE_BYTES },
+    load: { connections: 0 },
     soon() {},
     onClose() {},
   } as unknown as ConnectionParts;

@@ -14,7 +14,7 @@ test.each([
   ["00c30a405002616261e042010161620a00949d5f0eb1dea445", "ab".repeat(40)],
   ["00c3094047017878e03a000178790a00a40f4d34110d01ce", `${"x".repeat(70)}y`],
 ])("what redis-server 7.0.15 gives for a value is read: %s", (payload, value) => {
-  expect(restoredFrom(bytes(payload))).toEqual({ text: value });
+  expect(restoredFrom(bytes(payload))).toEqual({ value });
 });
 
 test("a list of redis-server is refused as another type", () => {
@@ -37,7 +37,7 @@ describe("a payload", () => {
     );
     fc.assert(
       fc.property(value, (given) => {
-        expect(restoredFrom(payloadOf(textOf(given)))).toEqual({ text: textOf(given) });
+        expect(restoredFrom(payloadOf(textOf(given)))).toEqual({ value: textOf(given) });
       }),
     );
   });
@@ -58,5 +58,5 @@ test.each([
   ["FREQ 1 IDLETIME 1", "ERR syntax error"],
 ])("RESTORE refuses %s, as Redis does", (options, problem) => {
   const words = ["RESTORE", "k", "0", payloadOf("v"), ...options.split(" ")];
-  expect(() => DUMPS["RESTORE"]?.plan(words, 0)).toThrow(problem);
+  expect(() => DUMPS["RESTORE"]?.plan(words, 0, () => 0)).toThrow(problem);
 });

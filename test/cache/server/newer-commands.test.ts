@@ -94,19 +94,19 @@ test("what this server does not have is refused with the reason", () =>
   expectReplies([
     [
       "LPUSH a b",
-      "-ERR unknown command 'LPUSH', with args beginning with: 'a' 'b' (this server stores strings only, and no lists)",
+      "-ERR unknown command 'LPUSH', with args beginning with: 'a' 'b' (this server stores strings, hashes and sets, but no lists)",
     ],
     [
       "ZADD a",
-      "-ERR unknown command 'ZADD', with args beginning with: 'a' (this server stores strings only, and no sorted sets)",
+      "-ERR unknown command 'ZADD', with args beginning with: 'a' (this server stores strings, hashes and sets, but no sorted sets)",
     ],
     [
-      "hset a",
-      "-ERR unknown command 'hset', with args beginning with: 'a' (this server stores strings only, and no hashes)",
+      "httl a",
+      "-ERR unknown command 'httl', with args beginning with: 'a' (fields have no TTL here; use EXPIRE on the hash)",
     ],
     [
       "EVAL return\tredis.call('zadd') 0",
-      "-ERR Unknown Redis command called from script (this server stores strings only, and no sorted sets)",
+      "-ERR Unknown Redis command called from script (this server stores strings, hashes and sets, but no sorted sets)",
     ],
     ["FOO a", "-ERR unknown command 'FOO', with args beginning with: 'a'"],
   ]));

@@ -104,6 +104,35 @@ const onKeys = fc.oneof(
   command(word("BITFIELD", "BITFIELD", "BITFIELD_RO"), key, some(fieldStep, 4)),
   command("LCS", key, key, some(lcsOption)),
 );
+const field = word("f", "g", "", "é|");
+/** The order of a set is unspecified, so the replies that list one are of the set "one", which has at most one member. */
+const onCollections = fc.oneof(
+  command(word("HSET", "HMSET", "HSETNX"), key, field, word("1", "x", "", "1.5"), some(field, 2)),
+  command(word("HGET", "HEXISTS", "HSTRLEN", "SISMEMBER"), key, field),
+  command(word("HMGET", "HDEL", "SADD", "SADD", "SREM", "SMISMEMBER"), key, field, some(field)),
+  command(word("HGETALL", "HKEYS", "HVALS", "HLEN", "SCARD", "TYPE"), key),
+  command(word("GET", "MGET", "INCR", "STRLEN", "GETDEL", "DEL", "PERSIST"), key),
+  command("SET", key, "1", some(fc.oneof(word("NX", "XX", "GET"), command("EX", "1000000")), 1)),
+  command("EXPIRE", key, word("1000000", "0")),
+  command(word("HINCRBY", "HINCRBYFLOAT"), key, field, word("1", "-3", "0.5", "x", "inf")),
+  command("HSCAN", key, word("0", "x"), some(command("MATCH", word("f", "?")), 1)),
+  command("HRANDFIELD", key, word("0", "9", "x"), some(word("WITHVALUES", "FOO"), 1)),
+  command(word("SINTERSTORE", "SUNIONSTORE", "SDIFFSTORE"), key, key, some(key, 2)),
+  command("SINTERCARD", word("2", "2", "0", "9"), key, key, some(command("LIMIT", word("1", "-1")), 1)),
+  command("SMOVE", key, key, field),
+  command(word("RENAME", "COPY"), key, key),
+  command("SADD", "one", "f"),
+  command(word("SPOP", "SRANDMEMBER", "SMEMBERS", "SUNION"), "one", some(word("0", "2", "-2", "x"), 1)),
+  command(word("SINTER", "SDIFF"), "one", key),
+  command(
+    "EVAL",
+    "redis.setresp(0 + ARGV[1]) return redis.call('smembers', KEYS[1])",
+    "1",
+    "one",
+    word("2", "3"),
+  ),
+  command("EVAL", "redis.call('hset', KEYS[1], 'f', 2) return redis.call('hgetall', KEYS[1])", "1", key),
+);
 const script = word(
   "return redis.call('get', KEYS[1])",
   "return redis.call('set', KEYS[1], ARGV[1])",
@@ -175,6 +204,7 @@ const change = fc.oneof(
   command(word("APPEND", "SETNX", "GETSET"), "a", word("1", "x")),
   command("SET", "a", word("1", "x"), some(word("NX", "XX", "GET"), 1)),
   command("EXPIRE", "a", "1000000"),
+  command(word("PING", "ECHO", "PUBLISH"), "x", some(word("y"), 1)),
   command(word("MULTI", "EXEC", "EXEC", "DISCARD", "UNWATCH", "RESET", "SET", "FOO")),
 );
 const message = fc.oneof(
@@ -279,6 +309,33 @@ describe.runIf(hasRedis)("a cluster answers as redis-server does, byte for byte,
     const words = fc.oneof({ weight: 3, arbitrary: onKeys }, { weight: 1, arbitrary: others });
     const turns = fc.array(fc.tuple(fc.constant(0), words), { minLength: 10, maxLength: 40 });
     await compare(turns, 1, 300);
+  });
+
+  test("commands on hashes and sets", async () => {
+    const modes = fc.oneof(command(word("MULTI", "EXEC")), command("EXEC"));
+    const words = fc.oneof({ weight: 12, arbitrary: onCollections }, { weight: 1, arbitrary: modes });
+    const said = fc.tuple(
+      command("HELLO", word("2", "3")),
+      fc.array(words, { minLength: 30, maxLength: 60 }),
+    );
+    await compare(
+      said.map(([hello, rest]) => [hello, ...rest].map((each): Turn => [0, each])),
+      1,
+      60,
+    );
+  });
+
+  test("with the same keyspace notifications, at another node", async () => {
+    const turns = fc.array(fc.tuple(fc.constant(0), onCollections), { minLength: 30, maxLength: 60 });
+    const framed = turns.map((said): Turn[] => [
+      [1, ["CONFIG", "SET", "notify-keyspace-events", "KEAn"]],
+      [1, ["PSUBSCRIBE", "*"]],
+      ...said,
+      // Its reply comes when the earlier messages have arrived.
+      [0, ["PUBLISH", "end", ""]],
+      [0, ["CONFIG", "SET", "notify-keyspace-events", ""]],
+    ]);
+    await compare(framed, 2, 25);
   });
 
   test.each([

@@ -1,0 +1,90 @@
+/** What the commands on hashes and on sets have in common. */
+import { type Collection, type CollectionType, type Field, fieldsOf, without } from "../collection.ts";
+import { createGlob, type Matches } from "../glob.ts";
+import type { KeyEvent } from "../notification-flags.ts";
+import { Failure, type Reply } from "../protocol/reply.ts";
+import { optionOf, type Text, wordOf } from "../text.ts";
+import { syntaxError } from "./failures.ts";
+import type { KeyCommand } from "./key-command.ts";
+import { countOf } from "./numbers.ts";
+import type { Slot } from "./slot.ts";
+
+/** @param answer gets the words after the key */
+export function reader(
+  type: CollectionType,
+  arity: number,
+  answer: (collection: Collection, args: readonly Text[]) => Reply,
+): KeyCommand {
+  return { arity, kind: "read", plan: (words) => (slot) => answer(slot.collection(type), words.slice(2)) };
+}
+
+/** Returns how many of them were there. */
+export function removeFrom(
+  slot: Slot,
+  type: CollectionType,
+  event: KeyEvent,
+  names: readonly Text[],
+): number {
+  const held = slot.collection(type);
+  const next = without(held, names);
+  if (next.size < held.size) slot.put(event, next);
+  if (next.size === 0 && held.size > 0) slot.remove();
+  return held.size - next.size;
+}
+
+/** HSCAN and SSCAN. Any page would read the whole collection, so the first one has everything, as with small ones in Redis. */
+export function scanner(type: CollectionType): KeyCommand {
+  return {
+    arity: -3,
+    kind: "read",
+    plan([, , cursor = "", ...options]) {
+      if (!/^\d{1,20}$/.test(wordOf(cursor))) throw new Failure("ERR invalid cursor");
+      let matches: Matches = () => true;
+      let hasValues = type === "hash";
+      for (let at = 0; at < options.length; at++) {
+        const option = optionOf(options[at] as Text);
+        if (option === "NOVALUES" && type === "hash") {
+          hasValues = false;
+          continue;
+        }
+        const value = options[++at];
+        if (value === undefined) throw syntaxError();
+        if (option === "MATCH") matches = createGlob(value);
+        else if (option !== "COUNT" || countOf(value) < 1) throw syntaxError();
+      }
+      return (slot) => {
+        const found = fieldsOf(slot.collection(type)).filter(([name]) => matches(name));
+        return ["0", hasValues ? found.flat() : found.map(([name]) => name)];
+      };
+    },
+  };
+}
+
+/** A few bytes of a request can ask for any number of repetitions. */
+const REPEATS_MAX = 100_000;
+const SAMPLE_LENGTH_MAX = 67_108_864;
+
+/** The count of HRANDFIELD and SRANDMEMBER. @throws Failure */
+export function sampleCountOf(text: Text): number {
+  const count = countOf(text);
+  if (count >= -REPEATS_MAX) return count;
+  throw new Failure(`ERR value is out of range, must be at least -${REPEATS_MAX}`);
+}
+
+/** Up to `count` distinct entries, or for a negative count exactly so many, with repetitions. @throws Failure */
+export function sample(collection: Collection, count: number, random: () => number): readonly Field[] {
+  const fields = fieldsOf(collection);
+  if (fields.length === 0 || count >= fields.length) return fields;
+  let length = 0;
+  return Array.from({ length: Math.abs(count) }, () => {
+    const at = Math.floor(random() * fields.length);
+    const field = fields[at] as Field;
+    if (count > 0) {
+      fields[at] = fields.at(-1) as Field;
+      fields.pop();
+    }
+    length += field[0].length + field[1].length;
+    if (length <= SAMPLE_LENGTH_MAX) return field;
+    throw new Failure(`ERR value is out of range, the sample would exceed ${SAMPLE_LENGTH_MAX} bytes`);
+  });
+}

@@ -1,0 +1,132 @@
+/** Commands on several sets. Each key is read or changed atomically, but not all of them together. */
+import { emptyCollection, namesOf, valueOf, withMembers } from "../collection.ts";
+import type { KeyEvent } from "../notification-flags.ts";
+import { Failure, Members, type Reply } from "../protocol/reply.ts";
+import { keyOf, optionOf, type Text } from "../text.ts";
+import { removeFrom } from "./collection-commands.ts";
+import { change, type Database, read, readEach } from "./execute.ts";
+import { failureOf, syntaxError } from "./failures.ts";
+import type { KeyCommand, KeyCommands } from "./key-command.ts";
+import { countOf, isInteger } from "./numbers.ts";
+import type { PlainCommand, PlainCommands } from "./plain-command.ts";
+import { addTo } from "./sets.ts";
+import type { Slot } from "./slot.ts";
+
+type Combine = (sets: readonly (readonly Text[])[]) => readonly Text[];
+
+const membersIn = (slot: Slot): readonly Text[] => namesOf(slot.collection("set"));
+
+function filterBy(isShared: boolean): Combine {
+  return (sets) =>
+    sets.reduce((kept, other) => {
+      const names = new Set(other.map(keyOf));
+      return kept.filter((member) => names.has(keyOf(member)) === isShared);
+    });
+}
+
+const intersection = filterBy(true);
+const difference = filterBy(false);
+const union: Combine = (sets) => [...new Map(sets.flat().map((member) => [keyOf(member), member])).values()];
+
+function combined(combine: Combine): KeyCommand {
+  return {
+    arity: -2,
+    kind: "read",
+    step: 1,
+    plan: () => membersIn,
+    join: (sets) => new Members(combine(sets as readonly Text[][])),
+  };
+}
+
+function stored(event: KeyEvent, combine: Combine): PlainCommand {
+  return {
+    arity: -3,
+    keys: { first: 1, last: -1, step: 1 },
+    isWrite: true,
+    async run(host, client, [, target = "", ...keys]) {
+      const database = host.databaseOf(client);
+      const key = keyOf(target);
+      const sets = await readEach(database, keys, membersIn);
+      return change(database, key, (slot) => {
+        // Where the target is also a source, what others have added to it meanwhile must not be lost.
+        const present = sets.map((members, at) =>
+          keyOf(keys[at] as Text) === key ? membersIn(slot) : members,
+        );
+        const set = withMembers(emptyCollection("set"), combine(present));
+        if (set.size === 0) slot.remove();
+        else slot.put(event, set, Number.POSITIVE_INFINITY);
+        return set.size;
+      });
+    },
+  };
+}
+
+/** The member leaves its set first, so that only one of several concurrent moves gets it. */
+async function move(database: Database, from: string, to: string, member: Text): Promise<Reply> {
+  const source = await read(database, from, (slot) => slot.collection("set"));
+  if (source.size === 0) return 0;
+  const target = await read(database, to, (slot) => slot.collection("set"));
+  if (valueOf(source, member) === null) return 0;
+  if (from === to) return 1;
+  // Throws if the target is full.
+  withMembers(target, [member]);
+  const ttlMs = await change(database, from, (slot) => {
+    const { remainingMs } = slot;
+    return removeFrom(slot, "set", "srem", [member]) === 0 ? null : remainingMs;
+  });
+  if (ttlMs === null) return 0;
+  try {
+    await change(database, to, (slot) => addTo(slot, [member]));
+    return 1;
+  } catch (error) {
+    await change(database, from, (slot) => {
+      const { isEmpty } = slot;
+      addTo(slot, [member]);
+      if (isEmpty) slot.expire(ttlMs);
+    }).catch(() => {
+      throw new Failure(
+        `UNCERTAIN the member may be in neither set; add it again: ${failureOf(error).message}`,
+      );
+    });
+    throw error;
+  }
+}
+
+export const SET_ALGEBRA: KeyCommands = {
+  SINTER: combined(intersection),
+  SUNION: combined(union),
+  SDIFF: combined(difference),
+};
+
+export const SEVERAL_SETS: PlainCommands = {
+  SINTERSTORE: stored("sinterstore", intersection),
+  SUNIONSTORE: stored("sunionstore", union),
+  SDIFFSTORE: stored("sdiffstore", difference),
+  SINTERCARD: {
+    arity: -3,
+    keys: { first: 2, last: "counted", step: 1 },
+    async run(host, client, [, given = "", ...words]) {
+      const count = isInteger(given) ? countOf(given) : 0;
+      if (count < 1) throw new Failure("ERR numkeys should be greater than 0");
+      if (count > words.length) throw new Failure("ERR Number of keys can't be greater than number of args");
+      let limit = 0;
+      for (let at = count; at < words.length; at += 2) {
+        const value = words[at + 1];
+        if (optionOf(words[at] as Text) !== "LIMIT" || value === undefined) throw syntaxError();
+        limit = isInteger(value) ? countOf(value) : -1;
+        if (limit < 0) throw new Failure("ERR LIMIT can't be negative");
+      }
+      const { length } = intersection(
+        await readEach(host.databaseOf(client), words.slice(0, count), membersIn),
+      );
+      return limit === 0 ? length : Math.min(limit, length);
+    },
+  },
+  SMOVE: {
+    arity: 4,
+    keys: { first: 1, last: 2, step: 1 },
+    isWrite: true,
+    run: (host, client, [, from = "", to = "", member = ""]) =>
+      move(host.databaseOf(client), keyOf(from), keyOf(to), member),
+  },
+};

@@ -1,0 +1,217 @@
+/**
+ * Runs the commands of one database. Those on one key run in the order in which the server started them, whoever sent them, and
+ * different keys run concurrently. To the clients of this server that is the same as running all commands one after another.
+ *
+ * Commands that wait for the same key become one operation of the cache, so they share its round trips and its sync.
+ */
+import type { Clock } from "@phyxius/clock";
+import {
+  InvalidArgumentError,
+  NotSupportedError,
+  StoreFullError,
+  UnreadableValueError,
+  UnavailableError,
+} from "../base/errors.ts";
+import { STORED } from "../operations/writes.ts";
+import { Slot, storedFormOf } from "./commands/slot.ts";
+import type { Notifications } from "./notifications.ts";
+import type { ClientKeys } from "./tracking/client-keys.ts";
+
+/** What a command, a script or a transaction does with one key. */
+export interface Step<Result> {
+  readonly key: string;
+  /** `read` sees only the value, `time` only its TTL, and `overwrite` nothing: it stores a value whatever is there. */
+  readonly kind: "read" | "time" | "write" | "overwrite";
+  /** May be called more than once. If it throws, the key stays as it was. */
+  readonly work: (slot: Slot) => Result;
+}
+
+export interface KeyQueuesParts {
+  readonly clock: Clock;
+  readonly notifications: Pick<Notifications, "wants" | "publish">;
+  readonly counts: { hits: number; misses: number };
+}
+
+interface Job extends Step<unknown> {
+  readonly keyed: ClientKeys;
+  readonly sinceMs: number;
+  readonly resolve: (result: unknown) => void;
+  readonly reject: (error: unknown) => void;
+  /** Its batch was refused, perhaps because of another job. */
+  mustRunAlone: boolean;
+}
+
+type Outcome = { readonly result: unknown; readonly isHit: boolean } | { readonly error: unknown };
+
+/** A batch runs without yielding to the event loop. */
+const BATCH_MAX = 64;
+/** After these errors it is certain that nothing was written. */
+const REFUSALS = [InvalidArgumentError, NotSupportedError, StoreFullError, UnreadableValueError];
+
+const isRead = ({ kind }: Step<unknown>): boolean => kind === "read" || kind === "time";
+
+export class KeyQueues {
+  private readonly database: number;
+  private readonly parts: KeyQueuesParts;
+  /** The jobs that wait, for each key with an operation in flight. */
+  private readonly queues = new Map<string, Job[]>();
+
+  constructor(database: number, parts: KeyQueuesParts) {
+    this.database = database;
+    this.parts = parts;
+  }
+
+  /** Takes its place in the key's queue before it returns. Synchronous where this node needs no peer and no disk. */
+  run<Result>(keyed: ClientKeys, { key, kind: wanted, work }: Step<Result>): Result | Promise<Result> {
+    const { clock, notifications, counts } = this.parts;
+    const kind = wanted === "overwrite" && notifications.wants("new") ? "write" : wanted;
+    const queue = this.queues.size === 0 ? undefined : this.queues.get(key);
+    if (queue === undefined && kind === "overwrite") return this.overwrite(keyed, key, work);
+    const held = queue === undefined && kind === "read" ? keyed.peek(key) : undefined;
+    if (held !== undefined) {
+      counts.hits++;
+      return work(new Slot(held.value));
+    }
+    return new Promise<unknown>((resolve, reject) => {
+      const job = {
+        key,
+        kind,
+        work,
+        keyed,
+        sinceMs: clock.now().monoMs,
+        resolve,
+        reject,
+        mustRunAlone: false,
+      };
+      if (queue === undefined) void this.drain(key, [job]);
+      else queue.push(job);
+    }) as Promise<Result>;
+  }
+
+  /** Resolves when the commands that are queued for the key now have run. */
+  async drained(keyed: ClientKeys, key: string): Promise<void> {
+    if (this.queues.has(key)) await this.run(keyed, { key, kind: "read", work: () => {} });
+  }
+
+  private overwrite<Result>(
+    keyed: ClientKeys,
+    key: string,
+    work: (slot: Slot) => Result,
+  ): Result | Promise<Result> {
+    const slot = new Slot(undefined);
+    const result = work(slot);
+    const writing = store(keyed, key, slot);
+    if (writing === STORED) {
+      this.notify(key, slot);
+      return result;
+    }
+    const queue: Job[] = [];
+    this.queues.set(key, queue);
+    return writing
+      .then(() => {
+        this.notify(key, slot);
+        return result;
+      })
+      .finally(() => void this.drain(key, queue));
+  }
+
+  private notify(key: string, { events }: Slot): void {
+    this.parts.notifications.publish(this.database, key, events);
+  }
+
+  private async drain(key: string, queue: Job[]): Promise<void> {
+    this.queues.set(key, queue);
+    while (queue.length > 0) {
+      const batches = takeBatches(queue);
+      let behind = queue.length;
+      const running = batches.map((batch) =>
+        this.runBatch(key, batch).catch((error: unknown) => {
+          if (error instanceof UnavailableError) {
+            // These have waited through the whole attempt. Otherwise each batch would add a deadline to the wait of the next.
+            for (const { reject } of queue.splice(0, behind)) reject(error);
+            behind = 0;
+          }
+          queue.unshift(...failBatch(batch, error));
+        }),
+      );
+      for (const each of running) await each;
+    }
+    this.queues.delete(key);
+  }
+
+  private async runBatch(key: string, batch: readonly Job[]): Promise<void> {
+    const { clock, notifications, counts } = this.parts;
+    const { keyed, kind } = batch[0] as Job;
+    const { monoMs } = clock.now();
+    let outcomes: readonly Outcome[] = [];
+    const apply = (slot: Slot): Slot => {
+      outcomes = batch.map(({ work, sinceMs }) => {
+        try {
+          return { isHit: !slot.isEmpty, result: slot.attempt(work, Math.floor(monoMs - sinceMs)) };
+        } catch (error) {
+          return { error };
+        }
+      });
+      return slot;
+    };
+
+    if (batch.some((job) => job.kind === "write")) {
+      const changed = await keyed.updateEntry(key, (entry) => {
+        const slot = apply(new Slot(entry?.value, entry?.remainingMs, entry?.version));
+        return { result: slot, next: slot.next() };
+      });
+      this.notify(key, changed);
+    } else if (kind === "overwrite") {
+      const slot = apply(new Slot(undefined));
+      await store(keyed, key, slot);
+      this.notify(key, slot);
+    } else if (kind === "time") {
+      const remainingMs = await keyed.remainingMs(key);
+      apply(new Slot(remainingMs === undefined ? undefined : "", remainingMs));
+    } else apply(new Slot(await keyed.get(key)));
+
+    for (const [place, job] of batch.entries()) {
+      const outcome = outcomes[place] as Outcome;
+      if ("error" in outcome) job.reject(outcome.error);
+      else {
+        if (isRead(job)) counts[outcome.isHit ? "hits" : "misses"]++;
+        if (isRead(job) && !outcome.isHit) notifications.publish(this.database, key, ["keymiss"]);
+        job.resolve(outcome.result);
+      }
+    }
+  }
+}
+
+function store(keyed: ClientKeys, key: string, { value, remainingMs }: Slot): Promise<void> {
+  return keyed.set(key, storedFormOf(value), remainingMs);
+}
+
+/** Takes the jobs that run next. Each batch is one operation, and only reads run beside each other. */
+function takeBatches(queue: Job[]): readonly (readonly Job[])[] {
+  const first = queue[0] as Job;
+  if (first.mustRunAlone || queue.length === 1) return [queue.splice(0, 1)];
+  // Reads at the front need not wait for a disk.
+  const joins = isRead(first) ? isRead : ({ keyed }: Job) => keyed === first.keyed;
+  const end = queue.findIndex((job, place) => place === BATCH_MAX || !joins(job));
+  const jobs = queue.splice(0, end < 0 ? queue.length : end);
+  if (!isRead(first)) return [jobs];
+  const isLikeFirst = ({ keyed, kind }: Job): boolean => keyed === first.keyed && kind === first.kind;
+  return [jobs.filter(isLikeFirst), ...jobs.filter((job) => !isLikeFirst(job)).map((job) => [job])];
+}
+
+/** Rejects the jobs that the error is about, and returns those that must run again. */
+function failBatch(batch: readonly Job[], error: unknown): readonly Job[] {
+  if (batch.length === 1 || batch.every(isRead) || error instanceof UnavailableError) {
+    for (const { reject } of batch) reject(error);
+    return [];
+  }
+  if (REFUSALS.some((refusal) => error instanceof refusal)) {
+    for (const job of batch) job.mustRunAlone = true;
+    return batch;
+  }
+  // A read that ran again could see a write that was sent after it.
+  const end = batch.findLastIndex((job) => !isRead(job)) + 1;
+  const unread = new UnavailableError("a write of the same key was not acknowledged; read it again");
+  for (const job of batch.slice(0, end)) job.reject(isRead(job) ? unread : error);
+  return batch.slice(end);
+}

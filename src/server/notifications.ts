@@ -1,0 +1,76 @@
+/** Keyspace notifications. The node that ran a command publishes its events, so the setting is one for the whole cluster. */
+import type { Cache } from "../node/cache.ts";
+import type { Messages } from "./messages.ts";
+import { EVENT_FLAGS, type KeyEvent, parseFlags } from "./notification-flags.ts";
+import { askOthers } from "./other-nodes.ts";
+import { bytesOf, clientKeyOf, type Text, textOf } from "./text.ts";
+
+export interface Notifications {
+  /** As `parseFlags` gives them. */
+  flags(): string;
+  /** Sets the flags of this node, or without any adopts those of its peers. */
+  start(flags: string | undefined): void;
+  /** Sets the flags of all nodes that answer. */
+  configure(flags: string): Promise<void>;
+  wants(event: KeyEvent): boolean;
+  publish(database: number, key: string, events: readonly KeyEvent[]): void;
+  stop(): void;
+}
+
+/** The body is the new flags, or null to ask for the present ones. */
+const TOPIC = "notify-keyspace-events";
+
+export function createNotifications(cache: Cache, messages: Pick<Messages, "publish">): Notifications {
+  let flags = "";
+  let isSet = false;
+
+  function setFlags(text: string): void {
+    flags = parseFlags(text) ?? flags;
+    isSet = true;
+  }
+
+  const wants = (event: KeyEvent): boolean => flags !== "" && flags.includes(EVENT_FLAGS[event]);
+
+  function send(channel: Text, message: Text): void {
+    // Delivery is at most once, and the command has succeeded either way.
+    messages.publish("channels", channel, message).catch(() => {});
+  }
+
+  function publish(database: number, key: string, events: readonly KeyEvent[]): void {
+    if (flags === "") return;
+    const name = clientKeyOf(key);
+    for (const event of events.filter(wants)) {
+      if (flags.includes("K"))
+        send(textOf(Buffer.concat([`__keyspace@${database}__:`, name].map(bytesOf))), event);
+      if (flags.includes("E")) send(`__keyevent@${database}__:${event}`, name);
+    }
+  }
+
+  async function adopt(): Promise<void> {
+    const found = (await askOthers(cache, TOPIC, null)).find((answer) => typeof answer === "string");
+    if (found !== undefined && !isSet) setFlags(found);
+  }
+
+  const endAnswers = cache.onAsk(TOPIC, (body) => {
+    if (typeof body === "string") setFlags(body);
+    return isSet ? flags : null;
+  });
+
+  return {
+    flags: () => flags,
+    start(given) {
+      // It fails only if the node stops meanwhile.
+      if (given === undefined) adopt().catch(() => {});
+      else setFlags(given);
+    },
+    async configure(given) {
+      setFlags(given);
+      await askOthers(cache, TOPIC, given);
+    },
+    wants,
+    publish,
+    stop() {
+      endAnswers();
+    },
+  };
+}

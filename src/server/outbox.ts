@@ -1,0 +1,106 @@
+/**
+ * Published messages on their way to one peer: in order, at most once, and one batch at a time.
+ *
+ * A publisher waits for the peer only to learn how many subscribers it has. Once the peer is late, nobody waits for it until it
+ * answers again. It is still sent the messages.
+ */
+import { type Clock, inBackground, ms } from "@phyxius/clock";
+import { InvalidArgumentError } from "../base/errors.ts";
+import type { Json } from "../base/messages.ts";
+
+export interface Outbox {
+  /** Resolves with the number of subscribers that the peer has reached, or with 0 if it is late. */
+  send(topic: string, channel: string, message: string): Promise<number>;
+}
+
+interface Letter {
+  readonly topic: string;
+  readonly texts: readonly [channel: string, message: string];
+  readonly size: number;
+  readonly sinceMs: number;
+  readonly resolve: (reached: number) => void;
+}
+
+/** A peer is late after four ticks. One long timer would also fire when it is this node that has stalled. */
+const TICK_MS = ms(50);
+const TICKS_MAX = 4;
+/** Sizes are in characters, and a message counts as so many more. */
+const LETTER_SIZE = 128;
+const BATCH_SIZE_MAX = 131_072;
+const BACKLOG_SIZE_MAX = 33_554_432;
+/** A peer that does not answer loses the messages that are older. */
+const AGE_MS_MAX = 5000;
+
+export function createOutbox(clock: Clock, ask: (topic: string, body: Json) => Promise<Json>): Outbox {
+  const letters: Letter[] = [];
+  let backlogSize = 0;
+  let isLate = false;
+
+  function remove(count: number, reached: readonly Json[] = []): void {
+    for (const [place, { size, resolve }] of letters.splice(0, count).entries()) {
+      backlogSize -= size;
+      resolve(Number(reached[place] ?? 0));
+    }
+  }
+
+  function stopWaiting(): void {
+    if (!isLate) for (const { resolve } of letters) resolve(0);
+    isLate = true;
+  }
+
+  function countWhile(holds: (letter: Letter, place: number) => boolean): number {
+    const end = letters.findIndex((letter, place) => !holds(letter, place));
+    return end < 0 ? letters.length : end;
+  }
+
+  async function drain(): Promise<void> {
+    let countMax = Number.POSITIVE_INFINITY;
+    while (letters.length > 0) {
+      const { topic } = letters[0] as Letter;
+      let size = 0;
+      const fitting = countWhile(
+        (letter) => letter.topic === topic && (size += letter.size) <= BATCH_SIZE_MAX,
+      );
+      const count = Math.max(1, Math.min(fitting, countMax));
+      let ticks = 0;
+      const timer = inBackground(clock).interval(TICK_MS, () => {
+        if (++ticks === TICKS_MAX) stopWaiting();
+      });
+      try {
+        const answer = await ask(
+          topic,
+          letters.slice(0, count).flatMap(({ texts }) => texts),
+        );
+        if (ticks < TICKS_MAX) isLate = false;
+        if (Array.isArray(answer)) remove(count, answer);
+        else {
+          // A node of an earlier release delivers only the first message of a batch.
+          if (count > 1) countMax = 1;
+          remove(1, [answer]);
+        }
+      } catch (error) {
+        // The batch is over `limits.valueBytesMax`, and was not sent.
+        if (error instanceof InvalidArgumentError && count > 1) countMax = count >> 1;
+        else {
+          const oldestMs = clock.now().monoMs - AGE_MS_MAX;
+          remove(countWhile(({ sinceMs }, place) => place < count || sinceMs < oldestMs));
+        }
+      } finally {
+        timer.cancel();
+      }
+    }
+  }
+
+  return {
+    send: (topic, channel, message) =>
+      new Promise((resolve) => {
+        const isDropped = isLate && backlogSize > BACKLOG_SIZE_MAX;
+        if (isLate) resolve(0);
+        if (isDropped) return;
+        const size = LETTER_SIZE + channel.length + message.length;
+        backlogSize += size;
+        letters.push({ topic, texts: [channel, message], size, sinceMs: clock.now().monoMs, resolve });
+        if (letters.length === 1) void drain();
+      }),
+  };
+}

@@ -1,0 +1,170 @@
+import { afterEach, describe, expect, test, vi } from "vitest";
+import { IndeterminateError, UnavailableError } from "../../../src/base/errors.ts";
+import type { Cache } from "../../../src/index.ts";
+import { connectRaw, type RawClient } from "../../support/raw-client.ts";
+import { type ServedCluster, serveCluster } from "../../support/served-cluster.ts";
+
+let cluster: ServedCluster;
+let cache: Cache;
+const clients: RawClient[] = [];
+afterEach(async () => {
+  for (const { socket } of clients.splice(0)) socket.destroy();
+  await cluster.stop();
+});
+
+/** Two clients of the first node. */
+async function start(nodes = 3): Promise<readonly [RawClient, RawClient]> {
+  cluster = await serveCluster(nodes, { limits: { valueBytesMax: 1000 } });
+  cache = cluster.caches[0] as Cache;
+  const port = cluster.ports[0] as number;
+  const pair = [await connectRaw(port), await connectRaw(port)] as const;
+  clients.push(...pair);
+  return pair;
+}
+
+function pipeline(client: RawClient, ...lines: readonly string[]): Promise<string[]> {
+  client.write(lines.map((line) => `${line}\r\n`).join(""));
+  return Promise.all(lines.map(async () => (await client.next()).trim().replaceAll("\r\n", " ")));
+}
+
+/** Holds the next SET back until the returned function is called; with an error, it fails. */
+function holdNextSet(): (error?: Error) => void {
+  const set = cache.set.bind(cache);
+  let release: (error?: Error) => void = () => {};
+  const held = new Promise<Error | undefined>((resolve) => (release = resolve));
+  vi.spyOn(cache, "set").mockImplementationOnce(async (...args) => {
+    const error = await held;
+    if (error !== undefined) throw error;
+    await set(...args);
+  });
+  return release;
+}
+
+const untilStarted = (count: number) =>
+  vi.waitUntil(() => cluster.servers[0]?.counts.commands === count, { timeout: 20_000, interval: 2 });
+
+describe("behind a slow write", () => {
+  test("commands, transactions and scripts on other keys run, and replies keep their order", async () => {
+    const [client, other] = await start();
+    const release = holdNextSet();
+    const source = "return redis.call('incr', KEYS[1])";
+    await client.ask("SCRIPT", "LOAD", source);
+    const script = `EVAL "${source}" 1 c`;
+    const replies = pipeline(client, "SET slow 1", "GET slow", "INCR a", "MULTI", "INCR b", "EXEC", script);
+    await untilStarted(8);
+    expect(await pipeline(other, "MGET a b c")).toEqual(["*3 $1 1 $1 1 $1 1"]);
+    release();
+    expect(await replies).toEqual(["+OK", "$1 1", ":1", "+OK", "+QUEUED", "*1 :1", ":1"]);
+  });
+
+  test.each([
+    ["GET data", "$3 new"],
+    ["COPY data copy", ":1"],
+  ])("a client that has seen a later write sees the slow one too: %s", async (line, expected) => {
+    const [client, other] = await start();
+    const release = holdNextSet();
+    const replies = pipeline(client, "SET data new", "SET flag 1");
+    await untilStarted(2);
+    expect(await pipeline(other, "GET flag")).toEqual(["$1 1"]);
+    const data = pipeline(other, line);
+    await untilStarted(4);
+    release();
+    expect(await data).toEqual([expected]);
+    await replies;
+  });
+
+  test("PUBLISH waits without holding up later commands, and PING holds them up", async () => {
+    const [client, subscriber] = await start();
+    await subscriber.ask("SUBSCRIBE", "news");
+    const release = holdNextSet();
+    const replies = pipeline(
+      client,
+      "SET data 1",
+      "PUBLISH news a",
+      "PUBLISH news b",
+      "INCR x",
+      "PING",
+      "INCR y",
+    );
+    await untilStarted(5);
+    expect(await subscriber.ask("PING")).toContain("pong");
+    expect(await cache.get("y")).toBeUndefined();
+    release();
+    expect(await replies).toEqual(["+OK", ":1", ":1", ":1", "+PONG", ":1"]);
+    expect((await subscriber.next()) + (await subscriber.next())).toMatch(/\na\r.*\nb\r/s);
+  });
+
+  test("a connection starts a bounded number of commands", async () => {
+    const [client] = await start(1);
+    const release = holdNextSet();
+    const replies = pipeline(client, ...Array.from({ length: 600 }, (_, at) => `SET k${at} v`));
+    await untilStarted(256);
+    release();
+    expect(new Set(await replies)).toEqual(new Set(["+OK"]));
+  });
+
+  test("a watched transaction notices a write in its own batch", async () => {
+    const [client, other] = await start();
+    await pipeline(client, "WATCH k", "MULTI", "INCR k");
+    const release = holdNextSet();
+    const writes = pipeline(other, "SET k 0", "SET k 5");
+    await untilStarted(5);
+    const replies = pipeline(client, "EXEC");
+    await untilStarted(6);
+    release(new UnavailableError("cut off"));
+    expect(await writes).toEqual([expect.stringMatching(/^-CLUSTERDOWN/), "+OK"]);
+    expect(await replies).toEqual(["*-1"]);
+  });
+});
+
+const FAILING = "redis.call('del', KEYS[1]) error('no')";
+
+describe("commands that wait for one key", () => {
+  test("share an operation, and each gets its own result", async () => {
+    const [client] = await start();
+    const updates = vi.spyOn(cache, "updateEntry");
+    const replies = await pipeline(client, ...Array<string>(60).fill("INCR n"));
+    expect(replies).toEqual(Array.from({ length: 60 }, (_, at) => `:${at + 1}`));
+    expect(updates).toHaveBeenCalledTimes(2);
+  });
+
+  test.each([
+    ["a value that is too long", `APPEND k ${"x".repeat(1000)}`],
+    ["a script that fails", `EVAL "${FAILING}" 1 k`],
+  ])("do not fail with %s among them", async (_name, line) => {
+    const [client] = await start();
+    await client.ask("SCRIPT", "LOAD", FAILING);
+    const replies = await pipeline(client, "SET k a", "APPEND k b", line, "APPEND k c", "GET k");
+    expect(replies).toEqual(["+OK", ":2", expect.stringMatching(/^-ERR/), ":3", "$3 abc"]);
+  });
+
+  test("are not repeated if their operation may have happened", async () => {
+    const [client] = await start();
+    vi.spyOn(cache, "updateEntry").mockRejectedValueOnce(new IndeterminateError("lost", null));
+    const replies = await pipeline(client, "SET k 1", "INCR k", "GET k", "INCR k", "GET k");
+    expect(replies.map((reply) => reply.replace(/ \D.*/, ""))).toEqual([
+      "+OK",
+      "-UNCERTAIN",
+      "-CLUSTERDOWN",
+      "-UNCERTAIN",
+      "$1 1",
+    ]);
+  });
+
+  test("do not wait for one deadline after another when the cluster is down", async () => {
+    const [client] = await start();
+    const updates = vi.spyOn(cache, "updateEntry").mockRejectedValue(new UnavailableError("cut off"));
+    const replies = await pipeline(client, ...Array<string>(200).fill("INCR n"));
+    expect(replies.filter((reply) => reply.startsWith("-CLUSTERDOWN"))).toHaveLength(200);
+    expect(updates).toHaveBeenCalledTimes(2);
+  });
+});
+
+test("a watched transaction publishes only if it runs", async () => {
+  const [client, subscriber] = await start();
+  await subscriber.ask("SUBSCRIBE", "news");
+  const body = (message: string) => ["MULTI", `PUBLISH news ${message}`, "INCR k", "PING", "EXEC"];
+  expect((await pipeline(client, "WATCH k", "INCR k", ...body("lost"))).at(-1)).toBe("*-1");
+  expect((await pipeline(client, "WATCH k", ...body("won"))).at(-1)).toBe("*3 :1 :2 +PONG");
+  expect(await subscriber.next()).toContain("won");
+});
