@@ -18,5 +18,5 @@ export type ShelfMachine = ((run: ShelfRun) => Program) & {
 export function loadShelfProgram(
   name: "http-server" | "postgres-server" | "installed-server",
 ): Promise<Program> {
-  return loadProgram(fileURLToPath(packageFile(`dist/bundle/${name}.js`)));
+  return loadProgram(fileURLToPath(packageFile(`dist/bundle/${name}.js`)), { isHarness: true });
 }

@@ -1,13 +1,11 @@
 /** The modules that come with Node, as one instance of a program gets them from `require` and `import`. */
 import { EventEmitter } from "node:events";
 import type http from "node:http";
-import { createRequire as realCreateRequire, isBuiltin } from "node:module";
-import type fs from "node:fs";
-import path, { join } from "node:path";
+import { createRequire } from "node:module";
+import path from "node:path";
 import perfHooks from "node:perf_hooks";
 import timers from "node:timers";
 import timerPromises from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import util from "node:util";
 import vm from "node:vm";
 import { FORBIDDEN_MODULES } from "../kernel/real-world.ts";
@@ -22,11 +20,9 @@ import { createFs } from "./files/fs.ts";
 import { createHttp2 } from "./http2/http2.ts";
 import { httpOf, httpsOf } from "./http/http.ts";
 import type { ProgramInstance } from "./program-instance.ts";
-import { addonError, unknownBuiltIn } from "./loading-errors.ts";
 import { createNet } from "./net/net.ts";
 import { createVm } from "./program/contexts.ts";
-import { createLateModules } from "./program/late-modules.ts";
-import type { GlobalName } from "./program/program.ts";
+import type { Modules } from "./program/modules.ts";
 import { createDeprecate } from "./process/deprecate.ts";
 import { createV8 } from "./process/heap.ts";
 import { createOs } from "./os.ts";
@@ -43,17 +39,10 @@ export interface BuiltInParts {
   readonly chance: Chance;
   readonly process: StandardStreams & { readonly argv: string[] };
   readonly console: object;
-  readonly Date: DateConstructor;
-  readonly Math: typeof Math;
-  /** What it finds without importing anything. */
-  readonly globalOf: (name: GlobalName) => unknown;
+  readonly modules: () => Modules;
 }
 
-type Require = ((id: string) => unknown) & {
-  resolve(id: string, options?: { readonly paths?: readonly string[] }): string;
-};
-
-const realRequire = realCreateRequire(import.meta.url);
+const realRequire = createRequire(import.meta.url);
 
 /** Only compute, or work on what the program gives them. */
 const SAME: ReadonlySet<string> = new Set(
@@ -85,7 +74,7 @@ const DOMAIN = {
   active: null,
 };
 
-export function createRequireOf(instance: ProgramInstance, parts: BuiltInParts): NodeJS.Require {
+export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): (name: string) => object {
   const makers: Readonly<Record<string, () => object>> = {
     async_hooks: () => createAsyncHooks(instance),
     crypto: () => parts.chance.crypto,
@@ -102,10 +91,6 @@ export function createRequireOf(instance: ProgramInstance, parts: BuiltInParts):
     },
     http2: () => createHttp2(instance),
     https: () => httpsOf(instance),
-    module: () =>
-      changedModule(realRequire("node:module") as object, {
-        createRequire,
-      }),
     diagnostics_channel: () => createDiagnosticsChannel(instance),
     net: () => createNet(instance),
     os: () => createOs(instance, () => parts.performance.now()),
@@ -127,7 +112,7 @@ export function createRequireOf(instance: ProgramInstance, parts: BuiltInParts):
     sys: () => load("util"),
     "readline/promises": () => (load("readline") as { readonly promises: object }).promises,
     tls: () => createTls(instance),
-    vm: () => createVm(refusedOnUse("vm", { ...vm }), parts),
+    vm: () => createVm(refusedOnUse("vm", { ...vm }), parts.modules()),
     v8: () => createV8(refusedOnUse("v8", realRequire("node:v8") as object)),
     console: () => parts.console,
     timers() {
@@ -160,51 +145,7 @@ export function createRequireOf(instance: ProgramInstance, parts: BuiltInParts):
     return refusedOnUse(name, real);
   }
 
-  function createRequire(from: string | URL): Require {
-    // Node says what is wrong, in its own words.
-    realCreateRequire(from);
-    return requireAt(from instanceof URL || from.startsWith("file:") ? fileURLToPath(from) : from);
-  }
-
-  const late = createLateModules(() => load("fs") as typeof fs, parts.globalOf, requireAt);
-
-  /** @param file that of the module which asks */
-  function requireAt(file: string): Require {
-    const own = (id: string): unknown => {
-      if (isBuiltin(id)) return load(id);
-      if (id.startsWith("node:")) throw unknownBuiltIn(id);
-      if (id.endsWith(".node")) throw addonError(id);
-      return late.load(id, file);
-    };
-    const resolve = (id: string, { paths = [] }: { readonly paths?: readonly string[] } = {}): string => {
-      if (isBuiltin(id)) return id;
-      const [first = file, ...others] = paths.map((path) => join(path, "module"));
-      for (const each of [first, ...others].slice(0, -1)) {
-        try {
-          return late.resolve(id, each);
-        } catch {
-          // There are more places.
-        }
-      }
-      return late.resolve(id, others.at(-1) ?? first);
-    };
-    return Object.assign(own, { resolve, cache: late.cache, extensions: {}, main: require.main });
-  }
-
-  const require = Object.assign(requireAtHome, {
-    resolve: (...given: Parameters<Require["resolve"]>) => requireAt(program).resolve(...given),
-    cache: late.cache,
-    extensions: {},
-    main: undefined,
-    at: (file: string) => requireAt(file),
-    know: (...given: Parameters<typeof late.know>) => late.know(...given),
-  }) as unknown as NodeJS.Require;
-  const program = join(instance.home, "program");
-
-  function requireAtHome(id: string): unknown {
-    return requireAt(program)(id);
-  }
-  return require;
+  return load;
 }
 
 /** The module for this system is also that of its own kind, as in `path.posix.posix`. */

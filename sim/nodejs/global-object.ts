@@ -4,9 +4,12 @@
  */
 import { runInNewContext } from "node:vm";
 import { nodeSources } from "./internals.ts";
+import { activeIsolation } from "./isolation/isolation.ts";
 import { type ProgramInstance, runningInstance } from "./program-instance.ts";
+import { type GlobalObject, SCOPED_NAMES } from "./program/scope.ts";
+import { type Replacement, replaceProperty } from "./replacement.ts";
+import { WEB_CLASSES } from "./web/web.ts";
 
-type GlobalObject = Record<PropertyKey, unknown>;
 type Properties = Readonly<Record<PropertyKey, PropertyDescriptor>>;
 
 const real = globalThis as unknown as GlobalObject;
@@ -14,66 +17,64 @@ const real = globalThis as unknown as GlobalObject;
 /** Where Node's own texts name what they put there. */
 const NAMING = /^internal\/(?:bootstrap\/|process\/pre_execution$)/;
 
-let template: Properties | null = null;
+const OF_LANGUAGE: ReadonlySet<string> = new Set(
+  runInNewContext("Object.getOwnPropertyNames(globalThis)") as string[],
+);
 
-/** All that the language and Node have there, as it is. */
-function templateOf(): Properties {
-  if (template !== null) return template;
-  const ofLanguage = new Set(runInNewContext("Object.getOwnPropertyNames(globalThis)") as string[]);
+/** All that the language and Node have there, before any program has run. */
+function readTemplate(): Properties {
   const texts = Object.entries(nodeSources()).flatMap(([name, text]) => (NAMING.test(name) ? [text] : []));
   const words = new Set(texts.join("\n").match(/(?<=['.])[A-Za-z]\w*\b/g));
-  const names = Object.getOwnPropertyNames(real).filter((name) => ofLanguage.has(name) || words.has(name));
-  const found = [...names, Symbol.toStringTag].map((name) => [
-    name,
-    { ...Object.getOwnPropertyDescriptor(real, name), configurable: true },
-  ]);
-  return (template = Object.fromEntries(found) as Properties);
-}
-
-/** Told of a new value. */
-export type Followers = Readonly<Record<string, ((value: unknown) => void) | undefined>>;
-
-const followers = new WeakMap<object, Followers>();
-
-/** Lets the bare names of a program follow what it puts into its global object. */
-export function follow(object: object, names: Followers): void {
-  followers.set(object, names);
-}
-
-const objects = new WeakMap<ProgramInstance, GlobalObject>();
-/** Names that the running program may have put there. The real object asks for them. */
-const shared = new Set<PropertyKey>();
-
-function share(name: PropertyKey): void {
-  if (typeof name === "symbol" || Object.hasOwn(real, name)) return;
-  shared.add(name);
-  const running = (): GlobalObject => objects.get(runningInstance() as ProgramInstance) ?? {};
-  Object.defineProperty(real, name, {
-    get: () => running()[name],
-    set(value: unknown) {
-      running()[name] = value;
-    },
-    configurable: true,
+  const names = Object.getOwnPropertyNames(real).filter((name) => OF_LANGUAGE.has(name) || words.has(name));
+  const found = [...names, Symbol.toStringTag].map((name) => {
+    const property = Object.getOwnPropertyDescriptor(real, name);
+    // Node's own setters write to the real object.
+    return [
+      name,
+      { ...property, ...(property?.get && lazily(name, property.get.bind(real))), configurable: true },
+    ];
   });
+  return Object.fromEntries(found) as Properties;
 }
 
-/**
- * When a run ends or pauses.
- *
- * @returns shares the same names again
- */
-export function forgetGlobals(): () => void {
-  const names = [...shared];
-  for (const name of names) delete real[name];
-  shared.clear();
-  return () => {
-    for (const name of names) share(name);
+const properties = readTemplate();
+
+/** Made when somebody asks for it. */
+export function lazily(name: PropertyKey, make: () => unknown): PropertyDescriptor {
+  return {
+    get: make,
+    set(this: object, value: unknown) {
+      Object.defineProperty(this, name, { value, writable: true, configurable: true });
+    },
   };
 }
 
-/** @param own what is another for each instance; an accessor may make it when it is asked for */
-export function createGlobalObject(instance: ProgramInstance, own: Properties): object {
-  const properties = templateOf();
+const objects = new WeakMap<ProgramInstance, GlobalObject>();
+
+/** For the real object, where bare names are looked up. */
+function forwarding(name: string): PropertyDescriptor {
+  const running = (): GlobalObject | undefined => objects.get(runningInstance() as ProgramInstance);
+  return {
+    get: (): unknown => (running() ?? (Object.create(null, properties) as GlobalObject))[name],
+    set: (value: unknown) => void Reflect.set(running() ?? {}, name, value),
+    configurable: true,
+  };
+}
+
+/** These take milliseconds to make, so they are not handed to each module but fetched on use. */
+export const webClassReplacements: readonly Replacement[] = WEB_CLASSES.map((name) =>
+  replaceProperty(real, name, forwarding(name)),
+);
+
+/**
+ * @param own what is another for each instance; an accessor may make it when it is asked for
+ * @param replaced told when the program has replaced one of `SCOPED_NAMES`
+ */
+export function createGlobalObject(
+  instance: ProgramInstance,
+  own: Properties,
+  replaced: () => void,
+): GlobalObject {
   const changed = Object.entries(own).map(([name, property]) => {
     const enumerable = properties[name]?.enumerable ?? false;
     return [name, { ...property, enumerable, configurable: true }] as const;
@@ -82,13 +83,16 @@ export function createGlobalObject(instance: ProgramInstance, own: Properties): 
     ...properties,
     ...Object.fromEntries(changed),
   }) as GlobalObject;
-  const seen: object = new Proxy(object, {
-    defineProperty(all, name, property) {
-      if (!Object.hasOwn(all, name)) share(name);
-      if ("value" in property) followers.get(seen)?.[name as string]?.(property.value);
-      return Reflect.defineProperty(all, name, property);
+  objects.set(instance, object);
+  return new Proxy(object, {
+    defineProperty(_, name, property) {
+      if (!Reflect.defineProperty(object, name, property)) return false;
+      if (typeof name === "symbol") return true;
+      if (SCOPED_NAMES.includes(name)) replaced();
+      // Like any patch of a shared object, this holds only during the program's own turns.
+      else if (!OF_LANGUAGE.has(name) && activeIsolation() !== null)
+        Reflect.defineProperty(real, name, forwarding(name));
+      return true;
     },
   });
-  objects.set(instance, object);
-  return seen;
 }

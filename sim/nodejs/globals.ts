@@ -1,13 +1,15 @@
 /** What a program finds without importing anything, for one instance. */
-import { createRequireOf } from "./built-ins.ts";
+import { createBuiltIns } from "./built-ins.ts";
 import { createChance, createMath } from "./chance/chance.ts";
-import { createGlobalObject } from "./global-object.ts";
+import { createGlobalObject, lazily } from "./global-object.ts";
+import { activeIsolation } from "./isolation/isolation.ts";
 import type { ProgramInstance } from "./program-instance.ts";
 import { createStructuredClone } from "./process/environment.ts";
 import type { ProgramOutput } from "./process/output.ts";
 import type { ProgramProcess } from "./process/process.ts";
-import { createFunction } from "./program/made-functions.ts";
-import { GLOBAL_NAMES, type Globals } from "./program/program.ts";
+import { createModules, type Modules } from "./program/modules.ts";
+import { machineFiles } from "./program/resolve/module-files.ts";
+import { createScope } from "./program/scope.ts";
 import { createAbortSignal } from "./time/abort-signal.ts";
 import { createDate } from "./time/date.ts";
 import { createPerformance } from "./time/performance.ts";
@@ -15,42 +17,39 @@ import { createPerformanceObserver } from "./time/performance-observer.ts";
 import { createTimers } from "./time/timers.ts";
 import { SimulatedFinalizationRegistry, SimulatedWeakRef } from "./web/collected.ts";
 import { createChannels } from "./web/channels.ts";
-import { createWeb, type Web, WEB_CLASSES, type WebClass } from "./web/web.ts";
+import { createWeb, type Web, WEB_CLASSES } from "./web/web.ts";
 import { simulatedWebAssembly } from "./web/web-assembly.ts";
 
-/** @param webClasses those that are to be there from the start; the others are made when `globalThis` is asked for them */
+/** @returns the modules of the instance, none of them loaded yet, with their global object */
 export function createGlobals(
   instance: ProgramInstance,
   process: ProgramProcess,
   { console }: ProgramOutput,
-  webClasses: readonly WebClass[],
-): Globals {
+): Modules {
   const { promises, ...timers } = createTimers(instance, (text, kind) => process.emitWarning(text, kind));
   const performance = createPerformance(instance);
   const PerformanceObserver = createPerformanceObserver(instance, performance);
   const chance = createChance(instance, (work) => void timers.setImmediate(work));
-  const ofMachine = { Date: createDate(instance), Math: createMath(instance) };
-  const require = createRequireOf(instance, {
+  const builtIn = createBuiltIns(instance, {
     timers: { ...timers, promises },
     performance,
     PerformanceObserver,
     chance,
     process,
     console,
-    ...ofMachine,
-    globalOf: (name) => object[name],
+    modules: () => modules,
   });
   let loaded: Web | null = null;
-  const web = (): Web => (loaded ??= createWeb(require, own));
+  const web = (): Web => (loaded ??= createWeb(builtIn, own));
 
   const own = {
     ...timers,
-    require,
     process,
     console,
     performance,
     PerformanceObserver,
-    ...ofMachine,
+    Date: createDate(instance),
+    Math: createMath(instance),
     crypto: chance.webCrypto,
     AbortSignal: createAbortSignal(timers),
     WeakRef: SimulatedWeakRef,
@@ -60,27 +59,25 @@ export function createGlobals(
     structuredClone: createStructuredClone(instance),
     fetch: (...args: readonly unknown[]): unknown =>
       (web().fetch as (...args: readonly unknown[]) => unknown)(...args),
-    Function: createFunction(GLOBAL_NAMES, (name) => object[name]),
     globalThis: {},
     global: {},
   };
-  const { require: _, ...seen } = own;
-  const object = createGlobalObject(instance, {
-    ...Object.fromEntries(Object.entries(seen).map(([name, value]) => [name, { value, writable: true }])),
-    ...Object.fromEntries(WEB_CLASSES.map((name) => [name, lazily(name, () => web()[name])])),
-  }) as Record<string, unknown>;
+  const object = createGlobalObject(
+    instance,
+    {
+      ...Object.fromEntries(Object.entries(own).map(([name, value]) => [name, { value, writable: true }])),
+      ...Object.fromEntries(WEB_CLASSES.map((name) => [name, lazily(name, () => web()[name])])),
+    },
+    () => scope.refresh(),
+  );
+  const scope = createScope(object);
   own.globalThis = own.global = object;
   object["globalThis"] = object["global"] = object;
-  const used = Object.fromEntries(webClasses.map((name) => [name, web()[name]]));
-  return { ...own, ...used } as unknown as Globals;
-}
-
-/** Made when somebody asks for it. */
-function lazily(name: string, make: () => unknown): PropertyDescriptor {
-  return {
-    get: make,
-    set(this: object, value: unknown) {
-      Object.defineProperty(this, name, { value, writable: true, configurable: true });
-    },
-  };
+  const modules: Modules = createModules({
+    scope,
+    builtIn,
+    files: machineFiles(instance.machine.disk.files),
+    evaluating: (code) => activeIsolation()?.loading(code),
+  });
+  return modules;
 }

@@ -7,14 +7,12 @@ export function addonError(file: string): Error {
   return Object.assign(error, { code: "ERR_DLOPEN_FAILED" });
 }
 
-/** The simulator finds all modules before the run. A program may do without one, so it is told as Node tells that. */
-export function missingModule(name: string, code: "MODULE_NOT_FOUND" | "ERR_MODULE_NOT_FOUND"): Error {
-  const error = new Error(
-    `Cannot find module '${name}': install it; or, if the program computes this name, write it into the call as a text`,
-  );
-  return Object.assign(error, { code });
-}
+/** Programs tell the errors of Node's loader apart by their codes. */
+export const codedError = (code: string, message: string): Error =>
+  Object.assign(new Error(message), { code });
 
-export function unknownBuiltIn(name: string): Error {
-  return Object.assign(new Error(`No such built-in module: ${name}`), { code: "ERR_UNKNOWN_BUILTIN_MODULE" });
-}
+export const errorCode = (error: unknown): string | undefined =>
+  (error as NodeJS.ErrnoException | null)?.code;
+
+export const unknownBuiltIn = (name: string): Error =>
+  codedError("ERR_UNKNOWN_BUILTIN_MODULE", `No such built-in module: ${name}`);

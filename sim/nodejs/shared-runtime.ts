@@ -4,10 +4,12 @@
  */
 import type { Tripwire } from "../kernel/tripwire.ts";
 import { dnsReplacements } from "./dns/dns.ts";
-import { forgetGlobals } from "./global-object.ts";
+import { webClassReplacements } from "./global-object.ts";
 import { agentReplacements } from "./http/http.ts";
 import { httpReplacements } from "./http/http-replacements.ts";
-import { definingReplacements, keepClasses } from "./kept-classes.ts";
+import { Isolation, isolationReplacements } from "./isolation/isolation.ts";
+import { emptyPools, poolReplacements } from "./isolation/pools.ts";
+import { stackReplacement } from "./program/places.ts";
 import { runningInstance, setRunningInstance } from "./program-instance.ts";
 import { netReplacements } from "./net/net-replacements.ts";
 import { processReplacements } from "./process/process-replacements.ts";
@@ -31,7 +33,10 @@ const replacements = [
   ...lineEndReplacements,
   ...tickReplacements,
   ...processReplacements,
-  ...definingReplacements,
+  ...isolationReplacements,
+  ...poolReplacements,
+  ...webClassReplacements,
+  stackReplacement,
 ];
 
 type Listener = (...args: unknown[]) => void;
@@ -54,16 +59,14 @@ function failed(tell: (instance: StartedInstance) => void, error: unknown): void
 /** Takes the place of the tripwire: programs have nothing of the real world to touch. */
 export function createSharedRuntime(): Tripwire {
   let others: readonly (readonly [event: string, others: readonly Listener[]])[] | null = null;
-  let putBack: ReturnType<typeof keepClasses>;
-  /** A long run pauses now and then. Afterwards its programs find again what they have changed. */
-  let redoings: readonly (() => void)[] = [];
+  const isolation = new Isolation();
   return {
     leaks: [],
     engage() {
       if (others !== null) return;
-      putBack = keepClasses();
+      emptyPools();
       for (const replacement of replacements) replacement.install();
-      for (const redo of redoings) redo();
+      isolation.engage();
       // A test runner has listeners of its own.
       others = Object.entries(listeners).map(([event, listener]) => {
         const found = process.listeners(event as "exit") as Listener[];
@@ -74,8 +77,8 @@ export function createSharedRuntime(): Tripwire {
     },
     release() {
       if (others === null) return;
-      // Classes come first: a program may have put a function of its own in place of a replacement.
-      redoings = [putBack(), forgetGlobals()];
+      // Patches come off first: a program may have put a function of its own in place of a replacement.
+      isolation.release();
       for (const replacement of replacements) replacement.remove();
       for (const [event, found] of others) {
         process.off(event, listeners[event] as Listener);

@@ -5,6 +5,7 @@ import { MachineStopped } from "../world/machines/hooks.ts";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
 import { createGlobals } from "./globals.ts";
 import { releaseParser } from "./http/release-parser.ts";
+import { activeIsolation } from "./isolation/isolation.ts";
 import { type ProgramInstance, nextTurn, setRunningInstance } from "./program-instance.ts";
 import { createEnvironment } from "./process/environment.ts";
 import { createEndOfProgram, type EndOfProgram, type Ending } from "./process/end-of-program.ts";
@@ -54,7 +55,7 @@ export function startInstance(machine: MachineEnv, options: StartOptions): Start
     folder,
     umask: UMASK,
     warn: (warning, ...rest) => process.emitWarning(warning, ...rest),
-    builtIn: (name) => (globals.require as NodeJS.Require)(name) as object,
+    builtIn: (name) => modules.builtIn(name),
     connections: new Set(),
     get isOver() {
       return isOver;
@@ -62,7 +63,8 @@ export function startInstance(machine: MachineEnv, options: StartOptions): Start
     enter(work, context = new AsyncResource("SimulatedEvent")) {
       if (isOver) return;
       setRunningInstance(own);
-      useDateClass(globals.Date);
+      activeIsolation()?.switchTo(own);
+      useDateClass(ownDate);
       try {
         context.runInAsyncScope(work);
       } catch (error) {
@@ -70,7 +72,7 @@ export function startInstance(machine: MachineEnv, options: StartOptions): Start
       }
     },
     refuse(error) {
-      const stack = program.explainPlaces(error.stack ?? "");
+      const stack = error.stack ?? "";
       const place = ownPlace(stack);
       if (place !== undefined) {
         error.message = `${place}: ${error.message}`;
@@ -107,7 +109,7 @@ export function startInstance(machine: MachineEnv, options: StartOptions): Start
     },
   });
   const output = createOutput(instance, (stream, text) => {
-    if (!isOver) options.output(stream, program.explainPlaces(text));
+    if (!isOver) options.output(stream, text);
   });
   const process: ProgramProcess = createProcess(instance, {
     file: program.file,
@@ -122,14 +124,15 @@ export function startInstance(machine: MachineEnv, options: StartOptions): Start
       throw new MachineStopped(`${machine.id} has aborted`);
     },
     kill: (signal) => void nextTurn(instance, () => end.signal(signal)),
-    builtIn: (name) => (globals.require as NodeJS.Require)(name) as object,
+    builtIn: (name) => modules.builtIn(name),
   });
-  const globals = createGlobals(instance, process, output, program.webClasses);
+  const modules = createGlobals(instance, process, output);
+  const ownDate = modules.global["Date"];
 
   const exports = new Promise<object>((resolve, reject) => {
     const begin = (): void =>
       instance.enter(() => {
-        program.start(globals).then(resolve, reject);
+        program.start(modules).then(resolve, reject);
         if (holds === 0) end.idle();
       });
     if (program.isCommon === true) process.nextTick(begin);

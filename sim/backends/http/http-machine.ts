@@ -95,13 +95,11 @@ export async function loadHttp(definition: Program, service: string): Promise<Sh
   const identity = identityFor(service);
   return ({ isTroubled }) => ({
     file: definition.file,
-    webClasses: [...new Set([...definition.webClasses, ...server.webClasses])],
-    explainPlaces: (text) => server.explainPlaces(definition.explainPlaces(text)),
-    async start(globals) {
-      const { system } = (await definition.start(globals)) as {
+    async start(modules) {
+      const { system } = (await definition.start(modules)) as {
         readonly system: { readonly machines: Readonly<Record<string, HttpMachine>> };
       };
-      const module = (await server.start(globals)) as { readonly serve: typeof serve };
+      const module = (await server.start(modules)) as { readonly serve: typeof serve };
       module.serve((system.machines[service] as HttpMachine).http, { isTroubled, identity });
       return module;
     },

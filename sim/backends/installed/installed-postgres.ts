@@ -39,7 +39,7 @@ export async function loadInstalled(schema: Schema, connectionsMax: number): Pro
     let isRecovering = false;
     return {
       ...gate,
-      async start(globals) {
+      async start(modules) {
         const instance = runningInstance();
         const lockstep = new Lockstep(socket);
         await realWork(async () => {
@@ -65,7 +65,7 @@ export async function loadInstalled(schema: Schema, connectionsMax: number): Pro
           ask: (link, messages) => inTurn(() => lockstep.ask(link, messages)),
           close: (link) => inTurn(() => lockstep.close(link)),
         };
-        const module = (await gate.start(globals)) as { readonly serve: typeof serve };
+        const module = (await gate.start(modules)) as { readonly serve: typeof serve };
         module.serve(server, isRecovering);
         isRecovering = true;
         return module;

@@ -42,9 +42,9 @@ export async function loadPostgres(file: string, settings: PostgresSettings): Pr
     let isRecovering = false;
     return {
       ...server,
-      async start(globals) {
+      async start(modules) {
         if (!isRecovering) database.reset();
-        const module = (await server.start(globals)) as { readonly serve: typeof serve };
+        const module = (await server.start(modules)) as { readonly serve: typeof serve };
         module.serve(database, { connectionsMax, isRecovering });
         isRecovering = true;
         return module;

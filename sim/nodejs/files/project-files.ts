@@ -12,11 +12,13 @@ export const PROJECT_MS = Date.UTC(2025, 0, 1);
 
 /** Its bytes are read when somebody wants them. */
 export class ProjectFile extends StoredFile {
+  /** The file of the project that it equals; null once it is written to. */
+  copyOf: string | null;
   private path: string | null;
 
   constructor(path: string, length: number, attributes: Attributes) {
     super(attributes);
-    this.path = path;
+    this.path = this.copyOf = path;
     this.length = length;
     this.safeLength = length;
   }
@@ -28,11 +30,13 @@ export class ProjectFile extends StoredFile {
 
   override write(offset: number, bytes: Uint8Array, nowUs: number): void {
     this.load();
+    this.copyOf = null;
     super.write(offset, bytes, nowUs);
   }
 
   override truncate(length: number, nowUs: number): void {
     this.load();
+    this.copyOf = null;
     super.truncate(length, nowUs);
   }
 

@@ -4,6 +4,7 @@ import type fs from "node:fs";
 import { isBuiltin } from "node:module";
 import { Readable, type Writable } from "node:stream";
 import { harmlessBinding } from "../internals.ts";
+import { addonError } from "../loading-errors.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { createHrtime } from "../time/performance.ts";
 import { refusal } from "../unsimulated-error.ts";
@@ -145,7 +146,9 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
     binding: (name: string) =>
       harmlessBinding(name) ??
       new Proxy({}, { get: (_, property) => refusal(`process.binding("${name}").${String(property)}`) }),
-    dlopen: refusal("process.dlopen"),
+    dlopen(_module: object, file: string) {
+      throw addonError(file);
+    },
   });
   own.on("warning", createWarningWriter(own));
   return own;

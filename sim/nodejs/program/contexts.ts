@@ -1,11 +1,26 @@
 /** `node:vm` of one instance: contexts of their own, whose time and chance are the machine's. */
 import vm from "node:vm";
 import { changedModule } from "../changed-module.ts";
+import type { Modules } from "./modules.ts";
+import { SCOPED_NAMES, script } from "./scope.ts";
+import { IMPORT } from "./transform/script.ts";
 
 type Options = vm.CreateContextOptions & vm.RunningCodeOptions;
 
+/** Where a script finds the globals of its program, for as long as it takes to enter it. */
+const SCOPE = "$sim$scope";
+
 /** @param refused the module, without what cannot be simulated */
-export function createVm(refused: object, own: Readonly<Record<"Date" | "Math", unknown>>): object {
+export function createVm(refused: object, { global: own, import: load }: Modules): object {
+  const scope = Object.create(null, {
+    ...Object.fromEntries(
+      SCOPED_NAMES.map((name) => [
+        name,
+        { get: () => own[name], set: (value: unknown) => void (own[name] = value) },
+      ]),
+    ),
+    [IMPORT]: { value: Object.assign(load, { script }) },
+  }) as object;
   const prepare = vm.compileFunction(
     `const { Date: value, Math: { random } } = own;
     Object.defineProperty(run("globalThis"), "Date", { value, writable: true, configurable: true });
@@ -20,7 +35,32 @@ export function createVm(refused: object, own: Readonly<Record<"Date" | "Math", 
     return context;
   }
 
+  function runInThisContext(code: string, given: vm.RunningCodeOptions | string = {}): unknown {
+    const { filename = "evalmachine.<anonymous>", lineOffset = 0 } =
+      typeof given === "string" ? { filename: given } : given;
+    Reflect.set(globalThis, SCOPE, () => Reflect.deleteProperty(globalThis, SCOPE) && scope);
+    try {
+      return vm.runInThisContext(`with (${SCOPE}()) {\n${script(code)}\n}`, {
+        filename,
+        lineOffset: lineOffset - 1,
+      });
+    } finally {
+      Reflect.deleteProperty(globalThis, SCOPE);
+    }
+  }
+
   class Script extends vm.Script {
+    readonly #given: Parameters<typeof runInThisContext>;
+
+    constructor(code: string, options?: vm.ScriptOptions | string) {
+      super(code, options);
+      this.#given = [code, options];
+    }
+
+    override runInThisContext(): unknown {
+      return runInThisContext(...this.#given);
+    }
+
     override runInNewContext(object?: vm.Context, options?: Options): unknown {
       return this.runInContext(createContext(object, options), options);
     }
@@ -32,6 +72,17 @@ export function createVm(refused: object, own: Readonly<Record<"Date" | "Math", 
     runInContext: vm.runInContext,
     runInNewContext: (code: string, object?: vm.Context, options?: Options): unknown =>
       vm.runInContext(code, createContext(object, options), options),
+    runInThisContext,
+    compileFunction(code: string, names?: string[], options: vm.CompileFunctionOptions = {}): unknown {
+      if (options.parsingContext !== undefined) return vm.compileFunction(code, names, options);
+      const contextExtensions = [scope, ...(options.contextExtensions ?? [])];
+      return vm.compileFunction(script(code), names, {
+        ...options,
+        cachedData: undefined,
+        contextExtensions,
+      });
+    },
     Script,
+    createScript: (code: string, options?: vm.ScriptOptions) => new Script(code, options),
   });
 }

@@ -1,65 +1,65 @@
-/** Tells places of a bundled text as those of the files that it was made of, as a stack names them. */
-import { SourceMap, type SourceMapPayload, type SourceMapping } from "node:module";
-import { resolve } from "node:path";
-import { commandFolder } from "../process/process-replacements.ts";
+/** Stack traces name the lines and columns that the user wrote, though TypeScript and ES modules run transformed. */
+import { SourceMap, type SourceMapping, type SourceMapPayload } from "node:module";
+import { type Replacement, replaceMethod } from "../replacement.ts";
+import { type Edited, originalColumn } from "./transform/edits.ts";
+import type { Position } from "./transform/syntax.ts";
 
-export type ExplainPlaces = (text: string) => string;
-
-/** What the bundler writes in front of each file's text: its path, from the folder of the command. */
-const FILE = /^\s*\/\/ (\S.*)$/;
-const IN_STACK = /\n\s+at (?:async )?(?:[^\n]* \()?(\/[^\n()]+:\d+:\d+)/g;
-
-/**
- * @param name how stacks call the bundled text
- * @param code the bundled text
- * @param map its source map, as JSON, with absolute paths
- */
-export function createPlaces(name: string, code: string, map: string | null): ExplainPlaces {
-  if (map === null) return (text) => text;
-  // Reading both takes some milliseconds, and few programs fail.
-  let read: {
-    readonly places: SourceMap;
-    readonly lines: readonly string[];
-    readonly heads: readonly number[];
-  } | null = null;
-
-  /** @param line from 1 on, as in stacks @returns null for what belongs to no file */
-  function placeOf(line: number, column: number): string | null {
-    if (read === null) {
-      const lines = code.split("\n");
-      read = {
-        places: new SourceMap(JSON.parse(map as string) as SourceMapPayload),
-        lines,
-        heads: lines.flatMap((text, index) => (FILE.test(text) ? [index] : [])),
-      };
-    }
-    const { places, lines, heads } = read;
-    const found = places.findEntry(line - 1, column - 1) as Partial<SourceMapping>;
-    const { originalSource, originalLine = 0, originalColumn = 0, generatedLine = -1 } = found;
-    const begin = heads.findLast((index) => index < line) ?? -1;
-    if (originalSource !== undefined && generatedLine > begin) {
-      return `${originalSource}:${originalLine + 1}:${originalColumn + 1}`;
-    }
-    // The bundler writes imports anew, and does not say where they were. They are what a file begins with.
-    const [, file = "\\0"] = FILE.exec(lines[begin] ?? "") ?? [];
-    return file.startsWith("\\0") ? null : `${resolve(commandFolder(), file)}:1:1`;
-  }
-
-  return (text) =>
-    text
-      .split(`${name}:`)
-      .map((part, index) => {
-        const [whole = "", line, column] = /^(\d+):(\d+)/.exec(part) ?? [];
-        if (index === 0) return part;
-        const place = whole === "" ? null : placeOf(Number(line), Number(column));
-        return place === null ? `${name}:${part}` : place + part.slice(whole.length);
-      })
-      .join("");
+interface Places {
+  readonly shifts: Edited["shifts"];
+  readonly mappings: string | undefined;
+  decoded?: SourceMap;
 }
 
-/** The first place of the program's own in a stack, whose places are explained; that of a package if there is no other. */
+/** Has every file of every program. */
+export const placesByFile = new Map<string, Places>();
+
+export const sourceMapOf = (file: string, mappings: string): object => ({
+  version: 3,
+  sources: [file],
+  names: [],
+  mappings,
+});
+
+/** @param position in the JavaScript that the file was compiled to, if it is TypeScript */
+export function writtenPlace(file: string, [line, column]: Position): string {
+  const places = placesByFile.get(file);
+  if (places?.mappings === undefined) return `${file}:${line}:${column}`;
+  places.decoded ??= new SourceMap(sourceMapOf(file, places.mappings) as SourceMapPayload);
+  const { originalLine = 0, originalColumn = 0 } = places.decoded.findEntry(
+    line - 1,
+    column - 1,
+  ) as Partial<SourceMapping>;
+  return `${file}:${originalLine + 1}:${originalColumn + 1}`;
+}
+
+type Prepare = (error: Error, frames: readonly NodeJS.CallSite[]) => string;
+
+function describeFrame(frame: NodeJS.CallSite): string {
+  const text = (frame as { toString(): string }).toString();
+  const file = frame.getFileName() ?? "";
+  const places = placesByFile.get(file);
+  if (places === undefined) return text;
+  const [line, column] = [frame.getLineNumber() ?? 1, frame.getColumnNumber() ?? 1];
+  return text.replace(`${file}:${line}:${column}`, () =>
+    writtenPlace(file, [line, originalColumn(places.shifts, [line, column])]),
+  );
+}
+
+export const stackReplacement: Replacement = replaceMethod<Prepare>(
+  Error,
+  "prepareStackTrace",
+  (original: Prepare | undefined) => (error, frames) =>
+    [original?.(error, []) ?? Error.prototype.toString.call(error), ...frames.map(describeFrame)].join(
+      "\n    at ",
+    ),
+);
+
+const IN_STACK = /\n\s+at (?:async )?(?:[^\n]*? \()?(\/[^\n]+?)(:\d+:\d+)/g;
+
+/** The first place of the program's own in a stack; that of a package if there is no other. */
 export function ownPlace(stack: string): string | undefined {
-  const places = [...stack.matchAll(IN_STACK)].map(([, place = ""]) => place);
-  const readable = places.filter((place) => !place.includes(".node:"));
-  return readable.find((place) => !place.includes("/node_modules/")) ?? readable[0];
+  const places = [...stack.matchAll(IN_STACK)].flatMap(([, file = "", position]) =>
+    placesByFile.has(file) ? [file + position] : [],
+  );
+  return places.find((place) => !place.includes("/node_modules/")) ?? places[0];
 }

@@ -1,7 +1,10 @@
-import { readFileSync, realpathSync } from "node:fs";
 import { isAbsolute } from "node:path";
-import { rolldown } from "rolldown";
-import { explainBundling, requireFile } from "./program-error.ts";
+import { explainLoading } from "./check-program.ts";
+import { requireFile } from "./program-error.ts";
+import { projectFiles } from "./resolve/module-files.ts";
+import { isInstalled } from "./resolve/packages.ts";
+import { resolveInProject } from "./resolve/resolve.ts";
+import { type Node, oxc, parse, walk } from "./transform/syntax.ts";
 
 /**
  * The texts of a program's own files, by their paths, and not of the packages that it uses.
@@ -11,18 +14,31 @@ import { explainBundling, requireFile } from "./program-error.ts";
  */
 export async function sourcesOf(file: string): Promise<ReadonlyMap<string, string>> {
   requireFile(file);
-  const isElsewhere = (id: string): boolean => !id.startsWith(".") && !isAbsolute(id);
-  const build = await rolldown({ input: file, platform: "node", logLevel: "silent", external: isElsewhere });
-  try {
-    const { output } = await build.generate({ format: "esm", codeSplitting: false });
-    const files = output[0].moduleIds.filter((id) => isAbsolute(id) && !id.includes("node_modules"));
-    // The bundler follows links.
-    return new Map(
-      [...new Set([realpathSync(file), ...files])].map((path) => [path, readFileSync(path, "utf8")]),
-    );
-  } catch (error) {
-    throw explainBundling(file, error);
-  } finally {
-    await build.close();
+  const sources = new Map<string, string>();
+  function add(path: string): void {
+    const text = projectFiles.read(path);
+    sources.set(path, text);
+    if (path.endsWith(".json")) return;
+    const isModule = oxc().parseSync(path, text, { sourceType: "unambiguous" }).module.hasModuleSyntax;
+    walk(parse(path, text, { sourceType: isModule ? "module" : "commonjs" }).program, (node) => {
+      const specifier = specifierIn(node);
+      const found = specifier?.type === "Literal" ? resolveInProject(String(specifier.value), path) : null;
+      if (found === null || !isAbsolute(found) || found.endsWith(".node")) return;
+      if (!isInstalled(found) && !sources.has(found)) add(found);
+    });
   }
+  try {
+    add(projectFiles.realPath(file));
+  } catch (error) {
+    throw explainLoading(file, error);
+  }
+  return sources;
+}
+
+function specifierIn(node: Node): Node | null | undefined {
+  if ("importKind" in node && node.importKind === "type") return null;
+  if ("source" in node) return node.source;
+  const isRequire =
+    node.type === "CallExpression" && node.callee.type === "Identifier" && node.callee.name === "require";
+  return isRequire ? node.arguments[0] : null;
 }

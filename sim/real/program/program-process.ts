@@ -5,7 +5,11 @@
 import { createRequire } from "node:module";
 import process from "node:process";
 import { packageFile } from "../../files/package-files.ts";
-import { GLOBAL_NAMES, type Globals, loadProgram } from "../../nodejs/program/program.ts";
+import { createModules, type LoadSettings } from "../../nodejs/program/modules.ts";
+import { stackReplacement } from "../../nodejs/program/places.ts";
+import { projectFiles } from "../../nodejs/program/resolve/module-files.ts";
+import { isInstalled } from "../../nodejs/program/resolve/packages.ts";
+import { createRealScope } from "../../nodejs/program/scope.ts";
 import type { ServiceSystem } from "../../registry/services/service-system.ts";
 import { joinNetwork } from "./network.ts";
 import { serveFromShelf } from "./shelf.ts";
@@ -20,22 +24,30 @@ const address = process.env["CACHE_SIM_LINK"] ?? "";
 const isOfClients = process.env["CACHE_SIM_CLIENTS"] === "1";
 /** The name of a machine from the shelf, if this is one. The file is then that of the system. */
 const shelf = process.env["CACHE_SIM_SHELF"];
-for (const name of ["LINK", "CLIENTS", "SHELF"]) delete process.env[`CACHE_SIM_${name}`];
+const { settings, env } = JSON.parse(process.env["CACHE_SIM_LOADING"] ?? "{}") as {
+  readonly settings?: LoadSettings;
+  readonly env?: object;
+};
+Object.assign(process.env, env);
+for (const name of ["LINK", "LOADING", "CLIENTS", "SHELF"]) delete process.env[`CACHE_SIM_${name}`];
 process.argv.splice(1, process.argv.length, file, ...args);
 
-const given =
-  isOfClients || shelf !== undefined
-    ? Object.fromEntries(await Promise.all(GIVEN.map(async (name) => [name, await loadGiven(name)] as const)))
-    : {};
-const program = await loadProgram(file, given);
+const isHarness = isOfClients || shelf !== undefined;
+const given = isHarness
+  ? Object.fromEntries(await Promise.all(GIVEN.map(async (name) => [name, await loadGiven(name)] as const)))
+  : {};
 const link = await joinNetwork(address);
-const found: Record<string, unknown> = { globalThis, global: globalThis, require: createRequire(file) };
-const globals = Object.fromEntries(
-  GLOBAL_NAMES.map((name) => [name, found[name] ?? (globalThis as Record<string, unknown>)[name]]),
-) as Globals;
+const modules = createModules({
+  scope: createRealScope(),
+  // Here a program writes to the real disk.
+  files: { ...projectFiles, isChanged: (path) => !isInstalled(path) },
+  builtIn: createRequire(file),
+  evaluating() {},
+});
+stackReplacement.install();
 const tellStart = (): void => link.tell({ kind: "started" });
-if (!isOfClients && shelf === undefined) setTimeout(tellStart, STARTING_MS_MAX).unref();
-const exported = await program.start(globals);
+if (!isHarness) setTimeout(tellStart, STARTING_MS_MAX).unref();
+const exported = await modules.runMain(file, { ...settings, given, isHarness });
 if (shelf !== undefined) {
   const { machines } = (exported as { readonly system: ServiceSystem }).system;
   let isTroubled = true;

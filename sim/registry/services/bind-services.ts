@@ -14,7 +14,7 @@ import { SystemFileError } from "../custom/own-system.ts";
 import { readDefinition } from "./service-definition.ts";
 import { createServiceHost, type Deployment } from "./service-host.ts";
 import { createServicePrograms } from "./service-programs.ts";
-import { CLIENTS, machinesOf, type ServiceMachine } from "./service-machines.ts";
+import { CLIENTS, loadSettingsOf, machinesOf, type ServiceMachine } from "./service-machines.ts";
 import { ownSystemFrom, servicesOf } from "./service-shape.ts";
 import type { Machine, ServiceSystem } from "./service-system.ts";
 
@@ -47,12 +47,15 @@ async function bindServices(file: string): Promise<System> {
   const shelf = await loadShelf(file, services, program);
   const isOutside = ({ service }: ServiceMachine): boolean =>
     "http" in (services.machines[service] as Machine);
-  const files = [...new Set(machines.flatMap(({ file }) => file ?? []))];
-  const programs = await Promise.all(files.map((each) => loadProgram(each)));
+  const programs = new Map<string, Program>();
+  for (const { service, file: main, settings } of machines) {
+    if (main === null || programs.has(service)) continue;
+    programs.set(service, await loadProgram(main, loadSettingsOf(file, settings), settings.env));
+  }
   const deployment: Deployment = {
     file,
     machines,
-    programs: new Map(programs.map((each) => [each.file, each])),
+    programs,
     clients: program,
     shelf,
     audit: services.audit,

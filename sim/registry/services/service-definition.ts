@@ -7,7 +7,7 @@ import { packageFile } from "../../files/package-files.ts";
 import { suspendGuards } from "../../kernel/guards.ts";
 import { createMachines } from "../../nodejs/machines.ts";
 import { ownPlace } from "../../nodejs/program/places.ts";
-import { type GivenModules, loadProgram, type Program } from "../../nodejs/program/program.ts";
+import { loadProgram, type Program } from "../../nodejs/program/program.ts";
 import { takeTurn } from "../../run/turn.ts";
 import { SystemFileError } from "../custom/own-system.ts";
 import { CLIENTS } from "./service-machines.ts";
@@ -27,7 +27,7 @@ const LOADING_US = 60_000_000;
 /** @throws SystemFileError when the file cannot be run */
 export async function readDefinition(file: string): Promise<Definition> {
   const path = resolve(file);
-  const given: GivenModules = Object.fromEntries(
+  const given: Record<string, object> = Object.fromEntries(
     await Promise.all(
       Object.entries(GIVEN).map(async ([name, built]) => [
         name,
@@ -35,7 +35,7 @@ export async function readDefinition(file: string): Promise<Definition> {
       ]),
     ),
   );
-  const program = await loadProgram(path, given);
+  const program = await loadProgram(path, { given, isHarness: true });
   return takeTurn(async () => {
     const restoreGuards = suspendGuards();
     const machines = createMachines({ programs: { [CLIENTS]: program } });
@@ -43,8 +43,7 @@ export async function readDefinition(file: string): Promise<Definition> {
     try {
       await kernel.run(LOADING_US);
       const [ending] = endings;
-      if (ending?.error !== undefined)
-        throw new SystemFileError(`${file}: ${failure(program, ending.error)}`);
+      if (ending?.error !== undefined) throw new SystemFileError(`${file}: ${failure(ending.error)}`);
       if (ending !== undefined && ending.code !== 0) {
         throw new SystemFileError(`${file}: it ended with code ${ending.code} while it was loaded`);
       }
@@ -57,9 +56,9 @@ export async function readDefinition(file: string): Promise<Definition> {
   });
 }
 
-function failure(program: Program, error: unknown): string {
+function failure(error: unknown): string {
   if (!(error instanceof Error)) return `it threw ${String(error)} while it was loaded`;
-  const place = ownPlace(program.explainPlaces(error.stack ?? ""));
+  const place = ownPlace(error.stack ?? "");
   const where = place === undefined ? "" : ` at ${place}`;
   return `it threw ${error.name}${where} while it was loaded: ${error.message.split("\n")[0]}`;
 }

@@ -6,7 +6,7 @@ import { policyName } from "../../contract/policy-text.ts";
 import type { SystemNode } from "../../contract/system.ts";
 import { createEventLoopQuiescence } from "../../nodejs/event-loop.ts";
 import type { Ending } from "../../nodejs/process/end-of-program.ts";
-import { type ExplainPlaces, ownPlace } from "../../nodejs/program/places.ts";
+import { ownPlace } from "../../nodejs/program/places.ts";
 import { commandFolder } from "../../nodejs/process/process-replacements.ts";
 import type { Program } from "../../nodejs/program/program.ts";
 import { nextTurn } from "../../nodejs/program-instance.ts";
@@ -26,7 +26,7 @@ import { createSupervisor, type Supervisor } from "./supervisor.ts";
 export interface Deployment {
   readonly file: string;
   readonly machines: readonly ServiceMachine[];
-  /** By the path of its file. */
+  /** By the name of its service. */
   readonly programs: ReadonlyMap<string, Program>;
   /** The system's own file. */
   readonly clients: Program;
@@ -51,8 +51,8 @@ export function createServiceHost(deployment: Deployment, plan: Plan): Host {
 
   const fromShelf = new Map([...shelf].map(([name, prepare]) => [name, prepare({ isTroubled })]));
 
-  function programOf({ file, name }: ServiceMachine): Program {
-    return (file === null ? fromShelf.get(name) : programs.get(file)) as Program;
+  function programOf({ file, name, service }: ServiceMachine): Program {
+    return (file === null ? fromShelf.get(name) : programs.get(service)) as Program;
   }
 
   function start(env: MachineEnv): StartedInstance {
@@ -72,7 +72,7 @@ export function createServiceHost(deployment: Deployment, plan: Plan): Host {
         endings.printed(env.id, stream, printed);
       },
       ended(ending) {
-        endings.ended(env.id, ending, noteEnd(env, program, ending));
+        endings.ended(env.id, ending, noteEnd(env, ending));
         supervisor?.ended(env.id, ending, restart);
       },
     });
@@ -152,21 +152,17 @@ function note(machine: MachineEnv, type: string, data: object, survived?: string
 }
 
 /** Gives what the program threw, if that has ended it. */
-function noteEnd(
-  env: MachineEnv,
-  { explainPlaces }: Program,
-  { code, signal, error }: Ending,
-): string | undefined {
-  const thrown = error === undefined ? undefined : fromHere(errorText(error, explainPlaces));
+function noteEnd(env: MachineEnv, { code, signal, error }: Ending): string | undefined {
+  const thrown = error === undefined ? undefined : fromHere(errorText(error));
   note(env, "ended", { ...(code !== null && { code }), ...(signal !== null && { signal }) }, thrown);
   return thrown;
 }
 
 /** The message, and the first place of the program's own: those of Node and of the simulator tell nobody anything. */
-function errorText(error: unknown, explainPlaces: ExplainPlaces): string {
+function errorText(error: unknown): string {
   if (typeof error !== "object" || error === null) return String(error);
   if (!(error instanceof Error)) return inspect(error, { breakLength: Infinity });
-  const stack = explainPlaces(error.stack ?? `${error.name}: ${error.message}`);
+  const stack = error.stack ?? `${error.name}: ${error.message}`;
   const [message = ""] = stack.split(/\n\s+at /);
   const text = message.replaceAll(/\s+/g, " ") + causeOf(error);
   const place = ownPlace(stack);

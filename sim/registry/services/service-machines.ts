@@ -1,9 +1,11 @@
 /** Which machines there are, and which program each runs. */
-import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
-import { createRequire } from "node:module";
-import { dirname, isAbsolute, join, resolve } from "node:path";
+import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { isBuiltin } from "node:module";
+import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { packageFile } from "../../files/package-files.ts";
+import type { LoadSettings } from "../../nodejs/program/modules.ts";
+import { firstOf, resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
 import { SystemFileError } from "../custom/own-system.ts";
 import type { Machine, ServiceProgram, ServiceSystem } from "./service-system.ts";
 
@@ -45,6 +47,15 @@ export function machinesOf(file: string, { machines }: ServiceSystem): readonly 
     if (folder !== null && statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) {
       throw new SystemFileError(`${file}: system.machines.${service}.cwd: there is no folder ${folder}`);
     }
+    for (const [name, other] of Object.entries(settings.replace ?? {})) {
+      const where = `${file}: system.machines.${service}.replace`;
+      if (isBuiltin(name) || isPath(name))
+        throw new SystemFileError(`${where}: expected the name of a package, got ${name}`);
+      if (resolveInProject(other, resolve(file)) !== null) continue;
+      throw new SystemFileError(
+        `${where}: there is no module ${other}: install it, or begin the path of a file with ./`,
+      );
+    }
     return Array.from({ length: count }, (_, index) => ({
       name: count === 1 ? service : `${service}-${index + 1}`,
       service,
@@ -54,6 +65,11 @@ export function machinesOf(file: string, { machines }: ServiceSystem): readonly 
       port: "named" in machine ? (machine.port ?? null) : null,
     }));
   });
+}
+
+/** @param file of the system */
+export function loadSettingsOf(file: string, { replace }: ServiceMachine["settings"]): LoadSettings {
+  return replace === undefined ? {} : { substitutes: { from: resolve(file), packages: replace } };
 }
 
 /** Null for one that runs no program of its own. */
@@ -71,30 +87,39 @@ function fileOf(program: string, from: string): string | null {
     const path = resolve(dirname(from), program);
     return existsSync(path) ? path : null;
   }
-  return installedCommand(program, dirname(from)) ?? ownCommand(program) ?? installedModule(program, from);
+  return installedCommand(program, dirname(from)) ?? ownCommand(program) ?? resolveInProject(program, from);
 }
 
 /** What `npx` would start. */
 function installedCommand(command: string, folder: string): string | null {
   const link = join(folder, "node_modules", ".bin", command);
-  // Where links are files of the shell, the package says it.
-  if (existsSync(link) && /\.[cm]?js$/.test(realpathSync(link))) return realpathSync(link);
+  if (existsSync(link))
+    return lstatSync(link).isSymbolicLink()
+      ? realpathSync(link)
+      : declaredCommand(command, join(folder, "node_modules"));
   const parent = dirname(folder);
   return parent === folder ? null : installedCommand(command, parent);
 }
 
-function ownCommand(command: string): string | null {
-  const { bin } = JSON.parse(readFileSync(packageFile("package.json"), "utf8")) as {
-    readonly bin: Readonly<Record<string, string>>;
-  };
-  const path = Object.hasOwn(bin, command) ? bin[command] : undefined;
-  return path === undefined ? null : fileURLToPath(packageFile(path));
+/** pnpm writes shell scripts in place of links, so the packages have to be asked. */
+function declaredCommand(command: string, packages: string): string | null {
+  return firstOf(readdirSync(packages), (name) =>
+    (name.startsWith("@") ? declaredCommand : commandOf)(command, join(packages, name)),
+  );
 }
 
-function installedModule(name: string, from: string): string | null {
-  try {
-    return createRequire(from).resolve(name);
-  } catch {
-    return null;
-  }
+/** @param folder of a package */
+function commandOf(command: string, folder: string): string | null {
+  const manifest = join(folder, "package.json");
+  if (!existsSync(manifest)) return null;
+  const { bin = {} } = JSON.parse(readFileSync(manifest, "utf8")) as {
+    readonly bin?: string | Readonly<Record<string, string>>;
+  };
+  const path = new Map(typeof bin === "string" ? [[basename(folder), bin]] : Object.entries(bin)).get(
+    command,
+  );
+  return path === undefined ? null : realpathSync(join(folder, path));
 }
+
+const ownCommand = (command: string): string | null =>
+  commandOf(command, dirname(fileURLToPath(packageFile("package.json"))));

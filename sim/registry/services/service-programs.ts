@@ -7,7 +7,7 @@ import type { Programs } from "../../contract/programs.ts";
 import { builtModule } from "../../files/package-files.ts";
 import { findInstallation } from "../../backends/installed/server-process.ts";
 import type { Deployment } from "./service-host.ts";
-import { CLIENTS } from "./service-machines.ts";
+import { CLIENTS, loadSettingsOf } from "./service-machines.ts";
 import type { Environment } from "./service-system.ts";
 
 /** @param needsPostgres whether one of the machines is a database */
@@ -37,7 +37,11 @@ export function createServicePrograms(
       const isFromShelf = program === null && machine !== CLIENTS;
       const { args = [], env = {} } = settings;
       const variant = variants[policyName(policy).slice(file.length + 1)];
-      const variables: Environment = { HOSTNAME: machine, ...env, ...(machine !== CLIENTS && variant?.env) };
+      const { NODE_OPTIONS, ...variables }: Environment = {
+        HOSTNAME: machine,
+        ...env,
+        ...(machine !== CLIENTS && variant?.env),
+      };
       return {
         command: process.execPath,
         args: [
@@ -48,6 +52,11 @@ export function createServicePrograms(
         ],
         env: {
           ...Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, String(value)])),
+          // The program's loader follows the options, once the process has the network of its machine.
+          CACHE_SIM_LOADING: JSON.stringify({
+            settings: loadSettingsOf(file, settings),
+            env: { NODE_OPTIONS },
+          }),
           CACHE_SIM_LINK: link.address,
           ...(machine === CLIENTS && { CACHE_SIM_CLIENTS: "1" }),
           ...(isFromShelf && { CACHE_SIM_SHELF: machine }),

@@ -35,6 +35,7 @@ const programSchema = z.strictObject(
     args: z.array(z.string()).optional(),
     env: environment.optional(),
     cwd: z.string().min(1).max(1024).optional(),
+    replace: z.record(z.string().min(1), z.string().min(1)).optional(),
     restart: z.enum(["always", "on-failure", "no"]).optional(),
   },
   { error: ({ code }) => (code === "invalid_type" ? 'expected program("./server.ts")' : undefined) },

@@ -31,6 +31,11 @@ export interface ServiceProgram {
   readonly env?: Environment;
   /** The folder in which it is started, as `process.cwd()`, from the system's own file. By default that of the program. */
   readonly cwd?: string;
+  /**
+   * Packages to load in place of others, as `{ bcrypt: "bcryptjs" }`, also where a dependency asks for them. A path starts at the
+   * folder of the system's own file.
+   */
+  readonly replace?: Readonly<Record<string, string>>;
   /** Whether it is started again when it has ended; `always` by default. */
   readonly restart?: Restart;
 }

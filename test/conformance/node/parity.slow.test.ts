@@ -35,10 +35,8 @@ async function inTheSimulator(conversation: Conversation): Promise<Notes> {
   let isOver = false;
   const n1: Program = {
     file: "/conversation.js",
-    explainPlaces: (text) => text,
-    webClasses: [],
-    async start(globals) {
-      const load = globals.require as (name: string) => never;
+    async start({ global: globals, builtIn }) {
+      const load = builtIn as (name: string) => never;
       const timers = Object.fromEntries(TIMERS.map((name) => [name, globals[name]])) as Place["timers"];
       const modules = {
         net: load("net"),

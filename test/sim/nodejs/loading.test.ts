@@ -48,12 +48,12 @@ test("an error of a package that is imported is told with the file that imports 
   const { kernel, endings } = createMachines({ programs: { n1: program } });
   await kernel.run(1_000_000);
   const error = endings[0]?.error as Error | undefined;
-  const stack = program.explainPlaces(error?.stack ?? "");
+  const stack = error?.stack ?? "";
   expect(stack).toContain(`${join(folder, "index.js")}:2:`);
   expect(ownPlace(stack)).toBe(`${file}:1:1`);
 });
 
-test("a name that the program computes finds what comes with Node, and of all else says what to do", async () => {
+test("a name that the program computes finds what comes with Node, and fails as in Node for what is missing", async () => {
   const file = writeProgram(
     "computed.mjs",
     `const text = "import(name) stays as it is";
@@ -69,8 +69,7 @@ for (const name of ["node:path", "./other.mjs"]) {
   await kernel.run(1_000_000);
   expect(written.map(({ text }) => text)).toEqual([
     "import(name) stays as it is function function\n",
-    "ERR_MODULE_NOT_FOUND Cannot find module './other.mjs': install it; or, if the program computes this name, " +
-      "write it into the call as a text\n",
+    `ERR_MODULE_NOT_FOUND Cannot find module '${dirname(file)}/other.mjs' imported from ${file}\n`,
   ]);
 });
 

@@ -1,0 +1,194 @@
+/**
+ * Gives each program its own view of the shared objects: its patches are taken off when another program has its turn, and put on
+ * again for its next one.
+ *
+ * Comparing all properties on every turn would cost more than the turn. So they are all compared only around turns that load a
+ * module, where nearly all patching happens. On other turns only those are compared that the program has patched before, has
+ * passed to `defineProperty`, or assigns by name somewhere in its code. A change that escapes all this is found later, and reported.
+ */
+import type { ProgramInstance } from "../program-instance.ts";
+import { type Replacement, replaceMethod } from "../replacement.ts";
+import { Baseline, isOriginal, readSlot, type Slot, writeSlot } from "./baseline.ts";
+import { SETTINGS, SHARED, type Shared } from "./shared-objects.ts";
+
+interface View {
+  readonly watched: Set<Slot>;
+  patches: (readonly [Slot, PropertyDescriptor | undefined])[];
+  settings: readonly unknown[];
+}
+
+const readSettings = (): unknown[] => SETTINGS.map((setting) => setting.get());
+
+/** That of the run in progress. */
+let active: Isolation | null = null;
+
+export const activeIsolation = (): Isolation | null => active;
+
+export class Isolation {
+  private readonly baseline = new Baseline();
+  private readonly views = new WeakMap<ProgramInstance, View>();
+  /** Changes whose author is not known. They hold for all programs until the run ends. */
+  private readonly strays: View = { watched: new Set(), patches: [], settings: [] };
+  private defaults: readonly unknown[] = [];
+  private current: View | null = null;
+  /** Whether the current program has loaded a module in this turn. */
+  private hasLoaded = false;
+  /** Whether another program has run since all properties were compared. */
+  private isMixed = false;
+
+  /** A run begins, or goes on after a pause. */
+  engage(): void {
+    // oxlint-disable-next-line typescript/no-this-alias
+    active = this;
+    this.baseline.record();
+    this.defaults = readSettings();
+    putOn(this.strays);
+  }
+
+  release(): void {
+    this.compareAll();
+    this.switchTo(null);
+    takeOff(this.strays);
+    this.isMixed = false;
+    active = null;
+  }
+
+  switchTo(instance: ProgramInstance | null): void {
+    const [before, next] = [this.current, instance === null ? null : this.viewOf(instance)];
+    if (before === next) return;
+    const settings = readSettings();
+    if (before !== null) {
+      if (this.hasLoaded) this.compareAll();
+      else this.isMixed = true;
+      takeOff(before);
+      before.settings = settings;
+    }
+    (next?.settings ?? this.defaults).forEach((value, index) => {
+      if (value !== settings[index]) SETTINGS[index]?.set(value as never);
+    });
+    if (next !== null) putOn(next);
+    this.current = next;
+  }
+
+  /** The current program is about to run a module. */
+  loading(code: { readonly text: string }): void {
+    if (this.isMixed) this.compareAll();
+    this.hasLoaded = true;
+    for (const [owner, key] of assignedIn(code)) this.watch(owner, key);
+  }
+
+  watch(owner: Shared, key: PropertyKey): void {
+    const slot = this.baseline.slot(owner, typeof key === "symbol" ? key : String(key));
+    if (!this.strays.watched.has(slot)) this.current?.watched.add(slot);
+  }
+
+  private viewOf(instance: ProgramInstance): View {
+    let view = this.views.get(instance);
+    if (view === undefined)
+      this.views.set(instance, (view = { watched: new Set(), patches: [], settings: this.defaults }));
+    return view;
+  }
+
+  private compareAll(): void {
+    const { current, strays } = this;
+    if (current === null) return;
+    for (const slot of this.baseline.changes(
+      (each) => current.watched.has(each) || strays.watched.has(each),
+    )) {
+      (this.isMixed ? strays : current).watched.add(slot);
+      if (!this.isMixed) continue;
+      const name = `${SHARED.get(slot.owner)}.${String(slot.key)}`;
+      report(
+        `a program changed ${name} after its start, and other machines of the run saw that: make the change while a module loads`,
+      );
+    }
+    this.isMixed = this.hasLoaded = false;
+  }
+}
+
+function putOn({ patches }: View): void {
+  for (const [slot, property] of patches) writeSlot(slot, property);
+}
+
+function takeOff(view: View): void {
+  view.patches = [];
+  for (const slot of view.watched) {
+    const now = readSlot(slot);
+    if (!isOriginal(slot, now)) view.patches.push([slot, now]);
+  }
+  // V8 keeps an object fast if its last property is the one deleted.
+  for (const [slot] of view.patches.toReversed()) writeSlot(slot, slot.original);
+}
+
+const reported = new Set<string>();
+
+/** Once for the process, and outside the trace, which must not depend on earlier runs. */
+function report(problem: string): void {
+  if (!reported.has(problem)) process.stderr.write(`warning: ${problem}\n`);
+  reported.add(problem);
+}
+
+const byName = new Map<string, Shared[]>();
+for (const [owner, name] of SHARED)
+  if (owner !== globalThis) byName.set(name, [...(byName.get(name) ?? []), owner]);
+
+/** Only says where to look, so a match in a comment does no harm. */
+const ASSIGNMENT = /\b([A-Z]\w+(?:\.prototype)?)\.(\w+) ?(?:\?\?|\|\|)?=(?!=)/g;
+const assignments = new WeakMap<object, readonly (readonly [Shared, string])[]>();
+
+function assignedIn(code: { readonly text: string }): readonly (readonly [Shared, string])[] {
+  let found = assignments.get(code);
+  if (found === undefined) {
+    found = [...code.text.matchAll(ASSIGNMENT)].flatMap(
+      ([, name = "", key = ""]) => byName.get(name)?.map((owner) => [owner, key] as const) ?? [],
+    );
+    assignments.set(code, found);
+  }
+  return found;
+}
+
+/** A property that a program defines is there for good by default, but it has to come off again. */
+function removable(owner: Shared, key: PropertyKey, property: unknown): unknown {
+  active?.watch(owner, key);
+  const isFixed = Object.getOwnPropertyDescriptor(owner, key)?.configurable === false;
+  return isFixed || Object(property) !== property
+    ? property
+    : Object.create(property as object, { configurable: { value: true } });
+}
+
+type Method = (owner: Shared, first: never, second: never) => unknown;
+
+/** The result is bound, so that polyfills take it for native code. */
+const intercept = (holder: object, name: string, onShared: (original: Method) => Method): Replacement =>
+  replaceMethod(holder, name, (original: Method): Method => {
+    const special = onShared(original);
+    const own: Method = (owner, first, second) =>
+      SHARED.has(owner) ? special(owner, first, second) : original(owner, first, second);
+    return Object.defineProperties(own.bind(null), {
+      name: { value: name },
+      length: { value: original.length },
+    });
+  });
+
+export const isolationReplacements: readonly Replacement[] = [
+  ...[Object, Reflect].map((holder) =>
+    intercept(
+      holder,
+      "defineProperty",
+      (define) => (owner, key, property) => define(owner, key, removable(owner, key, property) as never),
+    ),
+  ),
+  intercept(Object, "defineProperties", () => (owner, all: Shared) => {
+    for (const key of Reflect.ownKeys({ ...all }))
+      Object.defineProperty(owner, key, all[key] as PropertyDescriptor);
+    return owner;
+  }),
+  ...["freeze", "seal", "preventExtensions"].map((name) =>
+    intercept(Object, name, () => (owner) => {
+      report(
+        `Object.${name}(${SHARED.get(owner)}) has no effect in a simulation, since it could not be undone for other machines`,
+      );
+      return owner;
+    }),
+  ),
+];

@@ -1,0 +1,63 @@
+/** Finds what would stop every start of a program, before the first run: syntax errors and missing imports in its own files. */
+import { errorCode } from "../loading-errors.ts";
+import { codeOf, isOwnCode } from "./module-code.ts";
+import { isProvided, type LoadSettings } from "./modules.ts";
+import { parseNodeOptions } from "./node-options.ts";
+import { writtenPlace } from "./places.ts";
+import { ProgramError, requireFile } from "./program-error.ts";
+import { projectFiles } from "./resolve/module-files.ts";
+import { packageAround } from "./resolve/packages.ts";
+import { isPath, resolveInProject } from "./resolve/resolve.ts";
+
+/** @throws ProgramError */
+export function checkProgram(
+  file: string,
+  settings: LoadSettings,
+  env: Readonly<Record<string, unknown>>,
+): void {
+  requireFile(file);
+  try {
+    packageAround(projectFiles, file);
+    const { flags: _, ...options } = parseNodeOptions(env["NODE_OPTIONS"]?.toString());
+    const main = projectFiles.realPath(file);
+    codeOf(projectFiles, main);
+    // Each of these may change what an import means.
+    if (Object.values(options).flat().length === 0 && !("NODE_PATH" in env)) checkImports(main, settings);
+  } catch (error) {
+    throw explainLoading(file, error);
+  }
+}
+
+function checkImports(main: string, settings: LoadSettings): void {
+  const replaced = Object.keys(settings.substitutes?.packages ?? {});
+  const files = new Set([main]);
+  for (const file of files) {
+    const code = codeOf(projectFiles, file);
+    for (const { specifier, position } of code.kind === "script" ? [] : code.shape.requests) {
+      const isUrl = /[:?%]|.#/.test(specifier);
+      if (
+        isUrl ||
+        isProvided(specifier, settings) ||
+        replaced.some((name) => `${specifier}/`.startsWith(`${name}/`))
+      )
+        continue;
+      const found = resolveInProject(specifier, file);
+      if (found === null) {
+        throw new ProgramError(
+          isPath(specifier)
+            ? `${writtenPlace(file, position)}: Could not resolve '${specifier}'`
+            : `${file}: there is no module ${specifier}: if it is a package, run npm install ${specifier}`,
+        );
+      }
+      if (isOwnCode(found)) files.add(found);
+    }
+  }
+}
+
+export function explainLoading(file: string, error: unknown): ProgramError {
+  if (errorCode(error) === "ERR_INVALID_PACKAGE_CONFIG") {
+    return new ProgramError(`${file}: the package.json next to it, or in a folder above, is not valid JSON`);
+  }
+  const { message } = error as Error;
+  return new ProgramError(message.startsWith("/") ? message : `${file}: ${message}`, { cause: error });
+}

@@ -1,0 +1,95 @@
+/** The chains of `module.register` and `module.registerHooks`. The hook that was added last is asked first. */
+import { isBuiltin } from "node:module";
+import { fileURLToPath, pathToFileURL } from "node:url";
+
+export interface HookContext {
+  readonly conditions: readonly string[];
+  readonly parentURL?: string | undefined;
+  readonly format?: string | undefined;
+  readonly importAttributes?: object;
+}
+
+export interface Loaded {
+  readonly format: string;
+  readonly source?: string | Uint8Array | ArrayBuffer | null;
+}
+
+interface Results {
+  readonly resolve: { readonly url: string; readonly format?: string };
+  readonly load: Loaded;
+}
+
+type Step<T> = (input: string, context: HookContext) => T;
+type Hook = (input: string, context: HookContext, next: Step<unknown>) => unknown;
+
+export type HookSet = Readonly<Partial<Record<keyof Results, Hook>>>;
+
+export interface Hooks {
+  readonly hasSync: boolean;
+  readonly hasAsync: boolean;
+  addSync(hooks: HookSet): { deregister(): void };
+  /** Later imports wait for them. */
+  addAsync(hooks: Promise<HookSet>): void;
+  sync<K extends keyof Results>(
+    kind: K,
+    input: string,
+    context: HookContext,
+    last: Step<Results[K]>,
+  ): Results[K];
+  async<K extends keyof Results>(
+    kind: K,
+    input: string,
+    context: HookContext,
+    last: Step<Results[K]>,
+  ): Promise<Results[K]>;
+}
+
+function chain<T>(sets: readonly HookSet[], kind: keyof Results, last: Step<T>): Step<T> {
+  return sets.reduce((next: Step<T>, { [kind]: hook }) => {
+    if (hook === undefined) return next;
+    return (input, context) =>
+      hook(input, context, (other, changes) => next(other, { ...context, ...changes })) as T;
+  }, last);
+}
+
+export function createHooks(): Hooks {
+  let syncSets: readonly HookSet[] = [];
+  const asyncSets: Promise<HookSet>[] = [];
+  return {
+    get hasSync() {
+      return syncSets.length > 0;
+    },
+    get hasAsync() {
+      return asyncSets.length > 0;
+    },
+    addSync(hooks) {
+      syncSets = [...syncSets, hooks];
+      return { deregister: () => void (syncSets = syncSets.filter((each) => each !== hooks)) };
+    },
+    addAsync: (hooks) => void asyncSets.push(hooks),
+    sync: (kind, input, context, last) => chain(syncSets, kind, last)(input, context),
+    async async(kind, input, context, last) {
+      const rest = chain(syncSets, kind, last);
+      return chain(await Promise.all(asyncSets), kind, async (...given) => rest(...given))(input, context);
+    },
+  };
+}
+
+export function sourceText({ source = null }: Loaded): string | null {
+  return source === null || typeof source === "string" ? source : new TextDecoder().decode(source);
+}
+
+/** Converting takes a microsecond, and each start does it for every import. */
+const urls = new Map<string, string>();
+const URLS_MAX = 50_000;
+
+/** @param name a path, or the name of a module that has no file */
+export function urlOfName(name: string): string {
+  if (!name.startsWith("/")) return isBuiltin(name) && !name.startsWith("node:") ? `node:${name}` : name;
+  if (urls.size > URLS_MAX) urls.clear();
+  let url = urls.get(name);
+  if (url === undefined) urls.set(name, (url = pathToFileURL(name).href));
+  return url;
+}
+
+export const nameOfUrl = (url: string): string => (url.startsWith("file:") ? fileURLToPath(url) : url);

@@ -1,0 +1,21 @@
+/** What the CommonJS and the ES half of a program's loader share. */
+import type { Hooks } from "./hooks.ts";
+import type { LinkedCode, ModuleCode } from "./module-code.ts";
+import type { Resolver } from "./resolve/resolver.ts";
+import type { Import, Scope } from "./scope.ts";
+
+export interface Loader {
+  readonly scope: Scope;
+  readonly resolver: Resolver;
+  readonly hooks: Hooks;
+  readonly process: NodeJS.Process;
+  /** Whether a module comes from Node or from the simulator, and not from a file. */
+  isProvided(name: string): boolean;
+  provided(name: string): object;
+  /** Called before the body of a module runs. */
+  evaluating(code: ModuleCode): void;
+  /** What `import` stands for in a CommonJS module. */
+  importAt(file: string, hasMeta: boolean): Import;
+  /** `require` of an ES module. */
+  requireModule(file: string, code: LinkedCode): unknown;
+}

@@ -1,0 +1,160 @@
+/** Reads, transforms and compiles a file once for the process. Each start of a program calls the compiled function again. */
+import inspector from "node:inspector";
+import { dirname, isAbsolute } from "node:path";
+import { placesByFile, sourceMapOf } from "./places.ts";
+import type { ModuleFiles } from "./resolve/module-files.ts";
+import { isInstalled, packageAround } from "./resolve/packages.ts";
+import { resolveInProject } from "./resolve/resolve.ts";
+import { isTypeScript } from "./resolve/tsconfig.ts";
+import { compileScoped, type Scoped } from "./scope.ts";
+import { cached } from "./transform/disk-cache.ts";
+import { type ModuleFunction, type ModuleShape, transformModule } from "./transform/es-module.ts";
+import { mayImport, transformScript } from "./transform/script.ts";
+import { parse } from "./transform/syntax.ts";
+import { compileTypeScript } from "./transform/typescript.ts";
+
+export type Format = "commonjs" | "module";
+
+/** Takes `exports`, `require`, `module`, `__filename` and `__dirname`, unless it is of an ES module. */
+type Wrapper<T> = (...common: readonly unknown[]) => T;
+
+export interface ScriptCode {
+  readonly kind: "script";
+  readonly text: string;
+  readonly body: Scoped<Wrapper<unknown>>;
+}
+
+export interface LinkedCode {
+  /** `transpiled` is TypeScript with `import` and `export` that runs as CommonJS. */
+  readonly kind: "module" | "transpiled";
+  readonly text: string;
+  readonly body: Scoped<Wrapper<ModuleFunction>>;
+  readonly shape: ModuleShape;
+}
+
+export type ModuleCode = ScriptCode | LinkedCode;
+
+export const WRAPPER = "function (exports, require, module, __filename, __dirname) { ";
+
+const texts = new Map<string, string>();
+
+export function textOf(files: ModuleFiles, file: string): string {
+  if (files.isChanged(file)) return files.read(file);
+  let text = texts.get(file);
+  if (text === undefined) texts.set(file, (text = files.read(file)));
+  return text;
+}
+
+/** Whether this is what the file has in the project, which neither a program nor a hook has changed. */
+export const isProjectText = (file: string, text: string): boolean => texts.get(file) === text;
+
+const ofProject = new Map<string, ModuleCode>();
+/** What programs and their hooks have written. Each run may bring new names, so the oldest are dropped. */
+const generated = new Map<
+  string,
+  { readonly text: string; readonly format: Format | undefined; readonly code: ModuleCode }
+>();
+const GENERATED_MAX = 2000;
+
+/** @param format by default what the file's name, its package and its syntax say */
+export function codeOf(
+  files: ModuleFiles,
+  file: string,
+  text = textOf(files, file),
+  format?: Format,
+): ModuleCode {
+  if (format === undefined && isProjectText(file, text)) {
+    let code = ofProject.get(file);
+    if (code === undefined) ofProject.set(file, (code = compile(file, text, declaredFormat(files, file))));
+    return code;
+  }
+  const declared = format ?? declaredFormat(files, file);
+  const before = generated.get(file);
+  if (before?.text === text && before.format === declared) return before.code;
+  const code = compile(file, text, declared);
+  generated.set(file, { text, format: declared, code });
+  const [oldest = ""] = generated.keys();
+  if (generated.size > GENERATED_MAX && generated.delete(oldest) && !ofProject.has(oldest))
+    placesByFile.delete(oldest);
+  return code;
+}
+
+function declaredFormat(files: ModuleFiles, file: string): Format | undefined {
+  if (/\.m[jt]s$/.test(file)) return "module";
+  if (/\.c[jt]s$/.test(file)) return "commonjs";
+  return isAbsolute(file) && packageAround(files, dirname(file))?.type === "module" ? "module" : undefined;
+}
+
+function compile(file: string, written: string, format: Format | undefined): ModuleCode {
+  const text = written.startsWith("#!") ? `//${written.slice(2)}` : written;
+  if (isTypeScript(file)) {
+    const { code, mappings, hasModuleSyntax } = compileTypeScript(file, text);
+    if (format === "module") return compileModule(file, code, "module", mappings);
+    return hasModuleSyntax
+      ? compileModule(file, code, "transpiled", mappings)
+      : compileScript(file, code, mappings);
+  }
+  if (format === "module") return compileModule(file, text, "module");
+  try {
+    return compileScript(file, text);
+  } catch (error) {
+    if (format === undefined) return compileModule(file, text, "module");
+    // The parser's message has the place.
+    parse(file, text, { lang: "js", sourceType: "commonjs" });
+    throw error;
+  }
+}
+
+function compileScript(file: string, text: string, mappings?: string): ScriptCode {
+  const edited = mayImport(text) ? cached(["script", text], () => transformScript(text)) : null;
+  placesByFile.set(file, { shifts: edited?.shifts ?? [], mappings });
+  return {
+    kind: "script",
+    text,
+    body: compileScoped(file, WRAPPER, edited?.code ?? text, `${mapComment(file, mappings)}}`),
+  };
+}
+
+function compileModule(file: string, text: string, kind: LinkedCode["kind"], mappings?: string): LinkedCode {
+  const { head, code, shifts, shape } = cached(["module", text], () => transformModule(file, text));
+  placesByFile.set(file, { shifts, mappings });
+  const wrapper = kind === "module" ? "function () {" : WRAPPER;
+  return {
+    kind,
+    text,
+    shape,
+    body: compileScoped(file, `${wrapper} return (${head}`, code, `${mapComment(file, mappings)}})}`),
+  };
+}
+
+/** Only debuggers read it. */
+function mapComment(file: string, mappings: string | undefined): string {
+  if (mappings === undefined || inspector.url() === undefined) return "";
+  const map = encodeURIComponent(JSON.stringify(sourceMapOf(file, mappings)));
+  return `//# sourceMappingURL=data:application/json,${map}\n`;
+}
+
+const awaiting = new WeakMap<ModuleCode, boolean>();
+
+/** TypeScript cannot run as CommonJS if it, or a file of the project that it imports, has a top-level `await`. */
+export function isEsModule(files: ModuleFiles, file: string, code: ModuleCode): boolean {
+  if (code.kind !== "transpiled") return code.kind === "module";
+  const seen = new Set<ModuleCode>();
+  function awaits(path: string, own: ModuleCode): boolean {
+    if (own.kind === "script" || seen.has(own)) return false;
+    seen.add(own);
+    return (
+      awaiting.get(own) ??
+      (own.shape.isAsync ||
+        own.shape.requests.some(({ specifier }) => {
+          const found = resolveInProject(specifier, path);
+          return found !== null && isOwnCode(found) && awaits(found, codeOf(files, found));
+        }))
+    );
+  }
+  const isAsync = awaits(file, code);
+  for (const each of isAsync ? [code] : seen) awaiting.set(each, isAsync);
+  return isAsync;
+}
+
+export const isOwnCode = (file: string): boolean => /\.[cm]?[jt]sx?$/.test(file) && !isInstalled(file);

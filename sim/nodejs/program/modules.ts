@@ -1,0 +1,175 @@
+/** The modules of one start of a program, or of one of its threads. Nothing that they hold is shared with another. */
+import RealModule, { isBuiltin } from "node:module";
+import { join } from "node:path";
+import { createModuleClass } from "./common-modules.ts";
+import { EsModules } from "./es-modules.ts";
+import { createHooks, type Hooks, type HookSet, urlOfName } from "./hooks.ts";
+import type { Loader } from "./loader.ts";
+import { codeOf, isEsModule, type ModuleCode } from "./module-code.ts";
+import { parseNodeOptions } from "./node-options.ts";
+import type { ModuleFiles } from "./resolve/module-files.ts";
+import { createResolver, type Substitutes } from "./resolve/resolver.ts";
+import { isTypeScript } from "./resolve/tsconfig.ts";
+import type { GlobalObject, Import, Scope } from "./scope.ts";
+
+/** The Node.js that they run on: a simulated or the real one. */
+export interface ModuleHost {
+  readonly scope: Scope;
+  readonly files: ModuleFiles;
+  readonly builtIn: (name: string) => object;
+  /** Called before the body of a module runs. */
+  readonly evaluating: (code: ModuleCode) => void;
+}
+
+export interface LoadSettings {
+  /** Modules that all starts share with the simulator, by their names. */
+  readonly given?: Readonly<Record<string, object>>;
+  readonly substitutes?: Substitutes;
+  /** Whether it is a part of the simulation, which `NODE_OPTIONS` is not meant for. */
+  readonly isHarness?: boolean;
+}
+
+export interface Modules {
+  readonly global: GlobalObject;
+  readonly builtIn: (name: string) => object;
+  /** As from a module in the working directory. */
+  readonly import: Import;
+  /**
+   * Runs what `NODE_OPTIONS` preloads, and then the file.
+   *
+   * @param text CommonJS to run in place of the file, as `node --eval` does
+   * @returns its exports, once all top-level awaits are over
+   */
+  runMain(file: string, settings: LoadSettings, text?: string): Promise<object>;
+}
+
+/** Loading one of these teaches Node TypeScript, which this loader knows already. */
+const TYPESCRIPT_HOOKS: ReadonlySet<string> = new Set(
+  `tsx tsx/cjs tsx/esm ts-node/register ts-node/register/transpile-only ts-node/esm ts-node/esm/transpile-only
+  @swc-node/register @swc-node/register/esm-register esbuild-register`.split(/\s+/),
+);
+
+export const isProvided = (name: string, { given }: LoadSettings): boolean =>
+  isBuiltin(name) || TYPESCRIPT_HOOKS.has(name) || (given !== undefined && Object.hasOwn(given, name));
+
+interface Registering {
+  readonly parentURL?: string | URL;
+  readonly data?: unknown;
+}
+
+export function createModules({ scope, files, builtIn, evaluating }: ModuleHost): Modules {
+  const process = scope.global["process"] as NodeJS.Process;
+  const resolver = createResolver(files);
+  const hooks = createHooks();
+  const here = (): string => join(process.cwd(), "noop.js");
+  let settings: LoadSettings = {};
+
+  function createRegistry(own: Hooks) {
+    const loader: Loader = {
+      scope,
+      resolver,
+      hooks: own,
+      process,
+      evaluating,
+      isProvided: (name) => isProvided(name, settings),
+      provided(name) {
+        if (name === "module" || name === "node:module") return Module;
+        if (TYPESCRIPT_HOOKS.has(name)) announceTypeScript();
+        return isBuiltin(name) ? builtIn(name) : (settings.given?.[name] ?? {});
+      },
+      importAt: (file, hasMeta) => es.importAt(file, hasMeta),
+      requireModule: (file, code) => es.require(file, code),
+    };
+    const Module = createModuleClass(loader);
+    const es: EsModules = new EsModules(loader, Module);
+    const others = {
+      ...COMPILE_CACHE,
+      register,
+      registerHooks: (set: HookSet) => own.addSync(set),
+      syncBuiltinESMExports: () => es.syncBuiltIns(),
+    };
+    for (const name of [...SAME, ...Object.keys(others)]) {
+      if (name in RealModule)
+        Reflect.set(Module, name, Reflect.get(name in others ? others : RealModule, name));
+    }
+    return { loader, Module, es };
+  }
+
+  const { loader, Module, es } = createRegistry(hooks);
+  /** Node runs asynchronous hooks on a thread, so they share no module with the program. */
+  let ofHooks: EsModules | undefined;
+
+  function register(
+    specifier: string | URL,
+    parent?: string | URL | Registering,
+    options?: Registering,
+  ): void {
+    const isUrl = typeof parent === "string" || parent instanceof URL;
+    const { parentURL = here(), data } = isUrl ? { ...options, parentURL: parent } : (parent ?? {});
+    ofHooks ??= createRegistry(createHooks()).es;
+    hooks.addAsync(
+      ofHooks
+        .importAt(String(parentURL))(specifier)
+        .then(async (set: HookSet & { initialize?(data: unknown): unknown }) => {
+          await set.initialize?.(data);
+          return set;
+        }),
+    );
+  }
+
+  /** Packages that load a folder of plugins or migrations look for these signs before they take `.ts` files. */
+  function announceTypeScript(): void {
+    for (const extension of [".ts", ".tsx", ".cts", ".mts"])
+      Module._extensions[extension] ??= Module._extensions[".js"];
+    Object.assign(process, { _preload_modules: ["tsx"] });
+  }
+
+  const load: Import = (specifier, options) => es.importAt(here())(specifier, options);
+
+  return {
+    global: scope.global,
+    builtIn: (name) => loader.provided(name),
+    import: load,
+    async runMain(file, given, text) {
+      settings = given;
+      const options = parseNodeOptions(given.isHarness === true ? "" : process.env["NODE_OPTIONS"]);
+      Object.assign(resolver, { conditions: options.conditions, substitutes: given.substitutes });
+      for (const flag of options.flags) Reflect.set(process, flag, true);
+      if (options.flags.includes("noProcessWarnings")) process.removeAllListeners("warning");
+      if (isTypeScript(file)) announceTypeScript();
+      Module._initPaths();
+      for (const name of options.require) Module.createRequire(here())(name);
+      for (const name of options.loader) register(name);
+      for (const name of options.import) await load(name);
+      if (text !== undefined) {
+        Object.assign(new Module(file), { filename: file })._compile(text, file, "commonjs");
+        return {};
+      }
+      const main = Module._resolveFilename(file, null, true);
+      es.mainUrl = urlOfName(main);
+      if (hooks.hasAsync || isEsModule(files, main, codeOf(files, main))) return es.runMain(main);
+      // Exports that are a promise are not waited for.
+      return Object.create(Object(Module._load(main, null, true)) as object, { then: {} }) as object;
+    },
+  };
+}
+
+/** The parts of `node:module` that hold nothing of a program. */
+const SAME = [
+  "builtinModules",
+  "isBuiltin",
+  "SourceMap",
+  "findSourceMap",
+  "constants",
+  "findPackageJSON",
+  "stripTypeScriptTypes",
+  "getSourceMapsSupport",
+];
+
+/** These would change the real process. Status 3 says that the cache is disabled. */
+const COMPILE_CACHE = {
+  enableCompileCache: () => ({ status: 3 }),
+  getCompileCacheDir() {},
+  flushCompileCache() {},
+  setSourceMapsSupport() {},
+};

@@ -1,0 +1,61 @@
+/** `NODE_OPTIONS` of a program. Each option is followed, or has no bearing on a simulated run, or is refused. */
+import { UnsimulatedError } from "../unsimulated-error.ts";
+
+export interface NodeOptions {
+  readonly require: string[];
+  readonly import: string[];
+  readonly loader: string[];
+  readonly conditions: string[];
+  /** Properties of `process` that are true. */
+  readonly flags: string[];
+}
+
+const LISTS: Readonly<Record<string, keyof NodeOptions>> = {
+  "-r": "require",
+  "--require": "require",
+  "--import": "import",
+  "--loader": "loader",
+  "--experimental-loader": "loader",
+  "-C": "conditions",
+  "--conditions": "conditions",
+};
+
+const FLAGS: Readonly<Record<string, string>> = {
+  "--no-deprecation": "noDeprecation",
+  "--throw-deprecation": "throwDeprecation",
+  "--trace-deprecation": "traceDeprecation",
+  "--trace-warnings": "traceProcessWarnings",
+  "--no-warnings": "noProcessWarnings",
+};
+
+/** Sizes of the heap, diagnostics, and what is always so. */
+const WITHOUT_BEARING =
+  `--max-old-space-size --max-semi-space-size --heap --inspect --report- --trace- --diagnostic-dir --cpu-prof
+  --perf- --enable-source-maps --disable-warning --pending-deprecation --experimental-strip-types --experimental-transform-types
+  --experimental-require-module --experimental-detect-module --experimental-specifier-resolution --experimental-json-modules
+  --experimental-modules --experimental-fetch --unhandled-rejections=throw --dns-result-order --use-openssl-ca --use-bundled-ca
+  --use-system-ca`.split(/\s+/);
+
+/** @throws UnsimulatedError */
+export function parseNodeOptions(text = ""): NodeOptions {
+  const options: NodeOptions = { require: [], import: [], loader: [], conditions: [], flags: [] };
+  const words = (text.match(/(?:"(?:\\.|[^"\\])*"|\S)+/g) ?? []).map((word) =>
+    word.replaceAll(/\\(.)|"/g, "$1"),
+  );
+  for (let word = words.shift(); word !== undefined; word = words.shift()) {
+    const [written = "", ...rest] = word.split("=");
+    const name = written.replaceAll("_", "-");
+    const value =
+      rest.length > 0 ? rest.join("=") : words[0]?.startsWith("-") === false ? words.shift() : undefined;
+    const [list, flag] = name.startsWith("-") ? [LISTS[name], FLAGS[name]] : [];
+    if (list !== undefined && value !== undefined) options[list].push(value);
+    else if (flag !== undefined) options.flags.push(flag);
+    else if (!WITHOUT_BEARING.some((start) => `${name}=${value}`.startsWith(start))) {
+      throw new UnsimulatedError(
+        `${word} in NODE_OPTIONS`,
+        list === undefined ? "leave it out of the machine's env" : "give it a value",
+      );
+    }
+  }
+  return options;
+}

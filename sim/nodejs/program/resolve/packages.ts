@@ -1,0 +1,66 @@
+/** Where packages are, and what their package.json says about loading them. */
+import { basename, dirname, join } from "node:path";
+import type { PathConditions, PathConditionsMap } from "resolve-pkg-maps";
+import { codedError } from "../../loading-errors.ts";
+import { type ModuleFiles, projectFiles } from "./module-files.ts";
+
+export interface Package {
+  readonly folder: string;
+  readonly name: unknown;
+  readonly type: unknown;
+  readonly main: unknown;
+  readonly exports: PathConditions | null;
+  readonly imports: PathConditionsMap | null;
+}
+
+export const isInstalled = (file: string): boolean => file.includes("/node_modules/");
+
+const folderLists = new Map<string, readonly string[]>();
+
+/** The `node_modules` that a module in this folder looks into, nearest first. */
+export function packageFolders(folder: string): readonly string[] {
+  let list = folderLists.get(folder);
+  if (list === undefined) {
+    const above = dirname(folder) === folder ? [] : packageFolders(dirname(folder));
+    list = basename(folder) === "node_modules" ? above : [join(folder, "node_modules"), ...above];
+    folderLists.set(folder, list);
+  }
+  return list;
+}
+
+const packages = new Map<string, Package | null>();
+
+export function packageIn(files: ModuleFiles, folder: string): Package | null {
+  const path = join(folder, "package.json");
+  if (files.isChanged(path)) return readPackage(files, path);
+  let found = packages.get(path);
+  if (found === undefined) packages.set(path, (found = readPackage(projectFiles, path)));
+  return found;
+}
+
+/** The package that a folder belongs to. */
+export function packageAround(files: ModuleFiles, folder: string): Package | null {
+  if (basename(folder) === "node_modules") return null;
+  return (
+    packageIn(files, folder) ?? (dirname(folder) === folder ? null : packageAround(files, dirname(folder)))
+  );
+}
+
+function readPackage(files: ModuleFiles, path: string): Package | null {
+  if (files.kindOf(path) !== "file") return null;
+  try {
+    const {
+      name,
+      type,
+      main,
+      exports = null,
+      imports = null,
+    } = JSON.parse(files.read(path)) as Partial<Package>;
+    return { folder: dirname(path), name, type, main, exports, imports };
+  } catch (error) {
+    throw codedError(
+      "ERR_INVALID_PACKAGE_CONFIG",
+      `Invalid package config ${path}: ${(error as Error).message}`,
+    );
+  }
+}

@@ -1,0 +1,173 @@
+/**
+ * Finds the file of a specifier: Node's algorithm, with what tsx adds to it. Node's own resolver cannot be used, since it sees
+ * neither the files that a machine has written nor that machine's conditions.
+ */
+import { createRequire, isBuiltin } from "node:module";
+import { dirname, extname, join, resolve } from "node:path";
+import { resolveExports, resolveImports } from "resolve-pkg-maps";
+import { codedError, errorCode } from "../../loading-errors.ts";
+import { type ModuleFiles, projectFiles } from "./module-files.ts";
+import { isInstalled, type Package, packageAround, packageFolders, packageIn } from "./packages.ts";
+import { isTypeScript, tsconfigOf } from "./tsconfig.ts";
+
+export type Way = "require" | "import";
+
+export interface Search {
+  readonly files: ModuleFiles;
+  /** The file that asks. */
+  readonly from: string;
+  readonly conditions: readonly string[];
+  /** Where packages are. */
+  readonly folders: readonly string[];
+  readonly extensions: readonly string[];
+}
+
+export const CONDITIONS: Readonly<Record<Way, readonly string[]>> = {
+  require: ["node", "require", "module-sync", "node-addons"],
+  import: ["node", "import", "module-sync", "node-addons"],
+};
+export const EXTENSIONS = [".js", ".json", ".node"];
+
+/** What an import of compiled code may stand for. */
+const SOURCES: Readonly<Record<string, readonly string[]>> = {
+  ".js": [".ts", ".tsx", ".jsx"],
+  ".jsx": [".tsx"],
+  ".mjs": [".mts"],
+  ".cjs": [".cts"],
+};
+
+/** Compiled decorators and `using` import these, which come with the simulator. */
+const HELPERS = "@oxc-project/runtime/helpers/";
+
+export const isPath = (specifier: string): boolean => /^(?:\/|\.\.?(?:\/|$))/.test(specifier);
+
+export function usualSearch(from: string, way: Way): Search {
+  return {
+    files: projectFiles,
+    from,
+    conditions: CONDITIONS[way],
+    folders: packageFolders(dirname(from)),
+    extensions: EXTENSIONS,
+  };
+}
+
+/**
+ * @returns a real path, the name of a built-in module, or null
+ * @throws Error with Node's code, where a package forbids it
+ */
+export function findModule(specifier: string, search: Search): string | null {
+  if (isBuiltin(specifier)) return specifier;
+  const { from } = search;
+  if (isPath(specifier)) return findPath(dirname(from), specifier, search);
+  if (isTypeScript(from)) {
+    if (specifier.startsWith(HELPERS)) return createRequire(import.meta.url).resolve(specifier);
+    return findAlias(specifier, search) ?? findInPackages(specifier, search);
+  }
+  return findInPackages(specifier, search) ?? (allowsJs(from) ? findAlias(specifier, search) : null);
+}
+
+/** For looking at a project before it runs. Null also where a package forbids it. */
+export function resolveInProject(specifier: string, from: string): string | null {
+  return firstOf(["import", "require"] as const, (way) => {
+    try {
+      return findModule(specifier, usualSearch(from, way));
+    } catch {
+      return null;
+    }
+  });
+}
+
+function allowsJs(file: string): boolean {
+  try {
+    return tsconfigOf(file).options.allowJs === true;
+  } catch {
+    // A deployed build may lack the package that its tsconfig.json extends.
+    return false;
+  }
+}
+
+export function firstOf<T>(candidates: readonly T[], find: (candidate: T) => string | null): string | null {
+  for (const candidate of candidates) {
+    const found = find(candidate);
+    if (found !== null) return found;
+  }
+  return null;
+}
+
+const findAlias = (specifier: string, search: Search): string | null =>
+  firstOf(tsconfigOf(search.from).pathsOf(specifier), (path) => findPath("/", path, search));
+
+function findPath(folder: string, specifier: string, search: Search): string | null {
+  const path = resolve(folder, specifier);
+  const namesFolder = /(?:^|\/)\.{0,2}$/.test(specifier);
+  return (namesFolder ? null : findFile(path, ["", ...search.extensions], search)) ?? findMain(path, search);
+}
+
+function findFile(path: string, endings: readonly string[], { files, from }: Search): string | null {
+  const written = endings.map((ending) => path + ending);
+  const sources = isInstalled(path) && !isTypeScript(from) ? [] : written.flatMap(sourcesOf);
+  const prefersSources = isTypeScript(from) && !isInstalled(path);
+  const found = (prefersSources ? [...sources, ...written] : [...written, ...sources]).find(
+    (each) => files.kindOf(each) === "file",
+  );
+  return found === undefined ? null : files.realPath(found);
+}
+
+function sourcesOf(path: string): readonly string[] {
+  const extension = extname(path);
+  return SOURCES[extension]?.map((each) => path.slice(0, -extension.length) + each) ?? [];
+}
+
+function findMain(folder: string, search: Search): string | null {
+  const { files, extensions } = search;
+  if (files.kindOf(folder) !== "folder") return null;
+  const indexIn = (path: string): string | null => findFile(join(path, "index"), extensions, search);
+  const main = packageIn(files, folder)?.main;
+  if (typeof main !== "string" || main === "") return indexIn(folder);
+  const path = resolve(folder, main);
+  return findFile(path, ["", ...extensions], search) ?? indexIn(path) ?? indexIn(folder);
+}
+
+function findInPackages(specifier: string, search: Search): string | null {
+  const { files, from, folders } = search;
+  const own = packageAround(files, dirname(from));
+  if (specifier.startsWith("#") && own?.imports) return findMapped(own, specifier, search);
+  const name = specifier.split("/", specifier.startsWith("@") ? 2 : 1).join("/");
+  const subpath = `.${specifier.slice(name.length)}`;
+  if (own?.name === name && own.exports !== null) return findMapped(own, subpath, search);
+  for (const folder of folders) {
+    if (files.kindOf(folder) !== "folder") continue;
+    const other = packageIn(files, join(folder, name));
+    if (other?.exports) return findMapped(other, subpath, search);
+    const found = findPath(folder, specifier, search);
+    if (found !== null) return found;
+  }
+  return null;
+}
+
+/** @param key of `imports`, such as `#db`, or of `exports`, such as `./db` */
+function findMapped(owner: Package, key: string, search: Search): string | null {
+  return firstOf(targetsOf(owner, key, search), (target) =>
+    isPath(target)
+      ? findFile(join(owner.folder, target), [""], search)
+      : findModule(target, { ...search, folders: packageFolders(owner.folder) }),
+  );
+}
+
+function targetsOf(
+  { folder, exports, imports }: Package,
+  key: string,
+  { conditions }: Search,
+): readonly string[] {
+  try {
+    return key.startsWith("#")
+      ? resolveImports(imports ?? {}, key, conditions)
+      : resolveExports(exports ?? {}, key.slice(2), conditions);
+  } catch (error) {
+    const code = errorCode(error) ?? "ERR_INVALID_PACKAGE_CONFIG";
+    throw codedError(
+      code,
+      `${(error as Error).message.replace(`[${code}]: `, "")} in ${join(folder, "package.json")}`,
+    );
+  }
+}

@@ -1,0 +1,50 @@
+/** The tsconfig.json that governs a file. */
+import { dirname, resolve } from "node:path";
+import {
+  createFilesMatcher,
+  createPathsMatcher,
+  getTsconfig,
+  parseTsconfig,
+  type TsConfigJson,
+  type TsConfigResult,
+} from "get-tsconfig";
+import { isInstalled } from "./packages.ts";
+
+export interface Tsconfig {
+  readonly options: TsConfigJson.CompilerOptions;
+  /** Where `paths` and `baseUrl` send a specifier. */
+  readonly pathsOf: (specifier: string) => readonly string[];
+}
+
+/** JSX needs the same compiler. */
+export const isTypeScript = (file: string): boolean => /\.(?:[cm]?ts|[jt]sx)$/.test(file);
+
+const NONE: Tsconfig = { options: {}, pathsOf: () => [] };
+const reads = new Map<string, string>();
+const byFile = new Map<string, Tsconfig>();
+
+export function tsconfigOf(file: string): Tsconfig {
+  let found = isInstalled(file) ? NONE : byFile.get(file);
+  if (found === undefined) byFile.set(file, (found = readTsconfig(file)));
+  return found;
+}
+
+function readTsconfig(file: string): Tsconfig {
+  const nearest = getTsconfig(dirname(file), "tsconfig.json", reads);
+  if (nearest === null) return NONE;
+  const own =
+    referencedBy(nearest).find((each) => createFilesMatcher(each, true)(file) !== undefined) ?? nearest;
+  return { options: own.config.compilerOptions ?? {}, pathsOf: createPathsMatcher(own) ?? NONE.pathsOf };
+}
+
+/** A solution has no files of its own, and leaves the options to such as `tsconfig.app.json`. */
+function referencedBy({
+  path: solution,
+  config: { files, references = [] },
+}: TsConfigResult): TsConfigResult[] {
+  if (files?.length !== 0) return [];
+  const paths = references.map(({ path }) => resolve(dirname(solution), path));
+  return paths
+    .filter((path) => path.endsWith(".json"))
+    .map((path) => ({ path, config: parseTsconfig(path, reads) }));
+}

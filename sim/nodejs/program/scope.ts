@@ -1,0 +1,89 @@
+/**
+ * The globals that differ between programs. The simulator needs the real ones, so a program's code is compiled inside a function
+ * that has these names as parameters.
+ */
+import { compileFunction } from "node:vm";
+import { createFunction } from "./made-functions.ts";
+import { cached } from "./transform/disk-cache.ts";
+import { IMPORT, mayImport, transformScript } from "./transform/script.ts";
+
+export const SCOPED_NAMES: readonly string[] =
+  `globalThis global process console setTimeout setInterval setImmediate
+  clearTimeout clearInterval clearImmediate queueMicrotask Date Math Promise performance PerformanceObserver crypto AbortSignal WeakRef
+  FinalizationRegistry WebAssembly MessageChannel BroadcastChannel structuredClone fetch`.split(/\s+/);
+
+export type GlobalObject = Record<PropertyKey, unknown>;
+
+/** What `import` stands for in one module. */
+export type Import = (specifier: unknown, options?: ImportCallOptions) => Promise<object>;
+
+type Refresh = (values: readonly unknown[]) => void;
+
+/** An expression, compiled once for all starts. */
+export interface Scoped<T> {
+  readonly make: (...values: readonly unknown[]) => readonly [T, Refresh];
+  /** Other code keeps the real `Function`, which is the `constructor` of every function. */
+  readonly makesFunctions: boolean;
+}
+
+const PARAMETERS = [IMPORT, "Function", ...SCOPED_NAMES];
+
+/** @param code lies between `head` and `tail`, and begins in line 1 */
+export function compileScoped<T>(filename: string, head: string, code: string, tail: string): Scoped<T> {
+  const text = `return [(${head}\n${code}\n${tail}), ($) => { [${SCOPED_NAMES.join()}] = $; }];`;
+  return {
+    make: compileFunction(text, PARAMETERS, { filename, lineOffset: -1 }) as Scoped<T>["make"],
+    makesFunctions: /\bFunction\s*(?:\(|\.(?:apply|call)\()/.test(code),
+  };
+}
+
+/** For code that a program evaluates while it runs. */
+export function script<T>(code: T): T | string {
+  if (typeof code !== "string" || !mayImport(code)) return code;
+  return cached(["script", code], () => transformScript(code)).code;
+}
+
+export interface Scope {
+  readonly global: GlobalObject;
+  /** Evaluates it with the globals of this program. */
+  enter<T>(scoped: Scoped<T>, load: Import): T;
+  /** The program has replaced a global, as in `globalThis.fetch = traced`. */
+  refresh(): void;
+}
+
+export function createScope(global: GlobalObject): Scope {
+  const read = (): unknown[] => SCOPED_NAMES.map((name) => global[name]);
+  const refreshes: Refresh[] = [];
+  let values: readonly unknown[] | undefined;
+  const scope: Scope = {
+    global,
+    enter({ make, makesFunctions }, load) {
+      const evaluate = (code: string): unknown => scope.enter(compileScoped("", "", script(code), ""), load);
+      const ownFunction = makesFunctions ? createFunction(global, SCOPED_NAMES, evaluate) : Function;
+      const [value, refresh] = make(Object.assign(load, { script }), ownFunction, ...(values ??= read()));
+      refreshes.push(refresh);
+      return value;
+    },
+    refresh() {
+      values = read();
+      for (const refresh of refreshes) refresh(values);
+    },
+  };
+  return scope;
+}
+
+/** For a program that has a real process to itself. */
+export function createRealScope(): Scope {
+  const scope = createScope(globalThis);
+  for (const name of SCOPED_NAMES) {
+    let value = scope.global[name];
+    Object.defineProperty(globalThis, name, {
+      get: () => value,
+      set(other: unknown) {
+        value = other;
+        scope.refresh();
+      },
+    });
+  }
+  return scope;
+}

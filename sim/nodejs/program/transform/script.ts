@@ -1,0 +1,29 @@
+/** Code that is no ES module runs as it is written, except that `import()` must reach our loader and not Node's. */
+import type { ParseResult } from "rolldown/utils";
+import { applyEdits, type Edit, type Edited } from "./edits.ts";
+import { oxc, walk } from "./syntax.ts";
+
+/** Takes the place of the keyword, and is as long, so that no column moves. */
+export const IMPORT = "$mport";
+
+/** Spares most files the parser. */
+export const mayImport = (text: string): boolean => /\bimport\s*(?:\(|\/[*/])/.test(text);
+
+/** Syntax errors are left for V8 to report. */
+export function transformScript(text: string): Edited {
+  return applyEdits(text, importEdits(text, oxc().parseSync("script.js", text, { sourceType: "commonjs" })));
+}
+
+export function importEdits(text: string, parsed: ParseResult): Edit[] {
+  const edits = parsed.module.dynamicImports.map(({ start }): Edit => [start, start + IMPORT.length, IMPORT]);
+  if (!text.includes("eval(") || !mayImport(text)) return edits;
+  // Packages write `eval("import(name)")` to hide it from compilers.
+  walk(parsed.program, (node) => {
+    if (node.type !== "CallExpression" || node.callee.type !== "Identifier" || node.callee.name !== "eval")
+      return;
+    const [code] = node.arguments;
+    if (code !== undefined)
+      edits.push([code.start, code.start, `${IMPORT}.script(`], [code.end, code.end, ")"]);
+  });
+  return edits;
+}

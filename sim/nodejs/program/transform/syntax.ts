@@ -1,0 +1,55 @@
+/** The parser. It takes 60 ms and 18 MiB to load, which a run with a warm cache does without. */
+import { createRequire } from "node:module";
+import type * as Oxc from "rolldown/utils";
+
+export type Node = Oxc.ESTree.Node;
+
+const require = createRequire(import.meta.url);
+
+export const oxc = (): typeof Oxc => require("rolldown/utils") as typeof Oxc;
+
+/** @throws SyntaxError whose message begins with the file, line and column */
+export function parse(file: string, text: string, options: Oxc.ParserOptions): Oxc.ParseResult {
+  const result = oxc().parseSync(file, text, options);
+  const [error] = result.errors;
+  if (error === undefined) return result;
+  const [line, column] = createLocator(text)(error.labels[0]?.start ?? 0);
+  throw new SyntaxError(`${file}:${line}:${column}: ${error.message}`);
+}
+
+/** Both count from 1, as in stack traces. */
+export type Position = readonly [line: number, column: number];
+
+/** Turns offsets, which must not decrease, into positions. */
+export function createLocator(text: string): (offset: number) => Position {
+  let [line, start, end] = [1, 0, text.indexOf("\n")];
+  return (offset) => {
+    while (end >= 0 && end < offset) [line, start, end] = [line + 1, end + 1, text.indexOf("\n", end + 1)];
+    return [line, offset - start + 1];
+  };
+}
+
+export function forEachChild(node: Node, visit: (child: Node, field: string) => void): void {
+  for (const field in node) {
+    const value: unknown = node[field as keyof Node];
+    if (isNode(value)) visit(value, field);
+    else if (Array.isArray(value)) for (const each of value) if (isNode(each)) visit(each, field);
+  }
+}
+
+const isNode = (value: unknown): value is Node =>
+  typeof value === "object" && value !== null && "type" in value;
+
+export function walk(node: Node, visit: (node: Node) => void): void {
+  visit(node);
+  forEachChild(node, (child) => walk(child, visit));
+}
+
+export const nameOf = (node: Oxc.ESTree.ModuleExportName): string =>
+  node.type === "Literal" ? node.value : node.name;
+
+/** What an import asks of the other module: the name of an export, or null for the namespace. */
+export function importedName(node: Oxc.ESTree.ImportDeclarationSpecifier): string | null {
+  if (node.type === "ImportSpecifier") return nameOf(node.imported);
+  return node.type === "ImportDefaultSpecifier" ? "default" : null;
+}

@@ -1,0 +1,75 @@
+/** Runs TypeScript with `import` and `export` as the CommonJS that tsx and tsc make of it. */
+import type { Binding, Imported, ModuleFunction, ModuleShape } from "./transform/es-module.ts";
+
+type Exports = Record<string, unknown>;
+
+export interface Transpiled {
+  readonly shape: ModuleShape;
+  readonly body: ModuleFunction;
+  readonly exports: object;
+  readonly require: (specifier: string) => unknown;
+  /** tsx loads all imports first, and tsc each where it stands. */
+  readonly hoistsImports: boolean;
+}
+
+const isMarked = (exports: Exports | null | undefined): boolean => Boolean(exports?.["__esModule"]);
+
+export function runTranspiled({ shape, body, exports, require, hoistsImports }: Transpiled): void {
+  const loaded: Exports[] = [];
+
+  function load(request: number): Exports {
+    if (request in loaded) return loaded[request] as Exports;
+    const other = (loaded[request] = require(shape.requests[request]?.specifier ?? "") as Exports);
+    for (const name of shape.stars.includes(request) ? Object.keys(other) : []) {
+      if (name !== "default" && !Object.hasOwn(exports, name)) define(exports, name, () => other[name]);
+    }
+    return other;
+  }
+
+  function bindingOf([request, name]: Imported): Binding {
+    let namespace: unknown;
+    if (name === null) return () => (namespace ??= namespaceOf(load(request)));
+    if (name === "default") return () => (isMarked(load(request)) ? load(request)[name] : load(request));
+    return () => load(request)[name];
+  }
+
+  Object.defineProperty(exports, "__esModule", { value: true });
+  for (const [name, from] of shape.reexports) {
+    const binding = bindingOf(from);
+    define(exports, name, () => (from[0] in loaded ? binding() : undefined));
+  }
+  const steps = body((bindings, setImports) => {
+    for (const [index, name] of shape.exports.entries()) define(exports, name, bindings[index] as Binding);
+    setImports(shape.imports.map(bindingOf));
+  }, load) as Generator;
+  steps.next();
+  if (hoistsImports) for (const request of shape.requests.keys()) load(request);
+  steps.next();
+}
+
+/** It has a `default`, as with `esModuleInterop`, and can be called, as without. */
+function namespaceOf(exports: Exports): unknown {
+  if (Object(exports) !== exports) return { default: exports };
+  if (isMarked(exports)) return exports;
+  return new Proxy(exports, {
+    get: (_, name: string) => (name === "default" ? (exports[name] ?? exports) : exports[name]),
+  });
+}
+
+function define(exports: object, name: string, binding: Binding): void {
+  Object.defineProperty(exports, name, {
+    get() {
+      try {
+        return binding();
+      } catch {
+        // In a cycle, CommonJS finds nothing yet where an ES module would throw.
+        return undefined;
+      }
+    },
+    set(value: unknown) {
+      Object.defineProperty(exports, name, { value, writable: true });
+    },
+    enumerable: true,
+    configurable: true,
+  });
+}
