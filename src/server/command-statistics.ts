@@ -2,7 +2,7 @@
 
 export interface CommandUse {
   calls: number;
-  /** From the command to its reply. Nothing, where no other node had to be asked. */
+  /** From the command to its reply. */
   totalMs: number;
   /** Commands that were not run, since they were wrong. */
   refusals: number;
@@ -16,6 +16,8 @@ export class CommandStatistics {
   readonly commands = new Map<string, CommandUse>();
   /** By their first words. */
   readonly errors = new Map<string, number>();
+  /** The time of all commands without their waits. It is never reset. */
+  busyMs = 0;
 
   of(name: string): CommandUse {
     const known = this.commands.get(name);

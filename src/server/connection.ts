@@ -6,18 +6,19 @@
  */
 import type { Connection, Endpoint } from "../cluster/sockets.ts";
 import type { Buffers, Client, Transaction } from "./client.ts";
+import type { CommandWindow } from "./command-window.ts";
 import { failureOf } from "./commands/failures.ts";
 import type { Commands } from "./commands/index.ts";
 import type { Host } from "./host.ts";
-import { type Deferred, type Load, Pipeline } from "./pipeline.ts";
+import { type Deferred, Pipeline } from "./pipeline.ts";
 import { ProtocolError } from "./protocol/protocol-error.ts";
 import { Failure, Push, type Reply, Several } from "./protocol/reply.ts";
 import { ReplyWriter } from "./protocol/reply-writer.ts";
 import { type Request, type RequestLimits, RequestReader } from "./protocol/request-reader.ts";
 import type { Text } from "./text.ts";
 
-/** After so many commands in a row, other connections may get a turn. */
-const COMMANDS_PER_TURN = 32;
+/** When its commands have computed so long in a row, other connections get a turn. */
+const TURN_MS = 10;
 /** With more commands that wait, nothing is read before some of them are done. */
 const WAITING_MAX = 1024;
 /** More replies than that do not wait for each other. */
@@ -29,7 +30,7 @@ export interface ConnectionParts {
   readonly host: Host;
   readonly commands: Commands;
   readonly limits: RequestLimits;
-  readonly load: Load;
+  readonly window: CommandWindow;
   /** Calls back in a moment, together with others. */
   readonly soon: (run: () => void) => void;
   /** Called again when a command ends after that. */
@@ -84,7 +85,7 @@ export class ClientConnection implements Client {
     this.sinceMs = host.clock.now().monoMs;
     this.lastMs = this.sinceMs;
     this.pipeline = new Pipeline(
-      parts.load,
+      parts.window,
       (reply) => this.write(reply),
       () => this.advance(),
     );
@@ -193,7 +194,8 @@ export class ClientConnection implements Client {
 
   private runWaiting(): void {
     const { commands, host } = this.parts;
-    for (let count = 1; this.next < this.requests.length; count++) {
+    const untilMs = host.uses.busyMs + TURN_MS;
+    while (this.next < this.requests.length) {
       if (this.end === "now" || this.isFull || this.isYielding) return;
       const request = this.requests[this.next] as Request;
       const overlap = commands.overlapOf(this, request.words);
@@ -203,9 +205,7 @@ export class ClientConnection implements Client {
       this.pipeline.add(this.run(request), overlap);
       this.isRunning = false;
       if (this.writer.size >= WRITTEN_AT_ONCE) this.flush();
-      // Commands in flight are bounded by the pipeline, and should start together to share their sync.
-      if (count % COMMANDS_PER_TURN === 0 && this.pipeline.length === 0)
-        this.yieldUntil(host.clock.giveWay?.() ?? null);
+      if (host.uses.busyMs > untilMs) this.yieldUntil(host.clock.giveWay?.() ?? null);
     }
   }
 

@@ -69,8 +69,3 @@ export interface Host {
   /** Uniform in [0, 1). */
   readonly random: () => number;
 }
-
-/** The namespace that a database is; the first one is what is in none. */
-export function namespaceOf(database: number): string | undefined {
-  return database === 0 ? undefined : `db${database}`;
-}

@@ -43,8 +43,15 @@ interface Job extends Step<unknown> {
 
 type Outcome = { readonly result: unknown; readonly isHit: boolean } | { readonly error: unknown };
 
-/** A batch runs without yielding to the event loop. */
+/** A key after the first jobs of a batch, or after all of them. */
+interface Applied {
+  readonly slot: Slot;
+  readonly outcomes: readonly Outcome[];
+}
+
 const BATCH_MAX = 64;
+/** A batch runs without yielding to the event loop. After so long, its other jobs wait for the next one. */
+const BATCH_MS_MAX = 20;
 /** After these errors it is certain that nothing was written. */
 const REFUSALS = [InvalidArgumentError, NotSupportedError, StoreFullError, UnreadableValueError];
 
@@ -125,7 +132,7 @@ export class KeyQueues {
       const batches = takeBatches(queue);
       let behind = queue.length;
       const running = batches.map((batch) =>
-        this.runBatch(key, batch).catch((error: unknown) => {
+        this.runBatch(batch, queue).catch((error: unknown) => {
           if (error instanceof UnavailableError) {
             // These have waited through the whole attempt. Otherwise each batch would add a deadline to the wait of the next.
             for (const { reject } of queue.splice(0, behind)) reject(error);
@@ -139,39 +146,48 @@ export class KeyQueues {
     this.queues.delete(key);
   }
 
-  private async runBatch(key: string, batch: readonly Job[]): Promise<void> {
-    const { clock, notifications, counts } = this.parts;
-    const { keyed, kind } = batch[0] as Job;
-    const { monoMs } = clock.now();
-    let outcomes: readonly Outcome[] = [];
-    const apply = (slot: Slot): Slot => {
-      outcomes = batch.map(({ work, sinceMs }) => {
-        try {
-          return { isHit: !slot.isEmpty, result: slot.attempt(work, Math.floor(monoMs - sinceMs)) };
-        } catch (error) {
-          return { error };
-        }
-      });
-      return slot;
-    };
+  private apply(batch: readonly Job[], slot: Slot, startedMs: number): Applied {
+    const { clock } = this.parts;
+    const untilMs = clock.now().monoMs + BATCH_MS_MAX;
+    const outcomes: Outcome[] = [];
+    for (const { work, sinceMs } of batch) {
+      if (outcomes.length > 0 && clock.now().monoMs > untilMs) break;
+      try {
+        outcomes.push({ isHit: !slot.isEmpty, result: slot.attempt(work, Math.floor(startedMs - sinceMs)) });
+      } catch (error) {
+        outcomes.push({ error });
+      }
+    }
+    return { slot, outcomes };
+  }
 
+  private async operate(batch: readonly Job[]): Promise<Applied> {
+    const { key, keyed, kind } = batch[0] as Job;
+    const { monoMs } = this.parts.clock.now();
     if (batch.some((job) => job.kind === "write")) {
-      const changed = await keyed.updateEntry(key, (entry) => {
-        const slot = apply(new Slot(entry?.value, entry?.remainingMs, entry?.version));
-        return { result: slot, next: slot.next() };
+      // Of several attempts, the one that was decided on need not be the last. So each carries its own outcomes.
+      return keyed.updateEntry(key, (entry) => {
+        const result = this.apply(batch, new Slot(entry?.value, entry?.remainingMs, entry?.version), monoMs);
+        return { result, next: result.slot.next() };
       });
-      this.notify(key, changed);
-    } else if (kind === "overwrite") {
-      const slot = apply(new Slot(undefined));
-      await store(keyed, key, slot);
-      this.notify(key, slot);
-    } else if (kind === "time") {
+    }
+    if (kind === "read") return this.apply(batch, new Slot(await keyed.get(key)), monoMs);
+    if (kind === "time") {
       const remainingMs = await keyed.remainingMs(key);
-      apply(new Slot(remainingMs === undefined ? undefined : "", remainingMs));
-    } else apply(new Slot(await keyed.get(key)));
+      return this.apply(batch, new Slot(remainingMs === undefined ? undefined : "", remainingMs), monoMs);
+    }
+    const applied = this.apply(batch, new Slot(undefined), monoMs);
+    await store(keyed, key, applied.slot);
+    return applied;
+  }
 
-    for (const [place, job] of batch.entries()) {
-      const outcome = outcomes[place] as Outcome;
+  private async runBatch(batch: readonly Job[], queue: Job[]): Promise<void> {
+    const { clock, notifications, counts } = this.parts;
+    const { key } = batch[0] as Job;
+    const { slot, outcomes } = await this.operate(batch);
+    this.notify(key, slot);
+    for (const [place, outcome] of outcomes.entries()) {
+      const job = batch[place] as Job;
       if ("error" in outcome) job.reject(outcome.error);
       else {
         if (isRead(job)) counts[outcome.isHit ? "hits" : "misses"]++;
@@ -179,6 +195,9 @@ export class KeyQueues {
         job.resolve(outcome.result);
       }
     }
+    if (outcomes.length === batch.length) return;
+    queue.unshift(...batch.slice(outcomes.length));
+    await clock.giveWay?.();
   }
 }
 

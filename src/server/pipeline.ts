@@ -1,4 +1,5 @@
 /** The commands of one connection that have started and are not answered yet: how many may be, and their replies in order. */
+import type { CommandWindow } from "./command-window.ts";
 import { failureOf } from "./commands/failures.ts";
 import type { Reply } from "./protocol/reply.ts";
 
@@ -13,24 +14,16 @@ export interface Overlap {
 /** A command that must not take effect before the earlier ones have, such as PUBLISH. Later ones do not wait for it. */
 export type Deferred = () => Reply | Promise<Reply>;
 
-/** Shared by the connections of a server. */
-export interface Load {
-  /** Connections with commands in flight. */
-  connections: number;
-}
-
 interface Place extends Overlap {
   reply: Reply | undefined;
   readonly deferred: Deferred | null;
 }
 
-/** The busy connections share this cost. Without a bound, a burst would make operations miss their deadlines. */
-const WINDOW = 256;
 /** The size of a read is not known in advance. */
 const READS_MAX = 64;
 
 export class Pipeline {
-  private readonly load: Load;
+  private readonly window: CommandWindow;
   private readonly write: (reply: Reply) => void;
   private readonly onRoom: () => void;
   private readonly places: Place[] = [];
@@ -40,8 +33,8 @@ export class Pipeline {
   private reads = 0;
 
   /** @param onRoom called when replies were written that had been waited for */
-  constructor(load: Load, write: (reply: Reply) => void, onRoom: () => void) {
-    this.load = load;
+  constructor(window: CommandWindow, write: (reply: Reply) => void, onRoom: () => void) {
+    this.window = window;
     this.write = write;
     this.onRoom = onRoom;
   }
@@ -54,7 +47,7 @@ export class Pipeline {
     const first = this.places[0];
     if (first === undefined) return true;
     if (kind === "exclusive" || first.kind === "exclusive") return false;
-    return this.cost + cost <= WINDOW / this.load.connections && (kind !== "read" || this.reads < READS_MAX);
+    return this.cost + cost <= this.window.share && (kind !== "read" || this.reads < READS_MAX);
   }
 
   add(reply: Reply | Promise<Reply> | Deferred, { kind, cost }: Overlap): void {
@@ -64,7 +57,7 @@ export class Pipeline {
         this.write(reply);
         return;
       }
-      this.load.connections++;
+      this.window.connections++;
     }
     const place: Place = { kind, cost, reply: undefined, deferred: isDeferred ? reply : null };
     this.places.push(place);
@@ -79,7 +72,9 @@ export class Pipeline {
       place.reply = reply;
       return;
     }
+    const endMeasuring = this.window.measure(place.cost, this.cost);
     const settle = (settled: Reply): void => {
+      endMeasuring();
       place.reply = settled;
       const isFirst = this.places[0] === place;
       this.advance();
@@ -98,7 +93,7 @@ export class Pipeline {
         if (this.passed > 0) this.passed--;
         this.cost -= first.cost;
         if (first.kind === "read") this.reads--;
-        if (places.length === 0) this.load.connections--;
+        if (places.length === 0) this.window.connections--;
         this.write(first.reply);
         continue;
       }

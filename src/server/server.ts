@@ -10,10 +10,12 @@ import { hashText } from "../base/hash.ts";
 import type { KeyedOperations } from "../operations/keyed-operations.ts";
 import { after } from "../base/timers.ts";
 import type { Client } from "./client.ts";
+import { CommandWindow } from "./command-window.ts";
 import { createCommands } from "./commands/index.ts";
 import { ClientConnection, type ConnectionParts } from "./connection.ts";
 import { isSecret } from "./digests.ts";
-import { type Host, namespaceOf, type ProcessInfo, type ServerCounts } from "./host.ts";
+import { namespaceOf } from "./databases.ts";
+import type { Host, ProcessInfo, ServerCounts } from "./host.ts";
 import { inCommon } from "./shared-parts.ts";
 import { KeyQueues } from "./key-queues.ts";
 import { createMessages } from "./messages.ts";
@@ -147,7 +149,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     host,
     commands: createCommands(host),
     limits: { wordBytesMax, commandBytesMax: 2 * wordBytesMax },
-    load: { connections: 0 },
+    window: new CommandWindow(clock),
     soon: createSoon(clock),
     onClose(client: Client) {
       messages.forget(client);

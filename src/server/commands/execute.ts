@@ -127,17 +127,15 @@ export async function runTogether(
     }
   }
   await eachOf([...byKey], CONCURRENCY, async ([key, steps]) => {
-    const runAll = (slot: Slot): void => {
+    const runAll = (slot: Slot): readonly Reply[] => {
       guard?.(slot);
-      for (const { part, tell } of steps) tell(attempt(part.work, slot));
+      return steps.map(({ part }) => attempt(part.work, slot));
     };
     try {
-      if (guard === null && steps.every(({ part }) => part.kind === "read"))
-        await read(database, key, runAll);
-      else {
-        await change(database, key, runAll);
-        if (steps.some(({ part }) => !isWrite(part))) database.keyed.giveUp?.(key);
-      }
+      const isRead = guard === null && steps.every(({ part }) => part.kind === "read");
+      const results = await (isRead ? read : change)(database, key, runAll);
+      for (const [place, { tell }] of steps.entries()) tell(results[place] as Reply);
+      if (!isRead && steps.some(({ part }) => !isWrite(part))) database.keyed.giveUp?.(key);
     } catch (error) {
       if (guard !== null) throw error;
       for (const { tell } of steps) tell(failureOf(error));

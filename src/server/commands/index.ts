@@ -101,6 +101,7 @@ export function createCommands(host: Host): Commands {
     const { monoMs, wallMs } = host.clock.now();
     const use = host.uses.of(name);
     use.calls++;
+    let startedMs: number;
     let reply: Reply | Promise<Reply>;
     try {
       reply =
@@ -110,11 +111,15 @@ export function createCommands(host: Host): Commands {
     } catch (error) {
       use.failures++;
       throw error;
+    } finally {
+      startedMs = host.clock.now().monoMs;
+      use.totalMs += startedMs - monoMs;
+      host.uses.busyMs += startedMs - monoMs;
     }
     if (reply instanceof Promise) {
       const noteEnd = (end: unknown): void => {
         if (end instanceof Error) use.failures++;
-        use.totalMs += host.clock.now().monoMs - monoMs;
+        use.totalMs += host.clock.now().monoMs - startedMs;
       };
       reply.then(noteEnd, noteEnd);
     }

@@ -1,6 +1,9 @@
 /** Commands about all keys of a database, wherever in the cluster they are. */
+import { eachOf } from "../../operations/many.ts";
 import { createGlob } from "../glob.ts";
-import { type Host, namespaceOf } from "../host.ts";
+import { typeOf } from "../collection.ts";
+import { namespaceOf } from "../databases.ts";
+import type { Host } from "../host.ts";
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import { clientKeyOf, optionOf, type Text, wordOf } from "../text.ts";
 import { failureOf, syntaxError } from "./failures.ts";
@@ -37,12 +40,12 @@ async function scan(host: Host, database: number, words: readonly Text[]): Promi
   if (from >= CURSORS) throw new Failure("ERR invalid cursor");
   let count = 10;
   let matches: ((key: Text) => boolean) | null = null;
-  let hasType = true;
+  let type: string | null = null;
   for (let at = 0; at < options.length; at += 2) {
     const [option, value] = [optionOf(options[at] as Text), options[at + 1]];
     if (value === undefined) throw syntaxError();
     if (option === "MATCH") matches = createGlob(value);
-    else if (option === "TYPE") hasType = wordOf(value).toLowerCase() === "string";
+    else if (option === "TYPE") type = wordOf(value).toLowerCase();
     else if (option === "COUNT") {
       count = countOf(value);
       if (count < 1) throw syntaxError();
@@ -53,8 +56,13 @@ async function scan(host: Host, database: number, words: readonly Text[]): Promi
     from: Number(from % BigInt(HASHES)),
     count: Math.min(PAGE_KEYS_MAX, matches === null ? count : Math.max(count, SEARCHED_KEYS_MIN)),
   });
-  const found = hasType ? keys.map(clientKeyOf) : [];
-  return [String(next ?? 0), matches === null ? found : found.filter(matches)];
+  let found = keys.filter((key) => matches?.(clientKeyOf(key)) ?? true);
+  if (type !== null) {
+    const keyed = host.keyedOf(database);
+    const types = await eachOf(found, CONCURRENCY, async (key) => typeOf(await keyed.get(key)));
+    found = found.filter((_key, at) => types[at] === type);
+  }
+  return [String(next ?? 0), found.map(clientKeyOf)];
 }
 
 async function keysLike(host: Host, database: number, pattern: Text): Promise<Reply> {

@@ -26,6 +26,8 @@ const WORDS_MAX = 1_048_576;
 /** No client may announce more. */
 const ANNOUNCED_BYTES_MAX = 536_870_912;
 const LINE_BYTES_MAX = 65_536;
+/** For so few bytes a loop is faster than a call into Node.js. */
+const SHORT_BYTES = 12;
 
 const STAR = 42;
 const DOLLAR = 36;
@@ -51,6 +53,7 @@ export class RequestReader {
   /** The length of the argument that is being read; -1 before it is known. */
   private length = -1;
   private skipBytes = 0;
+  private lastName = "";
 
   constructor(limits: RequestLimits, take: (request: Request) => void) {
     this.limits = limits;
@@ -96,11 +99,11 @@ export class RequestReader {
       if (this.length >= 0) {
         const end = at + this.length;
         if (end + 2 > data.length) return this.wait(at, this.length + 2);
-        this.endWord(isPlain ? data.toString("latin1", at, end) : textOf(data.subarray(at, end)));
+        this.endWord(isPlain ? this.plainWord(data, at, end) : textOf(data.subarray(at, end)));
         at = end + 2;
         continue;
       }
-      const end = data.indexOf(LF, at);
+      const end = lineEndIn(data, at);
       if (end < 0) {
         if (data.length - at > LINE_BYTES_MAX) throw this.tooLong();
         return this.wait(at, data.length - at + 1);
@@ -108,6 +111,15 @@ export class RequestReader {
       this.readLine(data, at, end);
       at = end + 1;
     }
+  }
+
+  /** Commands tend to repeat, and comparing a few bytes is cheaper than making a string and hashing it. */
+  private plainWord(data: Buffer, start: number, end: number): string {
+    if (this.words.length > 0 || end - start > SHORT_BYTES) return data.toString("latin1", start, end);
+    const { lastName } = this;
+    let isSame = lastName.length === end - start;
+    for (let at = start; isSame && at < end; at++) isSame = data[at] === lastName.charCodeAt(at - start);
+    return isSame ? lastName : (this.lastName = data.toString("latin1", start, end));
   }
 
   private wait(at: number, needed: number): number {
@@ -164,6 +176,13 @@ export class RequestReader {
   private tooLong(): ProtocolError {
     return new ProtocolError(this.wordsLeft > 0 ? "too big bulk count string" : "too big inline request");
   }
+}
+
+/** -1 if the line is not whole. */
+function lineEndIn(data: Buffer, start: number): number {
+  const near = Math.min(data.length, start + SHORT_BYTES);
+  for (let at = start; at < near; at++) if (data[at] === LF) return at;
+  return data.indexOf(LF, near);
 }
 
 /** NaN for what is no whole number. */

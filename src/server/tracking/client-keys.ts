@@ -1,10 +1,12 @@
 /** Keys as a client reads and changes them: what it reads may have to be tracked, and what it changes it has to give up itself. */
 import type { Cache } from "../../node/cache.ts";
 import { IndeterminateError } from "../../base/errors.ts";
+import { namedKeyOf } from "../../base/key-names.ts";
 import type { KeyedOperations } from "../../operations/keyed-operations.ts";
 import type { Swap } from "../../base/results.ts";
 import type { Entry, EntryChange } from "../../operations/updates.ts";
 import type { Client } from "../client.ts";
+import { namespaceOf } from "../databases.ts";
 import type { Tracker, Tracking } from "./tracking.ts";
 
 export interface ClientKeys extends Pick<
@@ -20,6 +22,11 @@ export interface ClientKeys extends Pick<
 
 /** Owners tell of a change soon. */
 const OWN_MAX = 1000;
+const WRITE_STARTS: ReadonlySet<string> = new Set([
+  "cache.set.started",
+  "cache.update.started",
+  "cache.compare_and_set.started",
+]);
 
 function isTracked({ prefixes, mode, isException }: Tracker): boolean {
   return prefixes === null && (mode === "all" || (mode === "optin") === isException);
@@ -49,23 +56,38 @@ export function trackedKeysOf(
   /** Writes the key, and tells the client behind the reply, so that it does not read an older value of its own after that. */
   async function write<A>(key: string, work: () => Promise<A>, hasChanged: () => boolean): Promise<A> {
     const { own } = tracker;
-    const endNoting = cache.subscribe(({ type, operation }) => {
-      if (operation !== null && type.endsWith(".started")) own.add(operation);
+    let started = 0;
+    let first = "";
+    const endNoting = cache.subscribe((event) => {
+      if (event.operation === null || !WRITE_STARTS.has(event.type)) return;
+      const named = namedKeyOf(event.key);
+      if (named?.key !== key || named.namespace !== namespaceOf(database)) return;
+      if (++started === 1) own.add((first = event.operation));
     });
-    // An operation begins at once.
     const working = work();
-    endNoting();
+    // In a namespace the operation starts later, and the write of somebody else may be taken for it.
+    const isIdentified = started > 0;
+    if (isIdentified) endNoting();
     for (const oldest of own) {
       if (own.size <= OWN_MAX) break;
       own.delete(oldest);
     }
     try {
       const result = await working;
-      if (hasChanged()) tracking.noteOwn(client, database, key, true);
+      if (started > 1) doubt();
+      else if (hasChanged()) tracking.noteOwn(client, database, key, true);
       return result;
     } catch (error) {
-      if (error instanceof IndeterminateError) tracking.noteOwn(client, database, key, false);
+      if (!isIdentified && started > 0) doubt();
+      else if (error instanceof IndeterminateError) tracking.noteOwn(client, database, key, false);
       throw error;
+    } finally {
+      endNoting();
+    }
+
+    function doubt(): void {
+      own.delete(first);
+      tracking.noteOwn(client, database, key, false);
     }
   }
 

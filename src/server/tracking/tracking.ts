@@ -9,6 +9,7 @@ import { type Clock, ms } from "@phyxius/clock";
 import type { Cache } from "../../node/cache.ts";
 import type { KeyChange } from "../../operations/follow-changes.ts";
 import { type Client, isSubscriber } from "../client.ts";
+import { databaseOf } from "../databases.ts";
 import { Push } from "../protocol/reply.ts";
 import { bytesOf, clientKeyOf, type Text } from "../text.ts";
 import { createReadKeys, type ReadKeys } from "./read-keys.ts";
@@ -58,13 +59,6 @@ export function beginningOf(text: Text): string {
   return bytesOf(text).toString("latin1");
 }
 
-/** Keys of programs that embed the cache are in no database, if they are in a namespace of their own. */
-function databaseOf(namespace: string | undefined): number | null {
-  if (namespace === undefined) return 0;
-  const number = /^db(\d+)$/.exec(namespace)?.[1];
-  return number === undefined ? null : Number(number);
-}
-
 export function createTracking(
   cache: Pick<Cache, "followChanges" | "ask" | "onAsk" | "members" | "self">,
   clock: Clock,
@@ -82,8 +76,8 @@ export function createTracking(
   let following: Promise<() => void> | null = null;
   /** What they have not heard yet. */
   let changed: KeyChange[] = [];
-  /** Everything may have changed, or, if that is certain, has. */
-  let all: { isCertain: boolean } | null = null;
+  /** Who is about to be told that everything may have changed, and whether it is certain. */
+  const flushed = new Map<Client, boolean>();
 
   function tell(client: Client, told: readonly Text[] | null): void {
     const { tracker, writer } = client;
@@ -104,17 +98,14 @@ export function createTracking(
 
   /** @param isCertain otherwise only those are told who may keep something */
   function tellEverybody(isCertain: boolean): void {
-    if (all !== null) {
-      all.isCertain ||= isCertain;
-      return;
-    }
-    const told = { isCertain };
-    all = told;
+    const isWaiting = flushed.size > 0;
+    for (const client of trackers) flushed.set(client, isCertain || flushed.get(client) === true);
+    if (isWaiting || flushed.size === 0) return;
     // Emptying all databases changes everything many times.
     void clock.sleep(ms(TOGETHER_MS)).then(() => {
-      all = null;
-      changed = [];
-      for (const client of trackers) tellAll(client, told.isCertain);
+      if ([...listeners].every((client) => flushed.has(client))) changed = [];
+      for (const [client, wasCertain] of flushed) tellAll(client, wasCertain);
+      flushed.clear();
     });
   }
 
@@ -159,6 +150,7 @@ export function createTracking(
     keys.dropAll(client);
     client.tracker = null;
     listeners.delete(client);
+    flushed.delete(client);
     written.delete(client);
     if (!trackers.delete(client) || trackers.size > 0) return;
     void following?.then((stop) => stop()).catch(() => {});

@@ -1,6 +1,7 @@
 import { createSystemClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import type { ConnectionHandlers } from "../../../src/server/index.ts";
+import { CommandWindow } from "../../../src/server/command-window.ts";
 import { ClientConnection, type ConnectionParts } from "../../../src/server/connection.ts";
 import { OK, type Reply } from "../../../src/server/protocol/reply.ts";
 import { collectGarbage } from "../../support/collect-garbage.ts";
@@ -21,6 +22,7 @@ test("a client that never waits for its replies costs no more memory the longer 
     host: {
       clock: createSystemClock(),
       endpoint: ENDPOINT,
+      uses: { busyMs: 0 },
       isGuarded: false,
       counts: { commands: 0, failures: 0, readBytes: 0, writtenBytes: 0 },
     },
@@ -30,7 +32,7 @@ test("a client that never waits for its replies costs no more memory the longer 
       isHeld: () => false,
     },
     limits: { wordBytesMax: VALUE_BYTES, commandBytesMax: 2 * VALUE_BYTES },
-    load: { connections: 0 },
+    window: new CommandWindow(createSystemClock()),
     soon() {},
     onClose() {},
   } as unknown as ConnectionParts;

@@ -90,6 +90,24 @@ test("MSETEX sets several values with one time to live", () =>
     ["COMMAND GETKEYS MSETEX 2 a 1 b 2 NX", "*2 $1 a $1 b"],
   ]));
 
+test("SCAN filters by type, and OBJECT ENCODING follows the settings", () =>
+  expectReplies([
+    ["SADD typed:set 1 2", ":2"],
+    ["HSET typed:hash a 1", ":1"],
+    ["SCAN 0 MATCH typed:* TYPE set", "*2 $1 0 *1 $9 typed:set"],
+    ["SCAN 0 MATCH typed:* TYPE string", "*2 $1 0 *0"],
+    ["OBJECT ENCODING typed:set", "$6 intset"],
+    ["CONFIG SET set-max-intset-entries 1", "+OK"],
+    ["OBJECT ENCODING typed:set", "$9 hashtable"],
+  ]));
+
+test("numbers at their limits are treated as in Redis", () =>
+  expectReplies([
+    ["INCRBYFLOAT tie 0.024390243902439025", "$19 0.02439024390243902"],
+    ["INCRBYFLOAT tie -0.024390243902439025", "$1 0"],
+    ["EXPIRE tie -9223372036854776", "-ERR invalid expire time in 'expire' command"],
+  ]));
+
 test("what this server does not have is refused with the reason", () =>
   expectReplies([
     [

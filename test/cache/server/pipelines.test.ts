@@ -1,3 +1,5 @@
+import { setImmediate } from "node:timers/promises";
+import { type ControlledClock, createControlledClock, ms } from "@phyxius/clock";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { IndeterminateError, UnavailableError } from "../../../src/base/errors.ts";
 import type { Cache } from "../../../src/index.ts";
@@ -6,15 +8,25 @@ import { type ServedCluster, serveCluster } from "../../support/served-cluster.t
 
 let cluster: ServedCluster;
 let cache: Cache;
+/** Of the servers. It stands still, so the size of a batch does not depend on the machine. */
+let clock: ControlledClock;
 const clients: RawClient[] = [];
 afterEach(async () => {
   for (const { socket } of clients.splice(0)) socket.destroy();
   await cluster.stop();
 });
 
+function slowRandom(): number {
+  clock.advanceBy(ms(15));
+  return 0;
+}
+
 /** Two clients of the first node. */
 async function start(nodes = 3): Promise<readonly [RawClient, RawClient]> {
-  cluster = await serveCluster(nodes, { limits: { valueBytesMax: 1000 } });
+  clock = createControlledClock();
+  // A server sleeps for a moment to write replies together.
+  clock.sleep = () => setImmediate();
+  cluster = await serveCluster(nodes, { clock, random: slowRandom, limits: { valueBytesMax: 1000 } });
   cache = cluster.caches[0] as Cache;
   const port = cluster.ports[0] as number;
   const pair = [await connectRaw(port), await connectRaw(port)] as const;
@@ -97,8 +109,8 @@ describe("behind a slow write", () => {
   test("a connection starts a bounded number of commands", async () => {
     const [client] = await start(1);
     const release = holdNextSet();
-    const replies = pipeline(client, ...Array.from({ length: 600 }, (_, at) => `SET k${at} v`));
-    await untilStarted(256);
+    const replies = pipeline(client, ...Array<string>(600).fill("SET k v"));
+    await untilStarted(64);
     release();
     expect(new Set(await replies)).toEqual(new Set(["+OK"]));
   });
@@ -154,9 +166,33 @@ describe("commands that wait for one key", () => {
   test("do not wait for one deadline after another when the cluster is down", async () => {
     const [client] = await start();
     const updates = vi.spyOn(cache, "updateEntry").mockRejectedValue(new UnavailableError("cut off"));
-    const replies = await pipeline(client, ...Array<string>(200).fill("INCR n"));
-    expect(replies.filter((reply) => reply.startsWith("-CLUSTERDOWN"))).toHaveLength(200);
-    expect(updates).toHaveBeenCalledTimes(2);
+    vi.spyOn(cache, "get").mockRejectedValue(new UnavailableError("cut off"));
+    const replies = await pipeline(client, "INCR n", "GET n", "INCR n");
+    expect(replies.filter((reply) => reply.startsWith("-CLUSTERDOWN"))).toHaveLength(3);
+    expect(updates).toHaveBeenCalledTimes(1);
+  });
+
+  test("are split if they compute for long", async () => {
+    const [client] = await start();
+    const updates = vi.spyOn(cache, "updateEntry");
+    const replies = await pipeline(client, "SADD s a b c d e", ...Array<string>(4).fill("SPOP s"));
+    expect(replies).toEqual([":5", "$1 a", "$1 b", "$1 c", "$1 d"]);
+    expect(updates).toHaveBeenCalledTimes(3);
+  });
+
+  test("get the replies of the attempt that was decided on, also if it was not the last", async () => {
+    const [client] = await start();
+    vi.spyOn(cache, "updateEntry").mockImplementation(async (_key, change) => {
+      const { result } = change(undefined);
+      change({ value: 7, remainingMs: 1000, version: "1" });
+      return result;
+    });
+    expect(await pipeline(client, "INCR a", "MULTI", "INCR b", "EXEC")).toEqual([
+      ":1",
+      "+OK",
+      "+QUEUED",
+      "*1 :1",
+    ]);
   });
 });
 
