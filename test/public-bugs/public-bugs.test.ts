@@ -17,7 +17,7 @@ const lines = [
   ...table.matchAll(/^\| (\S+ \S+).*`(\S+) --system \.\/(\S+)( --variant faulty)? --seed (\d+)`/gm),
 ].map(([, name = "", scenario = "", file = "", variant, seed]) => ({
   name,
-  scenario,
+  scenario: scenario.startsWith("./") ? join(root, scenario) : scenario,
   file,
   isRepaired: variant !== undefined,
   seed: Number(seed),
