@@ -31,6 +31,8 @@ import { createEnrolled } from "./time/enrolled.ts";
 import type { InstanceTimers } from "./time/timers.ts";
 import { createTls } from "./tls/tls.ts";
 import { refusal, UnsimulatedError } from "./unsimulated-error.ts";
+import { createCluster } from "./workers/cluster.ts";
+import { createWorkerThreads } from "./workers/worker-threads.ts";
 
 export interface BuiltInParts {
   readonly timers: InstanceTimers;
@@ -54,15 +56,12 @@ const SAME: ReadonlySet<string> = new Set(
 
 /** Programs may load these, for some part that they never use here. */
 const UNSIMULATED: ReadonlySet<string> = new Set(
-  `child_process cluster inspector inspector/promises repl trace_events
-  wasi worker_threads`.split(/\s+/),
+  `child_process inspector inspector/promises repl trace_events wasi`.split(/\s+/),
 );
 
 /** What to do instead of using them. */
 const INSTEAD: Readonly<Record<string, string>> = {
   child_process: "make the command a program of its own on another machine, or do its work in this one",
-  cluster: "let several machines run the program, as a load balancer sees them",
-  worker_threads: "do the work in the program itself, where it takes no time unless a fault says so",
   domain: "catch errors where they happen, and keep what belongs to a request in an AsyncLocalStorage",
 };
 
@@ -77,6 +76,8 @@ const DOMAIN = {
 export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): (name: string) => object {
   const makers: Readonly<Record<string, () => object>> = {
     async_hooks: () => createAsyncHooks(instance),
+    cluster: () => createCluster(instance),
+    worker_threads: () => createWorkerThreads(instance),
     crypto: () => parts.chance.crypto,
     dgram: () => createDgram(instance),
     dns: () => createDns(instance),

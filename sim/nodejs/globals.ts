@@ -16,9 +16,10 @@ import { createPerformance } from "./time/performance.ts";
 import { createPerformanceObserver } from "./time/performance-observer.ts";
 import { createTimers } from "./time/timers.ts";
 import { SimulatedFinalizationRegistry, SimulatedWeakRef } from "./web/collected.ts";
-import { createChannels } from "./web/channels.ts";
 import { createWeb, type Web, WEB_CLASSES } from "./web/web.ts";
 import { simulatedWebAssembly } from "./web/web-assembly.ts";
+import { createAtomics } from "./workers/atomics.ts";
+import { createChannels } from "./workers/channels.ts";
 
 /** @returns the modules of the instance, none of them loaded yet, with their global object */
 export function createGlobals(
@@ -55,6 +56,7 @@ export function createGlobals(
     WeakRef: SimulatedWeakRef,
     FinalizationRegistry: SimulatedFinalizationRegistry,
     WebAssembly: simulatedWebAssembly,
+    Atomics: createAtomics(instance),
     ...createChannels(instance),
     structuredClone: createStructuredClone(instance),
     fetch: (...args: readonly unknown[]): unknown =>

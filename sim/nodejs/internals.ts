@@ -45,8 +45,33 @@ export const { HTTPParser: HttpParser } = createRequire(import.meta.url)("_http_
   readonly HTTPParser: HttpParserClass;
 };
 
+const runAllTicks = (process as unknown as { readonly _tickCallback: () => void })._tickCallback;
+let runWaiting = runAllTicks;
+
 /** Runs all ticks and promise jobs that wait. */
-export const runTicks = (process as unknown as { readonly _tickCallback: () => void })._tickCallback;
+export const runTicks = (): void => runWaiting();
+
+/**
+ * Does a piece of work, and then the ticks that it has asked for. Earlier ticks and all promise jobs go on waiting.
+ *
+ * @param enter runs one tick
+ */
+export function withOwnTicks(work: () => void, enter: (tick: () => void) => void): void {
+  const ticks: (() => void)[] = [];
+  const [nextTick, runBefore] = [Reflect.get(process, "nextTick"), runWaiting];
+  process.nextTick = (tick: (...args: unknown[]) => void, ...args: unknown[]) =>
+    void ticks.push(() => tick(...args));
+  runWaiting = () => {
+    for (let tick = ticks.shift(); tick !== undefined; tick = ticks.shift()) enter(tick);
+  };
+  try {
+    work();
+    runWaiting();
+  } finally {
+    process.nextTick = nextTick;
+    runWaiting = runBefore;
+  }
+}
 
 const binding = (process as unknown as { binding(name: string): object }).binding.bind(process);
 

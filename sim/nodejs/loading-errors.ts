@@ -1,12 +1,3 @@
-/** A program may have something else for a computer on which an addon cannot be loaded, so it is told as Node tells that. */
-export function addonError(file: string): Error {
-  const error = new Error(
-    `${file}: native addons cannot be simulated: use a package that is written in JavaScript or compiled to WebAssembly, ` +
-      "or put this part behind a service of its own",
-  );
-  return Object.assign(error, { code: "ERR_DLOPEN_FAILED" });
-}
-
 /** Programs tell the errors of Node's loader apart by their codes. */
 export const codedError = (code: string, message: string): Error =>
   Object.assign(new Error(message), { code });

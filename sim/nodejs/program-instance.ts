@@ -7,10 +7,17 @@
 import { AsyncResource } from "node:async_hooks";
 import type { Socket } from "node:net";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
+import type { EndOfProgram, Ending } from "./process/end-of-program.ts";
 import type { Watch } from "./time/watch.ts";
 
 export interface ProgramInstance {
   readonly machine: MachineEnv;
+  /** The instance that has started this thread or cluster worker. */
+  readonly parent: ProgramInstance | null;
+  /** Itself, unless it is a worker thread. */
+  readonly mainThread: ProgramInstance;
+  /** For `workers/child.ts`. */
+  startChild(options: ChildOptions): ProgramInstance & { readonly end: EndOfProgram; release(): void };
   readonly isOver: boolean;
   readonly watch: Watch;
   /** What the program finds in `process.env`, and may change. */
@@ -32,7 +39,7 @@ export interface ProgramInstance {
    */
   enter(work: () => void, context?: AsyncResource): void;
   /** Connections that are open; what they have outside of JavaScript's memory is given back when the instance is over. */
-  readonly connections: Set<{ readonly owner: Socket }>;
+  readonly connections: Set<{ readonly owner: Socket; letGo(): void }>;
   /** Ends the program for something that cannot be simulated, and tells where that was. */
   refuse(error: Error): never;
   /** Gives back what would outlive it, however it ends. */
@@ -47,6 +54,26 @@ export interface ProgramInstance {
   readonly held: ReadonlyMap<string, number>;
   /** Whether it would end now. */
   readonly isIdle: boolean;
+}
+
+export interface ChildOptions {
+  readonly machine: MachineEnv;
+  readonly isThread: boolean;
+  readonly file: string;
+  /** CommonJS to run in place of the file. */
+  readonly text?: string;
+  readonly args: readonly string[];
+  /** Options of Node. Default: those of the parent. */
+  readonly execArgv: readonly string[] | undefined;
+  readonly env: ProgramInstance["env"];
+  /** Sees its output first. Returns true for what is not to be printed. */
+  readonly divert: (stream: "stdout" | "stderr", text: string) => boolean;
+  readonly ended: (ending: Ending) => void;
+}
+
+/** The instance that the machine has started. */
+export function rootOf(instance: ProgramInstance): ProgramInstance {
+  return instance.parent === null ? instance : rootOf(instance.parent);
 }
 
 let running: ProgramInstance | null = null;

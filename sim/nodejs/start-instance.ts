@@ -6,7 +6,7 @@ import type { MachineEnv } from "../world/machines/machine-env.ts";
 import { createGlobals } from "./globals.ts";
 import { releaseParser } from "./http/release-parser.ts";
 import { activeIsolation } from "./isolation/isolation.ts";
-import { type ProgramInstance, nextTurn, setRunningInstance } from "./program-instance.ts";
+import { type ChildOptions, type ProgramInstance, nextTurn, setRunningInstance } from "./program-instance.ts";
 import { createEnvironment } from "./process/environment.ts";
 import { createEndOfProgram, type EndOfProgram, type Ending } from "./process/end-of-program.ts";
 import { createOutput, type Output } from "./process/output.ts";
@@ -28,6 +28,8 @@ export interface StartOptions {
   readonly output: Output;
   /** Told once. The machine is to end this instance at once. */
   readonly ended: (ending: Ending) => void;
+  /** A worker of its cluster has died of an uncaught error. The primary runs on. */
+  readonly workerFailed?: (ending: Ending) => void;
 }
 
 export interface StartedInstance extends ProgramInstance {
@@ -39,7 +41,12 @@ export interface StartedInstance extends ProgramInstance {
   readonly exports: Promise<object>;
 }
 
-export function startInstance(machine: MachineEnv, options: StartOptions): StartedInstance {
+/** @param child for a worker thread, or a worker of a cluster */
+export function startInstance(
+  machine: MachineEnv,
+  options: StartOptions,
+  child?: ChildOptions & { readonly parent: ProgramInstance },
+): StartedInstance {
   const { program, args = [], env = {}, folder = dirname(program.file) } = options;
   let isOver = false;
   let holds = 0;
@@ -49,9 +56,15 @@ export function startInstance(machine: MachineEnv, options: StartOptions): Start
 
   const instance: ProgramInstance = {
     machine,
-    watch: createWatch(machine),
-    env: createEnvironment(env),
-    home: dirname(program.file),
+    parent: child?.parent ?? null,
+    get mainThread() {
+      return child?.isThread === true ? child.parent.mainThread : instance;
+    },
+    startChild: (next) =>
+      startInstance(next.machine, optionsOfChild(instance, options, next), { ...next, parent: instance }),
+    watch: child?.parent.watch ?? createWatch(machine),
+    env: child?.env ?? createEnvironment(env),
+    home: child?.parent.home ?? dirname(program.file),
     folder,
     umask: UMASK,
     warn: (warning, ...rest) => process.emitWarning(warning, ...rest),
@@ -74,7 +87,7 @@ export function startInstance(machine: MachineEnv, options: StartOptions): Start
     refuse(error) {
       const stack = error.stack ?? "";
       const place = ownPlace(stack);
-      if (place !== undefined) {
+      if (place !== undefined && !error.message.startsWith(place)) {
         error.message = `${place}: ${error.message}`;
         error.stack = stack.replace(/^.*/, `${error.name}: ${error.message}`);
       }
@@ -135,7 +148,8 @@ export function startInstance(machine: MachineEnv, options: StartOptions): Start
         program.start(modules).then(resolve, reject);
         if (holds === 0) end.idle();
       });
-    if (program.isCommon === true) process.nextTick(begin);
+    if (child !== undefined) nextTurn(instance, begin);
+    else if (program.isCommon === true) process.nextTick(begin);
     else queueMicrotask(begin);
   });
   exports.then(
@@ -149,4 +163,24 @@ export function startInstance(machine: MachineEnv, options: StartOptions): Start
   );
   const own: StartedInstance = Object.assign(instance, { exports, end, release });
   return own;
+}
+
+function optionsOfChild(parent: ProgramInstance, options: StartOptions, child: ChildOptions): StartOptions {
+  const { file, text, args, execArgv = (parent.builtIn("process") as NodeJS.Process).execArgv } = child;
+  const { settings = {} } = options.program;
+  const start: Program["start"] = (modules) => {
+    Object.assign(modules.builtIn("process"), { execArgv: [...execArgv] });
+    return modules.runMain(file, { ...settings, execArgv }, text);
+  };
+  return {
+    ...options,
+    program: { file, settings, start },
+    args,
+    folder: parent.folder,
+    output: (stream, printed) => void (child.divert(stream, printed) || options.output(stream, printed)),
+    ended(ending) {
+      if (!child.isThread && ending.error !== undefined) options.workerFailed?.(ending);
+      child.ended(ending);
+    },
+  };
 }

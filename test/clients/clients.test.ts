@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { createMachines } from "../../sim/nodejs/machines.ts";
@@ -73,5 +74,26 @@ test("express, fastify, hono, koa and NestJS answer axios, got, undici, ws and f
     "
   `);
   expect(first.codes).toEqual({ shop: 0 });
+  expect(await runOnce(programs)).toEqual(first);
+});
+
+test.each([
+  ["pools.mjs", "1 negative 4 9\n1 negative 4 9\n7\n"],
+  ["pino-transport.mjs", '{"level":30,"msg":"first"}\n{"level":60,"msg":"last"}\n'],
+])("%s works with worker threads", async (name, text) => {
+  const programs = { app: await load(name) };
+  const first = await runOnce(programs);
+  expect(first).toMatchObject({ texts: [text], codes: { app: 0 } });
+  expect(await runOnce(programs)).toEqual(first);
+});
+
+test("addons compute in order, in no time and repeatably; one that stores is refused when it is called", async () => {
+  const programs = { app: await load("addons.mjs") };
+  const first = await runOnce(programs);
+  expect(first.texts[0]).toMatch(/^\[ 8, 4 \] true true\nwebp 5 true 0 ms\n/);
+  expect(first.texts[0]).toMatch(/native addon classic-level.* cannot be simulated: .*replace/);
+  for (const folder of [".", fileURLToPath(new URL("programs", import.meta.url))]) {
+    expect(["small.webp", "database"].filter((name) => existsSync(`${folder}/${name}`))).toEqual([]);
+  }
   expect(await runOnce(programs)).toEqual(first);
 });

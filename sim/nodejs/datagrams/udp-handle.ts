@@ -3,7 +3,7 @@ import { AsyncResource } from "node:async_hooks";
 import { isIP } from "node:net";
 import type { SocketAddress } from "../../world/sockets/port.ts";
 import { Hold, Holder } from "../hold.ts";
-import type { ProgramInstance } from "../program-instance.ts";
+import { type ProgramInstance, rootOf } from "../program-instance.ts";
 import { ANY, ANY_6, describeEnd, type NamedEnd } from "../net/addresses.ts";
 import { statusOf } from "../net/system-errors.ts";
 import { type Exchange, exchangeOf, isGroup, type Receiver } from "./exchange.ts";
@@ -41,7 +41,8 @@ export class UdpHandle extends Holder implements Receiver {
   constructor(instance: ProgramInstance) {
     super();
     this.instance = instance;
-    this.exchange = exchangeOf(instance);
+    this.exchange = exchangeOf(rootOf(instance));
+    if (instance.parent !== null) instance.atEnd(() => this.exchange.remove(this));
     this.hold = new Hold(instance, "UDPWRAP");
   }
 

@@ -32,9 +32,13 @@ export interface OpenFiles {
   close(fd: number): void;
 }
 
+/** The threads of a process share their file descriptors. */
+const tables = new WeakMap<ProgramInstance, Map<number, OpenFile>>();
+
 export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeWalk): OpenFiles {
   const { disk, timers } = instance.machine;
-  const opened = new Map<number, OpenFile>();
+  const opened = tables.get(instance.mainThread) ?? new Map<number, OpenFile>();
+  tables.set(instance.mainThread, opened);
   /** What the standard streams seem to be. */
   let standard: Entry | null = null;
 

@@ -7,6 +7,7 @@ import { ANY_6 } from "./addresses.ts";
 import { withAllAddresses } from "./attempts.ts";
 import { withMachineTimer } from "./idle-timer.ts";
 import { ForeignHandle, PathServerHandle, ServerHandle } from "./server-handle.ts";
+import { clusterWorkers } from "./shared-ports.ts";
 import { TcpHandle } from "./tcp-handle.ts";
 
 interface SocketInside extends net.Socket {
@@ -59,6 +60,7 @@ export const netReplacements: readonly Replacement[] = [
         this._handle ??= new ForeignHandle(instance);
         return Reflect.apply(original, this, args);
       }
+      clusterWorkers.get(instance)?.adopt(this);
       const address = given ?? ANY_6;
       const isPath = port === -1;
       this._handle ??= isPath

@@ -2,9 +2,10 @@
 import { AsyncResource } from "node:async_hooks";
 import type { Listening, Socket } from "../../world/sockets/port.ts";
 import { Hold, Holder } from "../hold.ts";
-import { type ProgramInstance, tellClosed } from "../program-instance.ts";
+import { type ProgramInstance, rootOf, tellClosed } from "../program-instance.ts";
 import { statusOf, type SystemProblem } from "./system-errors.ts";
 import { ANY_6, describeEnd, type EndKind, type NamedEnd } from "./addresses.ts";
+import { clusterWorkers } from "./shared-ports.ts";
 import { TcpHandle } from "./tcp-handle.ts";
 import { listenAt } from "./unix-sockets.ts";
 
@@ -42,6 +43,9 @@ abstract class Listener extends Holder {
     });
     if (typeof listening === "string") return statusOf(listening);
     this.listening = listening;
+    // A worker may end while its machine runs on.
+    if (instance.parent !== null)
+      instance.atEnd(() => void (rootOf(instance).isOver || this.listening?.close()));
     this.hold.begin();
     return 0;
   }
@@ -74,7 +78,10 @@ export class ServerHandle extends Listener {
 
   protected begin(accept: Accept): Listening | SystemProblem {
     const { instance, address, port, isOnlyIpv6 } = this;
-    return instance.machine.sockets.listen({ address, port, isOnlyIpv6 }, accept);
+    return (clusterWorkers.get(instance) ?? instance.machine.sockets).listen(
+      { address, port, isOnlyIpv6 },
+      accept,
+    );
   }
 
   getsockname(end: NamedEnd): number {

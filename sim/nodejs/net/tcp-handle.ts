@@ -350,7 +350,7 @@ export class TcpHandle extends WritingStream {
   }
 
   /** What was written is still sent. What comes from now on is refused. */
-  private letGo(): void {
+  letGo(): void {
     const { connection } = this;
     this.connection = null;
     if (connection === null) return;

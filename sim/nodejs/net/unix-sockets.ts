@@ -90,5 +90,5 @@ export function portAt(instance: ProgramInstance, path: string): number | System
   if (place.entry === null) return "ENOENT";
   if ((place.entry.attributes.mode & constants.S_IWUSR) === 0) return "EACCES";
   const owner = owners.get(place.entry);
-  return owner?.instance === instance ? owner.port : "ECONNREFUSED";
+  return owner?.instance.isOver === false ? owner.port : "ECONNREFUSED";
 }

@@ -54,7 +54,9 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
 
   function exit(code: number, error?: unknown): void {
     if (instance.isOver) return;
-    if (error !== undefined) process().stderr.write(`Uncaught ${inspect(error)}\n`);
+    // The error of a thread is an event of its parent.
+    if (error !== undefined && instance.mainThread === instance)
+      process().stderr.write(`Uncaught ${inspect(error)}\n`);
     ended({ code: code & CODE_BITS, signal: null, ...(error !== undefined && { error }) });
   }
 

@@ -1,6 +1,7 @@
 import type fs from "node:fs";
 import { parseEnv } from "node:util";
 import type { ProgramInstance } from "../program-instance.ts";
+import { pack, type Transfers, unpack } from "../workers/ports.ts";
 
 export type Environment = Record<string, string | undefined>;
 
@@ -28,7 +29,9 @@ export function createEnvironment(values: Readonly<Record<string, string>>): Env
 export function createStructuredClone(instance: ProgramInstance): typeof structuredClone {
   return new Proxy(structuredClone, {
     apply: (clone, self, given: unknown[]): unknown =>
-      Reflect.apply(clone, self, given[0] === instance.env ? given.with(0, { ...instance.env }) : given),
+      (given[1] as { readonly transfer?: unknown } | undefined)?.transfer !== undefined
+        ? unpack(instance, pack(given[0], given[1] as Transfers))
+        : Reflect.apply(clone, self, given[0] === instance.env ? given.with(0, { ...instance.env }) : given),
   });
 }
 

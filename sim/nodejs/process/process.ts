@@ -3,8 +3,8 @@ import { EventEmitter } from "node:events";
 import type fs from "node:fs";
 import { isBuiltin } from "node:module";
 import { Readable, type Writable } from "node:stream";
+import { createDlopen } from "../addons/dlopen.ts";
 import { harmlessBinding } from "../internals.ts";
-import { addonError } from "../loading-errors.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { createHrtime } from "../time/performance.ts";
 import { refusal } from "../unsimulated-error.ts";
@@ -146,9 +146,7 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
     binding: (name: string) =>
       harmlessBinding(name) ??
       new Proxy({}, { get: (_, property) => refusal(`process.binding("${name}").${String(property)}`) }),
-    dlopen(_module: object, file: string) {
-      throw addonError(file);
-    },
+    dlopen: createDlopen(instance),
   });
   own.on("warning", createWarningWriter(own));
   return own;

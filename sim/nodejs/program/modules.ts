@@ -27,6 +27,8 @@ export interface LoadSettings {
   readonly substitutes?: Substitutes;
   /** Whether it is a part of the simulation, which `NODE_OPTIONS` is not meant for. */
   readonly isHarness?: boolean;
+  /** Options of Node besides `NODE_OPTIONS`, as a worker gets them. */
+  readonly execArgv?: readonly string[];
 }
 
 export interface Modules {
@@ -132,7 +134,10 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
     import: load,
     async runMain(file, given, text) {
       settings = given;
-      const options = parseNodeOptions(given.isHarness === true ? "" : process.env["NODE_OPTIONS"]);
+      const options = parseNodeOptions(
+        given.isHarness === true ? "" : process.env["NODE_OPTIONS"],
+        given.execArgv,
+      );
       Object.assign(resolver, { conditions: options.conditions, substitutes: given.substitutes });
       for (const flag of options.flags) Reflect.set(process, flag, true);
       if (options.flags.includes("noProcessWarnings")) process.removeAllListeners("warning");

@@ -37,11 +37,12 @@ const WITHOUT_BEARING =
   --use-system-ca`.split(/\s+/);
 
 /** @throws UnsimulatedError */
-export function parseNodeOptions(text = ""): NodeOptions {
+export function parseNodeOptions(text = "", execArgv: readonly string[] = []): NodeOptions {
   const options: NodeOptions = { require: [], import: [], loader: [], conditions: [], flags: [] };
   const words = (text.match(/(?:"(?:\\.|[^"\\])*"|\S)+/g) ?? []).map((word) =>
     word.replaceAll(/\\(.)|"/g, "$1"),
   );
+  words.push(...execArgv);
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     const [written = "", ...rest] = word.split("=");
     const name = written.replaceAll("_", "-");

@@ -10,7 +10,9 @@ import { IMPORT, mayImport, transformScript } from "./transform/script.ts";
 export const SCOPED_NAMES: readonly string[] =
   `globalThis global process console setTimeout setInterval setImmediate
   clearTimeout clearInterval clearImmediate queueMicrotask Date Math Promise performance PerformanceObserver crypto AbortSignal WeakRef
-  FinalizationRegistry WebAssembly MessageChannel BroadcastChannel structuredClone fetch`.split(/\s+/);
+  FinalizationRegistry WebAssembly MessageChannel BroadcastChannel structuredClone fetch Atomics`.split(
+    /\s+/,
+  );
 
 export type GlobalObject = Record<PropertyKey, unknown>;
 

@@ -12,6 +12,8 @@ export interface Watch {
   look(): Instant;
   /** When the next turn of the event loop begins: at once, unless the program does nothing but turn, until something has happened. */
   turnMs(): number;
+  /** The program blocks until this time. */
+  skipTo(monoMs: number): void;
 }
 
 /** So often no program looks at one moment, unless it waits. */
@@ -49,6 +51,12 @@ export function createWatch(machine: MachineEnv): Watch {
       aheadUs += STEP_US;
       machine.keepBusy(aheadUs);
       return now();
+    },
+    skipTo(monoMs) {
+      const skippedUs = Math.round((monoMs - now().monoMs) * 1000);
+      if (skippedUs <= 0) return;
+      aheadUs += skippedUs;
+      machine.keepBusy(aheadUs);
     },
     turnMs() {
       const { monoMs } = now();

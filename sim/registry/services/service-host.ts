@@ -71,6 +71,7 @@ export function createServiceHost(deployment: Deployment, plan: Plan): Host {
         note(env, stream, { text: printed });
         endings.printed(env.id, stream, printed);
       },
+      workerFailed: (ending) => void noteEnd(env, ending),
       ended(ending) {
         endings.ended(env.id, ending, noteEnd(env, ending));
         supervisor?.ended(env.id, ending, restart);

@@ -40,7 +40,7 @@ export interface MachineObserver {
 export interface CrashOptions {
   /** Otherwise the machine restarts with an empty disk. */
   readonly keepsDisk?: boolean | undefined;
-  /** Only the process is killed. Unsynced data stays in the page cache, and connections close as after an exit. */
+  /** Only the process is killed. Unsynced data stays in the kernel, and connections close as after an exit. */
   readonly keepsKernel?: boolean | undefined;
   /** Peers get no resets, and nobody answers at the machine's address until it restarts. */
   readonly isSilent?: boolean | undefined;
@@ -230,7 +230,6 @@ class SimulatedMachine implements Machine {
 
   crash({ keepsDisk = false, keepsKernel = false, isSilent = false }: CrashOptions = {}): void {
     this.endLife("machine.crash", isSilent, () => {
-      this.stopCalculating();
       this.ownDisk?.crash(keepsDisk, keepsKernel);
       if (!isSilent) this.network().announceCrash(this);
       if (keepsKernel) this.usedSockets?.exit(this);
@@ -255,6 +254,7 @@ class SimulatedMachine implements Machine {
     kernel.trace(event, id, { incarnation });
     kernel.cancelLane(lane);
     this.processor.clear();
+    this.stopCalculating();
     tellOthers();
     this.observer.crashed(id, incarnation);
   }

@@ -75,9 +75,7 @@ for (const name of ["node:path", "./other.mjs"]) {
 
 test.each([
   ["child_process", "spawn", 'require("node:child_process").spawn("true")'],
-  ["worker_threads", "new worker_threads.Worker", 'new (require("node:worker_threads").Worker)("./x.js")'],
   ["domain", "create", 'require("node:domain").create()'],
-  ["cluster", "fork", 'require("node:cluster").fork()'],
   ["fs", "linkSync", 'require("node:fs").linkSync("a", "b")'],
 ])("%s ends the program with the place and what to do, though it is caught", async (_module, name, call) => {
   const file = writeProgram(
@@ -93,7 +91,7 @@ test.each([
   expect(endings).toMatchObject([{ machine: "n1", code: 1 }]);
 });
 
-test("a native addon fails as on a computer for which it was not made", async () => {
+test("a damaged native addon fails as in Node", async () => {
   const file = writeProgram(
     "addon.cjs",
     'try { require("./own.node"); } catch ({ code, message }) { console.log(code, message); }',
@@ -102,9 +100,7 @@ test("a native addon fails as on a computer for which it was not made", async ()
   writeFileSync(addon, "\x7fELF");
   const { kernel, written } = createMachines({ programs: { n1: await loadProgram(file) } });
   await kernel.run(1_000_000);
-  expect(written[0]?.text).toContain(
-    `ERR_DLOPEN_FAILED ${addon}: native addons cannot be simulated: use a package`,
-  );
+  expect(written[0]?.text).toContain(`ERR_DLOPEN_FAILED ${addon}: `);
 });
 
 test("a program with a syntax error is named with the place", async () => {

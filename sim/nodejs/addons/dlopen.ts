@@ -1,0 +1,57 @@
+/** `process.dlopen` of one instance. An addon is loaded once, for real. One that does more than compute is refused at its first call. */
+import { writeSync } from "node:fs";
+import { resolve } from "node:path";
+import type { ProgramInstance } from "../program-instance.ts";
+import { UnsimulatedError } from "../unsimulated-error.ts";
+import { type AddonImports, importsOf } from "./imports.ts";
+import { copyExports } from "./membrane.ts";
+import { callNative } from "./native-call.ts";
+import { isSharp, useMachineFiles } from "./sharp.ts";
+
+interface Addon {
+  readonly exports: unknown;
+  /** Null until its first call. */
+  imports: AddonImports | null;
+}
+
+const STDERR = 2;
+const addons = new Map<string, Addon>();
+
+function load(file: string, flags: readonly number[]): Addon {
+  const addon: Addon = addons.get(file) ?? { exports: {}, imports: null };
+  if (!addons.has(file)) process.dlopen(addon, file, ...flags);
+  addons.set(file, addon);
+  return addon;
+}
+
+/** The note is for the user, and no part of a run. */
+function inspect(file: string, name: string): AddonImports {
+  const imports = importsOf(file);
+  if (imports.randomness !== undefined && imports.inputOutput === undefined) {
+    writeSync(
+      STDERR,
+      `note: the native addon ${name} can draw real randomness (${imports.randomness}), such as a salt, and then runs do not repeat; ` +
+        "pass it bytes from node:crypto, or substitute its package with the option replace\n",
+    );
+  }
+  return imports;
+}
+
+export function createDlopen(instance: ProgramInstance) {
+  return function dlopen(module: { exports: unknown }, path: string, ...flags: readonly number[]): void {
+    const file = resolve(instance.folder, path);
+    const name = file.split("/node_modules/").at(-1) as string;
+    const addon = load(file, flags);
+    module.exports = copyExports(addon.exports, (member, call, args) => {
+      const what = `${member} of the native addon ${name}`;
+      const { inputOutput } = (addon.imports ??= inspect(file, name));
+      if (inputOutput !== undefined) {
+        const hint = `it would reach the real computer (${inputOutput}); substitute its package with the option replace`;
+        instance.refuse(new UnsimulatedError(what, hint));
+      }
+      return callNative(instance, what, call, args);
+    });
+    const own = Object(module.exports) as object;
+    if (isSharp(own)) useMachineFiles(instance, own);
+  };
+}

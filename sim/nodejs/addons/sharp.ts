@@ -1,0 +1,84 @@
+/** sharp computes, but libvips opens files by their paths. It gets bytes instead, so that it uses the machine's disk and not the real one. */
+import type fs from "node:fs";
+import { extname } from "node:path";
+import type { ProgramInstance } from "../program-instance.ts";
+import { UnsimulatedError } from "../unsimulated-error.ts";
+
+type Options = Readonly<Record<string, unknown>>;
+type Told = (error: unknown, ...results: readonly unknown[]) => void;
+type Operation = (options: Options, told: Told) => void;
+
+/** By the extension of the output file. */
+const FORMATS: Readonly<Record<string, string>> = {
+  ".jpg": "jpeg",
+  ".jpeg": "jpeg",
+  ".png": "png",
+  ".webp": "webp",
+  ".gif": "gif",
+  ".tif": "tiff",
+  ".tiff": "tiff",
+  ".avif": "heif",
+  ".heic": "heif",
+  ".heif": "heif",
+  ".jp2": "jp2",
+  ".jxl": "jxl",
+  ".dzi": "dz",
+  ".zip": "dz",
+  ".v": "v",
+};
+
+export const isSharp = (exports: object): boolean => "libvipsVersion" in exports && "pipeline" in exports;
+
+export function useMachineFiles(instance: ProgramInstance, sharp: object): void {
+  const files = instance.builtIn("fs") as typeof fs;
+
+  /** Inputs are also nested, as in `composite`. */
+  function withBytes(value: unknown): unknown {
+    if (Array.isArray(value)) return value.map(withBytes);
+    if ((value as object | null)?.constructor !== Object) return value;
+    const { file, ...rest } = value as Options;
+    if (typeof file !== "string")
+      return Object.fromEntries(Object.entries(rest).map(([key, each]) => [key, withBytes(each)]));
+    if (!files.existsSync(file)) throw new Error(`Input file is missing: ${file}`);
+    return { ...rest, buffer: files.readFileSync(file) };
+  }
+
+  const reading =
+    (operation: Operation): Operation =>
+    (options, told) => {
+      let own: Options;
+      try {
+        own = withBytes(options) as Options;
+      } catch (error) {
+        process.nextTick(told, error);
+        return;
+      }
+      operation(own, told);
+    };
+
+  const writing =
+    (operation: Operation): Operation =>
+    (options, told) => {
+      const { fileOut, formatOut: wanted } = options as {
+        readonly fileOut: string;
+        readonly formatOut: string;
+      };
+      if (!fileOut) return operation(options, told);
+      const formatOut = wanted === "input" ? (FORMATS[extname(fileOut).toLowerCase()] ?? wanted) : wanted;
+      if (formatOut === "dz" || formatOut === "v")
+        instance.refuse(new UnsimulatedError(`sharp's toFile in the format ${formatOut}`, "use toBuffer"));
+      return operation({ ...options, fileOut: "", formatOut }, (error, bytes, info) => {
+        if (error) told(error);
+        else files.writeFile(fileOut, bytes as Buffer, (problem) => told(problem, info));
+      });
+    };
+
+  const { metadata, stats, pipeline } = sharp as Readonly<
+    Record<"metadata" | "stats" | "pipeline", Operation>
+  >;
+  Object.assign(sharp, {
+    metadata: reading(metadata),
+    stats: reading(stats),
+    pipeline: writing(reading(pipeline)),
+  });
+}
