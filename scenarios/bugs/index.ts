@@ -48,6 +48,7 @@ import { trustsTheWritersClock } from "./trusts-the-writers-clock.ts";
 import { votesAtOnce } from "./votes-at-once.ts";
 import { waitsForAll } from "./waits-for-all.ts";
 import { writeWithoutReplicas } from "./write-without-replicas.ts";
+import { rebuildsAtOnce } from "./rebuilds-at-once.ts";
 
 /**
  * The bug bank: defects that caches have had, each planted alone, the scenario that shows it, and what is expected to
@@ -464,6 +465,15 @@ export const bugs: readonly Bug[] = [
     scenario: "bugs/short-of-room",
     expected: ["linearizable", "no-resurrection", "no-contradiction"],
     ...heedsWhatIsOver,
+  },
+  {
+    id: 53,
+    name: "rebuilds-at-once",
+    defect: "After a change of members, the Merkle trees are rebuilt from all records in one event.",
+    schedule: "A node joins or leaves a cluster that has many keys.",
+    scenario: "large-store",
+    expected: ["bounds"],
+    ...rebuildsAtOnce,
   },
 ];
 

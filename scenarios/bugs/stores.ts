@@ -2,17 +2,18 @@ import type { Atom } from "@phyxius/atom";
 import { createStore, type Store, type StoreOptions } from "../../src/storage/store/store.ts";
 import type { CacheRecord, CacheState } from "../../src/index.ts";
 import type { NodeParts } from "../../src/node/parts.ts";
+import { recordsOf } from "../../src/base/state.ts";
 
 /** Drops a key as if it had never been there. */
 type Drop = (key: string) => void;
 
 function createDrop(state: Atom<CacheState>, { onChange }: StoreOptions): Drop {
   return (key) => {
-    const before = state.deref().records;
+    const before = recordsOf(state);
     const records = before.delete(key);
     if (records === before) return;
     state.swap((current) => ({ ...current, records }));
-    onChange?.([key], before, records);
+    onChange?.([[before.get(key), undefined]], before, records);
   };
 }
 

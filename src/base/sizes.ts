@@ -10,8 +10,7 @@ export const SIZES = {
   keysPerFetch: 256,
   recordsPerSettling: 256,
   hintsPerRound: 64,
-  changesPerView: 10_000,
-  changesPerTree: 128,
+  recordsPerStep: 1024,
   recordsPerLeaf: 32,
   lateAnswers: 256,
   writesUnderWay: 1024,
@@ -41,13 +40,16 @@ export const SIZES = {
   callersNotLetIn: 256,
   failedLoads: 10_000,
   bytesPerKeyPage: 262_144,
-  listingsBegun: 1000,
   locksSeen: 1024,
-  journalBytesPerRead: 1_048_576,
-  journalBytesPerPart: 1_048_576,
+  journalBytesPerRead: 262_144,
+  journalBytesPerPart: 262_144,
   snapshotBytesPerPart: 65_536,
   /** Room is short when less than so many percent of it are left. */
   shortPercent: 50,
+  // These have no effect. Saved plans name them.
+  changesPerView: 10_000,
+  changesPerTree: 128,
+  listingsBegun: 1000,
 } as const;
 
 export type Sizes = { readonly [Name in keyof typeof SIZES]: number };

@@ -4,6 +4,8 @@ import type { Configuration } from "./configuration.ts";
 import type { CacheRecord } from "./record.ts";
 import type { KnownIncarnation } from "./messages.ts";
 import { hitRateOf, NO_STATISTICS, type Statistics, type StatisticsReport } from "./observe/statistics.ts";
+import { RecordMap } from "./records/record-map.ts";
+import type { Atom } from "@phyxius/atom";
 
 export type NodeStatus = "healthy" | "degraded" | "unhealthy";
 
@@ -85,6 +87,14 @@ export function copyOf(state: CacheState): { -readonly [Field in keyof CacheStat
   };
 }
 
+/** The records as they are now. A policy may have put another kind of map into the state, which this converts. */
+export function recordsOf(state: Atom<CacheState>): RecordMap {
+  const current = state.deref();
+  const records = RecordMap.from(current.records);
+  if (records !== current.records) state.reset({ ...current, records });
+  return records;
+}
+
 /** What the initial state depends on, besides the names of the nodes. */
 export interface InitialStateOptions {
   readonly incarnation: number;
@@ -139,7 +149,7 @@ export function createInitialState(
   const nodes = peers.map((id): [string, NodeInfo] => [id, newNode(id)]);
   const others = Map(known.map((entry) => [entry.node, entry.incarnation]));
   return {
-    records,
+    records: RecordMap.from(records),
     forgotten,
     promisedUpTo,
     nodes: OrderedMap(nodes),

@@ -86,7 +86,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
   const { sockets, random, zone, terms, members, signal } = options;
   const clock = inBackground(options.clock);
   const { disk } = options.cache;
-  const found = disk === undefined ? null : await readJournal(disk, terms.replication, options.cache);
+  let found = disk === undefined ? null : await readJournal(disk, terms.replication, options.cache);
   let running: Running | null = null;
   let transport: ClusterTransport | null = null;
   const steps = createSteps(clock);
@@ -177,6 +177,8 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
       found === null
         ? { resolved, node: createNode(given, resolved) }
         : await openNode(PARTS, { ...given, ...(found.life === null && { start }) }, found);
+    // It would keep every record alive that the node replaces.
+    found = null;
     const members = configuration.members.map(({ id }) => id);
     opened.node.emit({ type: "cache.cluster.joined", operation: null, members, isFounder: isFirst });
     const cache = cacheOf(PARTS, opened.node, opened.resolved);

@@ -8,6 +8,7 @@ import type { Subscriptions } from "../base/observe/subscriptions.ts";
 import type { PolicyCard, PolicyPromise } from "../policies/policy.ts";
 import type { Hints } from "../replication/quorum/hints.ts";
 import type { OperationHost } from "../operations/host.ts";
+import type { DropAll } from "./drop-all.ts";
 
 /** One node of the cluster, put together. */
 export interface CacheNode extends OperationHost {
@@ -28,4 +29,5 @@ export interface CacheNode extends OperationHost {
   readonly takeFrom: (peer: string, onTaken: () => void) => () => void;
   /** Interrupts all operations, stops background work, and is deaf from then on. */
   readonly stop: () => Promise<void>;
+  readonly dropAll: DropAll;
 }

@@ -47,6 +47,8 @@ import { type CacheState, reportStatistics } from "../base/state.ts";
 import type { StatisticsReport } from "../base/observe/statistics.ts";
 import { type Usage, usageOf } from "./usage.ts";
 import type { EventFilters, EventListener } from "../base/observe/subscriptions.ts";
+import { DROP_ALL } from "./drop-all.ts";
+import { freeEndedGenerations } from "../operations/ended-generations.ts";
 
 /** The default time limit of `changeMembers`: a minute. */
 const CHANGE_DEADLINE_MS = 60_000;
@@ -97,14 +99,14 @@ export interface Cache extends KeyedOperations {
   importFrom(file: string): Promise<Imported>;
   /**
    * Lists the keys of the whole cluster, page by page, in no particular order. A key that exists from the
-   * first page to the last is on one of them.
+   * first page to the last is on one of them, and one that was deleted before is on none. O(count).
    *
    * @throws InvalidArgumentError, UnavailableError, StoppedError
    */
   listKeys(options?: ListOptions): Promise<KeyPage>;
   /**
-   * Counts the keys of the whole cluster. Keys that have not reached all their owners yet may be counted or not. Throws
-   * as `listKeys` does. O(records).
+   * Counts the keys of the whole cluster. Writes under way may be counted or not. Throws as `listKeys` does.
+   * O(1), but it lists the keys while replicas disagree, or if values have tags or `staleMs`.
    */
   countKeys: KeyListing["countKeys"];
   /**
@@ -146,7 +148,7 @@ export interface Cache extends KeyedOperations {
   /** The members of the cluster, as far as this node knows. */
   members(): Configuration;
   getStats(): CacheStatistics;
-  /** The level and limit of everything that is bounded. O(1), or O(records) with eviction. */
+  /** The level and limit of everything that is bounded. O(1). */
   getUsage(): Usage[];
   /** The events that match all filters, oldest first. O(entries kept). */
   getAuditLog(filters?: AuditFilters): AuditEntry[];
@@ -212,6 +214,8 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
     generationNow: generations.now,
   });
   const listing = createKeyListing(node, generations, timing.deadlineMs);
+  freeEndedGenerations(node, generations, timing);
+  const internal = { [DROP_ALL]: node.dropAll };
   const keyed: KeyedParts = {
     client,
     values: node.values,
@@ -226,6 +230,8 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
   };
 
   return {
+    ...internal,
+
     namespace: (name) => createNamespace(keyed, name),
 
     async deleteTag(tag, options) {

@@ -1,6 +1,6 @@
 /** What a simulation may ask a node at any time. Asking changes nothing. */
 import type { Atom } from "@phyxius/atom";
-import type { CacheState } from "../base/state.ts";
+import { type CacheState, recordsOf } from "../base/state.ts";
 import type { Insight } from "../base/witness.ts";
 import { countUntold } from "../replication/membership/incarnations.ts";
 import type { NearCopies } from "../replication/near/near-copies.ts";
@@ -21,12 +21,12 @@ export function inspect({ state, knowledge, rpc, near, isRetired }: InspectedPar
     voteOn(key) {
       if (isRetired() || !catchUp.mayVote(key)) return null;
       const { epoch } = membership;
-      const record = state.deref().records.get(key) ?? null;
+      const record = recordsOf(state).observed().get(key) ?? null;
       const [forgotten, forgottenEver] = [store.forgotten(), store.forgottenEver()];
       return { epoch, owners: membership.quorumsOf(key), record, forgotten, forgottenEver };
     },
-    heldOf: (key) => state.deref().records.get(key),
-    held: () => state.deref().records,
+    heldOf: (key) => recordsOf(state).observed().get(key),
+    held: () => recordsOf(state).observed(),
     standing: () => ({
       incarnation: rpc.incarnation,
       epoch: membership.epoch,

@@ -1,4 +1,4 @@
-import { NO_HOOKS } from "../base/hooks.ts";
+import { NO_HOOKS, sizeOf } from "../base/hooks.ts";
 import type { Atom } from "@phyxius/atom";
 import type { Store } from "../storage/store/store.ts";
 import type { HandoverWatch } from "../replication/membership/handover.ts";
@@ -10,10 +10,16 @@ import type { Policy } from "../policies/policy.ts";
 import type { CatchUpWatch } from "../replication/quorum/catch-up.ts";
 import type { SharedRecords } from "../replication/quorum/shared-records.ts";
 import type { SharedTrees } from "../replication/quorum/shared-trees.ts";
-import type { CacheState } from "../base/state.ts";
+import { type CacheState, recordsOf } from "../base/state.ts";
 import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
 import { trackPeers } from "./track-peers.ts";
 import type { NodeParts } from "./parts.ts";
+import { Steps } from "../base/steps.ts";
+import type { CacheRecord } from "../base/record.ts";
+import { createKeyCounts, type KeyCounts } from "../replication/key-counts.ts";
+
+/** A reader whose clock is a little behind, or whose read is under way, still finds the value. */
+const FREE_AFTER_MS = 1000;
 
 /** What a node knows by itself: its records, who belongs to the cluster, who has restarted, and what it may vote on. */
 export interface Knowledge {
@@ -21,9 +27,11 @@ export interface Knowledge {
   readonly incarnation: number;
   readonly state: Atom<CacheState>;
   readonly membership: Membership;
+  readonly steps: Steps;
   readonly trees: SharedTrees;
   readonly shared: SharedRecords;
   readonly store: Store;
+  readonly counts: KeyCounts;
   readonly incarnations: Incarnations;
   readonly catchUp: CatchUpWatch;
   readonly handover: HandoverWatch;
@@ -34,17 +42,34 @@ export function createKnowledge(
   parts: NodeParts,
   state: Atom<CacheState>,
   policy: Policy,
-  { transport, eviction, hooks = NO_HOOKS }: CacheOptions,
-  { replication, incarnation, mustCatchUp, parameters, limits, timing }: ResolvedOptions,
+  { transport, clock, eviction, hooks = NO_HOOKS }: CacheOptions,
+  {
+    replication,
+    incarnation,
+    mustCatchUp,
+    parameters,
+    limits,
+    timing,
+    heapBytesMax,
+    clockSkewMs,
+  }: ResolvedOptions,
   ttl: TtlClock,
-  onChange: (key: string, before: CacheState["records"], after: CacheState["records"]) => void,
+  onChange: (before: CacheRecord | undefined, after: CacheRecord | undefined) => void,
 ): Knowledge {
   const { self, peers } = transport;
   const { hasFixedOwners } = policy;
-  const membership = parts.createMembership({ self, peers, state, replication, hasFixedOwners, hooks });
-  const trees = parts.createSharedTrees(self, state, membership, hooks);
-  const shared = parts.createSharedRecords(self, state, membership, hooks);
-  const hasTrees = policy.background.includes("repair");
+  const steps = new Steps(clock, sizeOf(hooks, "recordsPerStep"));
+  const membership = parts.createMembership({
+    self,
+    peers,
+    state,
+    replication,
+    hasFixedOwners,
+    steps,
+    hooks,
+  });
+  const trees = parts.createSharedTrees(self, state, membership, steps, hooks);
+  const shared = parts.createSharedRecords(self, state, membership, steps.recordsMax);
   const store = parts.createStore(state, ttl, {
     hooks,
     recordsMax: limits.recordsMax,
@@ -52,12 +77,16 @@ export function createKnowledge(
     stubsMax: limits.stubsMax,
     graceMs: hasFixedOwners ? null : timing.graceMs,
     eviction,
-    onChange(keys, before, after) {
-      if (hasTrees) trees.note(keys, before, after);
-      if (hasTrees) shared.note(keys, before, after);
-      for (const key of keys) onChange(key, before, after);
+    heapBytesMax,
+    freeAfterMs: FREE_AFTER_MS + clockSkewMs,
+    onChange(changes, before, after) {
+      trees.note(changes, before, after);
+      counts.note(changes, before, after);
+      for (const [held, record] of changes) onChange(held, record);
     },
   });
+  recordsOf(state).meter(hooks.onWork);
+  const counts = createKeyCounts(state, membership, steps);
   membership.onDropped((records) => store.noteDropped(records));
   const known = new Set([self, ...peers]);
   const incarnations = parts.createIncarnations(state, known, self, mustCatchUp);
@@ -66,5 +95,18 @@ export function createKnowledge(
   const catchUp = parts.createCatchUp(self, state, membership, incarnations, catchUpPeers);
   const quorums = policy.handover?.(replication, parameters);
   const handover = parts.createHandover(self, state, membership, catchUp, quorums);
-  return { self, incarnation, state, membership, trees, shared, store, incarnations, catchUp, handover };
+  return {
+    self,
+    incarnation,
+    state,
+    membership,
+    steps,
+    trees,
+    shared,
+    store,
+    counts,
+    incarnations,
+    catchUp,
+    handover,
+  };
 }

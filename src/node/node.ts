@@ -8,10 +8,9 @@ import { takeAll } from "../replication/repair/take-all.ts";
 import { IN_FLIGHT } from "../base/in-flight.ts";
 import type { RepairHost } from "../replication/repair/repair.ts";
 import { startBackground } from "../replication/repair/start.ts";
-import type { TreeHost } from "../replication/repair/tree-session.ts";
 import { createPromiseLog } from "../storage/wal/promise-log.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
-import { createVoteLog, type Votes } from "../storage/wal/vote-log.ts";
+import { createVoteLog } from "../storage/wal/vote-log.ts";
 import { createFailStop } from "../base/fail-stop.ts";
 import { NO_HOOKS } from "../base/hooks.ts";
 import type { CacheRecord } from "../base/record.ts";
@@ -25,7 +24,7 @@ import type { CacheOptions } from "./cache-options.ts";
 import type { ResolvedOptions } from "./resolve-options.ts";
 import { abd } from "../policies/abd.ts";
 import type { QuorumCallHost } from "../replication/quorum/quorum-call.ts";
-import { createInitialState, type Recovered } from "../base/state.ts";
+import { createInitialState, type Recovered, recordsOf } from "../base/state.ts";
 import { createLongUnanswered } from "../wire/transport/long-unanswered.ts";
 import { createAbsoluteTtlClock, createRelativeTtlClock } from "../storage/ttl/ttl-clock.ts";
 import { createMayAnswer } from "./may-answer.ts";
@@ -38,12 +37,13 @@ import { attachLog } from "./attach-log.ts";
 import { createMessaging } from "./messaging.ts";
 import { type NodeParts, PARTS } from "./parts.ts";
 import { reportMoves } from "./report-moves.ts";
+import type { PullHost } from "../replication/repair/pull-host.ts";
+import { dropAll } from "./drop-all.ts";
 
 /** What an earlier life left on disk, and the log in which this one goes on. */
 export interface RecoveredNode extends Recovered {
   /** As the log says it, which must go on saying so. */
   readonly promised: number | undefined;
-  readonly votes: Votes;
   readonly log: RecordLog;
 }
 
@@ -73,20 +73,18 @@ export function createNode(
       });
   const values = createValues(options.serializer, limits);
   const changes = createChangeLog(clock, incarnation, limits.valueBytesMax, hooks);
-  const knowledge = createKnowledge(parts, state, policy, options, resolved, ttl, (key, before, after) => {
-    const [held, record] = [before.get(key), after.get(key)];
+  const knowledge = createKnowledge(parts, state, policy, options, resolved, ttl, (held, record) => {
     hooks.witness?.changed(held, record);
     if (changes.isFollowed) changes.note(held, record);
     if (record === undefined) {
-      votes?.forget(key);
       // Whatever was made of a value ends with it.
-      if (held !== undefined && ttl.remainingMs(held) <= 0) watches.forget(key);
+      if (held !== undefined && ttl.remainingMs(held) <= 0) watches.forget(held.key);
       return;
     }
     watches.noteHeld(record);
     near?.noteNewer(record.key, record.version);
   });
-  const { membership, trees, shared, store, incarnations, catchUp, handover } = knowledge;
+  const { membership, steps, trees, shared, store, incarnations, catchUp, handover } = knowledge;
   if (!resolved.mustCatchUp && (recovered === null || incarnation === 1)) catchUp.begin(true);
   const watches: Watches = parts.createWatches({
     clock,
@@ -126,22 +124,25 @@ export function createNode(
     "requests that were long without an answer",
     createLongUnanswered(clock, rpc, () => membership.others.length * timing.repairMs),
   );
-  const treeHost: TreeHost = {
+  const pullHost: PullHost = {
     rpc,
     takeOver: writeAhead === null ? (records, done) => done(store.applyAll(records)) : writeAhead.takeOver,
     incarnations,
     catchUp,
     epoch: () => membership.epoch,
     votes: () => state.deref().membership.votes,
-    sharedWith: (peer) => shared.with(peer),
+    others: () => membership.others,
+    records: () => state.deref().records,
+    shared,
+    steps,
     trees,
     store,
     clock,
     forgotten: () => Math.max(store.forgotten(), store.promisedUpTo(), policyNode.promised?.() ?? 0),
     hooks,
   };
-  const pulls = parts.createPulls(treeHost);
-  const repair: RepairHost = { ...treeHost, pulls, seekVotes: () => arrival.ask() };
+  const pulls = parts.createPulls(pullHost);
+  const repair: RepairHost = { ...pullHost, pulls, seekVotes: () => arrival.ask() };
   const near =
     resolved.nearCopies === null
       ? null
@@ -207,7 +208,7 @@ export function createNode(
   });
   const hints = parts.createHints(limits.hintsMax);
   const promises = createPromiseLog(log, recovered?.promised);
-  const votes = recovered === null ? null : createVoteLog(recovered.log, clock, recovered.votes, hooks);
+  const votes = log === null ? null : createVoteLog(log, clock, () => recordsOf(state), hooks);
   const kit = createKit({
     cache: options,
     resolved,
@@ -271,6 +272,7 @@ export function createNode(
   });
   const background = startBackground(policy.background, kit, repair, parts.processes);
   operations.onEnd(() => background.stop());
+  operations.onEnd(() => steps.stop());
   operations.onEnd(() => arrival.stop());
   operations.onEnd(() => near?.stop());
   if (isRelative) for (const peer of peers) ping(peer);
@@ -281,10 +283,7 @@ export function createNode(
   hooks.witness?.meet(inspect({ state, knowledge, rpc, near, isRetired: () => isRetired }));
   membership.onMove(() => near?.dropAll());
   membership.onDropped((records) => {
-    for (const { key } of records) {
-      watches.forget(key);
-      votes?.forget(key);
-    }
+    for (const { key } of records) watches.forget(key);
   });
   reportMoves(knowledge, log, emit);
   if (log !== null && votes !== null) operations.onEnd(attachLog(log, knowledge, rpc, promises, votes, emit));
@@ -305,6 +304,7 @@ export function createNode(
     followChanges,
     unanswered: () => rpc.unanswered,
     store,
+    counts: knowledge.counts,
     operations,
     membership,
     reconfiguration,
@@ -316,6 +316,19 @@ export function createNode(
     ttl,
     values,
     subscriptions,
+    steps,
+    dropAll(namespaces) {
+      const isIdle = (): boolean => kit.underWay.oldestMs() === Infinity && [...underWay()].length === 0;
+      async function onDropped(): Promise<boolean> {
+        changes.noteAll();
+        near?.dropAll();
+        return log === null || (await log.startOver?.()) === true;
+      }
+      return dropAll(
+        { ...knowledge, operations, clock, patienceMs: timing.deadlineMs / 2, isIdle, onDropped },
+        namespaces,
+      );
+    },
     retire() {
       isRetired = true;
     },

@@ -1,10 +1,8 @@
-import { Map } from "immutable";
 import { type Cache, cacheOf, createCacheOf } from "./cache.ts";
 import { NO_VOTES } from "../base/votes.ts";
 import { createLogFormat } from "../storage/wal/log-format.ts";
 import { type FoundLog, readLog } from "../storage/wal/read-log.ts";
 import { startRecordLog } from "../storage/wal/record-log.ts";
-import { Votes } from "../storage/wal/vote-log.ts";
 import type { Disk } from "../storage/wal/disk.ts";
 import type { CacheNode } from "./cache-node.ts";
 import { sizeOf } from "../base/hooks.ts";
@@ -88,13 +86,12 @@ export async function openNode(
     !policy.hasFixedOwners || placement.ownersOf(key).includes(transport.self);
   // In a change of members the node has dropped what it need not keep, and the log may have kept it. What is past its
   // grace is not left out: only together may owners forget it.
-  const records = Map([...found.records].filter(([key]) => isOurs(key)));
+  const { members } = membership.configuration;
+  const ownsAll = members.length <= resolved.replication && members.some(({ id }) => id === transport.self);
+  const records = ownsAll ? found.records : found.records.only(isOurs);
   const { forgotten = 0, promised } = life ?? {};
   const known = life?.known.filter(({ node }) => node !== transport.self) ?? [];
-  const votes = new Votes();
-  for (const record of records.values()) {
-    if (!mustCatchUp && found.votes.has(record.key)) votes.add(record);
-  }
+  if (mustCatchUp) for (const { key } of records.values()) records.markVoted(key, false);
   const ownLife = {
     node: transport.self,
     incarnation,
@@ -117,12 +114,12 @@ export async function openNode(
     ownLife,
     records,
     found.status === "whole" && found.droppedBytes === 0,
-    votes.has,
+    records.isVoted.bind(records),
   );
   const log = options.hooks?.journal?.watch(started, ownLife) ?? started;
   // A log of the release before does not tell them apart.
   const promisedUpTo = Math.max(forgotten, promised ?? 0);
-  const recovered = { records, forgotten, promised, promisedUpTo, known, membership, log, votes };
+  const recovered = { records, forgotten, promised, promisedUpTo, known, membership, log };
   const node = createNode(options, resolved, recovered, parts);
   node.emit({
     type: "cache.disk.opened",

@@ -25,6 +25,7 @@ import { type PolicyParameters, resolveParameters } from "../base/policy-paramet
 import type { Transport } from "../wire/transport/transport.ts";
 import { DEFAULT_CLOCK_DRIFT_PPM, slowestRate, type TtlMode } from "../storage/ttl/ttl-clock.ts";
 import type { OperationSettings } from "../operations/host.ts";
+import { HEAP_BYTES } from "../storage/store/heap-room.ts";
 
 /** A fifth. */
 const CLOCK_DRIFT_PPM_MAX = 200_000;
@@ -47,6 +48,8 @@ export interface ResolvedOptions extends OperationSettings {
   readonly health: HealthThresholds;
   readonly clockSkewMs: number;
   readonly ttlMode: TtlMode;
+  /** What the records may take of the heap. */
+  readonly heapBytesMax: number;
   /** False if the caller passed the audit log. */
   readonly ownsJournal: boolean;
 }
@@ -124,8 +127,14 @@ export function resolveOptions(options: CacheOptions): ResolvedOptions {
     ttlJitter,
     nearCopies,
     eviction,
+    heapBytesMax: heapBytesMaxOf(options.limits),
     ownsJournal: options.journal === undefined,
   };
+}
+
+/** A cache with the default limits leaves most of the heap to its program. */
+export function heapBytesMaxOf(limits: CacheOptions["limits"]): number {
+  return Math.floor(HEAP_BYTES * ((limits?.recordsMax ?? limits?.bytesMax) === undefined ? 0.25 : 0.4));
 }
 
 export function requireStart(start: unknown): void {

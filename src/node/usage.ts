@@ -1,7 +1,7 @@
 /** How full everything of a node is that has a bound. */
-import { bytesOfAll } from "../storage/store/held-bytes.ts";
 import type { CacheNode } from "./cache-node.ts";
 import type { ResolvedOptions } from "./resolve-options.ts";
+import { recordsOf } from "../base/state.ts";
 
 export interface Usage {
   /** `values`: records that hold a value, counted apart only where values are evicted. */
@@ -10,23 +10,23 @@ export interface Usage {
   readonly max: number;
 }
 
-/** O(1); with eviction or a bound in bytes, O(records). A journal of the caller's own has the caller's bound, and is left out. */
+/** O(1). A journal of the caller's own has the caller's bound, and is left out. */
 export function usageOf(
   { state, journal, hints, near }: CacheNode,
   { limits, eviction, nearCopies, ownsJournal }: ResolvedOptions,
 ): Usage[] {
   const { recordsMax, stubsMax, journalEntriesMax, hintsMax } = limits;
-  const { records } = state.deref();
+  const records = recordsOf(state);
   const isEvicting = eviction === "lru";
   const usage: Usage[] = [
     { what: "records", level: records.size, max: isEvicting ? recordsMax + stubsMax : recordsMax },
     { what: "hints", level: hints.size, max: hintsMax },
   ];
   if (isEvicting) {
-    usage.push({ what: "values", level: records.count(({ value }) => value !== null), max: recordsMax });
+    usage.push({ what: "values", level: records.valueCount, max: recordsMax });
   }
   if (limits.bytesMax !== Number.POSITIVE_INFINITY) {
-    usage.push({ what: "bytes", level: bytesOfAll(records.values()), max: limits.bytesMax });
+    usage.push({ what: "bytes", level: records.bytes, max: limits.bytesMax });
   }
   if (ownsJournal) usage.push({ what: "journalEntries", level: journal.size(), max: journalEntriesMax });
   if (near !== null && nearCopies !== null) {

@@ -28,7 +28,6 @@ const TOGETHER = 64;
 export async function* heldValues(
   node: Pick<OperationHost, "state" | "ttl" | "clock">,
   generationOf: Lookup,
-  isWanted: (namespace: string | undefined) => boolean = () => true,
 ): AsyncGenerator<SnapshotEntry> {
   const { state, clock } = node;
   let some: CacheRecord[] = [];
@@ -43,7 +42,7 @@ export async function* heldValues(
     // However many there are, others have their turn.
     const turn = clock.giveWay?.() ?? null;
     if (turn !== null) await turn;
-    if (held.value === null || isLockKey(held.key) || !isWanted(namedKeyOf(held.key)?.namespace)) continue;
+    if (held.value === null || isLockKey(held.key)) continue;
     some.push(held);
     if (some.length < TOGETHER) continue;
     yield* values();
@@ -53,7 +52,7 @@ export async function* heldValues(
 }
 
 /** Null for what is over, and for what is no value. */
-async function entryOf(
+export async function entryOf(
   { ttl, clock }: Pick<OperationHost, "ttl" | "clock">,
   held: CacheRecord,
   generationOf: Lookup,

@@ -16,6 +16,8 @@ import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
 import type { SimulationHooks } from "../storage/simulation-hooks.ts";
 import type { Limits, ResolvedNearCopies, Timing } from "../base/options.ts";
 import type { Eviction } from "../storage/store/eviction.ts";
+import type { KeyCounts } from "../replication/key-counts.ts";
+import type { Steps } from "../base/steps.ts";
 
 export interface OperationHost {
   readonly self: string;
@@ -28,6 +30,8 @@ export interface OperationHost {
   readonly underWay: InFlight;
   readonly questions: Questions;
   readonly store: Store;
+  readonly steps: Steps;
+  readonly counts: KeyCounts;
   readonly operations: Operations;
   readonly membership: Membership;
   /** Writes to the audit log. Never throws. */

@@ -35,6 +35,8 @@ export interface Operations {
   readonly task: <A>(work: (context: RunContext) => Promise<A>, deadlineMs: number | null) => Promise<A>;
   /** When the first of those began that have asked replicas and are not over; Infinity for none. */
   readonly oldestMs: () => number;
+  /** Operations that begin from now on wait until the result is called. Null if they wait already. */
+  readonly hold: () => (() => void) | null;
   /** Runs when all operations have ended, last come first served. */
   readonly onEnd: (cleanUp: () => void | Promise<void>) => void;
   /** Interrupts what is running, and resolves when it and its clean-up are over. Nothing runs after it. */
@@ -81,6 +83,7 @@ export function createOperations(options: OperationsOptions): Operations {
     { clock },
   );
   let count = 0;
+  let held: Promise<void> | null = null;
   const asking = new StartTimes();
   options.hooks?.holds?.("operations that ask replicas", () => asking.countBefore(Infinity));
 
@@ -158,8 +161,17 @@ export function createOperations(options: OperationsOptions): Operations {
       };
     },
     run(operation, work) {
-      const turn = clock.giveWay?.() ?? null;
+      const turn = held ?? clock.giveWay?.() ?? null;
       return turn === null ? runNow(operation, work) : turn.then(() => runNow(operation, work));
+    },
+    hold() {
+      if (held !== null) return null;
+      let resume: () => void;
+      held = new Promise((resolve) => (resume = resolve));
+      return () => {
+        held = null;
+        resume();
+      };
     },
     oldestMs: () => asking.oldestMs(),
     within: (timeoutMs, work) => runEffect(work, { clock, context: root, timeoutMs }),

@@ -29,7 +29,7 @@ import { HEDGE } from "../replication/quorum/hedging.ts";
 import { createRevisions } from "../replication/quorum/revisions.ts";
 import { newestRecord } from "../replication/quorum/newest-answer.ts";
 import type { Operation } from "../replication/operation.ts";
-import { isLarger } from "../storage/store/held-bytes.ts";
+import { isLarger } from "../base/records/record-bytes.ts";
 import type { CacheRecord } from "../base/record.ts";
 import { isValue } from "../storage/store/stored-value.ts";
 import { compareMaybeVersions, formatVersion, type Version } from "../base/version.ts";

@@ -11,7 +11,7 @@ import { newestRecord } from "../replication/quorum/newest-answer.ts";
 import type { Operation } from "../replication/operation.ts";
 import { ReadRepair } from "../replication/quorum/read-repair.ts";
 import { createRevisions } from "../replication/quorum/revisions.ts";
-import { isLarger } from "../storage/store/held-bytes.ts";
+import { isLarger } from "../base/records/record-bytes.ts";
 import type { CacheRecord } from "../base/record.ts";
 import { isValue } from "../storage/store/stored-value.ts";
 import { compareMaybeVersions, compareVersions, formatVersion, type Version } from "../base/version.ts";

@@ -1,108 +1,197 @@
-import { createSystemClock, ms } from "@phyxius/clock";
-import { LRUCache } from "lru-cache";
-import { type Cache, createCache, createInMemoryNetwork } from "../../src/index.ts";
-import { figures, row } from "./measure.ts";
-import { type LongestTurns, watchTurns } from "./turns.ts";
+/**
+ * Servers with many keys of 100 bytes, beside redis-server: `npm run bench -- large [KEYS]... [single|cluster]`. Needs Linux.
+ * Times and rates go by the CPU time of a node's main thread, which other work on the machine hardly changes.
+ */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { freePorts } from "../support/free-ports.ts";
+import { LargeNode } from "./large-node.ts";
 
-type Print = (line?: string) => void;
-
-const HELD = 1_000_000;
-const ENDING = 100_000;
-const WRITTEN = 10_000;
-const ROUNDS = 3;
-const WEIGHED = 200_000;
-const HOUR_MS = 3_600_000;
-const GRACE_MS = 10_000;
-
-const clock = createSystemClock();
-
-/** A text that is 100 bytes of JSON, and lies in one piece. */
-function valueOf(index: number): string {
-  return Buffer.alloc(98, `${index}:`).toString("latin1");
+interface Bench {
+  readonly keys: number;
+  readonly folder: string;
+  readonly nodes: LargeNode[];
+  readonly start: (...given: ConstructorParameters<typeof LargeNode>) => Promise<LargeNode>;
+  readonly say: (what: string, figure: string) => void;
 }
 
-function heapBytes(): number {
-  for (let time = 0; time < 2; time++) globalThis.gc?.();
-  const { heapUsed, external } = process.memoryUsage();
-  return heapUsed + external;
+const VALUE = "v".repeat(100);
+const KEYS_PER_MSET = 200;
+const ATTEMPTS_MAX = 20;
+const CALLS = 50;
+const whole = (number: number): string => Math.round(number).toLocaleString("en-US");
+
+export async function largeFigures(print: (line?: string) => void, words: readonly string[]): Promise<void> {
+  const sizes = words.map(Number).filter((size) => size > 0);
+  for (const keys of sizes.length > 0 ? sizes : [100_000, 1_000_000]) {
+    const nodes: LargeNode[] = [];
+    const bench: Bench = {
+      keys,
+      nodes,
+      folder: mkdtempSync(join(tmpdir(), "bench-large-")),
+      start(...given) {
+        const node = new LargeNode(...given);
+        nodes.push(node);
+        return node.ready();
+      },
+      say: (what, figure) => print(`  ${what.padEnd(36)}${figure}`),
+    };
+    try {
+      for (const kind of words.includes("cluster") ? [] : (["redis", "ours"] as const)) {
+        print(`${whole(keys)} keys: ${kind === "redis" ? "redis-server" : "one node"}`);
+        await single(bench, kind);
+      }
+      if (words.includes("single")) continue;
+      print(`${whole(keys)} keys: three nodes with write-ahead logs`);
+      await cluster(bench);
+    } finally {
+      await Promise.all(nodes.map((node) => node.stop("SIGKILL")));
+      rmSync(bench.folder, { recursive: true, force: true });
+    }
+  }
 }
 
-/** What was weighed stays, so that nothing is freed while the next is. */
-const weighed: unknown[] = [];
-
-/** Bytes for each record of what the work makes. */
-async function weigh(make: () => Promise<unknown>): Promise<number> {
-  const before = heapBytes();
-  weighed.push(await make());
-  return (heapBytes() - before) / WEIGHED;
+async function single(bench: Bench, kind: "ours" | "redis"): Promise<void> {
+  const [port = 0, httpPort] = await freePorts(2);
+  const node = await bench.start(kind, port, kind === "ours" ? ["--http-port", String(httpPort)] : []);
+  await fill(bench, node);
+  await commands(bench, node);
+  const beforeMs = node.cpuMs();
+  await node.client.flushall();
+  bench.say("FLUSHALL", `${(node.cpuMs() - beforeMs).toFixed(2)} ms`);
+  assert.equal(await node.client.dbsize(), 0);
+  await node.stop("SIGKILL");
 }
 
-/** What a record weighs. */
-export async function memory(print: Print): Promise<void> {
-  print();
-  print("Memory");
-  const bare = await weigh(async () => {
-    const cache = new LRUCache<string, string>({ max: WEIGHED, ttl: HOUR_MS });
-    for (let key = 0; key < WEIGHED; key++) cache.set(`key:${key}`, valueOf(key));
-    return cache;
+async function cluster(bench: Bench): Promise<void> {
+  const { keys, folder, say } = bench;
+  const ports = await freePorts(12);
+  const addresses = ports.slice(4, 8).map((port) => `127.0.0.1:${port}`);
+  async function member(index: number, rate?: string): Promise<LargeNode> {
+    const flags = {
+      "http-port": ports[8 + index],
+      name: `n${index}`,
+      listen: addresses[index],
+      members: addresses.slice(0, 3).join(),
+      journal: join(folder, `n${index}`),
+    };
+    const words = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, String(value)]);
+    const node = await bench.start("ours", ports[index] as number, words);
+    if (rate !== undefined)
+      say(rate, `${whole((1000 * keys) / node.cpuMs())} keys/s, with the start of the process`);
+    // Until now it had no clients.
+    node.longestTurnMs = 0;
+    return node;
+  }
+  const [first, second, third] = await Promise.all([member(0), member(1), member(2)]);
+  await fill(bench, first);
+  await commands(bench, first);
+  await during(bench, first, "listing", async () => {
+    let count = 0;
+    for await (const page of first.client.scanStream({ match: "key:*", count: 1000 }))
+      count += (page as string[]).length;
+    assert.equal(count, keys);
   });
-  print(row("  a record of 100 bytes in lru-cache", figures([bare]), "bytes"));
-  for (const nodes of [["n1"], ["n1", "n2", "n3"]]) {
-    const network = createInMemoryNetwork({ nodes });
-    const bytes = await weigh(async () => {
-      const caches = nodes.map((node) =>
-        createCache({ transport: network.join(node), clock, limits: { recordsMax: WEIGHED } }),
+  await during(bench, first, "rolling restart", async () => {
+    await second.stop("SIGTERM");
+    assert.doesNotMatch(second.log, /without having handed over/);
+    await member(1, "restart from the log");
+  });
+  await during(bench, first, "catch-up", async () => {
+    await third.stop("SIGKILL");
+    rmSync(join(folder, "n2"), { recursive: true });
+    await member(2, "catch-up of an empty node");
+  });
+  await during(bench, first, "join", () => member(3));
+  await during(bench, first, "leave", async () => bench.nodes.at(-1)?.stop("SIGTERM"));
+  assert.equal(await first.client.dbsize(), keys);
+  await during(bench, first, "a twentieth more keys expire", async () => {
+    for (let from = 0; from < keys / 20; from += KEYS_PER_MSET) {
+      await Promise.allSettled(
+        namesOf("brief", from, keys / 20).map((key) => first.client.set(key, VALUE, "PX", 2000)),
       );
-      for (let key = 0; key < WEIGHED; key++) await caches[0]?.set(`key:${key}`, valueOf(key), HOUR_MS);
-      // Each has compared what it has with the others.
-      await clock.sleep(ms(3000));
-      return caches;
-    });
-    const each = bytes / nodes.length;
-    const where = nodes.length === 1 ? "one node alone" : "each of three nodes";
-    print(row(`  the same in the cache, ${where}`, figures([each]), "bytes"));
-    print(row("    of lru-cache", figures([each / bare]), "", 2));
-  }
-}
-
-/** Again if it has to be: on a busy machine the process may stand still for longer than an operation has. */
-async function put(cache: Cache, key: string, value: string, ttlMs: number): Promise<void> {
-  let isStored = false;
-  while (!isStored) {
-    const ends = await cache.setMany([[key, value]], ttlMs);
-    isStored = ends.get(key)?.status === "stored";
-  }
-}
-
-/** Writes values that end together, and waits until they do. */
-async function writeEnding(cache: Cache, round: number): Promise<void> {
-  const endMs = clock.now().monoMs + 2 * GRACE_MS;
-  for (let key = 0; key < ENDING; key++) {
-    await put(cache, `ending:${round}:${key}`, valueOf(key), Math.max(1, endMs - clock.now().monoMs));
-  }
-  await clock.sleep(ms(Math.max(0, Math.floor(endMs - clock.now().monoMs))));
-}
-
-/** How long the event loop is held up by a cache of a million keys. */
-export async function turns(print: Print): Promise<void> {
-  const cache = createCache({
-    clock,
-    limits: { recordsMax: 2 * HELD },
-    timing: { graceMs: GRACE_MS, expiryMs: 500 },
+    }
+    await sleep(8000);
   });
-  for (let key = 0; key < HELD - ENDING; key++) await put(cache, `key:${key}`, valueOf(key), HOUR_MS);
-  const longest: LongestTurns[] = [];
-  for (let round = 1; round <= ROUNDS; round++) {
-    await writeEnding(cache, round);
-    const end = watchTurns();
-    for (let key = 0; key < WRITTEN; key++) await put(cache, `new:${key}`, valueOf(key), HOUR_MS);
-    while (cache.getStats().expirations < round * ENDING) await clock.sleep(ms(100));
-    longest.push(await end());
+  assert.equal(await first.client.dbsize(), keys);
+}
+
+function namesOf(prefix: string, from: number, end: number): string[] {
+  return Array.from(
+    { length: Math.min(KEYS_PER_MSET, end - from) },
+    (_, place) => `${prefix}:${from + place}`,
+  );
+}
+
+async function fill(bench: Bench, node: LargeNode): Promise<void> {
+  const { keys, say } = bench;
+  const emptyBytes = node.rssBytes();
+  await during(bench, node, "fill", async () => {
+    for (let from = 0; from < keys; from += KEYS_PER_MSET) {
+      const words = namesOf("key", from, keys).flatMap((key) => [key, VALUE]);
+      for (let attempt = 1; (await node.client.mset(words).catch(String)) !== "OK"; attempt++) {
+        assert.ok(attempt < ATTEMPTS_MAX, `MSET fails again and again: ${node.log}`);
+      }
+    }
+  });
+  say(
+    "RSS per key",
+    `${whole((node.rssBytes() - emptyBytes) / keys)} bytes, above ${whole(emptyBytes / 1e6)} MB when empty`,
+  );
+}
+
+async function commands({ say, keys }: Bench, node: LargeNode): Promise<void> {
+  assert.equal(await node.client.dbsize(), keys);
+  for (const [command = "", ...words] of [["DBSIZE"], ["RANDOMKEY"], ["SCAN", "0"], ["INFO"]]) {
+    const beforeMs = node.cpuMs();
+    for (let call = 0; call < CALLS; call++) await node.client.call(command, words);
+    say(command, `${((node.cpuMs() - beforeMs) / CALLS).toFixed(2)} ms`);
   }
-  await cache.stop();
-  print();
-  print("The longest turn of the event loop: 1,000,000 keys held, 100,000 end together, 10,000 are written");
-  print(row("  without garbage collection", figures(longest.map(({ own }) => own)), "ms", 1));
-  const collecting = figures(longest.map((each) => each.collecting));
-  print(row("  with garbage collection by V8", collecting, "ms", 1));
+}
+
+/** A client increments a counter meanwhile, which shows whether a write was refused or lost. */
+async function during(
+  { nodes, say }: Bench,
+  node: LargeNode,
+  what: string,
+  work: () => Promise<unknown>,
+): Promise<void> {
+  for (const each of nodes) each.longestTurnMs = 0;
+  const client = node.client.duplicate();
+  const writes = { acknowledged: 0, failed: 0, isOver: false };
+  const writing = (async () => {
+    for (; !writes.isOver; await sleep(20)) {
+      await client.incr("counter").then(
+        () => writes.acknowledged++,
+        () => writes.failed++,
+      );
+    }
+  })();
+  try {
+    await work();
+    await untilQuiet(nodes.filter(({ isRunning }) => isRunning));
+  } finally {
+    writes.isOver = true;
+    await writing;
+    client.disconnect();
+  }
+  assert.ok(
+    Number(await node.client.getdel("counter")) >= writes.acknowledged,
+    `a write was lost during ${what}`,
+  );
+  const turnMs = Math.max(...nodes.map(({ longestTurnMs }) => longestTurnMs));
+  const turn = turnMs === 0 ? "" : `longest turn ${whole(turnMs)} ms, `;
+  say(what, `${turn}${writes.failed} of ${whole(writes.acknowledged + writes.failed)} writes failed`);
+}
+
+/** Background work belongs to what has caused it. */
+async function untilQuiet(nodes: readonly LargeNode[]): Promise<void> {
+  for (let seconds = 0; seconds < 60; seconds++) {
+    const before = nodes.map((node) => node.cpuMs());
+    await sleep(1000);
+    if (nodes.every((node, place) => node.cpuMs() - (before[place] ?? 0) < 100)) return;
+  }
 }

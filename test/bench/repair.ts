@@ -2,12 +2,7 @@ import { createAbsoluteTtlClock } from "../../src/storage/ttl/ttl-clock.ts";
 import { createAtom } from "@phyxius/atom";
 import { createControlledClock } from "@phyxius/clock";
 import { answerPull, PullSession } from "../../src/replication/repair/pull.ts";
-import {
-  answerFetch,
-  answerTree,
-  type TreeHost,
-  TreeSession,
-} from "../../src/replication/repair/tree-session.ts";
+import { answerFetch, answerTree, TreeSession } from "../../src/replication/repair/tree-session.ts";
 import { createCatchUp } from "../../src/replication/quorum/catch-up.ts";
 import { NO_HOOKS } from "../../src/base/hooks.ts";
 import { createIncarnations } from "../../src/replication/membership/incarnations.ts";
@@ -23,6 +18,9 @@ import { createStore } from "../../src/storage/store/store.ts";
 import { createCodec } from "../../src/wire/codec.ts";
 import type { ReplyMessage, RequestMessage } from "../../src/base/messages.ts";
 import { figures, row } from "./measure.ts";
+import type { PullHost } from "../../src/replication/repair/pull-host.ts";
+import { Steps } from "../../src/base/steps.ts";
+import { SIZES } from "../../src/base/sizes.ts";
 
 const NODES = ["n1", "n2"];
 const KEYS = 10_000;
@@ -36,19 +34,20 @@ function createPair() {
   const receivers = new Map<string, (from: string, frame: Uint8Array) => void>();
   const hosts = new Map(NODES.map((self) => [self, createHost(self)]));
 
-  function createHost(self: string): TreeHost {
+  function createHost(self: string): PullHost {
     const peers = NODES.filter((node) => node !== self);
     const options = { incarnation: 1, mustCatchUp: false, replication: 2, configuration };
     const state = createAtom(createInitialState(self, peers, options), clock);
-    const membership = createMembership({ self, peers, state, replication: 2, hasFixedOwners: true });
-    const trees = createSharedTrees(self, state, membership);
+    const steps = new Steps(clock, SIZES.recordsPerStep);
+    const membership = createMembership({ self, peers, state, replication: 2, hasFixedOwners: true, steps });
+    const trees = createSharedTrees(self, state, membership, steps);
     const store = createStore(state, createAbsoluteTtlClock(clock, 0), {
       recordsMax: 2 * KEYS,
       graceMs: 1000,
       onChange: trees.note,
     });
     const incarnations = createIncarnations(state, new Set(NODES));
-    const shared = createSharedRecords(self, state, membership);
+    const shared = createSharedRecords(self, state, membership, steps.recordsMax);
     const rpc = createRpc({
       transport: {
         self,
@@ -69,7 +68,7 @@ function createPair() {
       answer: (from, request) => answer(host, from, request),
       onRejected() {},
     });
-    const host: TreeHost = {
+    const host: PullHost = {
       forgotten: () => store.forgotten(),
       rpc,
       store,
@@ -81,21 +80,25 @@ function createPair() {
       votes: () => NO_VOTES,
       takeOver: (records, done) => done(store.applyAll(records)),
       catchUp: createCatchUp(self, state, membership, incarnations),
-      sharedWith: (peer) => shared.with(peer),
+      others: () => peers,
+      records: () => state.deref().records,
+      shared,
+      steps,
     };
     return host;
   }
 
   return {
     traffic,
-    host: (name: string) => hosts.get(name) as TreeHost,
+    clock,
+    host: (name: string) => hosts.get(name) as PullHost,
     settle: () => {
       for (let next = queue.shift(); next !== undefined; next = queue.shift()) next();
     },
   };
 }
 
-function answer(host: TreeHost, from: string, request: RequestMessage): ReplyMessage | null {
+function answer(host: PullHost, from: string, request: RequestMessage): ReplyMessage | null {
   if (request.type === "tree") return answerTree(host, from, request);
   if (request.type === "fetch") return answerFetch(host, request);
   return request.type === "pull" ? answerPull(host, from, request) : null;
@@ -111,13 +114,14 @@ export function repair(print: (line?: string) => void): void {
   print();
   print(`Repair of one difference among ${KEYS.toLocaleString("en-US")} records`);
   const ways = {
-    "by trees": (host: TreeHost) => new TreeSession(host, "n1"),
-    "by naming all versions": (host: TreeHost) => new PullSession(host, "n1"),
+    "by anti-entropy": (host: PullHost) => new TreeSession(host, "n1"),
+    "by a pull": (host: PullHost) => new PullSession(host, "n1"),
   };
   for (const [name, start] of Object.entries(ways)) {
-    const { host, traffic, settle } = createPair();
+    const { host, traffic, settle, clock } = createPair();
     for (const node of NODES)
       host(node).store.applyAll(Array.from({ length: KEYS }, (_, i) => recordOf(i, 1)));
+    while (!host("n1").trees.with("n2") || !host("n2").trees.with("n1")) clock.advanceBy(1);
     const times: number[] = [];
     for (let round = 0; round < 20; round++) {
       host("n1").store.apply(recordOf(round, round + 2));

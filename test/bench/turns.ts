@@ -64,7 +64,7 @@ export function watchTurns(): () => Promise<LongestTurns> {
 }
 
 /** Milliseconds of processor time that the main thread has had; elsewhere than on Linux the time that has passed. */
-function cpuReader(): () => number {
+export function cpuReader(): () => number {
   if (process.platform !== "linux") return () => performance.now();
   const file = openSync(`/proc/self/task/${process.pid}/schedstat`, "r");
   process.once("exit", () => closeSync(file));

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { createCache } from "../../src/index.ts";
 import { RecencyMap } from "../../src/storage/store/recency-map.ts";
-import { SlotsByEnd } from "../../src/storage/store/slots-by-end.ts";
+import { SlotOrder } from "../../src/storage/store/slot-order.ts";
 
 const MANY = 300_000;
 const FEW = 2000;
@@ -32,10 +32,10 @@ test.each<[string, () => (key: string, place: number) => void]>([
     },
   ],
   [
-    "the order of ends",
+    "the order of slots",
     () => {
-      const slots = new SlotsByEnd();
-      return (_key, place) => slots.set(place, place);
+      const slots = new SlotOrder();
+      return (_key, place) => void slots.add(place);
     },
   ],
 ])(

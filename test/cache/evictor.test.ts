@@ -1,9 +1,8 @@
-import { Map } from "immutable";
 import { afterEach, expect, test } from "vitest";
-import { createLruEvictor } from "../../src/storage/store/eviction.ts";
-import { createHeldBytes } from "../../src/storage/store/held-bytes.ts";
+import { LruEvictor } from "../../src/storage/store/eviction.ts";
 import type { CacheRecord } from "../../src/base/record.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
+import { RecordMap } from "../../src/base/records/record-map.ts";
 
 let cluster: Cluster | undefined;
 afterEach(() => cluster?.stop());
@@ -14,8 +13,9 @@ function recordOf(key: string, value: string | null, expireAtMs = 1000): CacheRe
 }
 
 test("an evictor tells how far its list differs from what is held", () => {
-  const held = Map<string, CacheRecord>({ a: recordOf("a", "1"), b: recordOf("b", "1") });
-  const evictor = createLruEvictor(10, createHeldBytes(Infinity, []), held, () => 0);
+  const held = RecordMap.of([recordOf("a", "1"), recordOf("b", "1")]);
+  const evictor = new LruEvictor();
+  for (const record of held.values()) evictor.noteHeld(held, record);
   expect(evictor.differencesFrom(held)).toBe(0);
   expect(evictor.differencesFrom(held.set("a", recordOf("a", null)))).toBe(1);
   expect(evictor.differencesFrom(held.delete("a").set("c", recordOf("c", "1")))).toBe(2);
@@ -28,9 +28,14 @@ test("an evictor gives up what has expired, in the order of the ends, before wha
     recordOf("ends first", "1", 200),
     recordOf("not ended", "1", 301),
   ];
-  const held = Map(records.map((record) => [record.key, record]));
-  const evictor = createLruEvictor(1, createHeldBytes(Infinity, []), held, () => 300);
-  expect(evictor.evict(held.asMutable())).toEqual(["ends first", "ends second", "first used"]);
+  let held = RecordMap.of(records);
+  const evictor = new LruEvictor();
+  for (const record of records) evictor.noteHeld(held, record);
+  for (const key of ["ends first", "ends second", "first used", "not ended"]) {
+    expect(evictor.next(held, 300)).toBe(key);
+    evictor.noteDropped(held, key);
+    held = held.remove(key);
+  }
 });
 
 test("a value that nobody reads outlives all that expire after it was written", async () => {

@@ -1,6 +1,6 @@
 import { createControlledClock } from "@phyxius/clock";
 import { expect, test, vi } from "vitest";
-import type { PullHost } from "../../src/replication/repair/pull.ts";
+import type { PullHost } from "../../src/replication/repair/pull-host.ts";
 import { createPulls } from "../../src/replication/repair/pulls.ts";
 import { NO_HOOKS } from "../../src/base/hooks.ts";
 import type { PullReply } from "../../src/base/messages.ts";
@@ -27,7 +27,7 @@ function createHost() {
     clock: createControlledClock(),
     hooks: NO_HOOKS,
     epoch: () => epoch,
-    sharedWith: () => [],
+    shared: { isLarge: () => false, with: () => [] },
     store: { noteForgotten() {} },
     takeOver: (_: unknown, done: (isWhole: boolean) => void) => (keep = done),
   } as unknown as PullHost;

@@ -1,4 +1,3 @@
-import { Map } from "immutable";
 import { describe, expect, test } from "vitest";
 import { createControlledClock } from "@phyxius/clock";
 import { createDueRecords, type DueRecords } from "../../src/replication/repair/due-records.ts";
@@ -6,6 +5,7 @@ import { createShortSteps, type ShortSteps } from "../../src/replication/repair/
 import { NO_HOOKS } from "../../src/base/hooks.ts";
 import type { CacheRecord } from "../../src/base/record.ts";
 import type { CacheState } from "../../src/base/state.ts";
+import { RecordMap } from "../../src/base/records/record-map.ts";
 
 const clock = createControlledClock({ initialTime: 0 });
 
@@ -16,7 +16,7 @@ function recordOf(index: number): CacheRecord {
 
 /** Looks through 1000 records, each of which takes a tenth of a millisecond. */
 function startLooking(): { readonly steps: ShortSteps; readonly due: DueRecords } {
-  const records = Map(Array.from({ length: 1000 }, (_, index) => [`k${index}`, recordOf(index)] as const));
+  const records = RecordMap.of(Array.from({ length: 1000 }, (_, index) => recordOf(index)));
   const steps = createShortSteps(clock, 1000);
   let seen = 0;
   const parts = {

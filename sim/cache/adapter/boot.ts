@@ -37,6 +37,7 @@ import {
   LOG_SLACK_BYTES,
 } from "./incarnation.ts";
 import { type Watches, watchIncarnation } from "../monitors/watches.ts";
+import { withLargeStore } from "./large-store.ts";
 
 /** The keys of a plan have up to 1024 characters of up to three bytes each. */
 const KEY_BYTES_MAX = 3072;
@@ -51,8 +52,8 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const { witness, journal } = watches;
   const ending = createEnding(machine, plan.cluster.transport === "connections");
   const files = sharedFiles(plan, machine);
-  const options = optionsOf(life, watches, ending, files);
-  const contents = contentsOf(life, watches, ending, options);
+  const given = optionsOf(life, watches, ending, files);
+  const { options, contents } = withLargeStore(life, given, contentsOf(life, watches, ending, given));
   const performerFor = createPerformers(machine, plan, policy, {
     // Other releases may know only those of the computer.
     files: machine.release === PRESENT ? files : null,

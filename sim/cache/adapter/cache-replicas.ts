@@ -32,10 +32,12 @@ export function replicasOf(
 ): ReplicaEntry[] {
   const entries: ReplicaEntry[] = [];
   const endingMs = nowMs + graceMs * ENDING_SHARE;
-  for (const record of state.records.values()) {
+  for (const held of state.records.values()) {
+    // Owners free an expired value at different times.
+    const hasExpired = held.value !== null && !isLive(held, nowMs);
+    const record = hasExpired ? { ...held, value: null } : held;
     // The cache treats a record as absent once its grace period is over, even before it is removed.
     if (isForgotten(record, nowMs, graceMs)) continue;
-    if (record.value !== null && !isLive(record, nowMs)) continue;
     const named = namedKeyOf(record.key);
     // What API operations write is no key of the plan.
     if (named?.namespace?.startsWith(API_NAMESPACE) === true) continue;
@@ -44,7 +46,7 @@ export function replicasOf(
     const entry = { key: named.key, fingerprint: fingerprintOf(record), value };
     const isEnding =
       record.value === null
-        ? forgetsEarly || isForgotten(record, endingMs, graceMs)
+        ? hasExpired || forgetsEarly || isForgotten(record, endingMs, graceMs)
         : !isLive(record, nowMs + clockSkewMs);
     entries.push(isEnding ? { ...entry, isEnding } : entry);
   }

@@ -40,8 +40,9 @@ const SIZE_TEXTS = {
   keysPerFetch: "Records that one request fetches.",
   recordsPerSettling: "Deletions that owners agree about at a time.",
   hintsPerRound: "Records that are handed over to an owner at a time.",
-  changesPerView: "Changes after which what two owners share is sorted anew.",
-  changesPerTree: "Changes that wait until two owners compare what they hold.",
+  changesPerView: "No effect. Saved plans name it.",
+  changesPerTree: "No effect. Saved plans name it.",
+  recordsPerStep: "Records that one step of long work looks at. Nodes with more catch up by Merkle trees.",
   recordsPerLeaf: "Records that an owner sums up together to compare what it holds.",
   lateAnswers: "Writes whose late answers are awaited.",
   writesUnderWay: "Keys whose writes a primary sends to other owners.",
@@ -70,7 +71,7 @@ const SIZE_TEXTS = {
   callersNotLetIn: "Callers that a node hears out at a time before it lets them in. It hangs up on others.",
   failedLoads: "Keys whose failed loads a node remembers.",
   bytesPerKeyPage: "Bytes of keys after which a page of a listing ends.",
-  listingsBegun: "Pages of listings of which a node remembers when they began.",
+  listingsBegun: "No effect. Saved plans name it.",
   locksSeen: "Locks of others that a node has seen.",
   journalBytesPerRead: "Bytes of its journal that a node reads at a time when it starts.",
   journalBytesPerPart:
@@ -101,6 +102,13 @@ const PROGRAM = {
     "Machines after each that speaks a later version of messages too, as a release to come will. They do not.",
 };
 
+/** See `large-store.ts`. */
+const LARGE_STORE = {
+  keysAtStart:
+    "Keys that the first members hold when the run begins, besides those of the clients. It implies toldNew.",
+  recordsPerEvent: "Records that a node may read or write at one instant. More break the invariant bounds.",
+};
+
 /** Parameters of policies. Those that a plan names itself count more, and policies without them ignore them. */
 const PARAMETERS = {
   [HEDGE.name]: "Percentile of answer times after which a read asks more owners than it needs.",
@@ -112,12 +120,15 @@ export const THRESHOLDS: Readonly<Record<string, string>> = {
   ...SIZE_TEXTS,
   ...LIMITS,
   ...PROGRAM,
+  ...LARGE_STORE,
   ...PARAMETERS,
 };
 
 const {
   /** If it remembers fewer keys than are changed at a time, an owner refuses ballots that nobody has outbid. */
   promisedKeys: _promisedKeys,
+  /** Catch-up by Merkle trees takes more round trips than most scenarios allow for. */
+  recordsPerStep: _recordsPerStep,
   ...DRAWN_SIZES
 } = SIZE_TEXTS;
 

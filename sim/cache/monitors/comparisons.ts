@@ -49,7 +49,7 @@ export function createComparisonWatch(view: ClusterView, self: SeenNode): Compar
     const missed = [...before.values()].find(
       (record) =>
         orderOf(record.key) < 0 &&
-        present.get(record.key) === record &&
+        compareMaybeVersions(present.get(record.key)?.version ?? null, record.version) === 0 &&
         !dropped.has(record.key) &&
         isShared(record.key),
     );

@@ -1,6 +1,6 @@
 /** Whether whoever changes a key under the policy `paxos` heeds what its owners have said, and leaves nothing open. */
 import type { CacheRecord } from "../../../src/index.ts";
-import { isLarger } from "../../../src/storage/store/held-bytes.ts";
+import { isLarger } from "../../../src/base/records/record-bytes.ts";
 import { compareVersions, formatVersion, type Version } from "../../../src/base/version.ts";
 import type { Operation } from "../../../src/replication/operation.ts";
 import type { OperationKind } from "../../../src/base/operation-kind.ts";

@@ -1,4 +1,4 @@
-import { isLarger } from "../../../src/storage/store/held-bytes.ts";
+import { isLarger } from "../../../src/base/records/record-bytes.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 import type { Operation } from "../../../src/replication/operation.ts";
 import type { Policy } from "../../../src/policies/policy.ts";

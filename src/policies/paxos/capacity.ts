@@ -1,4 +1,4 @@
-import { type Content, isLarger } from "../../storage/store/held-bytes.ts";
+import { type Content, isLarger } from "../../base/records/record-bytes.ts";
 import type { Operation } from "../../replication/operation.ts";
 import { noRoomError } from "../capacity.ts";
 import type { QuorumCall } from "../../replication/quorum/quorum-call.ts";

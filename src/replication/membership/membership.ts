@@ -12,7 +12,8 @@ import {
 import { createKeptKeys } from "./kept-keys.ts";
 import { createConfiguredPlacement, type Placement } from "./placement.ts";
 import { NO_VOTES } from "../../base/votes.ts";
-import type { CacheState } from "../../base/state.ts";
+import { type CacheState, recordsOf } from "../../base/state.ts";
+import type { Steps } from "../../base/steps.ts";
 
 /**
  * The configuration in which this node is, and the placement that follows from it.
@@ -24,6 +25,8 @@ import type { CacheState } from "../../base/state.ts";
 export interface Membership extends Placement {
   readonly configuration: Configuration;
   readonly epoch: number;
+  /** The owners of every key, in no order, if all keys have the same; otherwise null. */
+  readonly commonOwners: readonly string[] | null;
   /** Whether this node owns the key, or any node may hold any key. */
   mayHold(key: string): boolean;
   /** The other nodes that have a part in the configuration, in the order of the transport, which may not know all. */
@@ -41,7 +44,10 @@ export interface Membership extends Placement {
   onMove(told: (configuration: Configuration) => void): void;
   /** Tells just before every move, to which configuration it is. */
   onLeave(told: (next: Configuration) => void): void;
-  /** Tells, before it tells of a move, which records the move has dropped, because others own them now. */
+  /**
+   * Tells which records a move has dropped, because others own them now. Readers miss them at once. A small store frees them before it
+   * tells of the move, and a large one in steps afterwards.
+   */
   onDropped(told: (records: readonly CacheRecord[]) => void): void;
 }
 
@@ -52,6 +58,7 @@ export interface MembershipOptions {
   readonly replication: number;
   /** False for a policy in which any node may hold any key. */
   readonly hasFixedOwners: boolean;
+  readonly steps: Steps;
   readonly hooks?: Pick<Hooks, "sizes"> | undefined;
 }
 
@@ -65,6 +72,7 @@ class MovingMembership implements Membership {
   configuration: Configuration;
   epoch: number;
   others: readonly string[];
+  commonOwners: readonly string[] | null;
   private placement: Placement;
   private readonly ownersKnown: number;
   private readonly options: MembershipOptions;
@@ -80,6 +88,7 @@ class MovingMembership implements Membership {
     this.configuration = state.deref().membership.configuration;
     this.epoch = this.configuration.epoch;
     this.others = this.othersOf(this.configuration);
+    this.commonOwners = commonOwnersOf(this.configuration, replication);
     this.placement = createConfiguredPlacement(this.configuration, replication, this.ownersKnown);
   }
 
@@ -93,7 +102,7 @@ class MovingMembership implements Membership {
 
   mayHold(key: string): boolean {
     const { hasFixedOwners, self } = this.options;
-    return !hasFixedOwners || this.ownersOf(key).includes(self);
+    return !hasFixedOwners || (this.commonOwners ?? this.ownersOf(key)).includes(self);
   }
 
   keptIn(next: Configuration): ReturnType<KeptKeys> {
@@ -109,9 +118,10 @@ class MovingMembership implements Membership {
     this.configuration = configuration;
     this.epoch = configuration.epoch;
     this.others = this.othersOf(configuration);
+    this.commonOwners = commonOwnersOf(configuration, replication);
     this.placement = createConfiguredPlacement(configuration, replication, this.ownersKnown);
-    const before = state.deref().records;
-    const records = isKept === null ? before : before.filter(({ key }) => isKept(key));
+    const before = recordsOf(state);
+    const records = isKept === null ? before : before.keepOnly(isKept);
     state.swap((current) => ({
       ...current,
       membership: { configuration, votes: NO_VOTES },
@@ -119,10 +129,7 @@ class MovingMembership implements Membership {
       // What was given in another configuration was given by others, of other keys.
       catchUp: { ...current.catchUp, pulledFrom: Map() },
     }));
-    if (records.size < before.size) {
-      const dropped = [...before.values()].filter(({ key }) => !records.has(key));
-      for (const told of this.toldOfDropped) told(dropped);
-    }
+    if (records.hasHidden && !before.hasHidden) this.options.steps.run(() => this.sweep());
     for (const told of this.told) told(configuration);
     return true;
   }
@@ -143,12 +150,26 @@ class MovingMembership implements Membership {
     this.toldOfDropped.push(told);
   }
 
+  /** Returns whether there is more to do. */
+  private sweep(): boolean {
+    const { state, steps } = this.options;
+    const { swept, dropped } = recordsOf(state).sweep(steps.recordsMax);
+    if (dropped.length > 0) for (const told of this.toldOfDropped) told(dropped);
+    state.swap((current) => ({ ...current, records: swept }));
+    return swept.hasHidden;
+  }
+
   private othersOf(configuration: Configuration): readonly string[] {
     const { self, peers } = this.options;
     const nodes = nodesOf(configuration);
     const known = peers.filter((peer) => nodes.includes(peer));
     return [...known, ...nodes.filter((node) => node !== self && !known.includes(node))];
   }
+}
+
+function commonOwnersOf(configuration: Configuration, replication: number): readonly string[] | null {
+  const { members, previous } = configuration;
+  return Math.max(members.length, previous?.length ?? 0) <= replication ? nodesOf(configuration) : null;
 }
 
 /** Whether the node is one of those who decide in the configuration, alone or with others. */

@@ -20,6 +20,8 @@ export interface ChangeLog {
   readonly isFollowed: boolean;
   /** What is held of a key is another record now, or none. */
   note(before: CacheRecord | undefined, now: CacheRecord | undefined): void;
+  /** Every key may have changed. */
+  noteAll(): void;
   /** Answers a follower with what came after the position that it was given last, as soon as there is something. */
   readonly answer: (position: Json) => Promise<Json>;
   readonly stop: () => void;
@@ -112,6 +114,11 @@ export function createChangeLog(
       ]);
       characters += record.key.length;
       if (newer.length >= changesMax || characters >= CHARACTERS_MAX) makeRoom();
+      wake();
+    },
+    noteAll() {
+      first = next() + 1;
+      [older, newer, characters] = [[], [], 0];
       wake();
     },
     async answer(position) {

@@ -15,37 +15,18 @@ import { hashText, mix32 } from "../../base/hash.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { plainRevision } from "../../base/plain-revision.ts";
 import type { Revision } from "../../base/version.ts";
-import { SIZES } from "../../base/sizes.ts";
 import { BRANCHES, DEPTH_MAX, type TreePath } from "../../base/tree-path.ts";
+import type { RecordMap } from "../../base/records/record-map.ts";
 
 export const ROOT: TreePath = { depth: 0, bits: 0 };
 const BRANCH_BITS = 4;
-const HASH_BITS = 32;
 const HIGH_MASK = 0x1f_ffff;
 const LOW_VALUES = 4_294_967_296;
 
-/** The digest of one record in two numbers, of 21 and 32 bits, and the hash of its key. */
-export interface Digest {
-  readonly hash: number;
+/** In two numbers, of 21 and 32 bits. */
+interface Digest {
   readonly high: number;
   readonly low: number;
-}
-
-export interface MerkleTree {
-  readonly count: number;
-  /** @param digest that of the record, for who has it */
-  put(record: CacheRecord, digest?: Digest): void;
-  remove(key: string): void;
-  /** Of all records below; 0 where there is none. */
-  digestAt(path: TreePath): number;
-  countAt(path: TreePath): number;
-  /** In no particular order. */
-  keysAt(path: TreePath): string[];
-}
-
-/** @param leafMax a leaf with more records is cut, and branches with fewer than half of it grow together */
-export function createMerkleTree(leafMax: number = SIZES.recordsPerLeaf): MerkleTree {
-  return new SumTree(leafMax);
 }
 
 /** The sixteen ranges that one is made of. */
@@ -56,185 +37,85 @@ export function childPaths({ depth, bits }: TreePath): TreePath[] {
   }));
 }
 
-const NONE: CacheRecord[] = [];
+/** A range has three sums: of the records, and of the two parts of their digests. */
+const STRIDE = 3;
 
-class TreeNode {
-  count = 0;
-  high = 0;
-  low = 0;
-  /**
-   * A node has either records, and is a leaf, or children. The records are those that the store holds anyway, in an array
-   * without room to spare: with a million of them whatever a tree keeps of each counts. Their digests are made again when
-   * they are needed.
-   */
-  records: CacheRecord[] | null = NONE;
-  children: (TreeNode | null)[] | null = null;
+/** Keeps the sums of all ranges down to a depth. Smaller ranges are summed up from the records when they are asked for. */
+export class MerkleTree {
+  private readonly depth: number;
+  private readonly records: () => RecordMap;
+  private readonly includes: ((key: string) => boolean) | undefined;
+  /** Level by level. They wrap around. */
+  private readonly sums: Uint32Array;
 
-  /** All of them may be below zero. */
-  add(count: number, high: number, low: number): void {
-    this.count += count;
-    this.high = (this.high + high) & HIGH_MASK;
-    this.low = (this.low + low) >>> 0;
-  }
-}
-
-class SumTree implements MerkleTree {
-  private root = new TreeNode();
-  private readonly leafMax: number;
-
-  constructor(leafMax: number) {
-    this.leafMax = leafMax;
+  /** The tree must be told of each of the records that it includes, which are all by default. */
+  constructor(depth: number, records: () => RecordMap, includes?: (key: string) => boolean) {
+    this.depth = depth;
+    this.records = records;
+    this.includes = includes;
+    this.sums = new Uint32Array(placeOf(depth + 1, 0));
   }
 
-  get count(): number {
-    return this.root.count;
+  /** @param hash of their key */
+  replace(before: CacheRecord | undefined, after: CacheRecord | undefined, hash: number): void {
+    if (before !== undefined) this.add(before, hash, -1);
+    if (after !== undefined) this.add(after, hash, 1);
   }
 
-  put(record: CacheRecord, digest: Digest = digestOf(record)): void {
-    const { hash, high, low } = digest;
-    const { leaf, depth } = this.leafOf(hash, true);
-    const records = leaf.records ?? NONE;
-    const place = placeOf(records, record.key);
-    const before = records[place];
-    if (before === undefined) {
-      this.add(hash, depth, 1, high, low);
-      leaf.records = [...records, record];
-      if (leaf.count > this.leafMax && depth < DEPTH_MAX) cut(leaf, depth);
-    } else {
-      const replaced = digestOf(before, hash);
-      this.add(hash, depth, 0, high - replaced.high, low - replaced.low);
-      records[place] = record;
-    }
-  }
-
-  remove(key: string): void {
-    const hash = hashText(key);
-    const { leaf, depth } = this.leafOf(hash, false);
-    const records = leaf.records ?? NONE;
-    const place = placeOf(records, key);
-    const before = records[place];
-    if (before === undefined) return;
-    const { high, low } = digestOf(before, hash);
-    leaf.records = records.toSpliced(place, 1);
-    const sparse = this.add(hash, depth, -1, -high, -low);
-    if (sparse === null) return;
-    sparse.records = [...recordsOf(sparse)];
-    sparse.children = null;
-  }
-
+  /** Of all records below; 0 where there is none. */
   digestAt(path: TreePath): number {
-    const { node, depth } = this.nodeAt(path);
-    if (node === null) return 0;
-    if (depth === path.depth) return node.high * LOW_VALUES + node.low;
-    const sum = new TreeNode();
-    for (const record of node.records ?? NONE) {
-      const hash = hashText(record.key);
-      if (!isWithin(hash, path)) continue;
-      const { high, low } = digestOf(record, hash);
-      sum.add(1, high, low);
+    if (path.depth > this.depth) {
+      const range = new MerkleTree(0, this.records);
+      for (const record of this.recordsAt(path)) range.add(record, hashText(record.key), 1);
+      return range.digestAt(ROOT);
     }
-    return sum.high * LOW_VALUES + sum.low;
+    const place = placeOf(path.depth, path.bits);
+    return ((this.sums[place + 1] ?? 0) & HIGH_MASK) * LOW_VALUES + (this.sums[place + 2] ?? 0);
   }
 
   countAt(path: TreePath): number {
-    const { node, depth } = this.nodeAt(path);
-    if (node === null || depth === path.depth) return node?.count ?? 0;
-    let count = 0;
-    for (const { key } of node.records ?? NONE) if (isWithin(hashText(key), path)) count++;
-    return count;
+    return path.depth > this.depth
+      ? this.recordsAt(path).length
+      : (this.sums[placeOf(path.depth, path.bits)] ?? 0);
   }
 
-  keysAt(path: TreePath): string[] {
-    const { node } = this.nodeAt(path);
-    const keys: string[] = [];
-    if (node === null) return keys;
-    for (const { key } of recordsOf(node)) if (isWithin(hashText(key), path)) keys.push(key);
-    return keys;
+  recordsAt(path: TreePath): CacheRecord[] {
+    const { depth, bits } = path;
+    const { includes } = this;
+    if (depth <= this.depth && this.countAt(path) === 0) return [];
+    // The tree may include few of many records. Its sums tell where they are.
+    if (depth < this.depth && includes !== undefined)
+      return childPaths(path).flatMap((child) => this.recordsAt(child));
+    const width = depth === 0 ? LOW_VALUES : 1 << (BRANCH_BITS * (DEPTH_MAX - depth));
+    const { records } = this.records().page({ from: bits * width, to: (bits + 1) * width - 1 });
+    return includes === undefined ? records : records.filter(({ key }) => includes(key));
   }
 
-  /** The leaf of a hash, which is made if it is needed; otherwise the node above may be told, which has no records. */
-  private leafOf(hash: number, isNeeded: boolean): { readonly leaf: TreeNode; readonly depth: number } {
-    let leaf = this.root;
-    let depth = 0;
-    while (leaf.children !== null) {
-      const branch = branchOf(hash, depth);
-      const next = leaf.children[branch] ?? null;
-      if (next === null && !isNeeded) break;
-      leaf = next ?? (leaf.children[branch] = new TreeNode());
-      depth++;
-    }
-    return { leaf, depth };
-  }
-
-  /**
-   * From the root down to a depth.
-   * @returns the first node that has too few records for its children; null for none
-   */
-  private add(hash: number, depth: number, count: number, high: number, low: number): TreeNode | null {
-    let node = this.root;
-    let sparse: TreeNode | null = null;
-    for (let level = 0; ; level++) {
-      node.add(count, high, low);
-      if (sparse === null && node.children !== null && node.count < this.leafMax / 2) sparse = node;
-      if (level === depth) return sparse;
-      node = node.children?.[branchOf(hash, level)] as TreeNode;
-    }
-  }
-
-  /** The node of a path, or the leaf above it; null when nothing is there. */
-  private nodeAt(path: TreePath): { readonly node: TreeNode | null; readonly depth: number } {
-    let node: TreeNode | null = this.root;
-    let depth = 0;
-    while (node !== null && depth < path.depth && node.children !== null) {
-      const branch = (path.bits >>> (BRANCH_BITS * (path.depth - depth - 1))) & (BRANCHES - 1);
-      node = node.children[branch] ?? null;
-      depth++;
-    }
-    return { node, depth };
-  }
-}
-
-/** Turns a leaf into branches. Those that are too full still are cut when they get another entry. */
-function cut(leaf: TreeNode, depth: number): void {
-  const children: (TreeNode | null)[] = Array.from<TreeNode | null>({ length: BRANCHES }).fill(null);
-  for (const record of leaf.records ?? NONE) {
-    const hash = hashText(record.key);
-    const branch = branchOf(hash, depth);
-    const child = (children[branch] ??= new TreeNode());
+  private add(record: CacheRecord, hash: number, sign: 1 | -1): void {
+    const { sums } = this;
     const { high, low } = digestOf(record, hash);
-    child.add(1, high, low);
-    child.records = [...(child.records ?? NONE), record];
+    for (let depth = 0; depth <= this.depth; depth++) {
+      // A shift by 32 bits would be none at all.
+      const place = placeOf(depth, depth === 0 ? 0 : hash >>> (BRANCH_BITS * (DEPTH_MAX - depth)));
+      sums[place] = (sums[place] as number) + sign;
+      sums[place + 1] = (sums[place + 1] as number) + sign * high;
+      sums[place + 2] = (sums[place + 2] as number) + sign * low;
+    }
   }
-  leaf.children = children;
-  leaf.records = null;
 }
 
-function* recordsOf(node: TreeNode): Generator<CacheRecord> {
-  if (node.records !== null) yield* node.records;
-  for (const child of node.children ?? []) if (child !== null) yield* recordsOf(child);
-}
-
-function placeOf(records: readonly CacheRecord[], key: string): number {
-  return records.findIndex((record) => record.key === key);
-}
-
-function branchOf(hash: number, depth: number): number {
-  return (hash >>> (HASH_BITS - BRANCH_BITS * (depth + 1))) & (BRANCHES - 1);
-}
-
-function isWithin(hash: number, { depth, bits }: TreePath): boolean {
-  // A shift by 32 bits would be none at all.
-  return depth === 0 || hash >>> (HASH_BITS - BRANCH_BITS * depth) === bits;
+function placeOf(depth: number, bits: number): number {
+  return STRIDE * (((1 << (BRANCH_BITS * depth)) - 1) / (BRANCHES - 1) + bits);
 }
 
 /** @param hash that of its key */
-export function digestOf({ key, version }: CacheRecord, hash: number = hashText(key)): Digest {
+function digestOf({ version }: CacheRecord, hash: number): Digest {
   const { counter, node, incarnation, revision } = version;
   const life = mix32(hashText(node) ^ mix32(incarnation));
   const writer = revision === undefined ? life : mix32(life + digestOfRevision(revision));
   const time = mix32((counter >>> 0) ^ mix32(Math.floor(counter / LOW_VALUES) ^ writer));
   const low = mix32(hash ^ time);
-  return { hash, low, high: mix32(low ^ mix32(time + 1)) & HIGH_MASK };
+  return { low, high: mix32(low ^ mix32(time + 1)) & HIGH_MASK };
 }
 
 /** The same in all releases, or their trees would differ where they hold the same. */

@@ -1,124 +1,80 @@
 import type { Atom } from "@phyxius/atom";
-import type { Map } from "immutable";
-import type { Membership } from "../membership/membership.ts";
 import type { CacheRecord } from "../../base/record.ts";
-import { type Hooks, sizeOf } from "../../base/hooks.ts";
-import type { CacheState } from "../../base/state.ts";
+import { type CacheState, recordsOf } from "../../base/state.ts";
+import type { Membership } from "../membership/membership.ts";
+import { isShared } from "./shared-trees.ts";
 
-type Records = Map<string, CacheRecord>;
-type View = readonly CacheRecord[];
-
-/**
- * What two nodes have in common: the records of the keys that both own, as one of them holds them, sorted by key in
- * the order of UTF-16 code units.
- */
+/** What two nodes have in common: the records of the keys that both own, as this one holds them. */
 export interface SharedRecords {
-  with(peer: string): View;
-  /** A change of these keys, and no others, led from the records `before` to those `after`. O(keys). */
-  readonly note: (keys: readonly string[], before: Records, after: Records) => void;
+  /** Whether the store has too many records to sort them in one step. */
+  isLarge(): boolean;
+  /** Those after a key, in the order of UTF-16 code units. */
+  with(peer: string, after?: string | null): Iterable<CacheRecord>;
+  /** One of them, if it is found in one step. */
+  sample(peer: string): readonly CacheRecord[];
 }
 
 /**
- * A view is made when it is asked for first, by sorting all records, and then follows the changes that it is told of when it is
- * asked for again: what is pulled page by page, while others write, is not sorted for each page. If the records have changed
- * in another way, or members have, all views are made anew.
- *
- * Beyond `changesPerView` changes a view is made anew.
+ * A small store is sorted for each page of a pull. Only peers of an earlier release ask a large one for the order of the keys. Then it
+ * is sorted once for the pull, in one long step: a pull need not bring keys that came after its start.
  */
 export function createSharedRecords(
   self: string,
   state: Atom<CacheState>,
-  placement: Pick<Membership, "ownersOf" | "epoch">,
-  hooks: Pick<Hooks, "sizes" | "holds"> = {},
+  placement: Pick<Membership, "ownersOf" | "commonOwners" | "epoch">,
+  recordsMax: number,
 ): SharedRecords {
-  const changesMax = sizeOf(hooks, "changesPerView");
-  const views = new globalThis.Map<string, View>();
-  let changed = new Set<string>();
-  /** The records after the last change that was told. */
-  let followed: Records | null = null;
+  const sorted = new Map<string, readonly string[]>();
   let { epoch } = placement;
+  const isLarge = (): boolean => state.deref().records.size > recordsMax;
 
-  function isShared(key: string, peer: string): boolean {
-    const owners = placement.ownersOf(key);
-    return owners.includes(self) && owners.includes(peer);
+  function sortedKeys(peer: string): readonly string[] {
+    const keys: string[] = [];
+    for (const { key } of recordsOf(state).values()) if (isShared(placement, key, self, peer)) keys.push(key);
+    return keys.sort();
   }
-
-  function build(peer: string, records: Records): View {
-    return [...records.values()]
-      .filter(({ key }) => isShared(key, peer))
-      .sort((a, b) => inOrder(a.key, b.key));
-  }
-
-  function catchUp(records: Records): void {
-    if (changed.size === 0) return;
-    const keys = [...changed].sort(inOrder);
-    for (const [peer, view] of views)
-      views.set(
-        peer,
-        patched(view, keys, (key) => isShared(key, peer), records),
-      );
-    changed = new Set();
-  }
-
-  hooks.holds?.("pulls that would miss a record", () => {
-    const { records } = state.deref();
-    if (records !== followed || placement.epoch !== epoch) return 0;
-    catchUp(records);
-    return [...views].filter(([peer, view]) => !isSame(view, build(peer, records))).length;
-  });
 
   return {
-    with(peer) {
-      const { records } = state.deref();
-      if (records === followed && placement.epoch === epoch) catchUp(records);
-      else {
-        ({ epoch } = placement);
-        views.clear();
-        changed.clear();
-        followed = records;
-      }
-      let view = views.get(peer);
-      if (view === undefined) {
-        view = build(peer, records);
-        views.set(peer, view);
-      }
-      return view;
+    isLarge,
+    with(peer, after = null) {
+      if (placement.epoch !== epoch || !isLarge()) sorted.clear();
+      ({ epoch } = placement);
+      const keys = (after === null ? undefined : sorted.get(peer)) ?? sortedKeys(peer);
+      if (isLarge()) sorted.set(peer, keys);
+      return recordsFrom(state, keys, after === null ? 0 : placeAfter(keys, after), () =>
+        sorted.delete(peer),
+      );
     },
-    note(keys, before, after) {
-      if (followed !== before || views.size === 0) return;
-      followed = after;
-      for (const key of keys) changed.add(key);
-      if (changed.size < changesMax) return;
-      views.clear();
-      changed.clear();
+    sample(peer) {
+      // Another pull begins.
+      sorted.delete(peer);
+      const found = recordsOf(state)
+        .page({}, recordsMax)
+        .records.find(({ key }) => isShared(placement, key, self, peer));
+      return found === undefined ? [] : [found];
     },
   };
 }
 
-function inOrder(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
-}
-
-function isSame(one: View, other: View): boolean {
-  return one.length === other.length && one.every((record, place) => record === other[place]);
-}
-
-/** The view with the records of these keys, which are in order, as they are now. */
-function patched(
-  view: View,
+function* recordsFrom(
+  state: Atom<CacheState>,
   keys: readonly string[],
-  isShared: (key: string) => boolean,
-  records: Records,
-): View {
-  const next: CacheRecord[] = [];
-  let place = 0;
-  for (const key of keys) {
-    while (place < view.length && (view[place] as CacheRecord).key < key)
-      next.push(view[place++] as CacheRecord);
-    if (view[place]?.key === key) place++;
-    const record = records.get(key);
-    if (record !== undefined && isShared(key)) next.push(record);
+  first: number,
+  onEnd: () => void,
+): Generator<CacheRecord> {
+  for (let place = first; place < keys.length; place++) {
+    const record = state.deref().records.get(keys[place] as string);
+    if (record !== undefined) yield record;
   }
-  while (place < view.length) next.push(view[place++] as CacheRecord);
-  return next;
+  onEnd();
+}
+
+function placeAfter(keys: readonly string[], key: string): number {
+  let [low, high] = [0, keys.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((keys[middle] as string) <= key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }

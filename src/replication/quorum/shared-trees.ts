@@ -1,101 +1,111 @@
 import type { Atom } from "@phyxius/atom";
-import type { Map } from "immutable";
+import { hashText } from "../../base/hash.ts";
 import { type Hooks, sizeOf } from "../../base/hooks.ts";
-import { createMerkleTree, digestOf, type MerkleTree, ROOT } from "./merkle.ts";
-import type { Membership } from "../membership/membership.ts";
 import type { CacheRecord } from "../../base/record.ts";
-import type { CacheState } from "../../base/state.ts";
-
-type Records = Map<string, CacheRecord>;
+import { type CacheState, recordsOf } from "../../base/state.ts";
+import type { Steps } from "../../base/steps.ts";
+import { type NoteChanges, RecordIndex, type Sums } from "../../storage/store/record-index.ts";
+import type { Membership } from "../membership/membership.ts";
+import { MerkleTree, ROOT } from "./merkle.ts";
 
 /** For each peer the tree of what both own, as this node holds it. */
 export interface SharedTrees {
-  with(peer: string): MerkleTree;
-  /** A change of these keys, and no others, led from the records `before` to those `after`. O(keys). */
-  readonly note: (keys: readonly string[], before: Records, after: Records) => void;
+  /** Null while the trees of a large store are being built. */
+  with(peer: string): MerkleTree | null;
+  readonly note: NoteChanges;
 }
 
-/**
- * A tree is built when it is asked for first, and then follows the changes that it is told of, at the latest when it is
- * asked for again: O(log records) each. If the records have changed in another way (expired ones were cleared away,
- * which takes O(records) anyway), or members have, all trees are built anew.
- */
+interface Trees extends Sums {
+  with(peer: string): MerkleTree;
+}
+
+/** 65,536 leaves. A store that fills in the order of the hashes is dense in some ranges long before it is full. */
+const LARGE_DEPTH = 4;
+
+/** The trees are built when they are needed first, and again after members have changed. In between they follow each change. */
 export function createSharedTrees(
   self: string,
   state: Atom<CacheState>,
-  placement: Pick<Membership, "ownersOf" | "epoch">,
+  membership: Pick<Membership, "ownersOf" | "epoch" | "commonOwners">,
+  steps: Steps,
   hooks: Pick<Hooks, "sizes" | "holds"> = {},
 ): SharedTrees {
-  /** So many changed keys at most wait until a tree is asked for; what changes again and again counts once. */
-  const changesMax = sizeOf(hooks, "changesPerTree");
   const leafMax = sizeOf(hooks, "recordsPerLeaf");
-  const trees = new globalThis.Map<string, MerkleTree>();
-  const changed = new Set<string>();
-  /** The records after the last change that was told. */
-  let followed: Records | null = null;
-  let { epoch } = placement;
+  const index = new RecordIndex(state, steps, createTrees);
+  let { epoch } = membership;
+  let depth = 0;
 
-  function build(peer: string, records: Records): MerkleTree {
-    const tree = createMerkleTree(leafMax);
-    for (const record of records.values()) if (isShared(record.key, peer)) tree.put(record);
-    return tree;
+  function depthFor(size: number): number {
+    return size > steps.recordsMax / 2 ? LARGE_DEPTH : size > leafMax ? 1 : 0;
   }
 
-  function isShared(key: string, peer: string): boolean {
-    const owners = placement.ownersOf(key);
-    return owners.includes(self) && owners.includes(peer);
-  }
+  function createTrees(): Trees {
+    const byPeer = new Map<string, MerkleTree>();
+    const records = () => recordsOf(state);
+    const { commonOwners } = membership;
+    // Where all members own every key, one tree serves for all of them.
+    const common = commonOwners?.includes(self) === true ? new MerkleTree(depth, records) : null;
 
-  function catchUp(records: Records): void {
-    for (const key of changed) {
-      const record = records.get(key);
-      const owners = placement.ownersOf(key);
-      if (!owners.includes(self)) continue;
-      const digest = record && digestOf(record);
-      for (const owner of owners) {
-        const tree = trees.get(owner);
-        if (record === undefined) tree?.remove(key);
-        else tree?.put(record, digest);
-      }
+    function treeOf(peer: string): MerkleTree {
+      if (common !== null && commonOwners?.includes(peer) === true) return common;
+      const tree =
+        byPeer.get(peer) ?? new MerkleTree(depth, records, (key) => isShared(membership, key, self, peer));
+      byPeer.set(peer, tree);
+      return tree;
     }
-    changed.clear();
+
+    return {
+      with: treeOf,
+      replace(before, after, hash) {
+        if (commonOwners !== null) return common?.replace(before, after, hash);
+        const owners = membership.ownersOf(((after ?? before) as CacheRecord).key);
+        if (!owners.includes(self)) return;
+        for (const owner of owners) if (owner !== self) treeOf(owner).replace(before, after, hash);
+      },
+    };
   }
 
   hooks.holds?.("comparisons that would miss a difference", () => {
-    const { records } = state.deref();
-    if (records !== followed || placement.epoch !== epoch) return 0;
-    catchUp(records);
-    return [...trees].filter(([peer, tree]) => !isSame(tree, build(peer, records))).length;
+    const trees = membership.epoch === epoch ? index.peek() : null;
+    if (trees === null) return 0;
+    const rebuilt = createTrees();
+    for (const record of recordsOf(state).observed().values())
+      rebuilt.replace(undefined, record, hashText(record.key));
+    return state.deref().nodes.count((_, peer) => !isSame(trees.with(peer), rebuilt.with(peer)));
   });
 
+  function current(): Trees | null {
+    const needed = depthFor(state.deref().records.size);
+    if (membership.epoch !== epoch || needed > depth) {
+      ({ epoch } = membership);
+      depth = needed;
+      index.discard();
+    }
+    return index.get();
+  }
+
   return {
-    with(peer) {
-      const { records } = state.deref();
-      if (records === followed && placement.epoch === epoch) catchUp(records);
-      else {
-        ({ epoch } = placement);
-        trees.clear();
-        changed.clear();
-        followed = records;
-      }
-      let tree = trees.get(peer);
-      if (tree === undefined) {
-        tree = build(peer, records);
-        trees.set(peer, tree);
-      }
-      return tree;
-    },
-    note(keys, before, after) {
-      if (followed !== before || trees.size === 0 || placement.epoch !== epoch) return;
-      followed = after;
-      for (const key of keys) changed.add(key);
-      if (changed.size >= changesMax) catchUp(after);
+    with: (peer) => current()?.with(peer) ?? null,
+    note(changes, before, after) {
+      // A single leaf is summed up faster in each round than it is followed through every write.
+      if (depth === 0 || membership.epoch !== epoch) index.discard();
+      else index.note(changes, before, after);
+      // A store that grows gets its deep trees while one step can still build them.
+      if (depthFor(after.size) === LARGE_DEPTH && state.deref().nodes.size > 0) current();
     },
   };
 }
 
-/** Whether they come to the same sum and name as many keys. */
+export function isShared(
+  placement: Pick<Membership, "ownersOf" | "commonOwners">,
+  key: string,
+  one: string,
+  other: string,
+): boolean {
+  const owners = placement.commonOwners ?? placement.ownersOf(key);
+  return owners.includes(one) && owners.includes(other);
+}
+
 function isSame(one: MerkleTree, other: MerkleTree): boolean {
-  const [sum, sumOfOther] = [one, other].map((tree) => tree.digestAt(ROOT));
-  return sum === sumOfOther && one.keysAt(ROOT).length === other.keysAt(ROOT).length;
+  return one.digestAt(ROOT) === other.digestAt(ROOT) && one.countAt(ROOT) === other.countAt(ROOT);
 }

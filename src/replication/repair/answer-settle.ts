@@ -2,7 +2,7 @@ import type { CacheRecord } from "../../base/record.ts";
 import { compareMaybeVersions } from "../../base/version.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { SettleRequest } from "../../base/messages.ts";
-import type { PullHost } from "./pull.ts";
+import type { PullHost } from "./pull-host.ts";
 
 /** The other end of settling: takes over what is newer there, and answers when that cannot be lost any more. */
 export function answerSettle(

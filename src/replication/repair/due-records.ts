@@ -2,11 +2,13 @@ import { sizeOf } from "../../base/hooks.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { BackgroundKit } from "./background.ts";
 import type { ShortSteps } from "./short-steps.ts";
+import { recordsOf } from "../../base/state.ts";
+import type { Selection } from "../../base/records/trie.ts";
 
 /** Asking for the time costs as much as looking at some. */
 const TIME_EVERY = 32;
 
-/** Finds the records that are due, a few at a time, in rounds through all that there are. */
+/** Finds the records that are due, a few at a time, in rounds through those that have ended. */
 export interface DueRecords {
   /** In the order in which they were found. Whoever takes some leaves the rest. */
   found: readonly CacheRecord[];
@@ -23,43 +25,43 @@ export function createDueRecords(
   { ttl, state, hooks }: Pick<BackgroundKit, "ttl" | "state" | "hooks">,
   steps: ShortSteps,
   isDue: (record: CacheRecord, nowMs: number) => boolean,
+  candidates: (nowMs: number) => Partial<Selection> = () => ({}),
 ): DueRecords {
   /** How many records one step looks at, at most, and how many may be due before it waits. */
   const lookedAtMax = sizeOf(hooks, "recordsPerLook");
-  /** What was not looked at yet, of the records that there were when the round began; null between rounds. */
-  let unseen: Iterator<CacheRecord> | null = null;
+  /** The hash at which the round goes on; null between rounds. */
+  let cursor: number | null = null;
 
   /** False when there are no more. */
-  function look(records: Iterator<CacheRecord>): boolean {
+  function look(): boolean {
     const nowMs = ttl.nowMs();
+    const selection = candidates(nowMs);
     const found: CacheRecord[] = [];
-    let isMore = true;
-    for (let count = 1; isMore && count <= lookedAtMax; count++) {
-      const next = records.next();
-      if (next.done === true) isMore = false;
-      else if (isDue(next.value, nowMs)) found.push(next.value);
-      if (count % TIME_EVERY === 0 && steps.isLong()) break;
+    for (let left = lookedAtMax; cursor !== null && left > 0; left -= TIME_EVERY) {
+      const page = recordsOf(state).page({ ...selection, from: cursor }, Math.min(left, TIME_EVERY));
+      for (const record of page.records) if (isDue(record, nowMs)) found.push(record);
+      cursor = page.next;
+      if (cursor !== null && steps.isLong()) break;
     }
     if (found.length > 0) due.found = due.found.length === 0 ? found : [...due.found, ...found];
-    return isMore;
+    return cursor !== null;
   }
 
   const due: DueRecords = {
     found: [],
     begin() {
-      if (unseen === null && steps.mayBegin()) unseen = state.deref().records.values();
+      if (cursor === null && steps.mayBegin()) cursor = 0;
     },
     goOn() {
-      if (unseen === null || due.found.length >= lookedAtMax) return false;
-      if (look(unseen)) return true;
-      unseen = null;
+      if (cursor === null || due.found.length >= lookedAtMax) return false;
+      if (look()) return true;
       steps.rest();
       return false;
     },
-    isUnderWay: () => unseen !== null,
+    isUnderWay: () => cursor !== null,
     giveUp() {
       due.found = [];
-      unseen = null;
+      cursor = null;
     },
   };
   return due;

@@ -46,7 +46,8 @@ export function createEarlyEnd(kit: BackgroundKit): EarlyEnd {
   const shortShare = sizeOf(hooks, "shortPercent") / 100;
   /** Room is short later for the second owner of a key, when half of that share is left, and for the third at a third. */
   const isShort = (place = 0): boolean =>
-    endsWithOperations && Math.min(store.freeShare(), store.freeStubShare()) < shortShare / (place + 1);
+    endsWithOperations &&
+    (Math.min(store.freeShare(), store.freeStubShare()) < shortShare / (place + 1) || store.isHeapShort());
 
   function giveUp(): void {
     barrier?.end();

@@ -5,17 +5,23 @@ import {
   somewhereWithin,
 } from "./background.ts";
 import { PAUSE_MS } from "./short-steps.ts";
-import { createTombstoneCollection } from "./tombstone-collection.ts";
+import { createTombstoneCollection, type CollectionStep } from "./tombstone-collection.ts";
+import { sizeOf } from "../../base/hooks.ts";
 
 /**
- * Drops what expired or was deleted longer than the grace ago: where keys have owners when these agree (see
+ * Frees expired values. Drops what expired or was deleted longer than the grace ago: where keys have owners when these agree (see
  * `tombstone-collection.ts`), otherwise by time alone.
  */
 export function createExpiryProcess(kit: BackgroundKit): BackgroundProcess {
   const { timing, store } = kit;
-  const step = kit.hasFixedOwners
-    ? createTombstoneCollection(kit)
-    : () => ({ dropped: store.dropForgotten(), isMore: false, isWaiting: false });
+  const recordsMax = sizeOf(kit.hooks, "recordsPerStep");
+  const step = kit.hasFixedOwners ? createTombstoneCollection(kit) : dropByTime;
+
+  function dropByTime(): CollectionStep {
+    const dropped = store.dropForgotten(recordsMax);
+    return { dropped, isMore: dropped >= recordsMax };
+  }
+
   return createPeriodicProcess({
     name: "expiry",
     emit: kit.emit,
@@ -26,8 +32,9 @@ export function createExpiryProcess(kit: BackgroundKit): BackgroundProcess {
       const { dropped, isMore, isWaiting = false } = step();
       // The node may end before the next step.
       if (dropped > 0) kit.emit({ type: "cache.cleanup.completed", operation: null, evictions: dropped });
+      if (store.freeExpired(recordsMax) || (isMore && store.isHeapShort())) return 1;
       if (isMore) return PAUSE_MS;
-      return isWaiting ? timing.retryMs : timing.expiryMs;
+      return isWaiting || store.isHeapShort() ? timing.retryMs : timing.expiryMs;
     },
   });
 }

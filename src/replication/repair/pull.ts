@@ -1,44 +1,23 @@
-import type { Clock } from "@phyxius/clock";
-import type { Store } from "../../storage/store/store.ts";
-import type { Votes } from "../../base/votes.ts";
-import type { CatchUpWatch } from "../quorum/catch-up.ts";
-import { type Hooks, sizeOf } from "../../base/hooks.ts";
-import type { Incarnations } from "../membership/incarnations.ts";
+import { sizeOf } from "../../base/hooks.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { isRollCall } from "../membership/roll-call.ts";
 import type { Outgoing } from "../../wire/transport/outgoing.ts";
-import type { PendingCall, Rpc } from "../../wire/transport/rpc.ts";
+import type { PendingCall } from "../../wire/transport/rpc.ts";
 import type { Pulled } from "../../base/state.ts";
 import { compareVersions, type Version } from "../../base/version.ts";
 import type { PullReply, PullRequest, ReplyMessage } from "../../base/messages.ts";
+import { type PullHost, RECORD_CHARACTERS } from "./pull-host.ts";
+import { TreePull } from "./tree-pull.ts";
 
-/** What both ends of a pull work with. */
-export interface PullHost {
-  readonly rpc: Rpc;
-  /** Hands records to the store; calls back, perhaps later, whether it could keep them all. */
-  readonly takeOver: (records: readonly CacheRecord[], done: (isWhole: boolean) => void) => void;
-  readonly incarnations: Incarnations;
-  readonly catchUp: CatchUpWatch;
-  /** The configuration in which this node is. */
-  readonly epoch: () => number;
-  /** What binds this node as a voter on the next configuration. */
-  readonly votes: () => Votes;
-  /** The records of the keys that both own, sorted by key. */
-  readonly sharedWith: (peer: string) => readonly CacheRecord[];
-  readonly store: Store;
-  /** The highest counter of what this node has dropped, or promised not to vote for; 0 for none. */
-  readonly forgotten: () => number;
-  readonly hooks: Hooks;
-  readonly clock: Clock;
-}
-
-/** What a record takes besides its key and value, roughly. */
-export const RECORD_CHARACTERS = 64;
+/** Comes before every key. A page that covers no more than this says that its giver has a large store. */
+const NO_KEY = "";
 
 /**
  * Fetches from one peer whatever it holds newer than this node, of the keys that both own: page by page in the
  * order of the keys, each page asked for when the one before has arrived. What arrives is applied by version,
  * so it does not matter what else happens meanwhile, nor how often a page comes.
+ *
+ * If either store is large, a `TreePull` brings the records. An empty page before it and one after it tell where the giver stands.
  */
 export class PullSession implements PendingCall {
   readonly peer: string;
@@ -58,6 +37,8 @@ export class PullSession implements PendingCall {
   private next = 0;
   /** The life of the giver, and from whom it misses something, as of the first page. */
   private given: Pulled | null = null;
+  private byTrees: TreePull | null = null;
+  private isComparing = false;
   private readonly tookOverAll: (() => void) | null;
   /** False when the giver restarted in between, or something could not be kept. */
   isWhole = true;
@@ -69,22 +50,25 @@ export class PullSession implements PendingCall {
     this.peer = peer;
     this.beganMs = host.clock.now().monoMs;
     this.tookOverAll = host.hooks.witness?.takesOver(peer) ?? null;
-    this.shared = host.sharedWith(peer);
+    const isLarge = host.shared.isLarge();
+    this.shared = isLarge ? [] : [...host.shared.with(peer)];
     const { rpc } = host;
-    this.request = this.page(null);
+    this.request = isLarge ? this.emptyPage() : this.page(null);
     this.frame = rpc.encode(this.request);
     rpc.expect(this.request.request, this);
   }
 
   /** Sends the current request, for the first time or again. */
   send(): void {
-    this.host.rpc.send(this.peer, this.frame);
+    if (this.isComparing) this.byTrees?.urge();
+    else this.host.rpc.send(this.peer, this.frame);
   }
 
   end(): void {
     this.isOver = true;
     // The session is remembered until the next one with this peer; these records may be replaced long before.
     this.shared = [];
+    this.byTrees?.end();
     this.host.rpc.forget(this.request.request);
   }
 
@@ -104,7 +88,8 @@ export class PullSession implements PendingCall {
   private take(reply: PullReply): void {
     const { incarnation, known, forgotten = 0 } = reply;
     this.host.store.noteForgotten(forgotten);
-    const hadNothing = this.shared.length + reply.records.length === 0;
+    const hadNothing =
+      (reply.coveredTo ?? this.request.upTo) !== NO_KEY && this.shared.length + reply.records.length === 0;
     this.given ??= { incarnation, missing: reply.missing, known, ...(hadNothing && { hadNothing }) };
     if (incarnation !== this.given.incarnation) this.isWhole = false;
     // One copy of the page is enough.
@@ -125,10 +110,11 @@ export class PullSession implements PendingCall {
     const { hooks, catchUp } = this.host;
     const { upTo } = this.request;
     const covered = coveredTo ?? upTo;
-    if (covered !== null) {
+    if (covered === NO_KEY && this.byTrees === null) return this.compare();
+    if (covered !== null && this.byTrees === null) {
       hooks.sometimes("several-pages");
       hooks.crashpoint("between-pages");
-      this.goOn(covered);
+      this.goOn(this.page(covered));
       return;
     }
     const couldVote = catchUp.isDone();
@@ -141,11 +127,35 @@ export class PullSession implements PendingCall {
     this.onEnd();
   }
 
-  private goOn(after: string | null): void {
+  private compare(): void {
+    this.host.hooks.sometimes("several-pages");
+    this.shared = [];
+    this.isComparing = true;
+    this.byTrees = new TreePull(this.host, this.peer, (isWhole) => {
+      this.isComparing = false;
+      if (isWhole) this.goOn(this.emptyPage());
+      else this.end();
+    });
+    this.send();
+  }
+
+  private emptyPage(): PullRequest {
+    const { rpc } = this.host;
+    return {
+      type: "pull",
+      incarnation: rpc.incarnation,
+      request: rpc.nextRequest(),
+      after: null,
+      upTo: NO_KEY,
+      held: [],
+    };
+  }
+
+  private goOn(request: PullRequest): void {
     const { rpc } = this.host;
     this.hasProgressed = true;
     rpc.forget(this.request.request);
-    this.request = this.page(after);
+    this.request = request;
     this.frame = rpc.encode(this.request);
     rpc.expect(this.request.request, this);
     this.send();
@@ -173,17 +183,23 @@ export class PullSession implements PendingCall {
   }
 }
 
-/** The other end: the records of the asked range that are newer here, or unknown there. */
-export function answerPull(host: PullHost, from: string, request: PullRequest): PullReply {
-  const { catchUp, incarnations } = host;
+/** The records of the asked range that are newer here, or unknown there. */
+function pageFor(
+  host: PullHost,
+  from: string,
+  request: PullRequest,
+): Pick<PullReply, "records" | "coveredTo"> {
+  if (isRollCall(request)) return { records: [], coveredTo: null };
+  // An earlier release goes on from there, key by key. It would take an empty first page for an empty store.
+  if (request.after === null && host.shared.isLarge())
+    return { records: host.shared.sample(from), coveredTo: NO_KEY };
   const held = new Map<string, Version>(request.held.map(({ key, version }) => [key, version]));
   const records: CacheRecord[] = [];
   let characters = 0;
   // The page ends with the record that reaches this many characters.
   const charactersMax = host.hooks.maybe("short-pages") ? 1 : sizeOf(host.hooks, "charactersPerPage");
   let coveredTo: string | null = null;
-  for (const record of isRollCall(request) ? [] : host.sharedWith(from)) {
-    if (request.after !== null && record.key <= request.after) continue;
+  for (const record of host.shared.with(from, request.after)) {
     if (request.upTo !== null && record.key > request.upTo) break;
     if (characters >= charactersMax) {
       coveredTo = (records.at(-1) as CacheRecord).key;
@@ -194,6 +210,13 @@ export function answerPull(host: PullHost, from: string, request: PullRequest): 
     records.push(record);
     characters += RECORD_CHARACTERS + record.key.length + (record.value?.length ?? 0);
   }
+  return { records, coveredTo };
+}
+
+/** The other end of a pull. */
+export function answerPull(host: PullHost, from: string, request: PullRequest): PullReply {
+  const { catchUp, incarnations } = host;
+  const { records, coveredTo } = pageFor(host, from, request);
   const forgotten = host.forgotten();
   return {
     type: "pull-reply",

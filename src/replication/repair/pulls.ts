@@ -1,5 +1,6 @@
-import { type PullHost, PullSession } from "./pull.ts";
+import { PullSession } from "./pull.ts";
 import { oldestOf } from "../../base/in-flight.ts";
+import type { PullHost } from "./pull-host.ts";
 
 /** The pulls of one node, one with each peer at most. */
 export interface Pulls {

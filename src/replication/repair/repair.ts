@@ -5,9 +5,10 @@ import {
   somewhereWithin,
 } from "./background.ts";
 import { oldestSession, type Pulls } from "./pulls.ts";
-import { type TreeHost, TreeSession } from "./tree-session.ts";
+import { TreeSession } from "./tree-session.ts";
+import type { PullHost } from "./pull-host.ts";
 
-export interface RepairHost extends TreeHost {
+export interface RepairHost extends PullHost {
   readonly pulls: Pulls;
   /** Finds out whether there is anybody to catch up with. */
   readonly seekVotes: () => void;

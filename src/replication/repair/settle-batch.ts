@@ -3,7 +3,7 @@ import type { PendingCall } from "../../wire/transport/rpc.ts";
 import type { ReplyMessage, SettleReply } from "../../base/messages.ts";
 import type { BackgroundKit } from "./background.ts";
 import { sizeOf } from "../../base/hooks.ts";
-import { RECORD_CHARACTERS } from "./pull.ts";
+import { RECORD_CHARACTERS } from "./pull-host.ts";
 
 /** One question to each owner, about the records that it owns. */
 export class SettleBatch implements PendingCall {

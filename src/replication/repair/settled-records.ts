@@ -1,5 +1,5 @@
 import { hashText } from "../../base/hash.ts";
-import type { Version } from "../../base/version.ts";
+import { type Version, compareVersions } from "../../base/version.ts";
 import { SIZES } from "../../base/sizes.ts";
 import type { HeldVersion } from "../../base/messages.ts";
 
@@ -23,7 +23,11 @@ export class SettledRecords {
   /** @param spareMin so many places at the front of the queue are given up together, at least */
   constructor(spareMin: number = SIZES.placesPerTrim) {
     this.spareMin = spareMin;
-    this.clear();
+  }
+
+  /** With some that were deleted. */
+  get length(): number {
+    return this.queue.length - this.first;
   }
 
   isSettled(key: string, version: Version): boolean {
@@ -33,7 +37,7 @@ export class SettledRecords {
   /** Null for what is not settled. */
   sinceMs(key: string, version: Version): number | null {
     const entry = this.partOf(key).get(key);
-    return entry?.version === version ? entry.sinceMs : null;
+    return entry !== undefined && compareVersions(entry.version, version) === 0 ? entry.sinceMs : null;
   }
 
   add(entry: Settled): void {
@@ -67,7 +71,7 @@ export class SettledRecords {
   }
 
   clear(): void {
-    this.parts = Array.from({ length: PARTS }, () => new Map());
+    this.parts = [];
     this.queue = [];
     this.first = 0;
   }
@@ -77,6 +81,6 @@ export class SettledRecords {
   }
 
   private partOf(key: string): Map<string, Settled> {
-    return this.parts[hashText(key) % PARTS] as Map<string, Settled>;
+    return (this.parts[hashText(key) % PARTS] ??= new Map());
   }
 }

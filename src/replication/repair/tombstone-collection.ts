@@ -25,9 +25,15 @@ import { createEarlyEnd } from "./early-end.ts";
 import { firstOf, push, SettleBatch } from "./settle-batch.ts";
 import { type Settled, SettledRecords } from "./settled-records.ts";
 import { createShortSteps, PAUSE_MS } from "./short-steps.ts";
+import { compareMaybeVersions, compareVersions } from "../../base/version.ts";
+import { recordsOf } from "../../base/state.ts";
+import { HEAP_BYTES } from "../../storage/store/heap-room.ts";
 
 /** After so many rounds nothing waits for the next one any more. */
 const LATE_ROUNDS = 3;
+
+/** An entry takes about 200 bytes, so all of them take up to a tenth of the heap. */
+const SETTLED_MAX = HEAP_BYTES / 2048;
 
 export interface CollectionStep {
   readonly dropped: number;
@@ -49,7 +55,12 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
   const replacedMax = sizeOf(hooks, "replacedPerStep");
   const steps = createShortSteps(clock, timing.graceMs / 16);
   const early = createEarlyEnd(kit);
-  const due = createDueRecords(kit, steps, isDue);
+  const due = createDueRecords(kit, steps, isDue, (nowMs) => {
+    const endMs = nowMs - timing.graceMs / 2;
+    return early.isDue(0)
+      ? { valueEndMs: nowMs, tombstoneEndMs: Number.MAX_VALUE }
+      : { valueEndMs: endMs, tombstoneEndMs: endMs };
+  });
   let batch: SettleBatch | null = null;
   hooks.holds?.("records past their use", countLate);
 
@@ -69,7 +80,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
   /** What would be settled or dropped by now if this node could reach all others for the last rounds. */
   function countLate(): number {
     const { graceMs, expiryMs } = timing;
-    const { records } = state.deref();
+    const records = recordsOf(state).observed();
     const roundMs = Math.floor(records.size / sizeOf(hooks, "recordsPerLook")) * PAUSE_MS;
     // A record may have become due just after a round had looked at it.
     const lateMs = LATE_ROUNDS * expiryMs + 2 * roundMs;
@@ -88,14 +99,20 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     return count;
   }
 
+  function mayAsk(): boolean {
+    return batch === null && due.found.length > 0 && settled.length < SETTLED_MAX;
+  }
+
   /** Asks about the next ones. Where a key has one owner there is nobody to ask, and it goes on while the step is short. */
   function askNext(): void {
-    while (batch === null && due.found.length > 0 && !steps.isLong()) {
+    while (mayAsk() && !steps.isLong()) {
       const first = firstOf(kit, due.found);
       due.found = due.found.slice(first.length);
       // What was replaced or dropped since it was found must not be given to others again.
       const held = state.deref().records;
-      const records = first.filter(({ key, version }) => held.get(key)?.version === version);
+      const records = first.filter(
+        ({ key, version }) => compareMaybeVersions(held.get(key)?.version ?? null, version) === 0,
+      );
       if (records.length === 0) continue;
       const next = new SettleBatch(kit, records, othersOf, () => {
         conclude(next);
@@ -147,7 +164,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
       isMore = dropped.length === togetherMax || replaced === replacedMax;
       if (isMore) break;
       const record = records.get(entry.key);
-      if (record?.version !== entry.version) {
+      if (record === undefined || compareVersions(record.version, entry.version) !== 0) {
         settled.delete(entry.key);
         replaced++;
       } else if (record.expireAtMs + timing.graceMs <= nowMs || early.isUseless(record, nowMs)) {
@@ -207,7 +224,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     steps.end();
     return {
       dropped,
-      isMore: isMore || isLooking || (batch === null && due.found.length > 0),
+      isMore: isMore || isLooking || mayAsk(),
       isWaiting: early.isWaiting() || due.isUnderWay(),
     };
   };

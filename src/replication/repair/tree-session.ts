@@ -1,10 +1,9 @@
 import { sizeOf } from "../../base/hooks.ts";
 import { NO_VOTES } from "../../base/votes.ts";
 import { DEPTH_MAX, type TreePath } from "../../base/tree-path.ts";
-import { childPaths, ROOT } from "../quorum/merkle.ts";
+import { childPaths, ROOT, type MerkleTree } from "../quorum/merkle.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { PendingCall } from "../../wire/transport/rpc.ts";
-import type { SharedTrees } from "../quorum/shared-trees.ts";
 import { compareVersions } from "../../base/version.ts";
 import type {
   FetchRequest,
@@ -15,12 +14,7 @@ import type {
   TreeReply,
   TreeRequest,
 } from "../../base/messages.ts";
-import { type PullHost, RECORD_CHARACTERS } from "./pull.ts";
-
-/** What both ends of a comparison work with. */
-export interface TreeHost extends PullHost {
-  readonly trees: SharedTrees;
-}
+import { type PullHost, RECORD_CHARACTERS } from "./pull-host.ts";
 
 /**
  * Fetches from one peer whatever it holds newer than this node, of the keys that both own: compares the two trees
@@ -32,7 +26,7 @@ export class TreeSession implements PendingCall {
   isOver = false;
   /** Monotonic time. */
   readonly beganMs: number;
-  private readonly host: TreeHost;
+  private readonly host: PullHost;
   private request: RequestMessage | null = null;
   /** Ranges to compare; the deepest are compared first, so there are never many. */
   private readonly open: TreePath[] = [ROOT];
@@ -46,7 +40,7 @@ export class TreeSession implements PendingCall {
   private isWhole = true;
   private readonly compared: ((isNamed: boolean) => void) | null;
 
-  constructor(host: TreeHost, peer: string) {
+  constructor(host: PullHost, peer: string) {
     this.host = host;
     this.beganMs = host.clock.now().monoMs;
     this.peer = peer;
@@ -56,7 +50,10 @@ export class TreeSession implements PendingCall {
   /** Takes the next step; the first, when it is new. */
   send(): void {
     const { rpc, hooks } = this.host;
-    const request = this.nextRequest() ?? this.beginAgain();
+    const tree = this.host.trees.with(this.peer);
+    // A later round finds it built.
+    if (tree === null) return this.end();
+    const request = this.nextRequest(tree) ?? this.beginAgain(tree);
     if (request === null) {
       this.end();
       if (this.isWhole) this.compared?.(!this.isCut);
@@ -89,14 +86,13 @@ export class TreeSession implements PendingCall {
     // The next turn starts another session.
   }
 
-  private nextRequest(): TreeRequest | FetchRequest | null {
-    const { rpc, trees, hooks } = this.host;
+  private nextRequest(tree: MerkleTree): TreeRequest | FetchRequest | null {
+    const { rpc, hooks } = this.host;
     const { incarnation } = rpc;
     const request = rpc.nextRequest();
     const isShort = hooks.maybe("short-lists");
     const fetchedMax = sizeOf(hooks, "keysPerFetch");
     if (this.open.length > 0 && this.wanted.length < fetchedMax) {
-      const tree = trees.with(this.peer);
       const ranges = this.open.splice(isShort ? -1 : -sizeOf(hooks, "rangesPerComparison")).map((path) => {
         return { depth: path.depth, bits: path.bits, digest: tree.digestAt(path) };
       });
@@ -107,18 +103,19 @@ export class TreeSession implements PendingCall {
   }
 
   /** What the peer left out is found from the root, now that the rest is equal. */
-  private beginAgain(): TreeRequest | FetchRequest | null {
+  private beginAgain(tree: MerkleTree): TreeRequest | FetchRequest | null {
     if (!this.isCut || !this.hasGained) return null;
     this.isCut = false;
     this.hasGained = false;
     this.open.push(ROOT);
-    return this.nextRequest();
+    return this.nextRequest(tree);
   }
 
   private follow({ branches }: TreeReply, { ranges }: TreeRequest): void {
     const { trees, store, hooks } = this.host;
     let characters = 0;
     const tree = trees.with(this.peer);
+    if (tree === null) return this.end();
     for (const { depth, bits, digests, held } of branches) {
       for (const { key, version } of held) {
         characters += RECORD_CHARACTERS + key.length;
@@ -163,9 +160,10 @@ export class TreeSession implements PendingCall {
   }
 }
 
-/** The other end of a comparison: what differs, by digests of smaller ranges, or by name when little is left. */
-export function answerTree(host: TreeHost, from: string, request: TreeRequest): TreeReply {
+/** The other end of a comparison: what differs, by digests of smaller ranges, or by name when little is left. Null while its tree is being built. */
+export function answerTree(host: PullHost, from: string, request: TreeRequest): TreeReply | null {
   const tree = host.trees.with(from);
+  if (tree === null) return null;
   const branches: TreeBranch[] = [];
   const isShort = host.hooks.maybe("short-lists");
   // Keys are named when so few, or fewer, are left in a range.
@@ -186,11 +184,8 @@ export function answerTree(host: TreeHost, from: string, request: TreeRequest): 
       });
       continue;
     }
-    const held = tree.keysAt(path).flatMap((key) => {
-      const record = host.store.get(key);
-      characters += RECORD_CHARACTERS + key.length;
-      return record === undefined ? [] : [{ key, version: record.version }];
-    });
+    const held = tree.recordsAt(path).map(({ key, version }) => ({ key, version }));
+    for (const { key } of held) characters += RECORD_CHARACTERS + key.length;
     branches.push({ depth, bits, digests: [], held });
   }
   return {
@@ -204,7 +199,7 @@ export function answerTree(host: TreeHost, from: string, request: TreeRequest): 
 }
 
 /** The records of these keys, of the first ones only when they are long. */
-export function answerFetch(host: TreeHost, request: FetchRequest): PullReply {
+export function answerFetch(host: PullHost, request: FetchRequest): PullReply {
   const records: CacheRecord[] = [];
   let characters = 0;
   let coveredTo: string | null = null;

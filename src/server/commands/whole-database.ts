@@ -10,6 +10,7 @@ import { failureOf, syntaxError } from "./failures.ts";
 import { countOf } from "./numbers.ts";
 import type { PlainCommands } from "./plain-command.ts";
 import { changeEach, failureAmong } from "./several-changes.ts";
+import { dropAllOf } from "../../node/drop-all.ts";
 
 const CONCURRENCY = 64;
 /** So many places a listing may begin at. */
@@ -17,17 +18,25 @@ const HASHES = 4_294_967_296;
 /** A cursor that another server gave may be as long as that, and begins somewhere. */
 const CURSORS = 18_446_744_073_709_551_616n;
 const PAGE_KEYS_MAX = 10_000;
+/** Of a command that goes through all keys. */
+const STEP_KEYS = 2000;
+const RANDOM_AMONG = 16;
 /** A page that is searched has so many at least, or most would be empty. */
 const SEARCHED_KEYS_MIN = 1000;
 
 /** The keys as the cache has them, page by page. */
-async function* pagesOf({ cache }: Host, database: number): AsyncGenerator<readonly string[]> {
-  let from: number | null = 0;
+async function* pagesOf(
+  { cache }: Host,
+  database: number,
+  start = 0,
+  count = STEP_KEYS,
+): AsyncGenerator<readonly string[]> {
+  let from: number | null = start;
   while (from !== null) {
     const page: { readonly keys: readonly string[]; readonly next: number | null } = await cache.listKeys({
       namespace: namespaceOf(database),
       from,
-      count: PAGE_KEYS_MAX,
+      count,
     });
     yield page.keys;
     from = page.next;
@@ -53,7 +62,7 @@ async function scan(host: Host, database: number, words: readonly Text[]): Promi
   }
   const { keys, next } = await host.cache.listKeys({
     namespace: namespaceOf(database),
-    from: Number(from % BigInt(HASHES)),
+    from: Number(from % BigInt(2 * HASHES)),
     count: Math.min(PAGE_KEYS_MAX, matches === null ? count : Math.max(count, SEARCHED_KEYS_MIN)),
   });
   let found = keys.filter((key) => matches?.(clientKeyOf(key)) ?? true);
@@ -74,14 +83,18 @@ async function keysLike(host: Host, database: number, pattern: Text): Promise<Re
   return found;
 }
 
-async function randomKey({ cache, random }: Host, database: number): Promise<Reply> {
-  const namespace = namespaceOf(database);
-  // The first page lists anew what is there, and is where the search goes on when it has come to the end.
-  const first = await cache.listKeys({ namespace, count: 1 });
-  if (first.keys[0] === undefined) return null;
-  const from = 1 + Math.floor(random() * HASHES);
-  const [key = first.keys[0]] = (await cache.listKeys({ namespace, from, count: 1 })).keys;
-  return clientKeyOf(key);
+async function randomKey(host: Host, database: number): Promise<Reply> {
+  // One of several, or a key behind a wide gap between hashes would come much more often than others.
+  const found = new Set<string>();
+  for (const start of [Math.floor(host.random() * HASHES), 0]) {
+    for await (const keys of pagesOf(host, database, start, RANDOM_AMONG - found.size)) {
+      for (const key of keys) found.add(key);
+      if (found.size > 0) break;
+    }
+    if (found.size >= RANDOM_AMONG) break;
+  }
+  const key = [...found][Math.floor(host.random() * found.size)];
+  return key === undefined ? null : clientKeyOf(key);
 }
 
 /** Those of the first database are deleted one by one, since programs have their keys there as well. */
@@ -102,6 +115,10 @@ async function flush(host: Host, database: number): Promise<void> {
   }
 }
 
+async function dropAtOnce({ cache }: Host, databases: readonly number[]): Promise<boolean> {
+  return (await dropAllOf(cache)?.(databases.map(namespaceOf))) ?? false;
+}
+
 function requireFlushOption([, option, ...more]: readonly Text[]): void {
   if (more.length > 0 || (option !== undefined && !/^A?SYNC$/.test(optionOf(option)))) throw syntaxError();
 }
@@ -119,7 +136,7 @@ export const WHOLE_DATABASE: PlainCommands = {
     isWrite: true,
     async run(host, client, words) {
       requireFlushOption(words);
-      await flush(host, client.database);
+      if (!(await dropAtOnce(host, [client.database]))) await flush(host, client.database);
       host.tracking.noteFlush(client);
       return OK;
     },
@@ -130,7 +147,8 @@ export const WHOLE_DATABASE: PlainCommands = {
     async run(host, client, words) {
       requireFlushOption(words);
       const databases = Array.from({ length: host.databases }, (_, database) => database);
-      await changeEach(databases, CONCURRENCY, (database) => flush(host, database).then(() => OK));
+      if (!(await dropAtOnce(host, databases)))
+        await changeEach(databases, CONCURRENCY, (database) => flush(host, database).then(() => OK));
       host.tracking.noteFlush(client);
       return OK;
     },

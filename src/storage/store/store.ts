@@ -1,13 +1,16 @@
 import type { Atom } from "@phyxius/atom";
 import { countEvictions, countExpirations } from "../../base/observe/counting.ts";
 import type { Hooks } from "../../base/hooks.ts";
-import { createLruEvictor, type Eviction } from "./eviction.ts";
-import { type Content, createHeldBytes, isLarger } from "./held-bytes.ts";
+import { LruEvictor } from "./eviction.ts";
 import { type CacheRecord, isForgotten, isNewer } from "../../base/record.ts";
-import { type CacheState, copyOf } from "../../base/state.ts";
+import { type CacheState, copyOf, recordsOf } from "../../base/state.ts";
 import type { HeldVersion } from "../../base/messages.ts";
 import { compareMaybeVersions } from "../../base/version.ts";
 import type { TtlClock } from "../ttl/ttl-clock.ts";
+import { RecordMap, VALUES } from "../../base/records/record-map.ts";
+import { bytesOf, type Content, isLarger } from "../../base/records/record-bytes.ts";
+import { Room, type RoomOptions } from "./room.ts";
+import type { Change, NoteChanges } from "./record-index.ts";
 
 /** The records of one replica. Keeps for each key the newest version it was ever given. */
 export interface Store {
@@ -29,6 +32,8 @@ export interface Store {
    * their number, and what they leave of it is no room: there is no memory for it.
    */
   freeStubShare(): number;
+  /** Whether the records take so much of the heap that nothing should be kept longer than it must. */
+  isHeapShort(): boolean;
   /**
    * Keeps the record unless a newer one is held already. False when its key is new and the reserve is used up. Without
    * eviction nothing makes way for it, since a replica that forgets what it confirmed breaks the quorum it was part
@@ -41,14 +46,20 @@ export interface Store {
   wants(record: CacheRecord): boolean;
   /** The records that `applyAll` would keep, or would if there were room. */
   wanted(records: readonly CacheRecord[]): readonly CacheRecord[];
-  /** Drops what is past its grace, where time alone decides. Returns how many that were. O(records). */
-  dropForgotten(): number;
+  /** Drops what is past its grace, where time alone decides. Returns how many that were. */
+  dropForgotten(countMax?: number): number;
+  /** Frees expired values, whose versions stay. Returns whether there are more. Each write does this for a few as well. */
+  freeExpired(countMax: number): boolean;
   /** Drops the records that are of just these versions. Returns how many that were. */
   drop(held: readonly HeldVersion[]): number;
-  /** Others have dropped these records, which need no room any more. */
+  /** Another part of the node is about to remove these records from the state. */
   noteDropped(records: readonly CacheRecord[]): void;
   /** Drops everything but what belongs to the keys that are kept. */
   clear(isKept?: (key: string) => boolean): void;
+  /** The same in O(keys), for a node without peers. Nobody is told of single records. */
+  dropAllBut(keys: readonly string[]): void;
+  /** Frees the values of these keys, which nobody will read again. Their versions stay. */
+  freeValues(keys: readonly string[]): void;
   /** The highest counter of a version that was dropped, here or at whom this node caught up with; 0 for none. */
   forgotten(): number;
   /**
@@ -66,73 +77,47 @@ export interface Store {
   notePromised(counter: number): void;
 }
 
-export interface StoreOptions {
+export interface StoreOptions extends RoomOptions {
   readonly hooks?: Pick<Hooks, "holds" | "witness"> | undefined;
-  readonly recordsMax: number;
-  /** `Infinity` by default. */
-  readonly bytesMax?: number | undefined;
   /** How long expired and deleted records are kept; null for those that are kept until they are dropped. */
   readonly graceMs: number | null;
-  /** `refuse` by default. */
-  readonly eviction?: Eviction | undefined;
-  /** How many records without a value are kept besides, where values are evicted. */
-  readonly stubsMax?: number | undefined;
-  /** Told of every change but `dropForgotten`, and of the keys that are all it changed, before anybody else hears. */
-  readonly onChange?: ((keys: readonly string[], before: Records, after: Records) => void) | undefined;
+  /** How long after its expiry a value is freed, while the heap has room. `Infinity` by default. */
+  readonly freeAfterMs?: number | undefined;
+  /** Told of every change but `dropForgotten`, before anybody else hears. */
+  readonly onChange?: NoteChanges | undefined;
 }
 
-type Records = CacheState["records"];
+/** More than one, so that values are freed faster than they are written. */
+const FREED_PER_WRITE = 2;
 
-/** By this share of its limits a full node may exceed them, for deletions and for what has begun elsewhere. */
-const RESERVE = 0.5;
+/** Changes that become one change of the state. */
+interface Draft {
+  records: RecordMap;
+  readonly changes: Change[];
+}
 
 export function createStore(
   state: Atom<CacheState>,
   ttl: Pick<TtlClock, "nowMs" | "asSetNow">,
   options: StoreOptions,
 ): Store {
-  const {
-    recordsMax,
-    bytesMax = Number.POSITIVE_INFINITY,
-    graceMs,
-    eviction = "refuse",
-    stubsMax = 0,
-  } = options;
-  const { onChange } = options;
-  const recoveredUpTo = state
-    .deref()
-    .records.reduce((most, { version }) => Math.max(most, version.counter), 0);
-  const bytes = createHeldBytes(bytesMax, state.deref().records.values());
-  const evictor =
-    eviction === "lru" ? createLruEvictor(recordsMax, bytes, state.deref().records, () => ttl.nowMs()) : null;
-  options.hooks?.holds?.("bytes of records that are gone", () =>
-    bytes.countedBeyond(state.deref().records.values()),
-  );
-  options.hooks?.holds?.(
+  const { graceMs, freeAfterMs = Infinity, hooks, onChange } = options;
+  const room = new Room(options);
+  const recoveredUpTo = recordsOf(state).counterMax;
+  let evictor = options.eviction === "lru" ? new LruEvictor() : null;
+  hooks?.holds?.("bytes of records that are gone", () => {
+    const records = recordsOf(state).observed();
+    const values = records.page(VALUES).records;
+    const bytes = values.reduce((sum, record) => sum + bytesOf(record), 0);
+    return Math.abs(records.bytes - bytes) + Math.abs(records.valueCount - values.length);
+  });
+  hooks?.holds?.(
     "differences between values and those that may be evicted",
-    () => evictor?.differencesFrom(state.deref().records) ?? 0,
+    () => evictor?.differencesFrom(recordsOf(state).observed()) ?? 0,
   );
-  const keysMax = evictor === null ? recordsMax : recordsMax + stubsMax;
-
-  function isFull(held?: CacheRecord): boolean {
-    const { size } = state.deref().records;
-    if (held === undefined && size >= keysMax) return true;
-    if (evictor !== null) return false;
-    // A deleted key can be set again, but not in the reserve: deletions and sets in turn would use it up.
-    return bytes.isFull() || (held?.value === null && bytes.values() >= keysMax);
-  }
-
-  function fits(record: Content): boolean {
-    return evictor === null || bytes.fits(record);
-  }
 
   function isPast(record: CacheRecord, nowMs: number): boolean {
     return graceMs !== null && isForgotten(record, nowMs, graceMs);
-  }
-
-  function freeRoom(record: CacheRecord): void {
-    bytes.note(undefined, record);
-    evictor?.noteDropped(record.key);
   }
 
   /** Whether the record must be kept instead of what is held now. */
@@ -140,49 +125,96 @@ export function createStore(
     return held === undefined || isNewer(record, held) || isPast(held, nowMs);
   }
 
-  /**
-   * Where values are evicted, they make way for others, and only deletions may use the reserve.
-   * @param count how many records there are
-   */
-  function hasRoom(record: CacheRecord, held: CacheRecord | undefined, count: number): boolean {
-    const mayUseReserve = evictor === null || record.value === null;
-    if (held === undefined && count >= (mayUseReserve ? keysMax * (1 + RESERVE) : keysMax)) return false;
-    return evictor !== null || !bytes.isFull(RESERVE) || !isLarger(record, held);
+  function begin(): Draft {
+    return { records: recordsOf(state), changes: [] };
   }
 
-  /** One change of the records, with room made for what came: by values that are evicted. */
-  function change(current: CacheState, work: (draft: Records) => string[]): void {
-    let changed: string[] = [];
-    let evicted: readonly string[] = [];
-    const records = current.records.withMutations((draft) => {
-      changed = work(draft);
-      if (evictor !== null) evicted = evictor.evict(draft);
-    });
-    if (records === current.records) return;
-    const next = copyOf(current);
+  function put(draft: Draft, held: CacheRecord | undefined, record: CacheRecord): void {
+    draft.records = draft.records.put(record);
+    draft.changes.push([held, record]);
+    evictor?.noteHeld(draft.records, record);
+  }
+
+  function remove(draft: Draft, key: string): void {
+    const held = draft.records.get(key);
+    if (held !== undefined) draft.changes.push([held, undefined]);
+    evictor?.noteDropped(draft.records, key);
+    draft.records = draft.records.remove(key);
+  }
+
+  function freeValue(draft: Draft, key: string): void {
+    const held = draft.records.get(key);
+    // Of a hidden record not even the version stays.
+    if (held === undefined) remove(draft, key);
+    else put(draft, held, { ...held, value: null });
+  }
+
+  function freeExpired(draft: Draft, nowMs: number, countMax: number): boolean {
+    const valueEndMs = room.isHeapShort(draft.records) ? nowMs : nowMs - freeAfterMs;
+    if (draft.records.valueEndMs > valueEndMs) return false;
+    const { records, next } = draft.records.page({ ...VALUES, valueEndMs }, countMax);
+    for (const { key } of records) freeValue(draft, key);
+    return next !== null;
+  }
+
+  /** Returns how many values had to make way. @param arrived those that are larger than all the room go first */
+  function evict(draft: Draft, arrived: readonly CacheRecord[], nowMs: number): number {
+    if (evictor === null || !room.mustEvict(draft.records)) return 0;
+    // Where nodes have different limits, they come from other owners.
+    const tooLarge = arrived.filter(
+      (record) => !room.fits(record) && !room.fits(draft.records.get(record.key) ?? record),
+    );
+    const before = draft.changes.length;
+    while (room.mustEvict(draft.records)) {
+      const key = tooLarge.pop()?.key ?? evictor.next(draft.records, nowMs);
+      if (key === undefined) break;
+      freeValue(draft, key);
+    }
+    return draft.changes.length - before;
+  }
+
+  /** @param rest the state with whatever else changes */
+  function commit({ records, changes }: Draft, rest: CacheState = state.deref()): void {
+    const before = recordsOf(state);
+    if (records === before) return;
+    const next = copyOf(rest);
     next.records = records;
-    state.reset(evicted.length === 0 ? next : countEvictions(next, evicted.length));
-    onChange?.([...changed, ...evicted], current.records, records);
+    state.reset(next);
+    onChange?.(changes, before, records);
+  }
+
+  function commitWrites(draft: Draft, arrived: readonly CacheRecord[], nowMs: number): void {
+    freeExpired(draft, nowMs, FREED_PER_WRITE * arrived.length);
+    const evicted = evict(draft, arrived, nowMs);
+    commit(draft, evicted === 0 ? state.deref() : countEvictions(state.deref(), evicted));
+  }
+
+  /** The records, after expired values have made way if a write would be refused otherwise. */
+  function withRoom(): RecordMap {
+    const records = recordsOf(state);
+    if (!room.isHeapShort(records) || !room.isFull(records)) return records;
+    const draft = begin();
+    freeExpired(draft, ttl.nowMs(), FREED_PER_WRITE);
+    commit(draft);
+    return draft.records;
   }
 
   /** A journal does not tell what was evicted, so a node may read more values than it may keep. */
   function evictAtStart(): void {
-    const current = state.deref();
-    const records = current.records.withMutations((draft) => void evictor?.evict(draft));
-    if (records === current.records) return;
-    const next = copyOf(current);
-    next.records = records;
-    state.reset(next);
+    const draft = begin();
+    if (evictor === null || draft.records.size === 0) return;
+    const tooLarge: CacheRecord[] = [];
+    for (const record of draft.records.values(VALUES)) {
+      evictor.noteHeld(draft.records, record);
+      if (!room.fits(record)) tooLarge.push(record);
+    }
+    if (evict(draft, tooLarge, ttl.nowMs()) > 0) state.reset({ ...state.deref(), records: draft.records });
   }
   evictAtStart();
 
   function raise(forgotten: number, promisedUpTo: number): void {
-    const current = state.deref();
-    if (forgotten <= current.forgotten && promisedUpTo <= current.promisedUpTo) return;
-    const next = copyOf(current);
-    next.forgotten = Math.max(forgotten, current.forgotten);
-    next.promisedUpTo = Math.max(promisedUpTo, current.promisedUpTo);
-    state.reset(next);
+    const next = raised(state.deref(), forgotten, promisedUpTo);
+    if (next !== state.deref()) state.reset(next);
   }
 
   return {
@@ -191,75 +223,59 @@ export function createStore(
       const nowMs = ttl.nowMs();
       const record = state.deref().records.get(key);
       if (record === undefined || isPast(record, nowMs)) return undefined;
-      evictor?.noteUsed(key);
-      options.hooks?.witness?.used?.(key);
+      evictor?.noteUsed(recordsOf(state), key);
+      hooks?.witness?.used?.(key);
       return ttl.asSetNow(record);
     },
-    isFull,
-    fits,
+    isFull: (held) => room.isFull(withRoom(), held),
+    fits: (record) => room.fits(record),
     hasRoomFor(record) {
-      if (!fits(record)) return false;
-      const held = state.deref().records.get(record.key);
-      return record.value === null || !isFull(held) || (held !== undefined && !isLarger(record, held));
+      if (!room.fits(record)) return false;
+      const records = withRoom();
+      const held = records.get(record.key);
+      return (
+        record.value === null ||
+        !room.isFull(records, held) ||
+        (held !== undefined && !isLarger(record, held))
+      );
     },
-    freeShare() {
-      const { size } = state.deref().records;
-      if (evictor === null) return Math.min(1 - size / recordsMax, bytes.freeShare());
-      return Math.min(1, (keysMax - size) / Math.max(1, stubsMax));
-    },
-    freeStubShare() {
-      if (evictor === null || bytesMax === Number.POSITIVE_INFINITY) return 1;
-      return 1 - (state.deref().records.size - bytes.values()) / Math.max(1, stubsMax);
-    },
+    freeShare: () => room.freeShare(recordsOf(state)),
+    freeStubShare: () => room.freeStubShare(recordsOf(state)),
+    isHeapShort: () => room.isHeapShort(recordsOf(state)),
     apply(record) {
-      const current = state.deref();
-      const held = current.records.get(record.key);
-      if (!isWanted(record, held, ttl.nowMs())) return true;
-      if (!hasRoom(record, held, current.records.size)) return false;
-      bytes.note(record, held);
-      if (evictor === null) {
-        const next = copyOf(current);
-        next.records = current.records.set(record.key, record);
-        state.reset(next);
-        onChange?.([record.key], current.records, next.records);
-        return true;
-      }
-      evictor.noteHeld(record);
-      change(current, (draft) => {
-        draft.set(record.key, record);
-        return [record.key];
-      });
+      const nowMs = ttl.nowMs();
+      const draft = begin();
+      const held = draft.records.get(record.key);
+      if (!isWanted(record, held, nowMs)) return true;
+      if (!room.takes(draft.records, record, held)) return false;
+      put(draft, held, record);
+      commitWrites(draft, [record], nowMs);
       return true;
     },
     applyAll(records) {
       const nowMs = ttl.nowMs();
-      let hadRoom = true;
-      const current = state.deref();
+      const { membership, catchUp } = state.deref();
       // A change of members ends when the new owners have everything, and a node that has started votes when it has. Until
-      // then nothing makes room.
-      const mustKeepAll = current.membership.configuration.previous !== null || !current.catchUp.isDone;
-      change(current, (draft) => {
-        const kept: string[] = [];
-        for (const record of records) {
-          const held = draft.get(record.key);
-          if (!isWanted(record, held, nowMs) || isPast(record, nowMs)) continue;
-          if (!mustKeepAll && !hasRoom(record, held, draft.size)) {
-            hadRoom = false;
-            continue;
-          }
-          bytes.note(record, held);
-          evictor?.noteHeld(record);
-          draft.set(record.key, record);
-          kept.push(record.key);
-        }
-        return kept;
-      });
+      // then only the heap is a limit.
+      const mustKeepAll = membership.configuration.previous !== null || !catchUp.isDone;
+      const draft = begin();
+      let hadRoom = true;
+      for (const record of records) {
+        const held = draft.records.get(record.key);
+        if (!isWanted(record, held, nowMs) || isPast(record, nowMs)) continue;
+        if (
+          mustKeepAll ? room.heapTakes(draft.records, record, held) : room.takes(draft.records, record, held)
+        )
+          put(draft, held, record);
+        else hadRoom = false;
+      }
+      commitWrites(draft, records, nowMs);
       return hadRoom;
     },
     wants(record) {
-      const { records } = state.deref();
+      const records = recordsOf(state);
       const held = records.get(record.key);
-      return isWanted(record, held, ttl.nowMs()) && hasRoom(record, held, records.size);
+      return isWanted(record, held, ttl.nowMs()) && room.takes(records, record, held);
     },
     wanted(records) {
       const nowMs = ttl.nowMs();
@@ -268,64 +284,59 @@ export function createStore(
         (record) => isWanted(record, held.get(record.key), nowMs) && !isPast(record, nowMs),
       );
     },
-    dropForgotten() {
-      const nowMs = ttl.nowMs();
-      const current = state.deref();
-      const records = current.records.filter((record) => {
-        const isDropped = isPast(record, nowMs);
-        if (isDropped) freeRoom(record);
-        return !isDropped;
-      });
-      const dropped = current.records.size - records.size;
-      if (dropped === 0) return 0;
-      const next = copyOf(current);
-      next.records = records;
-      state.reset(countExpirations(next, dropped));
-      return dropped;
+    dropForgotten(countMax) {
+      const endMs = ttl.nowMs() - (graceMs ?? Infinity);
+      const draft = begin();
+      const past = draft.records.page({ valueEndMs: endMs, tombstoneEndMs: endMs }, countMax).records;
+      for (const { key } of past) remove(draft, key);
+      if (past.length > 0)
+        state.reset(countExpirations({ ...state.deref(), records: draft.records }, past.length));
+      return past.length;
+    },
+    freeExpired(countMax) {
+      const draft = begin();
+      const isMore = freeExpired(draft, ttl.nowMs(), countMax);
+      commit(draft);
+      return isMore;
     },
     drop(held) {
-      const current = state.deref();
-      const dropped: string[] = [];
-      let { forgotten } = current;
-      const records = current.records.withMutations((draft) => {
-        for (const { key, version } of held) {
-          const record = draft.get(key);
-          if (compareMaybeVersions(record?.version ?? null, version) !== 0) continue;
-          bytes.note(undefined, record);
-          draft.delete(key);
-          evictor?.noteDropped(key);
-          forgotten = Math.max(forgotten, version.counter);
-          dropped.push(key);
-        }
-      });
-      if (dropped.length === 0) return 0;
-      const next = copyOf(current);
-      next.records = records;
-      next.forgotten = forgotten;
-      state.reset(countExpirations(next, dropped.length));
-      onChange?.(dropped, current.records, records);
-      return dropped.length;
-    },
-    noteDropped: (records) => records.forEach(freeRoom),
-    clear(isKept = () => false) {
-      const current = state.deref();
-      const dropped = [...current.records.values()].filter(({ key }) => !isKept(key));
-      if (dropped.length === 0) return;
-      const next = copyOf(current);
-      next.records = current.records.deleteAll(dropped.map(({ key }) => key));
-      for (const record of dropped) {
-        freeRoom(record);
-        const { counter } = record.version;
-        next.forgotten = Math.max(next.forgotten, counter);
-        // Others may still hold what it has replaced, and that must not count as this node's vote.
-        next.promisedUpTo = Math.max(next.promisedUpTo, counter);
+      const draft = begin();
+      let forgotten = 0;
+      for (const { key, version } of held) {
+        if (compareMaybeVersions(draft.records.get(key)?.version ?? null, version) !== 0) continue;
+        remove(draft, key);
+        forgotten = Math.max(forgotten, version.counter);
       }
-      state.reset(next);
-      onChange?.(
-        dropped.map(({ key }) => key),
-        current.records,
-        next.records,
-      );
+      commit(draft, countExpirations(raised(state.deref(), forgotten, 0), draft.changes.length));
+      return draft.changes.length;
+    },
+    noteDropped(records) {
+      for (const { key } of records) evictor?.noteDropped(recordsOf(state), key);
+    },
+    clear(isKept = () => false) {
+      const draft = begin();
+      let forgotten = 0;
+      for (const { key, version } of draft.records.values()) {
+        if (isKept(key)) continue;
+        remove(draft, key);
+        forgotten = Math.max(forgotten, version.counter);
+      }
+      // Others may still hold what they have replaced, and that must not count as this node's vote.
+      commit(draft, raised(state.deref(), forgotten, forgotten));
+    },
+    dropAllBut(keys) {
+      const before = recordsOf(state);
+      const draft: Draft = { records: RecordMap.of(), changes: [] };
+      evictor &&= new LruEvictor();
+      for (const record of keys.flatMap((key) => before.get(key) ?? [])) put(draft, undefined, record);
+      const { records } = draft;
+      state.reset({ ...raised(state.deref(), before.counterMax, before.counterMax), records });
+      onChange?.([], records, records);
+    },
+    freeValues(keys) {
+      const draft = begin();
+      for (const key of keys) freeValue(draft, key);
+      commit(draft);
     },
     forgotten: () => state.deref().forgotten,
     forgottenEver: () => Math.max(state.deref().forgotten, recoveredUpTo),
@@ -333,4 +344,12 @@ export function createStore(
     noteForgotten: (counter) => raise(counter, counter),
     notePromised: (counter) => raise(0, counter),
   };
+}
+
+function raised(state: CacheState, forgotten: number, promisedUpTo: number): CacheState {
+  if (forgotten <= state.forgotten && promisedUpTo <= state.promisedUpTo) return state;
+  const next = copyOf(state);
+  next.forgotten = Math.max(forgotten, state.forgotten);
+  next.promisedUpTo = Math.max(promisedUpTo, state.promisedUpTo);
+  return next;
 }

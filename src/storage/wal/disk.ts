@@ -36,6 +36,11 @@ export interface Disk {
    * rejection, leave either file, whole; a rejection that is `isDiskFull` leaves the old one.
    */
   replace(parts: Iterable<Uint8Array>): Promise<void>;
+  /**
+   * The same, but later appends and syncs do not wait for it: they go to the old file, and follow the parts in the new one. Nothing else
+   * replaces the file meanwhile. `replace` is used where this is left out.
+   */
+  compact?(parts: Iterable<Uint8Array>): Promise<void>;
 }
 
 /** `disk-full`: there is no room. `disk-failed`: anything else. */

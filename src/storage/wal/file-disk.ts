@@ -60,6 +60,10 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
   let isBusy = false;
   let closed: Promise<void> | null = null;
   let lock: FolderLock | null = null;
+  /** What was appended since a compaction began. */
+  let tail: Uint8Array[] | null = null;
+  /** Ends when a compaction does not need the folder any more. */
+  let compacting: Promise<unknown> | null = null;
 
   function ask(
     kind: Job["kind"],
@@ -126,6 +130,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
       throw error;
     }
     length += written;
+    tail?.push(bytes);
   }
 
   async function own(): Promise<void> {
@@ -134,6 +139,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
 
   function close(): Promise<void> {
     closed ??= ask("other", NO_BYTES, async () => {
+      if (compacting !== null) await compacting;
       await file?.close();
       file = null;
       await lock?.release();
@@ -180,8 +186,40 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
   async function replace(parts: Iterable<Uint8Array>): Promise<void> {
     await makeFolder(computer, folder);
     await own();
+    await install(await computer.open(freshPath, "w+"), 0, parts);
+  }
+
+  async function compact(parts: Iterable<Uint8Array>): Promise<void> {
+    const appended: Uint8Array[] = [];
+    await ask("other", NO_BYTES, async () => {
+      await opened();
+      tail = appended;
+    });
     const fresh = await computer.open(freshPath, "w+");
     let freshLength = 0;
+    try {
+      for (const part of joined(parts, bytesPerPart)) {
+        if (closed !== null) break;
+        await fresh.writeFile(part);
+        freshLength += part.length;
+      }
+      await fresh.sync();
+      if (closed !== null) throw new DiskError("disk-failed", `${path} was closed`);
+    } catch (error) {
+      await discard(fresh);
+      throw error;
+    }
+    await ask("other", NO_BYTES, () => install(fresh, freshLength, appended));
+  }
+
+  async function discard(fresh: OpenFile): Promise<void> {
+    await fresh.close();
+    await computer.rm(freshPath, { force: true });
+  }
+
+  /** Adds the last parts to the new file, which takes the place of the old one. */
+  async function install(fresh: OpenFile, lengthSoFar: number, parts: Iterable<Uint8Array>): Promise<void> {
+    let freshLength = lengthSoFar;
     try {
       for (const part of joined(parts, bytesPerPart)) {
         await fresh.writeFile(part);
@@ -190,8 +228,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
       await fresh.sync();
       await computer.rename(freshPath, path);
     } catch (error) {
-      await fresh.close();
-      await computer.rm(freshPath, { force: true });
+      await discard(fresh);
       throw error;
     }
     const old = file;
@@ -242,6 +279,18 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
       }),
     sync: () => ask("sync"),
     replace: (parts) => ask("other", NO_BYTES, () => replace(parts)),
+    async compact(parts) {
+      const work = compact(parts);
+      compacting = work.catch(() => {});
+      try {
+        await work;
+      } catch (error) {
+        throw explain(error);
+      } finally {
+        tail = null;
+        compacting = null;
+      }
+    },
     close,
   };
 }

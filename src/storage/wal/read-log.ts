@@ -17,22 +17,28 @@ import { type CacheRecord, isNewer } from "../../base/record.ts";
 import type { KeptKeys } from "../../base/configuration.ts";
 import { SIZES } from "../../base/sizes.ts";
 import type { Life, LogFormat } from "./log-format.ts";
-import { signOf } from "./vote-log.ts";
+import { signOf, VOTES_MAX } from "./vote-log.ts";
+import { RecordMap } from "../../base/records/record-map.ts";
+import { compareMaybeVersions } from "../../base/version.ts";
+import type { HeldVersion } from "../../base/messages.ts";
 
 export interface FoundLog {
   /** `none`: no file, or an empty one. `damaged`: it may have held more than it does. */
   readonly status: "none" | "whole" | "damaged";
   /** As far as it can be told. */
   readonly life: Life | null;
-  /** The newest of each key; of the same version the last one in the log. */
-  readonly records: ReadonlyMap<string, CacheRecord>;
-  /** The keys of those that the node is known to have voted for. */
+  /** The newest of each key; of the same version the last one in the log. Known votes are marked. */
+  readonly records: RecordMap;
+  /** The keys of those, as they are marked now. O(records). */
   readonly votes: ReadonlySet<string>;
   /** Bytes after the last entry that is as it was written, as far as they were looked at. */
   readonly droppedBytes: number;
   /** What is wrong with a damaged one. */
   readonly problem: string | null;
 }
+
+/** A vote follows its record closely. One that is further away counts as lost, which costs its reader a write. */
+const SIGNS_MAX = 4 * VOTES_MAX;
 
 const NO_BYTES = new Uint8Array(0);
 
@@ -46,10 +52,10 @@ export async function readLog(
   bytesPerRead: number = SIZES.journalBytesPerRead,
   keptKeys: KeptKeys = () => null,
 ): Promise<FoundLog> {
-  const records = new Map<string, CacheRecord>();
-  const votes = new Set<string>();
-  /** The keys of records by what a vote says of them. */
-  const signs = new Map<number, string>();
+  let records = RecordMap.of();
+  /** The latest records by what a vote says of them, and those before. */
+  let signs = new Map<number, HeldVersion>();
+  let earlierSigns = signs;
   let life: Life | null = null;
   let offset = 0;
   /** What was read and not yet understood. */
@@ -59,22 +65,37 @@ export async function readLog(
     status,
     life,
     records,
-    votes,
+    get votes() {
+      return new Set(
+        records
+          .observed()
+          .page({})
+          .records.flatMap((record) => (records.isVoted(record) ? [record.key] : [])),
+      );
+    },
     droppedBytes,
     problem,
   });
 
   function take(record: CacheRecord): void {
-    if (!keepNewest(records, record)) return;
+    const { key, version } = record;
+    const known = records.get(key);
+    // When the log was rewritten, an older one on its way to the disk may have come after a newer one that was there already.
+    if (known !== undefined && isNewer(known, record)) return;
+    records = records.put(record);
     // What comes again after it was dropped is a copy.
-    votes.delete(record.key);
-    if (life?.promised !== undefined) signs.set(signOf(record), record.key);
+    records.markVoted(key, false);
+    if (life?.promised === undefined) return;
+    if (signs.size === SIGNS_MAX) [earlierSigns, signs] = [signs, new Map()];
+    signs.set(signOf(record), { key, version });
   }
 
   function takeVotes(signed: readonly number[]): void {
     for (const sign of signed) {
-      const key = signs.get(sign);
-      if (key !== undefined && signOf(records.get(key) as CacheRecord) === sign) votes.add(key);
+      const voted = signs.get(sign) ?? earlierSigns.get(sign);
+      if (voted === undefined) continue;
+      if (compareMaybeVersions(records.get(voted.key)?.version ?? null, voted.version) === 0)
+        records.markVoted(voted.key, true);
     }
   }
 
@@ -83,13 +104,7 @@ export async function readLog(
     life = next;
     const isKept =
       from === undefined || to === undefined || to.epoch <= from.epoch ? null : keptKeys(next.node, from, to);
-    if (isKept === null) return;
-    for (const [sign, key] of signs) if (!isKept(key)) signs.delete(sign);
-    for (const key of records.keys()) {
-      if (isKept(key)) continue;
-      records.delete(key);
-      votes.delete(key);
-    }
+    if (isKept !== null) records = records.only(isKept);
   }
 
   for (let isLast = false; !isLast;) {
@@ -132,14 +147,6 @@ export async function readLog(
   // A log is created whole, with a life at its beginning.
   if (life === null) return result("damaged", rest.length, "the log ends within its first entry");
   return result("whole", rest.length, null);
-}
-
-/** When the log was rewritten, an older one on its way to the disk may have come after a newer one that was there already. */
-function keepNewest(records: Map<string, CacheRecord>, record: CacheRecord): boolean {
-  const known = records.get(record.key);
-  if (known !== undefined && isNewer(known, record)) return false;
-  records.set(record.key, record);
-  return true;
 }
 
 async function isBlankToTheEnd(

@@ -12,7 +12,7 @@
  * What failed may be on the disk all the same, and come back after a crash. That is a write which took effect
  * without being confirmed, as when a confirmation is lost on its way.
  */
-import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
+import { type Clock, inBackground, type TimerHandle, ms } from "@phyxius/clock";
 import { type Disk, isDiskFull } from "./disk.ts";
 import { Backoff } from "../../base/backoff.ts";
 import { tapped } from "../../base/iterables.ts";
@@ -53,6 +53,8 @@ export interface RecordLog {
   keepLife(done: (end: WriteEnd) => void): void;
   /** Writes down votes for records that are kept already: see `vote-log.ts`. They may be lost. */
   writeVotes(votes: readonly number[]): void;
+  /** Leaves only what `live` gives now. Resolves to false if that fails; then nothing more is kept until it has worked. */
+  readonly startOver?: () => Promise<boolean>;
   /** From now on it is kept for this owner. */
   follow(owner: LogOwner): void;
   /** Nothing more is written, and nobody called back. */
@@ -75,6 +77,8 @@ export interface RecordLogOptions {
 
 /** Rewritten when it is longer than this many times what was live when it was rewritten last, and the slack. */
 const GROWTH_MAX = 2;
+/** Writes can wait until a shorter log is rewritten. */
+const ASIDE_BYTES_MIN = 1_048_576;
 
 interface Write {
   readonly bytes: Uint8Array;
@@ -91,7 +95,7 @@ interface Write {
 export async function startRecordLog(
   options: RecordLogOptions,
   life: Life,
-  records: ReadonlyMap<string, CacheRecord>,
+  records: { values(): Iterable<CacheRecord> },
   mayGoOn: boolean,
   isVote?: LogOwner["isVote"],
 ): Promise<RecordLog> {
@@ -162,6 +166,17 @@ class DiskLog implements RecordLog {
     this.start(this.options.format.life({ ...life, votes }), life, () => {});
   }
 
+  async startOver(): Promise<boolean> {
+    while (this.isRewriting && !this.isClosed) await this.options.clock.sleep(ms(1));
+    try {
+      if (!this.isClosed) await this.rewrite();
+      return !this.isClosed;
+    } catch (error) {
+      this.fail(error);
+      return false;
+    }
+  }
+
   close(): void {
     this.isClosed = true;
     this.unsettled.clear();
@@ -171,8 +186,10 @@ class DiskLog implements RecordLog {
   /**
    * The new file holds what is live, and what is being written: its place in the old file is about to go. Whatever
    * is written from now on comes after it, since a disk keeps the order of what it is asked for.
+   *
+   * @param isAside writes need not wait for it
    */
-  async rewrite(): Promise<void> {
+  async rewrite(isAside = false): Promise<void> {
     const { disk, format } = this.options;
     const life = this.owner.life();
     const records = this.owner.live();
@@ -183,13 +200,17 @@ class DiskLog implements RecordLog {
     this.bytes = 0;
     const parts = partsOf(format, life, records, isVote, underWay);
     try {
-      await disk.replace(tapped(parts, ({ length }) => (this.bytes += length)));
+      const counted = tapped(parts, ({ length }) => (this.bytes += length));
+      await (isAside ? disk.compact?.(counted) : disk.replace(counted));
     } finally {
       this.isRewriting = false;
     }
     if (this.isClosed) return;
-    this.keptLife = life;
-    this.isBroken = false;
+    // Otherwise a later life may have been kept meanwhile, or a write may have failed.
+    if (!isAside) {
+      this.keptLife = life;
+      this.isBroken = false;
+    }
     this.rewriteAtBytes = this.bytes * GROWTH_MAX + this.options.slackBytes;
     this.owner.onRewritten(this.bytes);
   }
@@ -270,7 +291,7 @@ class DiskLog implements RecordLog {
 
   private async compact(): Promise<void> {
     try {
-      await this.rewrite();
+      await this.rewrite(this.bytes > ASIDE_BYTES_MIN && this.options.disk.compact !== undefined);
     } catch (error) {
       // Without room the old file simply goes on, until it has doubled again.
       if (isDiskFull(error)) this.rewriteAtBytes = this.bytes * GROWTH_MAX;
@@ -335,10 +356,11 @@ function* partsOf(
 ): Generator<Uint8Array> {
   yield format.life(life);
   let votes: number[] = [];
+  let written = 0;
   for (const record of records) {
     yield format.record(record);
     if (isVote(record)) votes.push(signOf(record));
-    if (votes.length < VOTES_MAX) continue;
+    if (++written % VOTES_MAX !== 0 || votes.length === 0) continue;
     yield format.life({ ...life, votes });
     votes = [];
   }

@@ -9,14 +9,16 @@ import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { hashText } from "../../base/hash.ts";
 import type { Hooks } from "../../base/hooks.ts";
 import type { CacheRecord } from "../../base/record.ts";
-import { formatVersion, type Version } from "../../base/version.ts";
+import { formatVersion } from "../../base/version.ts";
 import { after } from "../../base/timers.ts";
 import type { RecordLog } from "./record-log.ts";
+import type { RecordMap } from "../../base/records/record-map.ts";
 
 export interface VoteLog {
   readonly has: (record: CacheRecord) => boolean;
+  /** The node must hold the record. The vote ends with it: if the same record comes back, it is a copy. */
   add(record: CacheRecord): void;
-  /** Nothing is held of the key any more. If the same record comes back, it is a copy. */
+  /** What is held of the key counts as a copy from now on. */
   forget(key: string): void;
   stop(): void;
 }
@@ -31,29 +33,11 @@ export function signOf({ key, version }: CacheRecord): number {
   return hashText(`${text} ${key}`) * 2_097_152 + (hashText(`${key} ${text}`) >>> 11);
 }
 
-/**
- * By key, the version that a node has voted for last: the very object, since a copy has another one. A `WeakSet` of them would stop
- * the process for many seconds when there are a million.
- */
-export class Votes {
-  private readonly versions = new Map<string, Version>();
-
-  has = ({ key, version }: CacheRecord): boolean => this.versions.get(key) === version;
-
-  add({ key, version }: CacheRecord): void {
-    this.versions.set(key, version);
-  }
-
-  forget(key: string): void {
-    this.versions.delete(key);
-  }
-}
-
-/** @param votes for records that the node holds, from earlier lives */
+/** @param records the latest, in which votes are marked */
 export function createVoteLog(
   log: Pick<RecordLog, "writeVotes">,
   clock: Clock,
-  votes: Votes,
+  records: () => RecordMap,
   hooks?: Pick<Hooks, "holds">,
 ): VoteLog {
   const timers = inBackground(clock);
@@ -77,11 +61,11 @@ export function createVoteLog(
   }
 
   return {
-    has: votes.has,
-    forget: (key) => votes.forget(key),
+    has: (record) => records().isVoted(record),
+    forget: (key) => records().markVoted(key, false),
     add(record) {
-      if (votes.has(record)) return;
-      votes.add(record);
+      if (records().isVoted(record)) return;
+      records().markVoted(record.key, true);
       if (signs.length === 0) sinceMs = clock.now().monoMs;
       signs.push(signOf(record));
       if (signs.length === VOTES_MAX) write();

@@ -5,7 +5,6 @@ import { createControlledClock } from "@phyxius/clock";
 import { describe, expect } from "vitest";
 import type { CacheRecord } from "../../../src/index.ts";
 import { RecencyMap } from "../../../src/storage/store/recency-map.ts";
-import { SlotsByEnd } from "../../../src/storage/store/slots-by-end.ts";
 import { firstConfiguration } from "../../../src/base/configuration.ts";
 import { createInitialState } from "../../../src/base/state.ts";
 import { createStore } from "../../../src/storage/store/store.ts";
@@ -172,41 +171,6 @@ describe("a recency map", () => {
     map.clear();
     expect([map.size, map.oldest(), map.peek("k")]).toEqual([0, undefined, undefined]);
   });
-});
-
-describe("slots by their ends", () => {
-  test.prop([fc.array(fc.record({ slot: fc.nat(40), endMs: fc.option(fc.nat(1000)) }), { maxLength: 200 })])(
-    "have the one first that ends first",
-    (steps) => {
-      const slots = new SlotsByEnd();
-      const model = new Map<number, number>();
-      const expectFirst = (): number | undefined => {
-        expect(slots.misplaced()).toBe(0);
-        expect(slots.size).toBe(model.size);
-        const firstMs = Math.min(...model.values());
-        expect(slots.endedBy(firstMs - 1)).toBeUndefined();
-        const first = slots.endedBy(firstMs);
-        expect(first === undefined ? Infinity : model.get(first)).toBe(firstMs);
-        return first;
-      };
-      for (const { slot, endMs } of steps) {
-        if (endMs === null) {
-          slots.delete(slot);
-          model.delete(slot);
-        } else {
-          slots.set(slot, endMs);
-          model.set(slot, endMs);
-        }
-        expectFirst();
-      }
-      while (model.size > 0) {
-        const first = expectFirst() as number;
-        slots.delete(first);
-        model.delete(first);
-      }
-      expectFirst();
-    },
-  );
 });
 
 const key = fc.constantFrom("a", "b");

@@ -1,20 +1,16 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hashText } from "../../../src/base/hash.ts";
-import {
-  childPaths,
-  createMerkleTree,
-  type MerkleTree,
-  ROOT,
-} from "../../../src/replication/quorum/merkle.ts";
+import { childPaths, type MerkleTree, ROOT } from "../../../src/replication/quorum/merkle.ts";
 import { DEPTH_MAX, type TreePath } from "../../../src/base/tree-path.ts";
 import type { CacheRecord } from "../../../src/base/record.ts";
+import { createMerkleTree, keysAt } from "../../fuzz/harness/merkle-trees.ts";
 
 function recordOf(key: string, counter: number): CacheRecord {
   return { key, version: { counter, node: "n1", incarnation: 1 }, value: "v", expireAtMs: 1, operation: 1 };
 }
 
-function treeOf(records: ReadonlyMap<string, number>): MerkleTree {
+function treeOf(records: ReadonlyMap<string, number>) {
   const tree = createMerkleTree();
   for (const [key, counter] of records) tree.put(recordOf(key, counter));
   return tree;
@@ -23,7 +19,7 @@ function treeOf(records: ReadonlyMap<string, number>): MerkleTree {
 /** The keys in the smallest ranges whose digests differ, from the root down. */
 function differing(a: MerkleTree, b: MerkleTree, path: TreePath = ROOT): string[] {
   if (a.digestAt(path) === b.digestAt(path)) return [];
-  if (path.depth === DEPTH_MAX) return [...a.keysAt(path), ...b.keysAt(path)];
+  if (path.depth === DEPTH_MAX) return [...keysAt(a, path), ...keysAt(b, path)];
   return childPaths(path).flatMap((child) => differing(a, b, child));
 }
 
@@ -71,13 +67,13 @@ describe("a Merkle tree", () => {
           expect(grown.countAt(path)).toBe(fresh.countAt(path));
           const bits = (name: string) => Math.floor(hashText(name) / 16 ** (8 - path.depth));
           const inRange = [...held.keys()].filter((name) => path.depth === 0 || bits(name) === path.bits);
-          expect(grown.keysAt(path).sort()).toEqual(inRange.sort());
+          expect(keysAt(grown, path).sort()).toEqual(inRange.sort());
           expect(grown.countAt(path)).toBe(inRange.length);
         };
         check(ROOT);
         for (const child of childPaths(ROOT)) check(child);
         for (const child of childPaths({ depth: 1, bits: 7 })) check(child);
-        expect(grown.count).toBe(held.size);
+        expect(grown.countAt(ROOT)).toBe(held.size);
       }),
       { numRuns: 40 },
     );

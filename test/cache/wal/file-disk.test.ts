@@ -255,7 +255,9 @@ test("a log cut off at any byte of the file gives back every entry before", asyn
     let end = 0;
     const entryCount = entries.filter((entry) => (end += entry.length) <= length).length;
     expect(found.status).toBe("whole");
-    expect([...found.records.keys()]).toEqual(Array.from({ length: entryCount - 1 }, (_, i) => `k${i}`));
+    expect([...found.records.keys()].toSorted()).toEqual(
+      Array.from({ length: entryCount - 1 }, (_, i) => `k${i}`),
+    );
     await torn.close();
   }
 });

@@ -48,8 +48,9 @@ function recordsOf(entryCount: number): Map<string, CacheRecord> {
   return new Map(all.map((each) => [each.key, each]));
 }
 
-function read(bytes: Uint8Array) {
-  return readLog(new FakeDisk(bytes), format);
+async function read(bytes: Uint8Array, bytesPerRead?: number) {
+  const found = await readLog(new FakeDisk(bytes), format, bytesPerRead);
+  return { ...found, records: new Map([...found.records].sort(([a], [b]) => (a < b ? -1 : 1))) };
 }
 
 describe("a log", () => {
@@ -65,9 +66,9 @@ describe("a log", () => {
   });
 
   test.each([1, 7, 50, 1000])("is the same if %i bytes are read at a time", async (bytesPerRead) => {
-    expect(await readLog(new FakeDisk(whole), format, bytesPerRead)).toEqual(await read(whole));
+    expect(await read(whole, bytesPerRead)).toEqual(await read(whole));
     const torn = whole.subarray(0, whole.length - 3);
-    expect(await readLog(new FakeDisk(torn), format, bytesPerRead)).toEqual(await read(torn));
+    expect(await read(torn, bytesPerRead)).toEqual(await read(torn));
   });
 
   test("gives back the life and the newest record of each key", async () => {
@@ -202,7 +203,7 @@ describe("a log", () => {
       Buffer.concat([head, touched, loaded].map((entry) => Buffer.from(entry, "base64"))),
     );
     expect(found).toMatchObject({ status: "whole", life: { node: "n1", incarnation: 2, forgotten } });
-    const versions = [...found.records.values()].map(({ version }) => formatVersion(version));
+    const versions = [...found.records.values()].map(({ version }) => formatVersion(version)).toSorted();
     expect(versions).toEqual(["6.n3@1+2.n2@1", "6.n3@1+4294967299.n2@1"]);
   });
 

@@ -11,6 +11,7 @@ import { type CacheState, createInitialState } from "../../../src/base/state.ts"
 import { must, problemOf } from "../../../sim/cache/workload/api/api-call.ts";
 import { FIVE } from "../harness/settings.ts";
 import { shuffled, type RandomInt } from "../harness/random.ts";
+import { Steps } from "../../../src/base/steps.ts";
 
 const CHANGES = 6;
 
@@ -36,7 +37,15 @@ export function createParts(clock: Clock, options: PartsOptions): MemberParts {
   const { self, peers, replication, mustCatchUp, hasFixedOwners = true } = options;
   const state = createAtom(createInitialState(self, peers, options), clock);
   const hooks = { sizes: { ownersKnown: 4 } };
-  const membership = createMembership({ self, peers, state, replication, hasFixedOwners, hooks });
+  const membership = createMembership({
+    self,
+    peers,
+    state,
+    replication,
+    hasFixedOwners,
+    steps: new Steps(clock, Infinity),
+    hooks,
+  });
   const incarnations = createIncarnations(state, new Set([self, ...peers]), self, mustCatchUp);
   const catchUp = createCatchUp(self, state, membership, incarnations);
   return { self, state, membership, incarnations, catchUp };

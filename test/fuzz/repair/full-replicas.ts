@@ -3,19 +3,15 @@ import { createControlledClock } from "@phyxius/clock";
 import { answerPull } from "../../../src/replication/repair/pull.ts";
 import { createPulls } from "../../../src/replication/repair/pulls.ts";
 import { takeAll } from "../../../src/replication/repair/take-all.ts";
-import {
-  answerFetch,
-  answerTree,
-  type TreeHost,
-  TreeSession,
-} from "../../../src/replication/repair/tree-session.ts";
+import { answerFetch, answerTree, TreeSession } from "../../../src/replication/repair/tree-session.ts";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../src/base/record.ts";
-import { createMerkleTree } from "../../../src/replication/quorum/merkle.ts";
+import { createMerkleTree } from "../harness/merkle-trees.ts";
 import { SIZES } from "../../../src/base/sizes.ts";
 import type { PendingCall } from "../../../src/wire/transport/rpc.ts";
-import type { RequestMessage } from "../../../src/base/messages.ts";
+import type { RequestMessage, TreeReply } from "../../../src/base/messages.ts";
 import type { RandomInt } from "../harness/random.ts";
+import type { PullHost } from "../../../src/replication/repair/pull-host.ts";
 
 const PEER = "peer";
 const KEYS_MAX = 20;
@@ -58,7 +54,7 @@ function drawPair(pick: RandomInt, isCut: boolean) {
 
   function answer(request: RequestMessage): void {
     const call = calls.get(request.request);
-    if (request.type === "tree") call?.onReply(PEER, answerTree(peer, "self", request));
+    if (request.type === "tree") call?.onReply(PEER, answerTree(peer, "self", request) as TreeReply);
     else if (request.type === "fetch") call?.onReply(PEER, answerFetch(peer, request));
     else if (request.type === "pull") call?.onReply(PEER, answerPull(peer, "self", request));
   }
@@ -72,7 +68,7 @@ function drawPair(pick: RandomInt, isCut: boolean) {
     else steps.push(() => done(kept.length === records.length));
   }
 
-  function hostOf(records: Records): TreeHost {
+  function hostOf(records: Records): PullHost {
     const treeOf = () => {
       const tree = createMerkleTree();
       for (const record of records.values()) tree.put(record);
@@ -94,7 +90,14 @@ function drawPair(pick: RandomInt, isCut: boolean) {
       hooks: { ...NO_HOOKS, sizes },
       trees: { with: treeOf },
       store: { get: (key: string) => records.get(key), noteForgotten() {} },
-      sharedWith: () => [...records.keys()].toSorted().map((key) => records.get(key)),
+      shared: {
+        isLarge: () => false,
+        with: (_: string, after?: string | null) =>
+          [...records.keys()]
+            .filter((key) => key > (after ?? ""))
+            .toSorted()
+            .map((key) => records.get(key)),
+      },
       incarnations: { restarted: [], toldTo: () => [] },
       catchUp: {
         isDone: () => true,

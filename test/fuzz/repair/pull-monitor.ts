@@ -1,6 +1,6 @@
 /** The parts of a node that a pull works with. They judge each pull that the node counts as whole. */
 import { isDeepStrictEqual } from "node:util";
-import type { PullHost } from "../../../src/replication/repair/pull.ts";
+import type { PullHost } from "../../../src/replication/repair/pull-host.ts";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 import { NO_VOTES, type Votes } from "../../../src/base/votes.ts";
@@ -10,6 +10,7 @@ import { keysOf } from "../harness/settings.ts";
 import { type Page, PAGE_MS_MAX, type FakeGiver } from "./fake-pull-source.ts";
 import type { Stage } from "../harness/fake-peers.ts";
 import type { RandomInt } from "../harness/random.ts";
+import { Steps } from "../../../src/base/steps.ts";
 
 export const KEYS = keysOf(6);
 
@@ -75,6 +76,14 @@ export function hostOf(pick: RandomInt, stage: Stage, giver: FakeGiver): PullHos
     epoch: () => membership.epoch,
     votes: () => NO_VOTES,
     forgotten: () => 0,
-    sharedWith: () => KEYS.flatMap((key) => store.get(key) ?? []),
+    others: () => membership.others,
+    records: () => kit.state.deref().records,
+    shared: {
+      isLarge: () => false,
+      with: () => KEYS.flatMap((key) => store.get(key) ?? []),
+      sample: () => [],
+    },
+    trees: { with: () => null, note() {} },
+    steps: new Steps(kit.clock, Infinity),
   };
 }

@@ -14,6 +14,7 @@ import { keysOf } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { mustMatch } from "./expected.ts";
 import { Gifts, SELF } from "./catch-up-model.ts";
+import { Steps } from "../../../src/base/steps.ts";
 
 const PEERS = ["b", "c", "d", "e", "f"];
 const KEYS = keysOf(4);
@@ -33,7 +34,14 @@ function createScene(pick: RandomInt, clock: Clock, replication: number, configu
   const needed = replication > 1 && pick(3) === 0 ? 1 + pick(replication - 1) : undefined;
   const first = { incarnation: 2, mustCatchUp: true, replication, configuration };
   const state = createAtom(createInitialState(SELF, PEERS, first), clock);
-  const membership = createMembership({ self: SELF, peers: PEERS, state, replication, hasFixedOwners: true });
+  const membership = createMembership({
+    self: SELF,
+    peers: PEERS,
+    state,
+    replication,
+    hasFixedOwners: true,
+    steps: new Steps(clock, Infinity),
+  });
   const lives = createIncarnations(state, new Set([SELF, ...PEERS]));
   const catchUp = createCatchUp(SELF, state, membership, lives, needed);
   return { pick, state, membership, lives, catchUp, gifts: new Gifts(membership, needed) };

@@ -1,6 +1,6 @@
 /** What a node shows a peer for a comparison is what both own now: after any change, in every range, with every part of a version. */
 import { createAtom } from "@phyxius/atom";
-import type { Clock } from "@phyxius/clock";
+import { type Clock, createControlledClock } from "@phyxius/clock";
 import { hashText } from "../../../src/base/hash.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 import { formatVersion, type Version } from "../../../src/base/version.ts";
@@ -9,12 +9,15 @@ import { DEPTH_MAX } from "../../../src/base/tree-path.ts";
 import * as merkle from "../../../src/replication/quorum/merkle.ts";
 import { createSharedRecords } from "../../../src/replication/quorum/shared-records.ts";
 import { createSharedTrees } from "../../../src/replication/quorum/shared-trees.ts";
-import { createInitialState } from "../../../src/base/state.ts";
+import { createInitialState, recordsOf } from "../../../src/base/state.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { keysOf } from "../harness/settings.ts";
 import { mustMatch } from "./expected.ts";
 import { power } from "../../../sim/kernel/power.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { createMerkleTree, keysAt } from "../harness/merkle-trees.ts";
+import { Steps } from "../../../src/base/steps.ts";
+import type { Change } from "../../../src/storage/store/record-index.ts";
 
 const NODES = ["a", "b", "c", "d"];
 const [SELF, ...PEERS] = NODES as [string, ...string[]];
@@ -34,12 +37,15 @@ export function trySharedKeys(pick: RandomInt, clock: Clock): void {
   const state = createAtom(createInitialState(SELF, PEERS, FIRST), clock);
   const ownersOf = (key: string): string[] =>
     NODES.filter((_, place) => place !== (hashText(key) + placement.epoch) % NODES.length);
-  const placement = { epoch: 1, ownersOf };
-  const sizes = { changesPerView: 1 + pick(12), changesPerTree: 1 + pick(12), recordsPerLeaf: 1 + pick(6) };
-  const views = createSharedRecords(SELF, state, placement, { sizes });
-  const trees = createSharedTrees(SELF, state, placement, { sizes });
+  const placement = { epoch: 1, ownersOf, commonOwners: null };
+  const [recordsPerStep, waitMs, recordsPerLeaf] = [4 + 3 * pick(12), pick(12), 1 + pick(6)];
+  const timers = createControlledClock();
+  const views = createSharedRecords(SELF, state, placement, recordsPerStep);
+  const trees = createSharedTrees(SELF, state, placement, new Steps(timers, recordsPerStep), {
+    sizes: { recordsPerLeaf },
+  });
   for (let step = 1; step <= STEPS; step++) {
-    const before = state.deref().records;
+    const before = recordsOf(state);
     const keys = Array.from({ length: 1 + pick(5) }, () => oneOf(pick, KEYS));
     const version = { counter: step, node: SELF, incarnation: 1 };
     // The records grow first, and then they shrink.
@@ -48,9 +54,15 @@ export function trySharedKeys(pick: RandomInt, clock: Clock): void {
       before,
     );
     state.swap((current) => ({ ...current, records }));
+    const changes = [...new Set(keys)]
+      .map((key): Change => [before.get(key), records.get(key)])
+      .filter(([held, record]) => held !== record);
     // Nobody tells of what expires.
-    if (pick(15) > 0) for (const part of [views, trees]) part.note(keys, before, records);
+    if (pick(15) > 0) trees.note(changes, before, records);
+    // A build goes on between the changes.
+    timers.advanceBy(waitMs % 3);
     if (pick(15) === 0) placement.epoch++;
+    if (waitMs > 5) trees.with(PEERS[0] as string);
     if (pick(2) === 0) continue;
     const peer = oneOf(pick, PEERS);
     const shared = [...records.keys()]
@@ -59,14 +71,15 @@ export function trySharedKeys(pick: RandomInt, clock: Clock): void {
       .map((key) => records.get(key) as CacheRecord);
     const textsOf = (view: readonly CacheRecord[]): string[] =>
       view.map((record) => `${record.key}: ${record.version.counter}`);
-    mustMatch(`after ${step} changes`, { view: textsOf(views.with(peer)) }, { view: textsOf(shared) });
-    tryRange(pick, trees.with(peer), shared);
+    mustMatch(`after ${step} changes`, { view: textsOf([...views.with(peer)]) }, { view: textsOf(shared) });
+    while (trees.with(peer) === null) timers.advanceBy(1);
+    tryRange(pick, trees.with(peer) as merkle.MerkleTree, shared);
   }
 }
 
-/** A tree is cut while it grows, and grows together while it shrinks. */
+/** A tree of any depth stays right while it shrinks. */
 export function tryShrinkingTree(pick: RandomInt): void {
-  const tree = merkle.createMerkleTree(2 + pick(10));
+  const tree = createMerkleTree(pick(10) % 4);
   const records = shuffled(pick, KEYS).map((key) =>
     recordOf(key, { counter: 1, node: SELF, incarnation: 1 }),
   );
@@ -86,7 +99,7 @@ export function tryKnownDigest(): void {
   const maker = { node: "node", incarnation: 3 };
   const write = { counter: power(2, 50) + 7, ...maker };
   const load = { number: power(2, HASH_BITS) + 5, ...maker };
-  const tree = merkle.createMerkleTree();
+  const tree = createMerkleTree();
   tree.put(recordOf("written", write));
   tree.put(recordOf("loaded", { ...write, revision: load }));
   tree.put(recordOf("touched", { ...write, revision: { ...load, touch: { number: 9, ...maker } } }));
@@ -99,12 +112,12 @@ function tryRange(pick: RandomInt, tree: merkle.MerkleTree, records: readonly Ca
   const bitsOf = (key: string): number => Math.floor(hashText(key) / power(2, HASH_BITS - 4 * depth));
   const path = { depth, bits: bitsOf(oneOf(pick, KEYS)) };
   const within = records.filter(({ key }) => bitsOf(key) === path.bits);
-  const other = merkle.createMerkleTree(Infinity);
+  const other = createMerkleTree(0);
   for (const record of within) other.put(record);
   const parts = depth < DEPTH_MAX ? merkle.childPaths(path) : [path];
   const seen = {
-    all: tree.count,
-    keys: tree.keysAt(path).toSorted(),
+    all: tree.countAt(merkle.ROOT),
+    keys: keysAt(tree, path).toSorted(),
     count: tree.countAt(path),
     inParts: parts.reduce((sum, part) => sum + tree.countAt(part), 0),
     digest: tree.digestAt(path),
@@ -135,7 +148,7 @@ export function tryDigests(pick: RandomInt): void {
   const digests = new Map<number, Version>();
   for (const version of versions) {
     for (const [one, other] of version === write ? ["ab"] : ["ab", "ba"]) {
-      const tree = merkle.createMerkleTree();
+      const tree = createMerkleTree();
       tree.put(recordOf(one as string, version));
       tree.put(recordOf(other as string, write));
       const twin = digests.get(tree.digestAt(merkle.ROOT));

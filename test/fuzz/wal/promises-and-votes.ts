@@ -7,7 +7,7 @@ import { createLogFormat } from "../../../src/storage/wal/log-format.ts";
 import { createPromiseLog } from "../../../src/storage/wal/promise-log.ts";
 import { readLog } from "../../../src/storage/wal/read-log.ts";
 import { startRecordLog, type WriteEnd } from "../../../src/storage/wal/record-log.ts";
-import { createVoteLog, signOf, Votes, VOTES_MAX } from "../../../src/storage/wal/vote-log.ts";
+import { createVoteLog, signOf, VOTES_MAX } from "../../../src/storage/wal/vote-log.ts";
 import type { CacheRecord } from "../../../src/base/record.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { FakeDisk } from "../harness/fake-disk.ts";
@@ -15,6 +15,7 @@ import { keysOf } from "../harness/settings.ts";
 import { firstLife, KEYS, recordOf, textOf } from "./entries.ts";
 import { tellStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { RecordMap } from "../../../src/base/records/record-map.ts";
 
 const STORIES = 5;
 const STEPS = 30;
@@ -80,7 +81,8 @@ function vote(pick: RandomInt, trail: string[]): void {
     const due = waiting.splice(0, signs.length).map(({ sign }) => sign);
     must(due.join() === signs.join(), `it noted ${signs.length} votes, and not those that were given`);
   }
-  const log = createVoteLog({ writeVotes }, clock, new Votes());
+  let held = RecordMap.of();
+  const log = createVoteLog({ writeVotes }, clock, () => held);
   const latest = new Map<string, CacheRecord>();
   for (let step = 0; step < STEPS; step++) {
     const [key, way] = [oneOf(pick, KEYS), pick(6)];
@@ -88,6 +90,10 @@ function vote(pick: RandomInt, trail: string[]): void {
     const record =
       way === 1 && before !== undefined ? before : recordOf(key, 1 + pick(2), oneOf(pick, ["a", "b"]));
     trail.push(`${way === 0 ? "drop" : "vote for"} ${textOf(record)}`);
+    // The same version comes again only after it was dropped.
+    if (record !== before && before !== undefined && textOf(record) === textOf(before))
+      held = held.remove(key);
+    held = held.put(record);
     must(log.has(record) === (record === before), "it was wrong about whether that was a vote or a copy");
     if (way === 0) {
       log.forget(key);
@@ -98,7 +104,7 @@ function vote(pick: RandomInt, trail: string[]): void {
       latest.set(key, record);
     }
     must(
-      before === undefined || log.has(before) === (latest.get(key) === before),
+      before === undefined || log.has(before) === (way !== 0 && textOf(record) === textOf(before)),
       "an old vote still counted",
     );
     clock.advanceBy(pick(oneOf(pick, [100, SECOND_MS])));
@@ -113,15 +119,15 @@ function vote(pick: RandomInt, trail: string[]): void {
 async function voteOften(pick: RandomInt, trail: string[]): Promise<void> {
   const [clock, disk, format] = [createControlledClock(), new FakeDisk(), createLogFormat()];
   const voted = keysOf(VOTES_MAX + oneOf(pick, [0, 1, 30, 100])).map((key) => recordOf(key, 1));
-  const records = new Map([recordOf("copy", 1), ...voted].map((record) => [record.key, record]));
+  const records = RecordMap.of([recordOf("copy", 1), ...voted]);
   trail.push(`${voted.length} votes and a rewrite`);
-  const [votes, noted] = [new Votes(), [] as number[]];
-  const log = createVoteLog({ writeVotes: (signs) => void noted.push(...signs) }, clock, votes);
+  const noted: number[] = [];
+  const log = createVoteLog({ writeVotes: (signs) => void noted.push(...signs) }, clock, () => records);
   for (const record of voted) log.add(record);
   clock.advanceBy(SECOND_MS);
   must(noted.length === voted.length, `${noted.length} were noted`);
   const options = { disk, clock, format, retryMs: 1, retryMsMax: 1, random: () => 0, slackBytes: 1 };
-  await startRecordLog(options, firstLife(), records, false, votes.has);
+  await startRecordLog(options, firstLife(), records, false, log.has);
   must(disk.safe.length < RECORD_BYTES_MAX * records.size, `they took ${disk.safe.length} bytes`);
   const found = await readLog(disk, format);
   must(found.records.size === records.size, `${found.records.size} records were left`);

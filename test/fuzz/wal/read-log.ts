@@ -104,7 +104,7 @@ function drawEnding(pick: RandomInt): readonly [name: string, tail: Uint8Array, 
 function requireContent(found: FoundLog, { life, records, votes }: Journal): void {
   must(isDeepStrictEqual(found.life, life), `its life was read as ${JSON.stringify(found.life)}`);
   const held = [...found.records.values()].map(textOf).join();
-  must(isDeepStrictEqual(found.records, records), `its records were read as [${held}]`);
+  must(isDeepStrictEqual(new Map(found.records), records), `its records were read as [${held}]`);
   must(isDeepStrictEqual(found.votes, votes), `its votes were read as [${[...found.votes].join()}]`);
 }
 

@@ -1,0 +1,80 @@
+/**
+ * Finds work that grows with the store. Virtual time stands still while a node computes, so a step that would block a real process for
+ * seconds delays nobody here. Instead a run can start with many keys, and bound how many records a node touches at one instant.
+ */
+import { prefixOf } from "../../../src/base/key-names.ts";
+import type { CacheOptions, Policy, PolicyKit } from "../../../src/index.ts";
+import { API_NAMESPACE } from "../workload/api/api-call.ts";
+import type { Contents } from "./cache-node.ts";
+import type { Incarnation } from "./incarnation.ts";
+
+/** One key in so many expires, all at the same moment in the middle of the faults. */
+const EXPIRING_EVERY = 3;
+const YEAR_MS = 31_536_000_000;
+
+/** Changes nothing unless the plan has the threshold `keysAtStart` or `recordsPerEvent`. */
+export function withLargeStore(
+  { machine, plan }: Incarnation,
+  options: CacheOptions,
+  contents: Contents,
+): { readonly options: CacheOptions; readonly contents: Contents } {
+  const { keysAtStart = 0, recordsPerEvent = Infinity } = plan.thresholds ?? {};
+  if (keysAtStart === 0 && recordsPerEvent === Infinity) return { options, contents };
+  const work = { atUs: 0, records: 0, peak: 0, isPaused: false };
+
+  function onWork(records: number): void {
+    if (work.isPaused) return;
+    const atUs = machine.trueUs();
+    work.records = records + (atUs === work.atUs ? work.records : 0);
+    work.atUs = atUs;
+    work.peak = Math.max(work.peak, work.records);
+  }
+
+  /** For what the simulator does with the records. */
+  function unmetered<Given, Result>(look: (given: Given) => Result): (given: Given) => Result {
+    return (given) => {
+      work.isPaused = true;
+      try {
+        return look(given);
+      } finally {
+        work.isPaused = false;
+      }
+    };
+  }
+
+  const policy = options.policy as Policy;
+  const create = unmetered((kit: PolicyKit) => {
+    fill(kit, keysAtStart, plan.phases.healMs / 2);
+    return policy.create(kit);
+  });
+  const isFilled = keysAtStart > 0 && machine.incarnation === 1;
+  const gauges = unmetered(contents.gauges);
+  return {
+    options: {
+      ...options,
+      hooks: options.hooks && { ...options.hooks, onWork },
+      ...(isFilled && { start: "new", policy: { ...policy, create } }),
+    },
+    contents: {
+      ...contents,
+      replicas: unmetered(contents.replicas),
+      leftovers: unmetered(contents.leftovers),
+      gauges: (cache) => [
+        ...gauges(cache),
+        { name: "records touched in one event", level: work.peak, max: recordsPerEvent },
+      ],
+    },
+  };
+}
+
+/** As if a former member had written them. */
+function fill({ keep, membership, ttl }: PolicyKit, count: number, ttlMs: number): void {
+  const prefix = prefixOf(`${API_NAMESPACE}stored`, "");
+  for (let number = 1; number <= count; number++) {
+    const key = `${prefix}${number}`;
+    if (!membership.mayHold(key)) continue;
+    const version = { counter: 1, node: "founder", incarnation: 1 };
+    const expireAtMs = ttl.nowMs() + (number % EXPIRING_EVERY === 0 ? ttlMs : YEAR_MS);
+    keep({ key, version, value: `${number}`, expireAtMs, operation: number }, () => {});
+  }
+}

@@ -1,0 +1,125 @@
+/**
+ * A record as one flat string. As objects, it takes 200 bytes besides its key and value, in up to seven allocations that the garbage
+ * collector must visit. Packed, it takes about 50 in one. The form exists only in memory.
+ *
+ * Each character of the header is one byte: `expiry (8), form (1), key length (2), operation (8), version, changes...`. The value and
+ * the key follow. A version is a chain of stamps, `number (8), writer (2)`: the write, its revision, and that one's touch.
+ */
+import type { CacheRecord } from "../record.ts";
+import type { Revision, Version } from "../version.ts";
+
+/** A record, packed or not. */
+export type Entry = CacheRecord | string;
+
+type Writer = Pick<Version, "node" | "incarnation">;
+
+/** Beside a longer key and value the objects hardly count, and copying them would. */
+const CHARACTERS_MAX = 2048;
+const FORM_AT = 8;
+const KEY_LENGTH_AT = 9;
+const OPERATION_AT = 11;
+const VERSION_AT = 19;
+const STAMP_LENGTH = 10;
+/** The lowest bit of the form. The others have the number of changes plus one, or 0 where the record lists none. */
+const HAS_VALUE = 1;
+const CHANGES_MAX = 126;
+/** Added to a writer if another stamp follows. */
+const GOES_ON = 0x8000;
+
+const float = new Float64Array(1);
+const floatBytes = new Uint8Array(float.buffer);
+
+export function endOf(entry: Entry): number {
+  return typeof entry === "string" ? floatAt(entry, 0) : entry.expireAtMs;
+}
+
+export function hasValue(entry: Entry): boolean {
+  return typeof entry === "string" ? (entry.charCodeAt(FORM_AT) & HAS_VALUE) !== 0 : entry.value !== null;
+}
+
+export function keyOf(entry: Entry): string {
+  return typeof entry === "string" ? entry.slice(entry.length - pairAt(entry, KEY_LENGTH_AT)) : entry.key;
+}
+
+/** Numbers the writers, so an entry can be unpacked only by the packer that made it. */
+export class Packer {
+  private readonly writers: Writer[] = [];
+  private readonly numbers = new Map<string, Map<number, number>>();
+  /** Where `unpack` reads next. */
+  private at = 0;
+
+  /** Returns the record itself where packing does not pay, or the header has no room for it. */
+  pack(record: CacheRecord): Entry {
+    const { key, version, value, changes } = record;
+    if (key.length + (value?.length ?? 0) > CHARACTERS_MAX || (changes?.length ?? 0) > CHANGES_MAX)
+      return record;
+    const header: number[] = [];
+    pushFloat(header, record.expireAtMs);
+    const form = (value === null ? 0 : HAS_VALUE) + (changes === undefined ? 0 : 2 * (changes.length + 1));
+    header.push(form, key.length & 0xff, key.length >>> 8);
+    pushFloat(header, record.operation);
+    if (!this.pushStamps(header, version.counter, version, version.revision)) return record;
+    if (changes?.every((each) => this.pushStamps(header, each.counter, each, each.revision)) === false)
+      return record;
+    // `join` copies, where `+` would keep the parts alive.
+    return [String.fromCharCode(...header), value ?? "", key].join("");
+  }
+
+  unpack(entry: string, key: string = keyOf(entry)): CacheRecord {
+    const form = entry.charCodeAt(FORM_AT);
+    this.at = VERSION_AT;
+    const version = this.readVersion(entry);
+    const changes: Version[] | null = form > HAS_VALUE ? [] : null;
+    for (let left = (form >>> 1) - 1; left > 0; left--) changes?.push(this.readVersion(entry));
+    const value = (form & HAS_VALUE) === 0 ? null : entry.slice(this.at, entry.length - key.length);
+    const expireAtMs = floatAt(entry, 0);
+    const operation = floatAt(entry, OPERATION_AT);
+    return changes === null
+      ? { key, version, value, expireAtMs, operation }
+      : { key, version, value, expireAtMs, operation, changes };
+  }
+
+  /** False if there are too many writers. */
+  private pushStamps(header: number[], number: number, writer: Writer, next: Revision | undefined): boolean {
+    const index = this.numbers.get(writer.node)?.get(writer.incarnation) ?? this.add(writer);
+    if (index === null) return false;
+    pushFloat(header, number);
+    header.push(index & 0xff, (next === undefined ? index : index + GOES_ON) >>> 8);
+    return next === undefined || this.pushStamps(header, next.number, next, next.touch);
+  }
+
+  private add({ node, incarnation }: Writer): number | null {
+    const index = this.writers.length;
+    if (index === GOES_ON) return null;
+    this.writers.push({ node, incarnation });
+    this.numbers.set(node, (this.numbers.get(node) ?? new Map<number, number>()).set(incarnation, index));
+    return index;
+  }
+
+  private readVersion(entry: string): Version {
+    const counter = floatAt(entry, this.at);
+    const index = pairAt(entry, this.at + floatBytes.length);
+    const { node, incarnation } = this.writers[index % GOES_ON] as Writer;
+    this.at += STAMP_LENGTH;
+    if (index < GOES_ON) return { counter, node, incarnation };
+    return { counter, node, incarnation, revision: asRevision(this.readVersion(entry)) };
+  }
+}
+
+function asRevision({ counter: number, node, incarnation, revision: touch }: Version): Revision {
+  return touch === undefined ? { number, node, incarnation } : { number, node, incarnation, touch };
+}
+
+function pushFloat(header: number[], value: number): void {
+  float[0] = value;
+  for (let index = 0; index < 8; index++) header.push(floatBytes[index] as number);
+}
+
+function floatAt(entry: string, at: number): number {
+  for (let index = 0; index < 8; index++) floatBytes[index] = entry.charCodeAt(at + index);
+  return float[0] as number;
+}
+
+function pairAt(entry: string, at: number): number {
+  return entry.charCodeAt(at) | (entry.charCodeAt(at + 1) << 8);
+}

@@ -1,0 +1,34 @@
+/** How much room a record takes. */
+import type { CacheRecord } from "../record.ts";
+
+export type Content = Pick<CacheRecord, "key" | "value">;
+
+/** What a packed record takes besides its key and value, with its share of the trie. */
+const OVERHEAD_BYTES = 96;
+/** Up to this length a loop is faster than a call into Node. */
+const SHORT_TEXT = 24;
+
+/** Of the key and the value as UTF-8; 0 without a value. `limits.bytesMax` counts these. */
+export function bytesOf(record: Content | undefined): number {
+  return record === undefined || record.value === null
+    ? 0
+    : utf8Length(record.key) + utf8Length(record.value);
+}
+
+/** Whether the record would take more bytes than the other one does. */
+export function isLarger(record: Content, before: Content | undefined): boolean {
+  return bytesOf(record) > bytesOf(before);
+}
+
+/** An estimate. A string that is not ASCII may take two bytes for every character. */
+export function heapBytesOf({ key, value }: Content, bytes: number = bytesOf({ key, value })): number {
+  const length = key.length + (value?.length ?? 0);
+  return OVERHEAD_BYTES + ((value === null ? utf8Length(key) : bytes) === length ? length : 2 * length);
+}
+
+function utf8Length(text: string): number {
+  if (text.length > SHORT_TEXT) return Buffer.byteLength(text);
+  for (let index = 0; index < text.length; index++)
+    if (text.charCodeAt(index) > 0x7f) return Buffer.byteLength(text);
+  return text.length;
+}

@@ -1,0 +1,335 @@
+/**
+ * The records of a node: an immutable map in the order of the keys' hashes. All nodes share that order, so a hash is a cursor for
+ * listings, a range of hashes is a branch of a Merkle tree, and long work can pause anywhere without keeping old records alive.
+ *
+ * A large map packs its records (`packing.ts`), so two reads may return equal objects that are not the same. Compare versions.
+ *
+ * Each key also has a mutable mark, which is no part of the map's value: its slot in the eviction order, and whether the node has
+ * voted for the record. A `Map` by key would take more memory for these than the record does. Only the latest map's marks count.
+ */
+import { type Map, Set } from "immutable";
+import { hashText } from "../hash.ts";
+import type { CacheRecord } from "../record.ts";
+import { compareVersions } from "../version.ts";
+import { ImmutableMap } from "./immutable-map.ts";
+import { type Entry, keyOf, Packer } from "./packing.ts";
+import { bytesOf, heapBytesOf } from "./record-bytes.ts";
+import {
+  cellsAt,
+  changed,
+  EMPTY,
+  ENTRY,
+  MARK,
+  placeIn,
+  type Selection,
+  type TrieNode,
+  walk,
+} from "./trie.ts";
+
+export const HASH_MAX = 0xffff_ffff;
+/** Selects all values, and skips the branches that have only tombstones. */
+export const VALUES = { valueEndMs: Number.MAX_VALUE, tombstoneEndMs: -Infinity };
+
+export interface RecordPage {
+  readonly records: CacheRecord[];
+  /** The hash at which the next page begins; null after the last one. */
+  readonly next: number | null;
+}
+
+/** What a map shares with all that were derived from it. */
+interface Lineage {
+  packer: Packer | null;
+  onWork: ((records: number) => void) | undefined;
+}
+
+/** Records that are gone for readers, and wait for `sweep`. */
+interface Hidden {
+  /** A key that is written after a rule was made is exempt from it. */
+  readonly rules: readonly { readonly isKept: (key: string) => boolean; readonly exempt: Set<string> }[];
+  /** None has a lower hash. */
+  readonly from: number;
+}
+
+/** A smaller map keeps objects, which are faster to read. */
+const PACKED_FROM = 1024;
+const ITERATED_TOGETHER = 128;
+/** The lowest bit of a mark. The others are the slot. */
+const VOTED = 1;
+
+export class RecordMap extends ImmutableMap<string, CacheRecord> {
+  /** This and the other totals include hidden records. */
+  override size = 0;
+  #valueCount = 0;
+  #bytes = 0;
+  #heapBytes = 0;
+  #tombstoneHeapBytes = 0;
+  #counterMax = 0;
+  #root = EMPTY;
+  #hidden: Hidden | null = null;
+  readonly #lineage: Lineage;
+  // The last lookup: one operation asks for its key many times.
+  #key: string | null = null;
+  #hash = 0;
+  #cells = EMPTY.cells;
+  #place = -1;
+  #record: CacheRecord | undefined = undefined;
+
+  private constructor(lineage: Lineage) {
+    super();
+    this.#lineage = lineage;
+  }
+
+  static of(records: Iterable<CacheRecord> = []): RecordMap {
+    let map = new RecordMap({ packer: null, onWork: undefined });
+    for (const record of records) map = map.put(record);
+    return map;
+  }
+
+  /** O(1), unless it is another kind of map. */
+  static from(records: Map<string, CacheRecord>): RecordMap {
+    return records instanceof RecordMap ? records : RecordMap.of(records.values());
+  }
+
+  get valueCount(): number {
+    return this.#valueCount;
+  }
+
+  /** See `bytesOf`. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get heapBytes(): number {
+    return this.#heapBytes;
+  }
+
+  /** The part of `heapBytes` that evicting values does not free. */
+  get tombstoneHeapBytes(): number {
+    return this.#tombstoneHeapBytes;
+  }
+
+  /** The highest counter of any version that it ever had. */
+  get counterMax(): number {
+    return this.#counterMax;
+  }
+
+  /** The earliest expiry of a value; Infinity for none. */
+  get valueEndMs(): number {
+    return this.#root.valueEndMs;
+  }
+
+  get hasHidden(): boolean {
+    return this.#hidden !== null;
+  }
+
+  /** Tells from now on how many records are looked up or walked over, in this map and all that are derived from it. */
+  meter(onWork: ((records: number) => void) | undefined): void {
+    this.#lineage.onWork = onWork;
+  }
+
+  /** The same records for an observer, whose reads are not metered. */
+  observed(): RecordMap {
+    const { packer, onWork } = this.#lineage;
+    return onWork === undefined ? this : this.#with(this.#root, { packer, onWork: undefined });
+  }
+
+  override get<Missing = undefined>(key: string, missing?: Missing): CacheRecord | Missing {
+    const record = typeof key === "string" ? this.#find(key) : undefined;
+    return record === undefined || this.#isHidden(key, this.#hash) ? (missing as Missing) : record;
+  }
+
+  /** In the place of whatever the key has. */
+  put(record: CacheRecord): this {
+    const { key, version } = record;
+    const before = this.#find(key);
+    const hash = this.#hash;
+    const isHidden = this.#isHidden(key, hash);
+    let mark = this.#markOf(key);
+    if ((mark & VOTED) !== 0 && (isHidden || compareVersions((before as CacheRecord).version, version) !== 0))
+      mark -= VOTED;
+    const entry = this.size < PACKED_FROM ? record : (this.#lineage.packer ??= new Packer()).pack(record);
+    const next = this.#with(changed(this.#root, hash, this.#place, entry, mark));
+    if (before !== undefined) next.#count(before, -1);
+    next.#count(record, 1);
+    next.#counterMax = Math.max(this.#counterMax, version.counter);
+    if (isHidden) {
+      const { rules, from } = this.#hidden as Hidden;
+      next.#hidden = {
+        rules: rules.map(({ isKept, exempt }) => ({ isKept, exempt: exempt.add(key) })),
+        from,
+      };
+    }
+    next.#locate(key, hash);
+    next.#record = record;
+    return next;
+  }
+
+  override set(key: string, record: CacheRecord): this {
+    // A program may put anything into its snapshot.
+    if (record?.key === key && record.version !== undefined) return this.put(record);
+    return this.withMutations((draft) => draft.set(key, record));
+  }
+
+  override remove(key: string): this {
+    const before = this.#find(key);
+    if (before === undefined) return this;
+    const next = this.#with(changed(this.#root, this.#hash, this.#place, null, 0));
+    next.#count(before, -1);
+    return next;
+  }
+
+  override delete(key: string): this {
+    return this.remove(key);
+  }
+
+  /** Looks at `countMax` of the selected records, and at more only to keep those of one hash together. */
+  page(selection: Partial<Selection>, countMax = Infinity): RecordPage {
+    return this.#page(selection, countMax, false);
+  }
+
+  override *values(selection: Partial<Selection> = {}): IterableIterator<CacheRecord> {
+    for (let from: number | null = selection.from ?? 0; from !== null;) {
+      const page: RecordPage = this.page({ ...selection, from }, ITERATED_TOGETHER);
+      yield* page.records;
+      from = page.next;
+    }
+  }
+
+  *pairs(): Iterable<[string, CacheRecord]> {
+    for (const record of this.values()) yield [record.key, record];
+  }
+
+  /** Removes all other keys in O(1), but frees nothing: `sweep` does. @param isKept must never change its answer */
+  keepOnly(isKept: (key: string) => boolean): this {
+    const next = this.#with(this.#root);
+    next.#hidden = { rules: [...(this.#hidden?.rules ?? []), { isKept, exempt: Set<string>() }], from: 0 };
+    return next;
+  }
+
+  /** `keepOnly` and the whole sweep at once. O(size). */
+  only(isKept: (key: string) => boolean): RecordMap {
+    let map: RecordMap = this.keepOnly(isKept);
+    while (map.hasHidden) map = map.sweep(ITERATED_TOGETHER).swept;
+    return map;
+  }
+
+  /** Frees the hidden ones among the next `countMax` records. */
+  sweep(countMax: number): { readonly swept: RecordMap; readonly dropped: readonly CacheRecord[] } {
+    if (this.#hidden === null) return { swept: this, dropped: [] };
+    const { rules, from } = this.#hidden;
+    const { records: dropped, next } = this.#page({ from }, countMax, true);
+    const swept = dropped.reduce((map, { key }) => map.remove(key), this.#with(this.#root));
+    swept.#hidden = next === null ? null : { rules, from: next };
+    return { swept, dropped };
+  }
+
+  /** Whether this version is held, with a vote. The vote ends when the record is replaced or removed. */
+  isVoted({ key, version }: CacheRecord): boolean {
+    if ((this.#markOf(key) & VOTED) === 0) return false;
+    const held = this.get(key);
+    return held !== undefined && compareVersions(held.version, version) === 0;
+  }
+
+  markVoted(key: string, isVoted: boolean): void {
+    this.#mark(key, (this.#markOf(key) & ~VOTED) | (isVoted ? VOTED : 0));
+  }
+
+  /** 0 for none. A key keeps its slot until it is removed, also while it is hidden. */
+  slotOf(key: string): number {
+    return this.#markOf(key) >> 1;
+  }
+
+  markSlot(key: string, slot: number): void {
+    this.#mark(key, (this.#markOf(key) & VOTED) | (slot << 1));
+  }
+
+  keyInSlot(slot: number, hash: number): string | undefined {
+    let key: string | undefined;
+    walk(
+      this.#root,
+      { from: hash, to: hash, valueEndMs: Infinity, tombstoneEndMs: Infinity },
+      (entry, _, mark) => {
+        if (mark >> 1 === slot) key = keyOf(entry);
+        return key === undefined;
+      },
+    );
+    return key;
+  }
+
+  #page(selection: Partial<Selection>, countMax: number, wantsHidden: boolean): RecordPage {
+    const { from = 0, to = HASH_MAX, valueEndMs = Infinity, tombstoneEndMs = Infinity } = selection;
+    const records: CacheRecord[] = [];
+    let count = 0;
+    let last = -1;
+    const isLast = walk(this.#root, { from, to, valueEndMs, tombstoneEndMs }, (entry, hash) => {
+      const isFull = count >= countMax && hash !== last;
+      last = hash;
+      if (isFull) return false;
+      count++;
+      const key = keyOf(entry);
+      if (this.#isHidden(key, hash) === wantsHidden) records.push(this.#unpack(entry, key));
+      return true;
+    });
+    this.#lineage.onWork?.(count);
+    return { records, next: isLast ? null : last };
+  }
+
+  /** Hidden or not. */
+  #find(key: string): CacheRecord | undefined {
+    if (key !== this.#key) this.#locate(key, hashText(key));
+    if (this.#place < 0) return undefined;
+    return (this.#record ??= this.#unpack(this.#cells[this.#place + ENTRY] as Entry, key));
+  }
+
+  #locate(key: string, hash: number): void {
+    this.#lineage.onWork?.(1);
+    this.#key = key;
+    this.#hash = hash;
+    this.#cells = cellsAt(this.#root, hash);
+    this.#place = placeIn(this.#cells, hash, key);
+    this.#record = undefined;
+  }
+
+  #unpack(entry: Entry, key: string): CacheRecord {
+    return typeof entry === "string" ? (this.#lineage.packer as Packer).unpack(entry, key) : entry;
+  }
+
+  #markOf(key: string): number {
+    if (key !== this.#key) this.#locate(key, hashText(key));
+    return this.#place < 0 ? 0 : (this.#cells[this.#place + MARK] as number);
+  }
+
+  #mark(key: string, mark: number): void {
+    if (this.#markOf(key) !== mark && this.#place >= 0) this.#cells[this.#place + MARK] = mark;
+  }
+
+  #isHidden(key: string, hash: number): boolean {
+    const hidden = this.#hidden;
+    if (hidden === null || hash < hidden.from) return false;
+    for (const { isKept, exempt } of hidden.rules) if (!isKept(key) && !exempt.has(key)) return true;
+    return false;
+  }
+
+  #count(record: CacheRecord, sign: 1 | -1): void {
+    const bytes = bytesOf(record);
+    const heapBytes = heapBytesOf(record, bytes);
+    this.size += sign;
+    if (record.value === null) this.#tombstoneHeapBytes += sign * heapBytes;
+    else this.#valueCount += sign;
+    this.#bytes += sign * bytes;
+    this.#heapBytes += sign * heapBytes;
+  }
+
+  #with(root: TrieNode, lineage = this.#lineage): this {
+    const next = new RecordMap(lineage);
+    next.size = this.size;
+    next.#valueCount = this.#valueCount;
+    next.#bytes = this.#bytes;
+    next.#heapBytes = this.#heapBytes;
+    next.#tombstoneHeapBytes = this.#tombstoneHeapBytes;
+    next.#counterMax = this.#counterMax;
+    next.#hidden = this.#hidden;
+    next.#root = root;
+    return next as this;
+  }
+}

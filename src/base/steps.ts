@@ -1,0 +1,43 @@
+/** Work on all records of a node goes in steps of a few milliseconds, between which clients and peers have their turn. */
+import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
+import { after } from "./timers.ts";
+
+export class Steps {
+  /** How many records one step may look at. A store with more is called large. */
+  readonly recordsMax: number;
+  private readonly clock: Clock;
+  /** They take turns, so that the steps of several tasks do not add up. */
+  private readonly waiting: (() => boolean)[] = [];
+  private timer: TimerHandle | null = null;
+  private isStopped = false;
+
+  constructor(clock: Clock, recordsMax: number) {
+    this.clock = clock;
+    this.recordsMax = recordsMax;
+  }
+
+  /** Calls `step` at once, and again after each pause, while it returns true. */
+  run(step: () => boolean): void {
+    if (step()) this.later(step);
+  }
+
+  /** The same, beginning with a pause. */
+  later(step: () => boolean): void {
+    this.waiting.push(step);
+    this.schedule();
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.timer?.cancel();
+  }
+
+  private schedule(): void {
+    if (this.isStopped || this.timer !== null || this.waiting.length === 0) return;
+    this.timer = after(inBackground(this.clock), 1, () => {
+      this.timer = null;
+      this.run(this.waiting.shift() as () => boolean);
+      this.schedule();
+    });
+  }
+}

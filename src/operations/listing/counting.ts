@@ -1,0 +1,92 @@
+/**
+ * Counts the keys of the cluster from the counts of its nodes, which costs the same at any size.
+ *
+ * Owners that agree on count and digest hold the same keys. If they do not agree, either writes are under way, and a count between theirs
+ * is as good as any; or one has missed something, and the keys must be listed.
+ */
+import { ms } from "@phyxius/clock";
+import type { KeyGroup } from "../../replication/key-counts.ts";
+import { majorityOf } from "../../replication/membership/placement.ts";
+import type { OperationHost } from "../host.ts";
+import { COUNT, type CountAnswer } from "./answers.ts";
+import { listPage } from "./pages.ts";
+import type { Survey } from "./survey.ts";
+
+/** To list so many takes one page. Writes under way do not make owners differ by more. */
+const FEW = 2048;
+const PAUSE_MS = ms(20);
+
+/** @param onProgress told whenever a large store makes the count take longer */
+export async function countKeys(
+  node: OperationHost,
+  survey: Survey,
+  onProgress: () => void,
+): Promise<number> {
+  let before: string | null = null;
+  for (; ; await node.clock.sleep(PAUSE_MS)) {
+    const answers = await survey.ask<CountAnswer>(COUNT, { isIndexed: true, hasEpoch: true });
+    if ([...answers.values()].some(({ isCounting }) => isCounting === true)) {
+      onProgress();
+      continue;
+    }
+    const views = viewsOf(answers);
+    if (views === null) break;
+    const count = views.reduce((sum, view) => sum + medianOf(view)[1], 0);
+    if (views.every((view) => agreeingIn(view) === view.length)) return count;
+    if (count <= FEW) break;
+    const disputed = views.filter((view) => agreeingIn(view) < majorityOf(medianOf(view)[0].length));
+    if (disputed.length === 0) return count;
+    const told = JSON.stringify(disputed);
+    if (told === before || disputed.some(isFarApart)) break;
+    if (before !== null) return count;
+    before = told;
+  }
+  return countByListing(node, survey, onProgress);
+}
+
+async function countByListing(node: OperationHost, survey: Survey, onProgress: () => void): Promise<number> {
+  let count = 0;
+  for (let from: number | null = 0; from !== null;) {
+    const page = await listPage(node, survey, from, FEW);
+    count += page.keys.length;
+    from = page.next;
+    onProgress();
+  }
+  return count;
+}
+
+/** For each set of owners, what each of them has counted, ascending. Null if a node cannot tell. */
+function viewsOf(answers: ReadonlyMap<string, CountAnswer>): KeyGroup[][] | null {
+  const byOwners = new Map<string, Map<string, KeyGroup>>();
+  for (const [name, { groups }] of answers) {
+    if (groups === undefined) return null;
+    for (const group of groups) {
+      const [owners] = group;
+      const id = JSON.stringify(owners);
+      const told =
+        byOwners.get(id) ?? new Map(owners.map((owner): [string, KeyGroup] => [owner, [owners, 0, 0]]));
+      byOwners.set(id, told.set(name, group));
+    }
+  }
+  const views = [...byOwners.values()].map((told) =>
+    [...told]
+      .filter(([name]) => answers.get(name)?.isBehind === false)
+      .map(([, group]) => group)
+      .sort((one, other) => one[1] - other[1] || one[2] - other[2]),
+  );
+  return views.some((view) => view.length === 0) ? null : views;
+}
+
+function medianOf(view: readonly KeyGroup[]): KeyGroup {
+  return view[view.length >>> 1] as KeyGroup;
+}
+
+function agreeingIn(view: readonly KeyGroup[]): number {
+  const [, count, digest] = medianOf(view);
+  return view.filter((group) => group[1] === count && group[2] === digest).length;
+}
+
+function isFarApart(view: readonly KeyGroup[]): boolean {
+  const [, count] = medianOf(view);
+  return view.filter((group) => Math.abs(group[1] - count) <= FEW).length < majorityOf(view.length);
+}

@@ -1,0 +1,147 @@
+/** The keys of one namespace that a get would find at this node. */
+import { hashText } from "../../base/hash.ts";
+import { sizeOf } from "../../base/hooks.ts";
+import { generationKeyOf, prefixOf } from "../../base/key-names.ts";
+import type { CacheRecord } from "../../base/record.ts";
+import { type RecordMap, VALUES } from "../../base/records/record-map.ts";
+import { recordsOf } from "../../base/state.ts";
+import { KeyTally, prefixIn } from "../../replication/key-counts.ts";
+import { isPlain, isValue } from "../../storage/store/stored-value.ts";
+import { entryOf, type Lookup } from "../held-values.ts";
+import type { OperationHost } from "../host.ts";
+
+export interface KeyPage {
+  /** Each once. A page may be empty without being the last one. */
+  readonly keys: readonly string[];
+  /** Where the next page begins; null after the last one. */
+  readonly next: number | null;
+}
+
+export type HashedKey = readonly [hash: number, key: string];
+
+/** How many records are looked at together: each may take a question for the generation of a tag. */
+const TOGETHER = 64;
+
+export class HeldKeys {
+  /** What the keys of the present generation begin with. */
+  readonly prefix: string;
+  private readonly node: OperationHost;
+  private readonly generationOf: Lookup;
+
+  private constructor(node: OperationHost, generationOf: Lookup, prefix: string) {
+    this.node = node;
+    this.generationOf = generationOf;
+    this.prefix = prefix;
+  }
+
+  static async of(node: OperationHost, generationOf: Lookup, namespace: string | null): Promise<HeldKeys> {
+    const prefix =
+      namespace === null ? "" : prefixOf(namespace, (await generationOf(generationKeyOf(namespace))).version);
+    return new HeldKeys(node, generationOf, prefix);
+  }
+
+  /** Of each record, whether a get would find its value. */
+  async areLive(records: readonly (CacheRecord | undefined)[]): Promise<boolean[]> {
+    const { ttl, clock } = this.node;
+    const nowMs = ttl.nowMs();
+    const lookups: Promise<void>[] = [];
+    const areLive = records.map((record, place): boolean => {
+      if (record === undefined || record.value === null || prefixIn(record.key) !== this.prefix) return false;
+      if (isPlain(record.value)) return ttl.isServable(ttl.asSetNow(record), nowMs);
+      lookups.push(
+        entryOf(this.node, record, this.generationOf).then((entry) => {
+          areLive[place] = entry !== null && entry.untilMs - (entry.staleMs ?? 0) > clock.now().wallMs;
+        }),
+      );
+      return false;
+    });
+    await Promise.all(lookups);
+    return areLive;
+  }
+
+  /** In the order of the hashes of their full keys. It ends early among many keys of other namespaces. */
+  async page(from: number, count: number): Promise<KeyPage> {
+    const { counts, state, hooks } = this.node;
+    const recordsMax = sizeOf(hooks, "recordsPerStep");
+    const isEmpty = state.deref().records.size > recordsMax && counts.of(this.prefix)?.groups.size === 0;
+    if (isEmpty) return { keys: [], next: null };
+    // One more tells whether the page is the last one.
+    const { found, next } = await this.find(from, count + 1, count + recordsMax);
+    return this.cut(found, count, next);
+  }
+
+  /** O(records). */
+  async all(): Promise<HashedKey[]> {
+    return (await this.find(0, Infinity, Infinity)).found;
+  }
+
+  /** A page of the first of these keys, which ascend. @param next where it goes on after all of them */
+  cut(found: readonly HashedKey[], count: number, next: number | null): KeyPage {
+    const bytesMax = sizeOf(this.node.hooks, "bytesPerKeyPage");
+    const keys: string[] = [];
+    let bytes = 0;
+    for (const [hash, key] of found) {
+      // Keys of the same hash are never apart.
+      if ((keys.length >= count || bytes >= bytesMax) && hash !== found[keys.length - 1]?.[0])
+        return { keys, next: hash };
+      keys.push(key);
+      bytes += jsonBytesOf(key);
+    }
+    return { keys, next };
+  }
+
+  /** Null while a large store is counted anew. */
+  async tally(): Promise<KeyTally | null> {
+    const { counts, state, hooks, membership } = this.node;
+    const records = recordsOf(state);
+    if (records.size > sizeOf(hooks, "recordsPerStep")) {
+      const tally = counts.of(this.prefix);
+      if (tally !== null && tally.groups.size > 0) await this.subtractExpired(tally, records);
+      return tally;
+    }
+    const tally = new KeyTally();
+    for (const [hash, key] of await this.all()) tally.add(membership, this.prefix + key, hash, 1);
+    return tally;
+  }
+
+  /** These are few, since the store frees them within seconds. */
+  private async subtractExpired(tally: KeyTally, records: RecordMap): Promise<void> {
+    const { ttl, clock, membership } = this.node;
+    const valueEndMs = -ttl.remainingMs({ expireAtMs: 0 });
+    for (const { key, value } of records.values({ ...VALUES, valueEndMs })) {
+      if (prefixIn(key) === this.prefix && isValue(value)) tally.add(membership, key, hashText(key), -1);
+      const turn = clock.giveWay?.() ?? null;
+      if (turn !== null) await turn;
+    }
+  }
+
+  private async find(
+    from: number,
+    count: number,
+    lookedAtMax: number,
+  ): Promise<{ found: HashedKey[]; next: number | null }> {
+    const { state, clock } = this.node;
+    const together = Math.min(TOGETHER, count);
+    const found: HashedKey[] = [];
+    let next: number | null = from;
+    for (
+      let lookedAt = 0;
+      next !== null && found.length < count && lookedAt < lookedAtMax;
+      lookedAt += together
+    ) {
+      await clock.giveWay?.();
+      const page = recordsOf(state).page({ ...VALUES, from: next }, together);
+      const areLive = await this.areLive(page.records);
+      for (const [place, { key }] of page.records.entries()) {
+        if (areLive[place] === true) found.push([hashText(key), key.slice(this.prefix.length)]);
+      }
+      ({ next } = page);
+    }
+    return { found, next };
+  }
+}
+
+/** As a message has it, without the quotes: a control character takes six bytes. */
+export function jsonBytesOf(key: string): number {
+  return Buffer.byteLength(JSON.stringify(key)) - 2;
+}

@@ -1,0 +1,72 @@
+/** Makes one page of the cluster's keys from the pages of its nodes. */
+import { hashText } from "../../base/hash.ts";
+import { SIZES } from "../../base/sizes.ts";
+import { compareVersions } from "../../base/version.ts";
+import type { OperationHost } from "../host.ts";
+import { LIST, type PageAnswer, type VersionsAnswer } from "./answers.ts";
+import { jsonBytesOf, type KeyPage } from "./held-keys.ts";
+import type { Survey } from "./survey.ts";
+
+/** Added to a cursor that goes by the order of earlier releases, since one of them was asked for the first page. */
+const EARLIER_ORDER = 4_294_967_296;
+/** What the answer about one key may take. */
+const VERSION_BYTES = 256;
+
+export async function listPage(
+  node: OperationHost,
+  survey: Survey,
+  cursor: number,
+  count: number,
+): Promise<KeyPage> {
+  const isIndexed = cursor < EARLIER_ORDER;
+  const offset = isIndexed ? 0 : EARLIER_ORDER;
+  const pages = [
+    ...(await survey.ask<PageAnswer>(LIST, { from: cursor - offset, count, isIndexed })).values(),
+  ];
+  const hasEarlier = pages.some(({ prefix }) => prefix === undefined);
+  if (isIndexed && hasEarlier && pages.some(({ prefix }) => prefix !== undefined && prefix !== "")) {
+    return listPage(node, survey, EARLIER_ORDER, count);
+  }
+  // Beyond that, some have not told yet.
+  const end = Math.min(...pages.map(({ next }) => next ?? Infinity));
+  const holders = new Map<string, number>();
+  for (const { keys, next, prefix = "", isBehind = false } of pages) {
+    for (const key of keys) {
+      if ((next ?? Infinity) > end && hashText(isIndexed ? prefix + key : key) >= end) break;
+      holders.set(key, (holders.get(key) ?? 0) + (isBehind ? 0 : 1));
+    }
+  }
+  if (!hasEarlier && node.policy.fill !== undefined) {
+    const owners = Math.min(
+      node.membership.replication,
+      pages.filter(({ isBehind }) => isBehind !== true).length,
+    );
+    const disputed = [...holders.keys()].filter((key) => (holders.get(key) ?? 0) < owners);
+    for (const keys of inMessages(disputed))
+      for (const key of await deletedAmong(survey, keys)) holders.delete(key);
+  }
+  return { keys: [...holders.keys()], next: end === Infinity ? null : end + offset };
+}
+
+/** An owner that lacks a key has missed its write, or the others have missed its deletion. The newest version decides. */
+async function deletedAmong(survey: Survey, keys: readonly string[]): Promise<string[]> {
+  const answers = [...(await survey.ask<VersionsAnswer>(LIST, { keys })).values()];
+  return keys.filter((_, place) => {
+    const held = answers.map(({ versions }) => versions?.[place] ?? null).filter((each) => each !== null);
+    // Of the same version, one may be what an eviction has left.
+    const [newest] = held.sort(
+      (one, other) => compareVersions(other[0], one[0]) || Number(other[1]) - Number(one[1]),
+    );
+    return newest?.[1] !== true;
+  });
+}
+
+function* inMessages(keys: readonly string[]): Generator<readonly string[]> {
+  for (let end = 0; end < keys.length;) {
+    const start = end;
+    for (let bytes = 0; end < keys.length && bytes < SIZES.bytesPerKeyPage; end++) {
+      bytes += Math.max(VERSION_BYTES, jsonBytesOf(keys[end] as string));
+    }
+    yield keys.slice(start, end);
+  }
+}

@@ -1,0 +1,95 @@
+/** Asks the members the questions of one call of `listKeys` or `countKeys`. A node that was silent once is not waited for again. */
+import { UnavailableError } from "../../base/errors.ts";
+import { majorityOf } from "../../replication/membership/placement.ts";
+import { isObject } from "../../replication/policy-bodies.ts";
+import type { OperationHost } from "../host.ts";
+import type { Answer, Question } from "./answers.ts";
+import type { TimerHandle } from "@phyxius/clock";
+import { after } from "../../base/timers.ts";
+import { requireDeadline } from "../../base/arguments.ts";
+
+/** A node that can be spared is awaited for this share of the time. The rest is for further questions to the others. */
+const PATIENCE = 0.75;
+
+export class Survey {
+  private readonly node: OperationHost;
+  private readonly namespace: string | null;
+  private readonly limitMs: number;
+  private untilMs = 0;
+  private readonly silent = new Set<string>();
+
+  constructor(node: OperationHost, namespace: string | null, limitMs: number) {
+    requireDeadline(limitMs);
+    this.node = node;
+    this.namespace = namespace;
+    this.limitMs = limitMs;
+    this.renew();
+  }
+
+  /** The whole time limit begins again. */
+  renew(): void {
+    this.untilMs = this.node.clock.now().monoMs + this.limitMs;
+  }
+
+  /** Does not ask those who are suspected to be gone, if the others know every key. */
+  skipSuspects(): void {
+    const { state, membership } = this.node;
+    const all = this.members();
+    const suspects = all.filter((name) => state.deref().nodes.get(name)?.isSuspected === true);
+    // All owners of a key may be among them. And who suspects most members may be cut off itself.
+    if (suspects.length >= membership.replication || all.length - suspects.length < majorityOf(all.length))
+      return;
+    for (const name of suspects) this.silent.add(name);
+  }
+
+  /**
+   * The answers by node. Asks again while they are from several epochs.
+   *
+   * @throws UnavailableError when those who answer may not know all, or the members change all the time
+   */
+  async ask<Kind extends Answer>(topic: string, question: Question): Promise<ReadonlyMap<string, Kind>> {
+    for (let problem = "the time was over before the nodes had told of their keys"; ;) {
+      const leftMs = Math.round(this.untilMs - this.node.clock.now().monoMs);
+      if (leftMs < 1) throw new UnavailableError(`${problem}: ask again`);
+      const answers = await this.askOnce<Kind>(topic, question, leftMs);
+      if (new Set([...answers.values()].flatMap(({ epoch }) => epoch ?? [])).size <= 1) return answers;
+      problem = "the members changed while nodes told of their keys";
+    }
+  }
+
+  private async askOnce<Kind>(
+    topic: string,
+    question: Question,
+    deadlineMs: number,
+  ): Promise<Map<string, Kind>> {
+    const { questions, membership, clock } = this.node;
+    const members = this.members();
+    const nodes = members.filter((name) => !this.silent.has(name));
+    const body = { ...question, namespace: this.namespace, nodes };
+    const answers = new Map<string, Kind>();
+    const isEnough = (): boolean => members.length - answers.size < majorityOf(membership.replication);
+    let problem: unknown = null;
+    let timer: TimerHandle | undefined;
+    await new Promise<unknown>((resolve, reject) => {
+      const asked = nodes.map(async (name) => {
+        try {
+          const answer = await questions.ask(name, topic, body, { deadlineMs });
+          answers.set(name, (isObject(answer) ? answer : {}) as Kind);
+        } catch (error) {
+          if (!(error instanceof UnavailableError)) throw error;
+          problem = error;
+        }
+      });
+      Promise.all(asked).then(resolve, reject);
+      if (nodes.length > 1) timer = after(clock, PATIENCE * deadlineMs, () => isEnough() && resolve(null));
+    }).finally(() => timer?.cancel());
+    if (problem !== null && !isEnough()) throw problem;
+    for (const name of nodes) if (!answers.has(name)) this.silent.add(name);
+    // Late answers must not change it.
+    return new Map(answers);
+  }
+
+  private members(): string[] {
+    return this.node.membership.configuration.members.map(({ id }) => id);
+  }
+}

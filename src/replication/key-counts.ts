@@ -1,0 +1,137 @@
+/** How many keys a node holds, in a form that can be compared with other owners. A large store keeps the counts up to date. */
+import type { Atom } from "@phyxius/atom";
+import { namedKeyOf, RESERVED } from "../base/key-names.ts";
+import type { CacheRecord } from "../base/record.ts";
+import type { CacheState } from "../base/state.ts";
+import type { Steps } from "../base/steps.ts";
+import { type NoteChanges, RecordIndex, type Sums } from "../storage/store/record-index.ts";
+import { isPlain, isValue } from "../storage/store/stored-value.ts";
+import type { Membership } from "./membership/membership.ts";
+
+/** Of the keys that have the same owners, which are sorted. The digest is the sum of their hashes. */
+export type KeyGroup = [owners: readonly string[], count: number, digest: number];
+
+type Ownership = Pick<Membership, "ownersOf" | "commonOwners">;
+
+/** The keys of one generation of a namespace. */
+export class KeyTally {
+  /** How many values have tags or may be stale. Whether a get finds those must be looked up. */
+  uncertain = 0;
+  readonly groups = new Map<string, KeyGroup>();
+
+  add(membership: Ownership, key: string, hash: number, sign: 1 | -1): void {
+    const owners = membership.commonOwners ?? membership.ownersOf(key).toSorted();
+    const name = membership.commonOwners === null ? JSON.stringify(owners) : "";
+    let group = this.groups.get(name);
+    if (group === undefined) this.groups.set(name, (group = [owners.toSorted(), 0, 0]));
+    group[1] += sign;
+    group[2] = (group[2] + sign * hash) | 0;
+    if (group[1] === 0) this.groups.delete(name);
+  }
+
+  copy(): KeyTally {
+    const copy = new KeyTally();
+    copy.uncertain = this.uncertain;
+    for (const [name, group] of this.groups) copy.groups.set(name, [...group]);
+    return copy;
+  }
+}
+
+export interface KeyCounts {
+  /** A copy, with values that have expired and are not freed yet. Null while the keys are counted anew after a change of members. */
+  of(prefix: string): KeyTally | null;
+  /** Those with values, in a large store. */
+  prefixes(): string[];
+  /** The keys of locks and generations, if they are few, and a large store has no other values outside these namespaces. */
+  keysBesides(namespaces: readonly (string | undefined)[]): readonly string[] | null;
+  /** Calls back once, when a large store holds a value of any namespace. */
+  onFirstNamespace(told: () => void): void;
+  readonly note: NoteChanges;
+}
+
+export function createKeyCounts(state: Atom<CacheState>, membership: Membership, steps: Steps): KeyCounts {
+  const index = new RecordIndex(state, steps, () => new Tallies(membership, steps.recordsMax, noteNamespace));
+  let hasNamespace = false;
+  let onNamespace: (() => void) | null = null;
+  const prefixes = (): string[] => [...(index.peek()?.byPrefix.keys() ?? [])];
+
+  function noteNamespace(): void {
+    if (!hasNamespace) onNamespace?.();
+    hasNamespace = true;
+  }
+
+  function keepUp(): void {
+    if (state.deref().records.size > steps.recordsMax && membership.configuration.previous === null)
+      index.get();
+  }
+
+  membership.onLeave(() => index.discard());
+  membership.onMove(keepUp);
+  keepUp();
+  return {
+    of(prefix) {
+      const tallies = index.get();
+      return tallies && (tallies.byPrefix.get(prefix)?.copy() ?? new KeyTally());
+    },
+    prefixes,
+    keysBesides(namespaces) {
+      const reserved = index.peek()?.reserved ?? null;
+      return reserved !== null &&
+        prefixes().every((prefix) => namespaces.includes(namedKeyOf(prefix)?.namespace))
+        ? [...reserved]
+        : null;
+    },
+    onFirstNamespace(told) {
+      onNamespace = told;
+      if (hasNamespace) told();
+    },
+    note(changes, before, after) {
+      index.note(changes, before, after);
+      keepUp();
+    },
+  };
+}
+
+/** What stands before the key that the program gave. Null for locks and generations. */
+export function prefixIn(full: string): string | null {
+  if (!full.startsWith(RESERVED)) return "";
+  const named = namedKeyOf(full);
+  return named && full.slice(0, full.length - named.key.length);
+}
+
+class Tallies implements Sums {
+  readonly byPrefix = new Map<string, KeyTally>();
+  /** The keys without a prefix; null once they were too many. */
+  reserved: Set<string> | null = new Set();
+  private readonly membership: Ownership;
+  private readonly reservedMax: number;
+  private readonly onNamespace: () => void;
+
+  constructor(membership: Ownership, reservedMax: number, onNamespace: () => void) {
+    this.reservedMax = reservedMax;
+    this.onNamespace = onNamespace;
+    this.membership = membership;
+  }
+
+  replace(before: CacheRecord | undefined, after: CacheRecord | undefined, hash: number): void {
+    if (before?.value && after?.value && isPlain(before.value) && isPlain(after.value)) return;
+    if (before !== undefined) this.add(before, hash, -1);
+    if (after !== undefined) this.add(after, hash, 1);
+  }
+
+  private add({ key, value }: CacheRecord, hash: number, sign: 1 | -1): void {
+    const prefix = prefixIn(key);
+    if (prefix === null) {
+      if (sign < 0) this.reserved?.delete(key);
+      else if (this.reserved?.add(key).size === this.reservedMax) this.reserved = null;
+      return;
+    }
+    if (!isValue(value)) return;
+    if (prefix !== "") this.onNamespace();
+    let tally = this.byPrefix.get(prefix);
+    if (tally === undefined) this.byPrefix.set(prefix, (tally = new KeyTally()));
+    if (!isPlain(value)) tally.uncertain += sign;
+    tally.add(this.membership, key, hash, sign);
+    if (tally.groups.size === 0) this.byPrefix.delete(prefix);
+  }
+}
