@@ -11,7 +11,7 @@ const APART = [
 
 const ROOTS = "{test,packages/*/test,examples}";
 /** These have a configuration of their own, because they need a browser or other packages. */
-const ELSEWHERE = [...configDefaults.exclude, "test/{browser,clients,public-bugs}/**"];
+const ELSEWHERE = [...configDefaults.exclude, "test/{apps,browser,clients,public-bugs}/**"];
 const LONGER = "**/*.{slow,full}.test.ts";
 
 /** The suffix of a file says when it runs: `.slow` in every run of CI, `.full` before a release. */

@@ -23,6 +23,7 @@ import type { ProgramInstance } from "./program-instance.ts";
 import { createNet } from "./net/net.ts";
 import { createVm } from "./program/contexts.ts";
 import type { Modules } from "./program/modules.ts";
+import { createCommands } from "./process/commands.ts";
 import { createDeprecate } from "./process/deprecate.ts";
 import { createV8 } from "./process/heap.ts";
 import { createOs } from "./os.ts";
@@ -56,7 +57,7 @@ const SAME: ReadonlySet<string> = new Set(
 
 /** Programs may load these, for some part that they never use here. */
 const UNSIMULATED: ReadonlySet<string> = new Set(
-  `child_process inspector inspector/promises repl trace_events wasi`.split(/\s+/),
+  `inspector inspector/promises repl trace_events wasi`.split(/\s+/),
 );
 
 /** What to do instead of using them. */
@@ -78,6 +79,8 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
     async_hooks: () => createAsyncHooks(instance),
     cluster: () => createCluster(instance),
     worker_threads: () => createWorkerThreads(instance),
+    child_process: () =>
+      createCommands(instance, refusedOnUse("child_process", realRequire("node:child_process") as object)),
     crypto: () => parts.chance.crypto,
     dgram: () => createDgram(instance),
     dns: () => createDns(instance),

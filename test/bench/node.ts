@@ -8,6 +8,7 @@ import { loadProgram } from "../../sim/nodejs/program/program.ts";
 import { optionsFor, planOf } from "../../sim/registry/registry.ts";
 import { withPolicyFiles } from "../../sim/registry/with-files.ts";
 import { run } from "../../sim/run/run.ts";
+import { applicationFigures } from "./applications.ts";
 import { scenario } from "./end-to-end.ts";
 import { cpuMs, figures, row } from "./measure.ts";
 
@@ -102,4 +103,5 @@ export async function nodeFigures(print: Print): Promise<void> {
   await lives(print);
   await runs(print);
   await onLoopback(print);
+  await applicationFigures(print);
 }

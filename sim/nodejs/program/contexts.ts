@@ -36,6 +36,8 @@ export function createVm(refused: object, { global: own, import: load }: Modules
   }
 
   function runInThisContext(code: string, given: vm.RunningCodeOptions | string = {}): unknown {
+    if (!["import", ...SCOPED_NAMES].some((name) => code.includes(name)))
+      return vm.runInThisContext(code, given);
     const { filename = "evalmachine.<anonymous>", lineOffset = 0 } =
       typeof given === "string" ? { filename: given } : given;
     Reflect.set(globalThis, SCOPE, () => Reflect.deleteProperty(globalThis, SCOPE) && scope);

@@ -5,6 +5,8 @@ import { expect, test } from "vitest";
 import { createMachines } from "../../../sim/nodejs/machines.ts";
 import { ownPlace } from "../../../sim/nodejs/program/places.ts";
 import { loadProgram } from "../../../sim/nodejs/program/program.ts";
+import { machinesOf } from "../../../sim/registry/services/service-machines.ts";
+import { printedBy, writeProject } from "../../support/project.ts";
 
 function writeProgram(name: string, text: string): string {
   const file = join(mkdtempSync(join(tmpdir(), "programs-")), name);
@@ -124,4 +126,50 @@ test("a CommonJS module knows its own place, whatever stands in front of its cod
     await kernel.run(1000);
     expect(written.map(({ text }) => text)).toEqual([`${file} ${beginning.includes("use strict")}\n`]);
   }
+});
+
+test("a substitute also reaches dependencies, and may wrap the original", async () => {
+  const folder = writeProject({
+    "main.mjs": 'import user from "user"; import part from "absent/part.js"; console.log(user, part);',
+    "wrapper.cjs": 'module.exports = `wrapped ${require("native")}`;',
+    "node_modules/user/index.js": 'module.exports = require("native");',
+    "node_modules/native/index.js": 'module.exports = "native";',
+    "node_modules/pure/part.js": 'module.exports = "pure";',
+  });
+  const substitutes = {
+    from: join(folder, "x.sim.ts"),
+    packages: { native: "./wrapper.cjs", absent: "pure" },
+  };
+  expect(await printedBy({ n1: await loadProgram(join(folder, "main.mjs"), { substitutes }) })).toBe(
+    "wrapped native pure\n",
+  );
+});
+
+test("an option of Node that would be skipped is refused", async () => {
+  await expect(
+    loadProgram(writeProgram("a.js", ""), {}, { NODE_OPTIONS: "--preserve-symlinks" }),
+  ).rejects.toThrow("--preserve-symlinks in NODE_OPTIONS cannot be simulated");
+});
+
+test("a command that a program asks is not found, with a warning", async () => {
+  const file = writeProgram(
+    "asks.cjs",
+    'require("child_process").execFile("npm", ["-v"], ({ code }) => console.log(code));',
+  );
+  expect(await printedBy({ n1: await loadProgram(file) })).toMatch(
+    /child_process cannot run "npm".*\nENOENT\n$/s,
+  );
+});
+
+test("the command of a package is found behind the shell script of pnpm", () => {
+  const folder = writeProject({
+    "node_modules/.bin/serve": "#!/bin/sh",
+    "node_modules/@a/b/package.json": '{ "bin": { "serve": "bin/run" } }',
+    "node_modules/@a/b/bin/run": "",
+  });
+  const [machine] = machinesOf(join(folder, "x.sim.ts"), {
+    machines: { a: { program: "serve" } },
+    operations: {},
+  });
+  expect(machine?.file).toBe(join(folder, "node_modules/@a/b/bin/run"));
 });

@@ -1,0 +1,1 @@
+module.exports = async (app) => void app.decorate("notes", new Map());
