@@ -1,5 +1,6 @@
 import type { Journal } from "@phyxius/journal";
 import type { Background } from "../replication/repair/start.ts";
+import type { CacheRecord } from "../base/record.ts";
 import type { FailStop } from "../base/fail-stop.ts";
 import type { Reconfiguration } from "../replication/membership/reconfiguration.ts";
 import type { FollowChanges } from "../operations/follow-changes.ts";
@@ -10,12 +11,16 @@ import type { Hints } from "../replication/quorum/hints.ts";
 import type { OperationHost } from "../operations/host.ts";
 import type { DropAll } from "./drop-all.ts";
 
+export type ReplacedListener = (held: CacheRecord, next: CacheRecord) => void;
+
 /** One node of the cluster, put together. */
 export interface CacheNode extends OperationHost {
   readonly journal: Journal<CacheEvent>;
   readonly promises: readonly PolicyPromise[];
   readonly hints: Hints;
   readonly followChanges: FollowChanges;
+  /** Sets the one listener that hears of each record that takes the place of another. */
+  readonly onReplaced: (listener: ReplacedListener | null) => void;
   /** How many requests to other nodes have no answer yet. */
   readonly unanswered: () => number;
   readonly card: PolicyCard;

@@ -47,6 +47,7 @@ import { type CacheState, reportStatistics } from "../base/state.ts";
 import type { StatisticsReport } from "../base/observe/statistics.ts";
 import { type Usage, usageOf } from "./usage.ts";
 import type { EventFilters, EventListener } from "../base/observe/subscriptions.ts";
+import { createReplica, REPLICA } from "./replica.ts";
 import { DROP_ALL } from "./drop-all.ts";
 import { freeEndedGenerations } from "../operations/ended-generations.ts";
 
@@ -215,7 +216,7 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
   });
   const listing = createKeyListing(node, generations, timing.deadlineMs);
   freeEndedGenerations(node, generations, timing);
-  const internal = { [DROP_ALL]: node.dropAll };
+  const internal = { [DROP_ALL]: node.dropAll, [REPLICA]: () => createReplica(node, keyed) };
   const keyed: KeyedParts = {
     client,
     values: node.values,

@@ -29,7 +29,7 @@ import { createLongUnanswered } from "../wire/transport/long-unanswered.ts";
 import { createAbsoluteTtlClock, createRelativeTtlClock } from "../storage/ttl/ttl-clock.ts";
 import { createMayAnswer } from "./may-answer.ts";
 import { createAuditJournal } from "./audit.ts";
-import type { CacheNode } from "./cache-node.ts";
+import type { CacheNode, ReplacedListener } from "./cache-node.ts";
 import { inspect } from "./inspect.ts";
 import { createKit } from "./kit.ts";
 import { createKnowledge } from "./knowledge.ts";
@@ -73,6 +73,7 @@ export function createNode(
       });
   const values = createValues(options.serializer, limits);
   const changes = createChangeLog(clock, incarnation, limits.valueBytesMax, hooks);
+  let onReplaced: ReplacedListener | null = null;
   const knowledge = createKnowledge(parts, state, policy, options, resolved, ttl, (held, record) => {
     hooks.witness?.changed(held, record);
     if (changes.isFollowed) changes.note(held, record);
@@ -81,6 +82,7 @@ export function createNode(
       if (held !== undefined && ttl.remainingMs(held) <= 0) watches.forget(held.key);
       return;
     }
+    if (held !== undefined) onReplaced?.(held, record);
     watches.noteHeld(record);
     near?.noteNewer(record.key, record.version);
   });
@@ -302,6 +304,7 @@ export function createNode(
     underWay: kit.underWay,
     questions,
     followChanges,
+    onReplaced: (listener) => void (onReplaced = listener),
     unanswered: () => rpc.unanswered,
     store,
     counts: knowledge.counts,

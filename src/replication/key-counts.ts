@@ -6,6 +6,7 @@ import type { CacheState } from "../base/state.ts";
 import type { Steps } from "../base/steps.ts";
 import { type NoteChanges, RecordIndex, type Sums } from "../storage/store/record-index.ts";
 import { isPlain, isValue } from "../storage/store/stored-value.ts";
+import { isEndless } from "../storage/ttl/forever.ts";
 import type { Membership } from "./membership/membership.ts";
 
 /** Of the keys that have the same owners, which are sorted. The digest is the sum of their hashes. */
@@ -17,6 +18,9 @@ type Ownership = Pick<Membership, "ownersOf" | "commonOwners">;
 export class KeyTally {
   /** How many values have tags or may be stale. Whether a get finds those must be looked up. */
   uncertain = 0;
+  /** How many have a TTL, and the sum of their ends. In whole seconds that stays exact. */
+  expiring = 0;
+  endSeconds = 0;
   readonly groups = new Map<string, KeyGroup>();
 
   add(membership: Ownership, key: string, hash: number, sign: 1 | -1): void {
@@ -29,8 +33,16 @@ export class KeyTally {
     if (group[1] === 0) this.groups.delete(name);
   }
 
+  addEnd(expireAtMs: number, sign: 1 | -1): void {
+    if (isEndless(expireAtMs)) return;
+    this.expiring += sign;
+    this.endSeconds += sign * Math.round(expireAtMs / 1000);
+  }
+
   copy(): KeyTally {
     const copy = new KeyTally();
+    copy.expiring = this.expiring;
+    copy.endSeconds = this.endSeconds;
     copy.uncertain = this.uncertain;
     for (const [name, group] of this.groups) copy.groups.set(name, [...group]);
     return copy;
@@ -114,12 +126,18 @@ class Tallies implements Sums {
   }
 
   replace(before: CacheRecord | undefined, after: CacheRecord | undefined, hash: number): void {
-    if (before?.value && after?.value && isPlain(before.value) && isPlain(after.value)) return;
+    if (before?.value && after?.value && isPlain(before.value) && isPlain(after.value)) {
+      const prefix = prefixIn(after.key);
+      const tally = prefix === null ? undefined : this.byPrefix.get(prefix);
+      tally?.addEnd(before.expireAtMs, -1);
+      tally?.addEnd(after.expireAtMs, 1);
+      return;
+    }
     if (before !== undefined) this.add(before, hash, -1);
     if (after !== undefined) this.add(after, hash, 1);
   }
 
-  private add({ key, value }: CacheRecord, hash: number, sign: 1 | -1): void {
+  private add({ key, value, expireAtMs }: CacheRecord, hash: number, sign: 1 | -1): void {
     const prefix = prefixIn(key);
     if (prefix === null) {
       if (sign < 0) this.reserved?.delete(key);
@@ -131,6 +149,7 @@ class Tallies implements Sums {
     let tally = this.byPrefix.get(prefix);
     if (tally === undefined) this.byPrefix.set(prefix, (tally = new KeyTally()));
     if (!isPlain(value)) tally.uncertain += sign;
+    tally.addEnd(expireAtMs, sign);
     tally.add(this.membership, key, hash, sign);
     if (tally.groups.size === 0) this.byPrefix.delete(prefix);
   }

@@ -9,6 +9,7 @@ import type { Messages } from "./messages.ts";
 import type { Monitors } from "./monitors.ts";
 import type { Notifications } from "./notifications.ts";
 import type { Pause } from "./pause.ts";
+import type { Rates } from "./rates.ts";
 import type { KeptScripts } from "./scripts/kept-scripts.ts";
 import type { Text } from "./text.ts";
 import type { Tracking } from "./tracking/tracking.ts";
@@ -57,6 +58,7 @@ export interface Host {
   readonly tracking: Tracking;
   readonly pause: Pause;
   readonly counts: ServerCounts;
+  readonly rates: Rates;
   readonly uses: CommandStatistics;
   /** Whether commands need a password first. */
   readonly isGuarded: boolean;

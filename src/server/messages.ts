@@ -27,6 +27,8 @@ export interface Messages {
   names(topic: Topic): Promise<readonly Text[]>;
   /** How many listen to each of these, at all nodes. */
   countsOf(topic: Topic, names: readonly Text[]): Promise<readonly number[]>;
+  /** How many names somebody listens to at this node. */
+  sizeOf(topic: Topic): number;
   stop(): void;
 }
 
@@ -148,6 +150,7 @@ export function createMessages(nodes: Nodes, clock: Clock): Messages {
       const counts = await countsEverywhere(topic, keys);
       return keys.map((key) => counts.get(key) ?? 0);
     },
+    sizeOf: (topic) => listening[topic].size,
     stop() {
       for (const end of ends) end();
     },

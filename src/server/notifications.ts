@@ -1,5 +1,10 @@
 /** Keyspace notifications. The node that ran a command publishes its events, so the setting is one for the whole cluster. */
+import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
+import type { CacheRecord } from "../base/record.ts";
+import { after } from "../base/timers.ts";
 import type { Cache } from "../node/cache.ts";
+import { replicaOf } from "../node/replica.ts";
+import { databaseOf } from "./databases.ts";
 import type { Messages } from "./messages.ts";
 import { EVENT_FLAGS, type KeyEvent, parseFlags } from "./notification-flags.ts";
 import { askOthers } from "./other-nodes.ts";
@@ -14,19 +19,37 @@ export interface Notifications {
   configure(flags: string): Promise<void>;
   wants(event: KeyEvent): boolean;
   publish(database: number, key: string, events: readonly KeyEvent[]): void;
+  /** How many values have expired at this node, announced or not. */
+  expired(): number;
   stop(): void;
 }
 
 /** The body is the new flags, or null to ask for the present ones. */
 const TOPIC = "notify-keyspace-events";
+/** How often expired values are looked for while they are announced. The node itself looks much less often. */
+const SWEEP_MS = 100;
 
-export function createNotifications(cache: Cache, messages: Pick<Messages, "publish">): Notifications {
+export function createNotifications(
+  cache: Cache,
+  clock: Clock,
+  messages: Pick<Messages, "publish">,
+): Notifications {
   let flags = "";
   let isSet = false;
+  let expired = 0;
+  let sweeping: TimerHandle | null = null;
+  const replica = replicaOf(cache);
 
   function setFlags(text: string): void {
     flags = parseFlags(text) ?? flags;
     isSet = true;
+    sweepAfter(SWEEP_MS);
+  }
+
+  function sweepAfter(delayMs: number): void {
+    sweeping?.cancel();
+    if (replica === null || !wants("expired")) return;
+    sweeping = after(inBackground(clock), delayMs, () => sweepAfter(replica.freeExpired() ? 1 : SWEEP_MS));
   }
 
   const wants = (event: KeyEvent): boolean => flags !== "" && flags.includes(EVENT_FLAGS[event]);
@@ -51,6 +74,17 @@ export function createNotifications(cache: Cache, messages: Pick<Messages, "publ
     if (found !== undefined && !isSet) setFlags(found);
   }
 
+  async function announce(event: KeyEvent, record: CacheRecord): Promise<void> {
+    const named = (await replica?.announces(record)) ?? null;
+    const database = named && databaseOf(named.namespace);
+    if (named !== null && database !== null) publish(database, named.key, [event]);
+  }
+
+  const endLosses = replica?.onLoss((cause, record) => {
+    if (cause === "expired") expired++;
+    // It fails only if the node stops meanwhile.
+    if (wants(cause)) announce(cause, record).catch(() => {});
+  });
   const endAnswers = cache.onAsk(TOPIC, (body) => {
     if (typeof body === "string") setFlags(body);
     return isSet ? flags : null;
@@ -69,7 +103,10 @@ export function createNotifications(cache: Cache, messages: Pick<Messages, "publ
     },
     wants,
     publish,
+    expired: () => expired,
     stop() {
+      setFlags("");
+      endLosses?.();
       endAnswers();
     },
   };

@@ -23,6 +23,7 @@ import { createMonitors } from "./monitors.ts";
 import { parseFlags } from "./notification-flags.ts";
 import { createNotifications } from "./notifications.ts";
 import { createPause } from "./pause.ts";
+import { createRates } from "./rates.ts";
 import { createKeptScripts } from "./scripts/kept-scripts.ts";
 import { createScriptRandom } from "./scripts/random.ts";
 import { trackedKeysOf } from "./tracking/client-keys.ts";
@@ -100,7 +101,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
   const listener = await sockets.listen({ host: address, port }, accept);
   // After that: a server that cannot start leaves nothing behind.
   const messages = inCommon(cache, createMessages, clock);
-  const notifications = inCommon(cache, createNotifications, messages);
+  const notifications = inCommon(cache, createNotifications, clock, messages);
   notifications.start(notifyKeyspaceEvents);
   const scripts = inCommon(cache, createKeptScripts);
   const tracking = createTracking(cache, clock, clients);
@@ -123,6 +124,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     tracking,
     pause: createPause(clock, clients),
     counts,
+    rates: createRates(clock, counts),
     uses: new CommandStatistics(),
     isGuarded: password !== undefined,
     isPassword: (user, given) => user === "default" && (password === undefined || isSecret(given, password)),

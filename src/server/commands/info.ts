@@ -1,4 +1,6 @@
-/** INFO, in the words that clients and monitors read. */
+/** INFO, in the words that clients and monitors read. The figures are those of this node, and cost the same with any number of keys. */
+import { replicaOf } from "../../node/replica.ts";
+import { namespaceOf } from "../databases.ts";
 import type { Host } from "../host.ts";
 import { isSubscriber } from "../client.ts";
 import { type Reply, Verbatim } from "../protocol/reply.ts";
@@ -13,10 +15,26 @@ function uptimeSeconds({ clock, startedMs }: Host): number {
   return Math.floor((clock.now().monoMs - startedMs) / 1000);
 }
 
-/** Keys of the first database, if it has any. To count them is to go through all of them, at every node. */
-async function keyspace({ cache }: Host): Promise<Fields> {
-  const keys = await cache.countKeys();
-  return keys === 0 ? {} : { db0: `keys=${keys},expires=0,avg_ttl=0` };
+async function keyspace({ cache, databases }: Host): Promise<Fields> {
+  const replica = replicaOf(cache);
+  if (replica === null) return {};
+  const sizes = await Promise.all(
+    Array.from({ length: databases }, (_, index) => replica.sizeOf(namespaceOf(index))),
+  );
+  return Object.fromEntries(
+    sizes.flatMap((size, index) =>
+      size === null
+        ? []
+        : [[`db${index}`, `keys=${size.keys},expires=${size.expiring},avg_ttl=${size.meanTtlMs}`]],
+    ),
+  );
+}
+
+/** A number of bytes, and the same as `1.50M`. */
+function sizeFields(name: string, bytes: number): Fields {
+  let [size, unit] = [bytes, 0];
+  for (; size >= 1024 && unit < 4; unit++) size /= 1024;
+  return { [name]: bytes, [`${name}_human`]: size.toFixed(unit === 0 ? 0 : 2) + "BKMGT".charAt(unit) };
 }
 
 const SECTIONS: Readonly<Record<string, Section>> = {
@@ -27,19 +45,23 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     process_id: host.processInfo().id,
     run_id: host.self,
     tcp_port: host.endpoint.port,
+    server_time_usec: Math.floor(host.clock.now().wallMs * 1000),
     uptime_in_seconds: uptimeSeconds(host),
     uptime_in_days: Math.floor(uptimeSeconds(host) / 86_400),
   }),
-  clients: ({ clients, tracking }) => ({
+  clients: ({ clients, clientsMax, tracking }) => ({
     connected_clients: clients.size,
+    maxclients: clientsMax,
     blocked_clients: 0,
     tracking_clients: tracking.clients,
     pubsub_clients: [...clients.values()].filter(isSubscriber).length,
   }),
-  memory: ({ processInfo, bytesMax }) => ({
-    used_memory: processInfo().usedBytes,
-    used_memory_rss: processInfo().usedBytes,
-    maxmemory: bytesMax,
+  memory: ({ cache, processInfo, bytesMax, scripts }) => ({
+    // Dashboards divide it by `maxmemory`, so it counts what that limits.
+    ...sizeFields("used_memory", replicaOf(cache)?.bytes() ?? 0),
+    ...sizeFields("used_memory_rss", processInfo().usedBytes),
+    number_of_cached_scripts: scripts.size(),
+    ...sizeFields("maxmemory", bytesMax),
     maxmemory_policy: bytesMax === 0 ? "noeviction" : "allkeys-lru",
   }),
   persistence: ({ cache, isDurable }) => ({
@@ -47,20 +69,31 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     rdb_changes_since_last_save: 0,
     rdb_bgsave_in_progress: 0,
     aof_enabled: isDurable ? 1 : 0,
+    aof_rewrites: cache.getStats().disk?.rewrites ?? 0,
   }),
-  stats({ cache, counts }) {
-    const { evictions, expirations } = cache.getStats();
+  stats({ cache, clients, counts, messages, notifications, rates, tracking }) {
+    const { commands, readBytes, writtenBytes } = rates();
+    const prefixes = [...clients.values()].flatMap(({ tracker }) => tracker?.prefixes ?? []);
     return {
       total_connections_received: counts.connections,
       total_commands_processed: counts.commands,
       total_net_input_bytes: counts.readBytes,
       total_net_output_bytes: counts.writtenBytes,
+      instantaneous_ops_per_sec: Math.round(commands),
+      instantaneous_input_kbps: (readBytes / 1024).toFixed(2),
+      instantaneous_output_kbps: (writtenBytes / 1024).toFixed(2),
       total_error_replies: counts.failures,
       rejected_connections: counts.refusedConnections,
-      expired_keys: expirations,
-      evicted_keys: evictions,
+      expired_keys: notifications.expired(),
+      evicted_keys: cache.getStats().evictions,
       keyspace_hits: counts.hits,
       keyspace_misses: counts.misses,
+      pubsub_channels: messages.sizeOf("channels"),
+      pubsub_patterns: messages.sizeOf("patterns"),
+      pubsubshard_channels: messages.sizeOf("shards"),
+      tracking_total_keys: tracking.keys.size,
+      tracking_total_items: tracking.keys.items,
+      tracking_total_prefixes: new Set(prefixes).size,
     };
   },
   replication: () => ({ role: "master", connected_slaves: 0, master_repl_offset: 0 }),
@@ -93,21 +126,18 @@ const SECTIONS: Readonly<Record<string, Section>> = {
 
 const ONLY_IF_ASKED: ReadonlySet<string> = new Set(["commandstats"]);
 
-/** With more keys they are counted only for who asks for them, since many clients ask for INFO when they connect. */
-const COUNTED_KEYS_MAX = 10_000;
-
-function isAsked(section: string, names: readonly string[], { cache }: Host): boolean {
+function isAsked(section: string, names: readonly string[]): boolean {
   if (names.some((name) => name === section || name === "all" || name === "everything")) return true;
-  if ((names.length > 0 && !names.includes("default")) || ONLY_IF_ASKED.has(section)) return false;
-  return section !== "keyspace" || cache.getStats().cacheSize <= COUNTED_KEYS_MAX;
+  return (names.length === 0 || names.includes("default")) && !ONLY_IF_ASKED.has(section);
 }
 
 async function describe(host: Host, names: readonly string[]): Promise<Reply> {
   const parts: string[] = [];
   for (const [name, fieldsOf] of Object.entries(SECTIONS)) {
-    if (!isAsked(name, names, host)) continue;
+    if (!isAsked(name, names)) continue;
     const fields = Object.entries(await fieldsOf(host)).map(([field, value]) => `${field}:${value}\r\n`);
-    parts.push(`# ${name[0]?.toUpperCase()}${name.slice(1)}\r\n${fields.join("")}`);
+    const title = name === "cpu" ? "CPU" : name.charAt(0).toUpperCase() + name.slice(1);
+    parts.push(`# ${title}\r\n${fields.join("")}`);
   }
   return new Verbatim("txt", parts.join("\r\n"));
 }

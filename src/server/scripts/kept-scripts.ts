@@ -19,6 +19,7 @@ export interface KeptScripts {
   has(name: string): Promise<boolean>;
   /** Forgets all of them, at all nodes. */
   clear(): Promise<void>;
+  size(): number;
   stop(): void;
 }
 
@@ -73,6 +74,7 @@ export function createKeptScripts(nodes: Nodes, scriptsMax = SCRIPTS_MAX): KeptS
       scripts.clear();
       await askOthers(nodes, CLEAR, null);
     },
+    size: () => scripts.size,
     stop() {
       for (const end of ends) end();
     },

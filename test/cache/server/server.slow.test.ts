@@ -514,15 +514,27 @@ describe("INFO", () => {
     },
   );
 
-  test("counts many keys only for who asks for them, since clients ask for it when they connect", async () => {
-    await start();
+  test("counts the keys of each database, with their TTLs and bytes", async () => {
+    await start(1);
     const client = await connect();
-    const [cache] = cluster.caches;
-    await cache?.setMany(Array.from({ length: 10_000 }, (_, key) => [`k${key}`, 1]));
-    expect(await client.ask("INFO")).toContain("db0:keys=10000,");
-    await cache?.set("k", 1);
-    expect(await client.ask("INFO")).not.toContain("# Keyspace");
-    expect(await client.ask("INFO", "keyspace")).toContain("db0:keys=10001,");
+    await cluster.caches[0]?.setMany(
+      Array.from({ length: 3000 }, (_, key) => [`k${key}`, "x".repeat(100)]),
+      Infinity,
+    );
+    const commands =
+      "EXPIRE k1 1000,SETEX k2 2100 v,EXPIRE k3 9,PERSIST k3,DEL k4,SELECT 1,SET a 1,FLUSHDB,SELECT 2,SADD s 1";
+    for (const command of commands.split(",")) await client.ask(...command.split(" "));
+    const told = await client.ask("INFO");
+    expect(told).toMatch(/db0:keys=2999,expires=2,avg_ttl=15\d{5}\r\ndb2:keys=1,expires=0,avg_ttl=0\r/);
+    expect(told).toMatch(/used_memory:3\d{5}\r\nused_memory_human:3\d\d\.\d\dK\r/);
+  });
+
+  test("answers without a majority", async () => {
+    await start(3);
+    const client = await connect();
+    for (const words of [["SELECT", "1"], ["FLUSHDB"], ["SET", "k", "v"]]) await client.ask(...words);
+    await Promise.all(cluster.caches.slice(1).map((cache) => cache.stop()));
+    expect(await client.ask("INFO")).toContain("db1:keys=1,");
   });
 });
 
