@@ -45,7 +45,20 @@ export const { HTTPParser: HttpParser } = createRequire(import.meta.url)("_http_
   readonly HTTPParser: HttpParserClass;
 };
 
-const runAllTicks = (process as unknown as { readonly _tickCallback: () => void })._tickCallback;
+const hidden = process as unknown as { _tickCallback(): void; _fatalException(error: unknown): void };
+
+function runAllTicks(): void {
+  for (;;) {
+    try {
+      return hidden._tickCallback();
+    } catch (error) {
+      // A tick that throws leaves its async context on the stack, and Node aborts when it finds that. Its own handler of
+      // uncaught errors clears the stack, and tells our listener.
+      hidden._fatalException(error);
+    }
+  }
+}
+
 let runWaiting = runAllTicks;
 
 /** Runs all ticks and promise jobs that wait. */

@@ -5,6 +5,7 @@ import { hiddenOf, ownerOf, setOwner, type StreamHandle } from "../internals.ts"
 import { withMachineTimer } from "../net/idle-timer.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { wrapMethod } from "../replacement.ts";
+import { guarded } from "./native-calls.ts";
 import { adoptStream } from "./stream.ts";
 import { Transport } from "./transport.ts";
 
@@ -41,6 +42,7 @@ const callbackOf =
 /** For a client this comes before it is connected. */
 export function adoptSession(instance: ProgramInstance, session: Http2Session): void {
   wrapMethod(session, "setTimeout", withMachineTimer);
+  wrapMethod(session, "emit", guarded);
   session.prependListener("stream", (stream: Http2Stream) => adoptStream(instance, stream));
   if (session.type === SERVER) return;
   wrapMethod(session, "request", (request: (...args: unknown[]) => Http2Stream) => {
@@ -68,7 +70,7 @@ export function connectSession(instance: ProgramInstance, native: NativeSession,
       },
     };
     boxes.add(box);
-    return callbackOf(box);
+    return guarded(callbackOf(box));
   }
   wrapMethod(
     native,

@@ -6,15 +6,17 @@ import { withMachineTimer } from "../net/idle-timer.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { wrapMethod } from "../replacement.ts";
 import { createFileResponses } from "./file-responses.ts";
+import { guarded } from "./native-calls.ts";
 
 type Method = (...args: unknown[]) => unknown;
 type Respond = (headers?: OutgoingHttpHeaders | string[], options?: { readonly sendDate?: boolean }) => void;
 
 export function adoptStream(instance: ProgramInstance, stream: Http2Stream): Http2Stream {
   wrapMethod(stream, "setTimeout", withMachineTimer);
+  wrapMethod(stream, "emit", guarded);
   // Freeing the session of a dead program cancels its writes, which must not wake it.
   for (const name of ["_write", "_writev"]) {
-    wrapCallback(stream, name, (done) => (error) => instance.isOver || done(error));
+    wrapCallback(stream, name, (done) => guarded((error) => instance.isOver || done(error)));
   }
   if ("respond" in stream) adoptServerStream(instance, stream as ServerHttp2Stream);
   return stream;

@@ -9,6 +9,7 @@ import type { Socket } from "node:net";
 import { JSStream, runTicks } from "../internals.ts";
 import { statusOf } from "../net/system-errors.ts";
 import type { ProgramInstance } from "../program-instance.ts";
+import { intoNative } from "./native-calls.ts";
 
 /** RFC 9113, sections 3.4 and 4.1. A frame's header begins with the length of its payload. */
 const PREFACE_BYTES = 24;
@@ -67,7 +68,7 @@ export class Transport extends JSStream {
   }
 
   private finish(request: object, status: number): void {
-    if (this.writes.delete(request)) this.finishWrite(request, status);
+    if (this.writes.delete(request)) intoNative(() => this.finishWrite(request, status));
   }
 
   private feed(): void {
@@ -82,7 +83,7 @@ export class Transport extends JSStream {
       const part = this.unread.subarray(0, this.leftBytes);
       this.unread = this.unread.subarray(part.length);
       this.leftBytes -= part.length;
-      instance.enter(() => this.readBuffer(part));
+      instance.enter(() => intoNative(() => this.readBuffer(part)));
       instance.enter(runTicks);
     }
     this.isFeeding = false;

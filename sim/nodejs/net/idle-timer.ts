@@ -19,13 +19,15 @@ export function withMachineTimer(original: SetTimeout): SetTimeout {
       before.close();
       this[TIMEOUT] = null;
     }
-    const result = original.call(this, delayMs, listener);
-    if (instance !== null && this[TIMEOUT] !== null && this[TIMEOUT] !== before) {
-      // Node ends and refreshes what is there, whoever has made it.
-      clearTimeout(this[TIMEOUT] as NodeJS.Timeout);
-      const callback = (): void => this._onTimeout();
-      this[TIMEOUT] = new Timeout(instance, 0, new Map(), { callback, delayMs }).unref();
+    try {
+      return original.call(this, delayMs, listener);
+    } finally {
+      if (instance !== null && this[TIMEOUT] !== null && this[TIMEOUT] !== before) {
+        // Node ends and refreshes what is there, whoever has made it.
+        clearTimeout(this[TIMEOUT] as NodeJS.Timeout);
+        const callback = (): void => this._onTimeout();
+        this[TIMEOUT] = new Timeout(instance, 0, new Map(), { callback, delayMs }).unref();
+      }
     }
-    return result;
   };
 }

@@ -57,7 +57,10 @@ function asPrimary(primary: ProgramInstance, emitter: EventEmitter): object {
     const { child, handle } = spawn(primary, cluster.settings, env);
     const { instance } = child;
     const worker = new ClusterWorker(++lastId, handle, {
-      disconnect: () => void nextTurn(instance, () => inside.disconnect()),
+      disconnect() {
+        delete workers[worker.id];
+        nextTurn(instance, () => inside.disconnect());
+      },
       kill: (signal) => child.signal(signal),
     });
     const servers = new Set<Server>();

@@ -86,6 +86,7 @@ export class Worker extends EventEmitter {
     this.#hold = new Hold(parent, "MessagePort");
     this.#hold.begin();
     nextTurn(parent, () => {
+      (parent.builtIn("process") as EventEmitter).emit("worker", this);
       this.#isOnline = true;
       this.emit("online");
     });

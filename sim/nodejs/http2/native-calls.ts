@@ -1,0 +1,34 @@
+/**
+ * Keeps a listener's error from unwinding into nghttp2. With JavaScript further down the stack the error would stay pending, and
+ * the session's next calls, such as its writes, would fail.
+ */
+let isNativeCaller = false;
+
+function withCaller<T>(isNative: boolean, work: () => T): T {
+  const before = isNativeCaller;
+  isNativeCaller = isNative;
+  try {
+    return work();
+  } finally {
+    isNativeCaller = before;
+  }
+}
+
+export const intoNative = (work: () => void): void => withCaller(true, work);
+
+/** If native code calls the result, what it throws is uncaught one tick later. */
+export function guarded<Args extends unknown[]>(
+  callback: (...args: Args) => unknown,
+): (...args: Args) => unknown {
+  return function guard(this: unknown, ...args) {
+    if (!isNativeCaller) return callback.apply(this, args);
+    try {
+      return withCaller(false, () => callback.apply(this, args));
+    } catch (error) {
+      process.nextTick(() => {
+        throw error;
+      });
+      return true;
+    }
+  };
+}
