@@ -1,5 +1,6 @@
 /**
- * Servers with many keys of 100 bytes, beside redis-server: `npm run bench -- large [KEYS]... [single|cluster]`. Needs Linux.
+ * Servers with many keys of 100 bytes, beside redis-server: `npm run bench -- large [KEYS]... [single|cluster] [preload]`. Needs Linux.
+ * With `preload`, the cluster finds most keys in its logs, which saves minutes.
  * Times and rates go by the CPU time of a node's main thread, which other work on the machine hardly changes.
  */
 import assert from "node:assert/strict";
@@ -9,6 +10,10 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePorts } from "../support/free-ports.ts";
 import { LargeNode } from "./large-node.ts";
+import { createLogFormat } from "../../src/storage/wal/log-format.ts";
+import { createFileDisk } from "../../src/storage/wal/file-disk.ts";
+import { readLog } from "../../src/storage/wal/read-log.ts";
+import { signOf } from "../../src/storage/wal/vote-log.ts";
 
 interface Bench {
   readonly keys: number;
@@ -46,7 +51,7 @@ export async function largeFigures(print: (line?: string) => void, words: readon
       }
       if (words.includes("single")) continue;
       print(`${whole(keys)} keys: three nodes with write-ahead logs`);
-      await cluster(bench);
+      await cluster(bench, words.includes("preload") ? Math.floor(0.99 * keys) : 0);
     } finally {
       await Promise.all(nodes.map((node) => node.stop("SIGKILL")));
       rmSync(bench.folder, { recursive: true, force: true });
@@ -66,7 +71,7 @@ async function single(bench: Bench, kind: "ours" | "redis"): Promise<void> {
   await node.stop("SIGKILL");
 }
 
-async function cluster(bench: Bench): Promise<void> {
+async function cluster(bench: Bench, preloaded: number): Promise<void> {
   const { keys, folder, say } = bench;
   const ports = await freePorts(12);
   const addresses = ports.slice(4, 8).map((port) => `127.0.0.1:${port}`);
@@ -86,8 +91,18 @@ async function cluster(bench: Bench): Promise<void> {
     node.longestTurnMs = 0;
     return node;
   }
-  const [first, second, third] = await Promise.all([member(0), member(1), member(2)]);
-  await fill(bench, first);
+  const startAll = () => Promise.all([member(0), member(1), member(2)]);
+  let founders = await startAll();
+  const emptyBytes = founders[0].rssBytes();
+  if (preloaded > 0) {
+    await founders[0].client.set("key:0", VALUE);
+    await sleep(1000);
+    await Promise.all(founders.map((node) => node.stop("SIGKILL")));
+    await preload([0, 1, 2].map((index) => join(folder, `n${index}`)), preloaded);
+    founders = await startAll();
+  }
+  const [first, second, third] = founders;
+  await fill(bench, first, preloaded, emptyBytes);
   await commands(bench, first);
   await during(bench, first, "listing", async () => {
     let count = 0;
@@ -108,15 +123,33 @@ async function cluster(bench: Bench): Promise<void> {
   await during(bench, first, "join", () => member(3));
   await during(bench, first, "leave", async () => bench.nodes.at(-1)?.stop("SIGTERM"));
   assert.equal(await first.client.dbsize(), keys);
-  await during(bench, first, "a twentieth more keys expire", async () => {
-    for (let from = 0; from < keys / 20; from += KEYS_PER_MSET) {
+  await during(bench, first, "1 % more keys expire", async () => {
+    for (let from = 0; from < keys / 100; from += KEYS_PER_MSET) {
       await Promise.allSettled(
-        namesOf("brief", from, keys / 20).map((key) => first.client.set(key, VALUE, "PX", 2000)),
+        namesOf("brief", from, keys / 100).map((key) => first.client.set(key, VALUE, "PX", 2000)),
       );
     }
     await sleep(8000);
   });
   assert.equal(await first.client.dbsize(), keys);
+}
+
+/** Appends copies of the record of `key:0` to each log, with votes for them. */
+async function preload(folders: readonly string[], keys: number): Promise<void> {
+  const format = createLogFormat();
+  const disks = folders.map(createFileDisk);
+  const logs = await Promise.all(disks.map((disk) => readLog(disk, format)));
+  const [model] = logs.flatMap(({ records }) => records.get("key:0") ?? []);
+  assert.ok(model !== undefined);
+  for (let from = 0; from < keys; from += KEYS_PER_MSET) {
+    const records = namesOf("key", from, keys).map((key) => ({ ...model, key }));
+    const [entries, votes] = [records.map((record) => format.record(record)), records.map(signOf)];
+    for (const [index, { life }] of logs.entries()) {
+      assert.ok(life !== null);
+      await disks[index]?.append(Buffer.concat([...entries, format.life({ ...life, votes })]));
+    }
+  }
+  await Promise.all(disks.map((disk) => disk.close()));
 }
 
 function namesOf(prefix: string, from: number, end: number): string[] {
@@ -126,11 +159,10 @@ function namesOf(prefix: string, from: number, end: number): string[] {
   );
 }
 
-async function fill(bench: Bench, node: LargeNode): Promise<void> {
+async function fill(bench: Bench, node: LargeNode, first = 0, emptyBytes = node.rssBytes()): Promise<void> {
   const { keys, say } = bench;
-  const emptyBytes = node.rssBytes();
   await during(bench, node, "fill", async () => {
-    for (let from = 0; from < keys; from += KEYS_PER_MSET) {
+    for (let from = first; from < keys; from += KEYS_PER_MSET) {
       const words = namesOf("key", from, keys).flatMap((key) => [key, VALUE]);
       for (let attempt = 1; (await node.client.mset(words).catch(String)) !== "OK"; attempt++) {
         assert.ok(attempt < ATTEMPTS_MAX, `MSET fails again and again: ${node.log}`);
