@@ -18,9 +18,18 @@ export function mix32(value: number): number {
 
 /** FNV-1a over the UTF-16 code units, then mixed. An unsigned 32-bit integer; O(length). */
 export function hashText(text: string): number {
-  let hash = FNV_OFFSET;
+  return mix32(absorb(FNV_OFFSET, text));
+}
+
+/** The same as `hashText` of both with a space between them, without making that text. */
+export function hashWords(first: string, second: string): number {
+  return mix32(absorb(absorb(absorb(FNV_OFFSET, first), " "), second));
+}
+
+function absorb(before: number, text: string): number {
+  let hash = before | 0;
   for (let index = 0; index < text.length; index++) {
     hash = Math.imul(hash ^ text.charCodeAt(index), FNV_PRIME);
   }
-  return mix32(hash);
+  return hash;
 }

@@ -2,6 +2,8 @@
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { after } from "./timers.ts";
 
+const PAUSE_MS = 1;
+
 export class Steps {
   /** How many records one step may look at. A store with more is called large. */
   readonly recordsMax: number;
@@ -34,7 +36,7 @@ export class Steps {
 
   private schedule(): void {
     if (this.isStopped || this.timer !== null || this.waiting.length === 0) return;
-    this.timer = after(inBackground(this.clock), 1, () => {
+    this.timer = after(inBackground(this.clock), PAUSE_MS, () => {
       this.timer = null;
       this.run(this.waiting.shift() as () => boolean);
       this.schedule();

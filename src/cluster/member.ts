@@ -86,7 +86,8 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
   const { sockets, random, zone, terms, members, signal } = options;
   const clock = inBackground(options.clock);
   const { disk } = options.cache;
-  let found = disk === undefined ? null : await readJournal(disk, terms.replication, options.cache);
+  let found =
+    disk === undefined ? null : await readJournal(disk, terms.replication, { ...options.cache, clock });
   let running: Running | null = null;
   let transport: ClusterTransport | null = null;
   const steps = createSteps(clock);

@@ -39,6 +39,8 @@ import { type NodeParts, PARTS } from "./parts.ts";
 import { reportMoves } from "./report-moves.ts";
 import type { PullHost } from "../replication/repair/pull-host.ts";
 import { dropAll } from "./drop-all.ts";
+import { VALUES } from "../base/records/record-map.ts";
+import { FOREVER_MS } from "../storage/ttl/forever.ts";
 
 /** What an earlier life left on disk, and the log in which this one goes on. */
 export interface RecoveredNode extends Recovered {
@@ -68,7 +70,7 @@ export function createNode(
   const ttl = isRelative
     ? createRelativeTtlClock(clock, clockDriftPpm)
     : createAbsoluteTtlClock(clock, clockSkewMs, function* () {
-        yield* state.deref().records.values();
+        yield* recordsOf(state).values({ ...VALUES, valueEndMs: FOREVER_MS / 2 });
         yield* underWay();
       });
   const values = createValues(options.serializer, limits);

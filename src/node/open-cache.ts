@@ -17,12 +17,17 @@ import {
   resolveOptions,
 } from "./resolve-options.ts";
 import { createKeptKeys } from "../replication/membership/kept-keys.ts";
-import { createConfiguredPlacement } from "../replication/membership/placement.ts";
+import { createOwnerSets } from "../replication/membership/placement.ts";
 import { abd } from "../policies/abd.ts";
 import { type CacheSetup, completeOptions } from "./setup.ts";
+import { type RecordMap, VALUES } from "../base/records/record-map.ts";
+import { HEAP_BYTES } from "../storage/store/heap-room.ts";
+import { InvalidArgumentError } from "../base/errors.ts";
 
 /** To mend a log is to write it anew: that is tried so much more seldom, in the end, than a replica is asked again. */
 const MENDING_FACTOR = 4;
+/** More than a running node may fill, so that it can always read its own log. */
+const READ_HEAP_SHARE = 0.7;
 
 /**
  * Starts a node that may keep a journal: what it confirmed survives its crash, on `disk`.
@@ -58,12 +63,36 @@ export async function openCacheOf(parts: NodeParts, options: CacheOptions): Prom
 export async function readJournal(
   disk: Disk,
   replication: number,
-  { policy = abd, hooks }: Pick<CacheOptions, "policy" | "hooks">,
+  { policy = abd, hooks, eviction, clock }: Pick<CacheOptions, "policy" | "hooks" | "eviction" | "clock">,
 ): Promise<FoundLog> {
   const keptKeys = createKeptKeys(replication, policy.hasFixedOwners);
-  const found = await readLog(disk, createLogFormat(), sizeOf(hooks ?? {}, "journalBytesPerRead"), keptKeys);
+  const found = await readLog(
+    disk,
+    createLogFormat(),
+    sizeOf(hooks ?? {}, "journalBytesPerRead"),
+    keptKeys,
+    (records) => withinHeap(records, () => (eviction === "lru" ? Number.MAX_VALUE : clock.now().wallMs)),
+  );
   hooks?.journal?.found(found);
   return found;
+}
+
+/** @param endMs values that expire by then may be freed */
+function withinHeap(found: RecordMap, endMs: () => number): RecordMap {
+  let records = found;
+  while (records.heapBytes > READ_HEAP_SHARE * HEAP_BYTES) {
+    const { valueEndMs } = records;
+    const [first] = valueEndMs <= endMs() ? records.page({ ...VALUES, valueEndMs }, 1).records : [];
+    if (first === undefined) {
+      const heap = `${Math.round(HEAP_BYTES / 1_048_576)} MB`;
+      throw new InvalidArgumentError(
+        "invalid-options",
+        `the write-ahead log has more records than a heap of ${heap} can hold: raise --max-old-space-size in NODE_OPTIONS, or the memory limit of the container`,
+      );
+    }
+    records = records.put({ ...first, value: null });
+  }
+  return records;
 }
 
 /** A node that goes on with what was found on its disk. */
@@ -81,9 +110,8 @@ export async function openNode(
   const resolved = resolveOptions({ ...options, ...nextLife(found, options, clock.now().wallMs) });
   const { incarnation, mustCatchUp, limits, timing } = resolved;
   const membership = life?.membership ?? { configuration: resolved.configuration, votes: NO_VOTES };
-  const placement = createConfiguredPlacement(membership.configuration, resolved.replication);
-  const isOurs = (key: string): boolean =>
-    !policy.hasFixedOwners || placement.ownersOf(key).includes(transport.self);
+  const ownersOf = createOwnerSets(membership.configuration, resolved.replication);
+  const isOurs = (key: string): boolean => !policy.hasFixedOwners || ownersOf(key).includes(transport.self);
   // In a change of members the node has dropped what it need not keep, and the log may have kept it. What is past its
   // grace is not left out: only together may owners forget it.
   const { members } = membership.configuration;

@@ -133,7 +133,7 @@ export function resolveOptions(options: CacheOptions): ResolvedOptions {
 }
 
 /** A cache with the default limits leaves most of the heap to its program. */
-export function heapBytesMaxOf(limits: CacheOptions["limits"]): number {
+function heapBytesMaxOf(limits: CacheOptions["limits"]): number {
   return Math.floor(HEAP_BYTES * ((limits?.recordsMax ?? limits?.bytesMax) === undefined ? 0.25 : 0.4));
 }
 

@@ -12,7 +12,7 @@ import type { Membership } from "./membership/membership.ts";
 /** Of the keys that have the same owners, which are sorted. The digest is the sum of their hashes. */
 export type KeyGroup = [owners: readonly string[], count: number, digest: number];
 
-type Ownership = Pick<Membership, "ownersOf" | "commonOwners">;
+type Ownership = Pick<Membership, "ownerSetOf" | "commonOwners">;
 
 /** The keys of one generation of a namespace. */
 export class KeyTally {
@@ -24,10 +24,10 @@ export class KeyTally {
   readonly groups = new Map<string, KeyGroup>();
 
   add(membership: Ownership, key: string, hash: number, sign: 1 | -1): void {
-    const owners = membership.commonOwners ?? membership.ownersOf(key).toSorted();
-    const name = membership.commonOwners === null ? JSON.stringify(owners) : "";
+    const owners = membership.ownerSetOf(key);
+    const name = membership.commonOwners === null ? owners.join("\n") : "";
     let group = this.groups.get(name);
-    if (group === undefined) this.groups.set(name, (group = [owners.toSorted(), 0, 0]));
+    if (group === undefined) this.groups.set(name, (group = [owners, 0, 0]));
     group[1] += sign;
     group[2] = (group[2] + sign * hash) | 0;
     if (group[1] === 0) this.groups.delete(name);

@@ -98,7 +98,10 @@ async function cluster(bench: Bench, preloaded: number): Promise<void> {
     await founders[0].client.set("key:0", VALUE);
     await sleep(1000);
     await Promise.all(founders.map((node) => node.stop("SIGKILL")));
-    await preload([0, 1, 2].map((index) => join(folder, `n${index}`)), preloaded);
+    await preload(
+      [0, 1, 2].map((index) => join(folder, `n${index}`)),
+      preloaded,
+    );
     founders = await startAll();
   }
   const [first, second, third] = founders;

@@ -7,7 +7,7 @@
  * Each key also has a mutable mark, which is no part of the map's value: its slot in the eviction order, and whether the node has
  * voted for the record. A `Map` by key would take more memory for these than the record does. Only the latest map's marks count.
  */
-import { type Map, Set } from "immutable";
+import { Map, Set } from "immutable";
 import { hashText } from "../hash.ts";
 import type { CacheRecord } from "../record.ts";
 import { compareVersions } from "../version.ts";
@@ -74,6 +74,11 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   #place = -1;
   #record: CacheRecord | undefined = undefined;
 
+  static {
+    // Immutable.js calls this, without `new`, to make the result of `filter` and the like.
+    RecordMap.prototype.constructor = Map;
+  }
+
   private constructor(lineage: Lineage) {
     super();
     this.#lineage = lineage;
@@ -81,7 +86,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
 
   static of(records: Iterable<CacheRecord> = []): RecordMap {
     let map = new RecordMap({ packer: null, onWork: undefined });
-    for (const record of records) map = map.put(record);
+    for (const record of records) map = map.put(record, true);
     return map;
   }
 
@@ -138,8 +143,11 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     return record === undefined || this.#isHidden(key, this.#hash) ? (missing as Missing) : record;
   }
 
-  /** In the place of whatever the key has. */
-  put(record: CacheRecord): this {
+  /**
+   * In the place of whatever the key has.
+   * @param isSpent nobody will read this map again, nor any that it stems from, which saves copying
+   */
+  put(record: CacheRecord, isSpent = false): this {
     const { key, version } = record;
     const before = this.#find(key);
     const hash = this.#hash;
@@ -148,11 +156,12 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     if ((mark & VOTED) !== 0 && (isHidden || compareVersions((before as CacheRecord).version, version) !== 0))
       mark -= VOTED;
     const entry = this.size < PACKED_FROM ? record : (this.#lineage.packer ??= new Packer()).pack(record);
-    const next = this.#with(changed(this.#root, hash, this.#place, entry, mark));
+    const next = this.#with(changed(this.#root, hash, this.#place, entry, mark, isSpent));
     if (before !== undefined) next.#count(before, -1);
     next.#count(record, 1);
     next.#counterMax = Math.max(this.#counterMax, version.counter);
-    if (isHidden) {
+    // Also behind the sweep, since another rule would make it begin again.
+    if (this.#isHidden(key, HASH_MAX)) {
       const { rules, from } = this.#hidden as Hidden;
       next.#hidden = {
         rules: rules.map(({ isKept, exempt }) => ({ isKept, exempt: exempt.add(key) })),

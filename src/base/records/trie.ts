@@ -8,7 +8,7 @@ import { endOf, type Entry, hasValue, keyOf } from "./packing.ts";
 
 export interface TrieNode {
   /** Null for a leaf. */
-  readonly children: readonly TrieNode[] | null;
+  readonly children: TrieNode[] | null;
   /** Of a leaf: `hash, entry, mark` for each key, ascending. Hashes are signed here, so that V8 does not box them. */
   readonly cells: Cell[];
   /** Infinity where there is none. */
@@ -51,26 +51,32 @@ export function placeIn(cells: readonly Cell[], hash: number, key: string): numb
   return ~place;
 }
 
-/** @param place as `placeIn` has said @param entry null removes the one that is there */
+/**
+ * @param place as `placeIn` has said
+ * @param entry null removes the one that is there
+ * @param isSpent nobody will read the old trie again, so its branches are reused
+ */
 export function changed(
   node: TrieNode,
   hash: number,
   place: number,
   entry: Entry | null,
   mark: number,
+  isSpent = false,
   depth = 0,
 ): TrieNode {
   if (node.children === null) return split(changedLeaf(node, hash, place, entry, mark), depth);
   const branch = branchOf(hash, depth);
   const before = node.children[branch] as TrieNode;
-  const child = changed(before, hash, place, entry, mark, depth + 1);
-  const children = node.children.slice();
+  const child = changed(before, hash, place, entry, mark, isSpent, depth + 1);
+  const children = isSpent ? node.children : node.children.slice();
   children[branch] = child;
   const { valueEndMs, tombstoneEndMs } = node;
   const hasLostFirst =
     (before.valueEndMs === valueEndMs && child.valueEndMs > valueEndMs) ||
     (before.tombstoneEndMs === tombstoneEndMs && child.tombstoneEndMs > tombstoneEndMs);
   if (hasLostFirst) return parentOf(children);
+  if (isSpent && child.valueEndMs >= valueEndMs && child.tombstoneEndMs >= tombstoneEndMs) return node;
   return {
     children,
     cells: NO_CELLS,
@@ -153,7 +159,7 @@ function leafOf(cells: Cell[]): TrieNode {
   return { children: null, cells, valueEndMs, tombstoneEndMs };
 }
 
-function parentOf(children: readonly TrieNode[]): TrieNode {
+function parentOf(children: TrieNode[]): TrieNode {
   if (children.every((child) => child === EMPTY)) return EMPTY;
   let valueEndMs = Infinity;
   let tombstoneEndMs = Infinity;

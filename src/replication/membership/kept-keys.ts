@@ -5,8 +5,8 @@
  * A node that has missed whole changes cannot know what it owned in between, and keeps nothing. No confirmed write is lost by that:
  * a change is complete only when enough new owners have taken everything over, and this node was not among them.
  */
-import type { KeptKeys } from "../../base/configuration.ts";
-import { createConfiguredPlacement } from "./placement.ts";
+import { type KeptKeys, includes } from "../../base/configuration.ts";
+import { createOwnerSets } from "./placement.ts";
 
 /** @param hasFixedOwners false for a policy in which any node may hold any key */
 export function createKeptKeys(replication: number, hasFixedOwners: boolean): KeptKeys {
@@ -25,7 +25,9 @@ export function createKeptKeys(replication: number, hasFixedOwners: boolean): Ke
     if (!hasFixedOwners || last.epoch <= from.epoch) return null;
     if (last.epoch > first.epoch + 2) return () => false;
     const between = last.epoch === first.epoch ? [last] : [first, last];
-    const placements = between.map((each) => createConfiguredPlacement(each, replication));
-    return (key) => placements.every((placement) => placement.ownersOf(key).includes(self));
+    // It owns every key.
+    if (between.every(({ members }) => members.length <= replication && includes(members, self))) return null;
+    const placements = between.map((each) => createOwnerSets(each, replication));
+    return (key) => placements.every((ownersOf) => ownersOf(key).includes(self));
   };
 }

@@ -10,7 +10,7 @@ import {
   type Owners,
 } from "../../base/configuration.ts";
 import { createKeptKeys } from "./kept-keys.ts";
-import { createConfiguredPlacement, type Placement } from "./placement.ts";
+import { createConfiguredPlacement, type Placement, createOwnerSets } from "./placement.ts";
 import { NO_VOTES } from "../../base/votes.ts";
 import { type CacheState, recordsOf } from "../../base/state.ts";
 import type { Steps } from "../../base/steps.ts";
@@ -27,6 +27,8 @@ export interface Membership extends Placement {
   readonly epoch: number;
   /** The owners of every key, in no order, if all keys have the same; otherwise null. */
   readonly commonOwners: readonly string[] | null;
+  /** The owners sorted by name. Unlike `ownersOf`, it is fast for keys that were not used lately. */
+  ownerSetOf(key: string): readonly string[];
   /** Whether this node owns the key, or any node may hold any key. */
   mayHold(key: string): boolean;
   /** The other nodes that have a part in the configuration, in the order of the transport, which may not know all. */
@@ -73,6 +75,7 @@ class MovingMembership implements Membership {
   epoch: number;
   others: readonly string[];
   commonOwners: readonly string[] | null;
+  private ownerSets: Membership["ownerSetOf"] | null = null;
   private placement: Placement;
   private readonly ownersKnown: number;
   private readonly options: MembershipOptions;
@@ -100,9 +103,13 @@ class MovingMembership implements Membership {
     return this.placement.quorumsOf(key);
   }
 
+  ownerSetOf(key: string): readonly string[] {
+    return (this.ownerSets ??= createOwnerSets(this.configuration, this.replication))(key);
+  }
+
   mayHold(key: string): boolean {
     const { hasFixedOwners, self } = this.options;
-    return !hasFixedOwners || (this.commonOwners ?? this.ownersOf(key)).includes(self);
+    return !hasFixedOwners || (this.commonOwners ?? this.ownerSetOf(key)).includes(self);
   }
 
   keptIn(next: Configuration): ReturnType<KeptKeys> {
@@ -117,6 +124,7 @@ class MovingMembership implements Membership {
     const isKept = this.keptIn(configuration);
     this.configuration = configuration;
     this.epoch = configuration.epoch;
+    this.ownerSets = null;
     this.others = this.othersOf(configuration);
     this.commonOwners = commonOwnersOf(configuration, replication);
     this.placement = createConfiguredPlacement(configuration, replication, this.ownersKnown);

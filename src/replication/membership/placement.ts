@@ -3,6 +3,7 @@ import {
   firstConfiguration,
   type Member,
   type Owners,
+  nodesOf,
 } from "../../base/configuration.ts";
 import { InvalidArgumentError } from "../../base/errors.ts";
 import { hashText, mix32 } from "../../base/hash.ts";
@@ -92,6 +93,62 @@ export function createConfiguredPlacement(
   return { replication, quorumsOf, ownersOf: (key) => quorumsOf(key).nodes };
 }
 
+/**
+ * The owners of a key, sorted by name, for work on all keys. It remembers no keys, and mostly allocates nothing: keys with the same
+ * owners share one array.
+ */
+export function createOwnerSets(
+  configuration: Configuration,
+  replication: number,
+): (key: string) => readonly string[] {
+  const { members, previous } = configuration;
+  const names = nodesOf(configuration).toSorted();
+  const groups = previous === null ? [members] : [members, previous];
+  if (groups.every(({ length }) => length <= replication)) return () => names;
+  if (names.length > MASK_BITS || groups.flat().some(({ zone }) => zone !== null)) {
+    const rankings = groups.map((group) => createRanking(group, replication));
+    return (key) => [...new Set(rankings.flatMap((rank) => rank(key)))].sort();
+  }
+  const hashes = names.map(hashText);
+  const scores = new Uint32Array(names.length);
+  const masks = groups.map((group) => group.reduce((mask, { id }) => mask | (1 << names.indexOf(id)), 0));
+  const sets = new Map<number, readonly string[]>();
+  return (key) => {
+    score(scores, hashes, key);
+    let owners = 0;
+    for (const mask of masks) owners |= bestAmong(scores, mask, replication);
+    let set = sets.get(owners);
+    if (set === undefined)
+      sets.set(owners, (set = names.filter((_, index) => ((owners >> index) & 1) === 1)));
+    return set;
+  };
+}
+
+/** So many nodes have few enough subsets to remember. */
+const MASK_BITS = 16;
+
+/** Candidates and result have a bit for each index. Of equal scores the lowest index wins, as in `Top`. */
+function bestAmong(scores: Uint32Array, candidates: number, count: number): number {
+  let left = candidates;
+  for (let place = 0; place < count && left !== 0; place++) {
+    let best = -1;
+    for (let index = 0; index < scores.length; index++) {
+      if (((left >> index) & 1) === 1 && (best < 0 || (scores[index] as number) > (scores[best] as number)))
+        best = index;
+    }
+    left ^= 1 << best;
+  }
+  return candidates ^ left;
+}
+
+function score(scores: Uint32Array, nodeHashes: readonly number[], key: string): void {
+  const keyHash = hashText(key);
+  for (let index = 0; index < nodeHashes.length; index++) {
+    const nodeHash = nodeHashes[index] as number;
+    scores[index] = mix32(mix32(nodeHash ^ keyHash) + nodeHash);
+  }
+}
+
 /** Finds a key's owners among the members in one pass over their scores, and no sorting of all. O(members). */
 function createRanking(members: readonly Member[], replication: number): (key: string) => readonly string[] {
   // Sorted, so that the order in which a node lists its peers makes no difference, not even in a tie.
@@ -101,11 +158,7 @@ function createRanking(members: readonly Member[], replication: number): (key: s
   const scores = new Uint32Array(nodes.length);
 
   return (key) => {
-    const keyHash = hashText(key);
-    for (let index = 0; index < nodeHashes.length; index++) {
-      const nodeHash = nodeHashes[index] as number;
-      scores[index] = mix32(mix32(nodeHash ^ keyHash) + nodeHash);
-    }
+    score(scores, nodeHashes, key);
     const best = zones === null ? new Top(scores, replication) : bestWithZones(scores, zones, replication);
     if (zones === null) for (let index = 0; index < scores.length; index++) best.add(index);
     return best.indexes.map((index) => (nodes[index] as Member).id);

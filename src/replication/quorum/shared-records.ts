@@ -21,7 +21,7 @@ export interface SharedRecords {
 export function createSharedRecords(
   self: string,
   state: Atom<CacheState>,
-  placement: Pick<Membership, "ownersOf" | "commonOwners" | "epoch">,
+  placement: Pick<Membership, "ownerSetOf" | "commonOwners" | "epoch">,
   recordsMax: number,
 ): SharedRecords {
   const sorted = new Map<string, readonly string[]>();

@@ -26,7 +26,7 @@ const LARGE_DEPTH = 4;
 export function createSharedTrees(
   self: string,
   state: Atom<CacheState>,
-  membership: Pick<Membership, "ownersOf" | "epoch" | "commonOwners">,
+  membership: Pick<Membership, "ownerSetOf" | "epoch" | "commonOwners">,
   steps: Steps,
   hooks: Pick<Hooks, "sizes" | "holds"> = {},
 ): SharedTrees {
@@ -58,7 +58,7 @@ export function createSharedTrees(
       with: treeOf,
       replace(before, after, hash) {
         if (commonOwners !== null) return common?.replace(before, after, hash);
-        const owners = membership.ownersOf(((after ?? before) as CacheRecord).key);
+        const owners = membership.ownerSetOf(((after ?? before) as CacheRecord).key);
         if (!owners.includes(self)) return;
         for (const owner of owners) if (owner !== self) treeOf(owner).replace(before, after, hash);
       },
@@ -97,12 +97,12 @@ export function createSharedTrees(
 }
 
 export function isShared(
-  placement: Pick<Membership, "ownersOf" | "commonOwners">,
+  placement: Pick<Membership, "ownerSetOf" | "commonOwners">,
   key: string,
   one: string,
   other: string,
 ): boolean {
-  const owners = placement.commonOwners ?? placement.ownersOf(key);
+  const owners = placement.commonOwners ?? placement.ownerSetOf(key);
   return owners.includes(one) && owners.includes(other);
 }
 

@@ -107,7 +107,10 @@ async function flush(host: Host, database: number): Promise<void> {
   let hasDeleted = false;
   try {
     for await (const keys of pagesOf(host, database)) {
-      await changeEach(keys, CONCURRENCY, (key) => host.cache.delete(key).then(() => OK));
+      const remove = (key: string): Promise<Reply> => host.cache.delete(key).then(() => OK);
+      // One late answer should not end a long flush.
+      const insist = (key: string): Promise<Reply> => remove(key).catch(() => remove(key));
+      await changeEach(keys, CONCURRENCY, hasDeleted ? insist : remove);
       hasDeleted ||= keys.length > 0;
     }
   } catch (error) {

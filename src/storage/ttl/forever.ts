@@ -2,7 +2,7 @@
  * Values without an end. Records always have one, so theirs lies a thousand years ahead, and whatever is left of more than
  * half of that is told as no end at all.
  */
-const FOREVER_MS = 31_557_600_000_000;
+export const FOREVER_MS = 31_557_600_000_000;
 
 /** What a time to live becomes in a record, where `Infinity` is allowed. */
 export function recordedTtlMs(ttlMs: number): number {

@@ -44,6 +44,7 @@ const NO_BYTES = new Uint8Array(0);
 
 /**
  * @param keptKeys a log does not tell which records the node dropped when members changed, so this decides it again
+ * @param makeRoom nor does it tell which values were evicted or freed
  * @throws InvalidArgumentError when a release that knew more wrote it, UnopenedError
  */
 export async function readLog(
@@ -51,6 +52,7 @@ export async function readLog(
   format: LogFormat,
   bytesPerRead: number = SIZES.journalBytesPerRead,
   keptKeys: KeptKeys = () => null,
+  makeRoom: (records: RecordMap) => RecordMap = (records) => records,
 ): Promise<FoundLog> {
   let records = RecordMap.of();
   /** The latest records by what a vote says of them, and those before. */
@@ -82,7 +84,7 @@ export async function readLog(
     const known = records.get(key);
     // When the log was rewritten, an older one on its way to the disk may have come after a newer one that was there already.
     if (known !== undefined && isNewer(known, record)) return;
-    records = records.put(record);
+    records = records.put(record, true);
     // What comes again after it was dropped is a copy.
     records.markVoted(key, false);
     if (life?.promised === undefined) return;
@@ -142,6 +144,7 @@ export async function readLog(
       position += size;
     }
     rest = bytes.subarray(position);
+    records = makeRoom(records);
   }
   if (offset === 0) return result("none", 0, null);
   // A log is created whole, with a life at its beginning.

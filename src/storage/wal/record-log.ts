@@ -4,7 +4,7 @@
  * Every write is appended and synced at once; the disk lets writes that wait together share a sync. The log is
  * rewritten with what is live
  * - at the start of a life, so whatever a crash left at its end is gone before anything is appended (where there is no
- *   room for two logs, and a crash left nothing, the old one goes on);
+ *   room for two logs, and a crash left nothing, the old one goes on; a long one goes on while it is rewritten);
  * - when it has grown to several times that;
  * - after any failure but a full disk. What waited then is told that it failed, and nothing more is written to the
  *   old file: after a failed sync nobody knows what of it is on the disk, and no later sync tells.
@@ -79,6 +79,7 @@ export interface RecordLogOptions {
 const GROWTH_MAX = 2;
 /** Writes can wait until a shorter log is rewritten. */
 const ASIDE_BYTES_MIN = 1_048_576;
+const ASIDE_RECORDS_MIN = 20_000;
 
 interface Write {
   readonly bytes: Uint8Array;
@@ -95,7 +96,7 @@ interface Write {
 export async function startRecordLog(
   options: RecordLogOptions,
   life: Life,
-  records: { values(): Iterable<CacheRecord> },
+  records: { readonly size: number; values(): Iterable<CacheRecord> },
   mayGoOn: boolean,
   isVote?: LogOwner["isVote"],
 ): Promise<RecordLog> {
@@ -106,6 +107,11 @@ export async function startRecordLog(
     onFailure() {},
     onRewritten() {},
   });
+  if (mayGoOn && life.isWhole && records.size > ASIDE_RECORDS_MIN && options.disk.compact !== undefined) {
+    await log.goOn();
+    log.isDue = true;
+    return log;
+  }
   try {
     await log.rewrite();
   } catch (error) {
@@ -116,6 +122,8 @@ export async function startRecordLog(
 }
 
 class DiskLog implements RecordLog {
+  /** The rewrite with which a life begins is left until the node runs. */
+  isDue = false;
   private readonly options: RecordLogOptions;
   private owner: LogOwner;
   /** In the order in which they were asked for. */
@@ -137,6 +145,8 @@ class DiskLog implements RecordLog {
 
   follow(owner: LogOwner): void {
     this.owner = owner;
+    if (this.isDue) void this.compact(true);
+    this.isDue = false;
   }
 
   write(records: readonly CacheRecord[], done: (end: WriteEnd) => void): void {
@@ -289,9 +299,9 @@ class DiskLog implements RecordLog {
     void this.mend();
   }
 
-  private async compact(): Promise<void> {
+  private async compact(isLong = this.bytes > ASIDE_BYTES_MIN): Promise<void> {
     try {
-      await this.rewrite(this.bytes > ASIDE_BYTES_MIN && this.options.disk.compact !== undefined);
+      await this.rewrite(isLong && this.options.disk.compact !== undefined);
     } catch (error) {
       // Without room the old file simply goes on, until it has doubled again.
       if (isDiskFull(error)) this.rewriteAtBytes = this.bytes * GROWTH_MAX;

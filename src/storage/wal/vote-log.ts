@@ -6,7 +6,7 @@
  * the log meanwhile: a note that is lost costs no more than that write. That is why notes are written together, and nobody waits.
  */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
-import { hashText } from "../../base/hash.ts";
+import { hashWords } from "../../base/hash.ts";
 import type { Hooks } from "../../base/hooks.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { formatVersion } from "../../base/version.ts";
@@ -30,7 +30,7 @@ export const VOTES_MAX = 1024;
 /** Stands for the version of the key in a log: 53 bits, of which no two are the same by chance. */
 export function signOf({ key, version }: CacheRecord): number {
   const text = formatVersion(version);
-  return hashText(`${text} ${key}`) * 2_097_152 + (hashText(`${key} ${text}`) >>> 11);
+  return hashWords(text, key) * 2_097_152 + (hashWords(key, text) >>> 11);
 }
 
 /** @param records the latest, in which votes are marked */

@@ -37,7 +37,7 @@ export function trySharedKeys(pick: RandomInt, clock: Clock): void {
   const state = createAtom(createInitialState(SELF, PEERS, FIRST), clock);
   const ownersOf = (key: string): string[] =>
     NODES.filter((_, place) => place !== (hashText(key) + placement.epoch) % NODES.length);
-  const placement = { epoch: 1, ownersOf, commonOwners: null };
+  const placement = { epoch: 1, ownerSetOf: ownersOf, commonOwners: null };
   const [recordsPerStep, waitMs, recordsPerLeaf] = [4 + 3 * pick(12), pick(12), 1 + pick(6)];
   const timers = createControlledClock();
   const views = createSharedRecords(SELF, state, placement, recordsPerStep);

@@ -1,0 +1,150 @@
+import fc from "fast-check";
+import { is, Map as ImmutableMap } from "immutable";
+import { expect, test } from "vitest";
+import { hashText } from "../../../src/base/hash.ts";
+import type { CacheRecord } from "../../../src/base/record.ts";
+import { Packer } from "../../../src/base/records/packing.ts";
+import { RecordMap, VALUES } from "../../../src/base/records/record-map.ts";
+import { createConfiguredPlacement, createOwnerSets } from "../../../src/replication/membership/placement.ts";
+
+/** These have the same hash. */
+const TWINS = ["costarring", "liquid"] as const;
+
+function recordOf(key: string, counter: number, value: string | null = `${counter}`): CacheRecord {
+  return { key, version: { counter, node: "n1", incarnation: 1 }, value, expireAtMs: counter, operation: 1 };
+}
+
+const MANY = Array.from({ length: 1300 }, (_, index) => recordOf(`k${index}`, 500 + index));
+const keysOf = (records: Iterable<CacheRecord>): string[] => [...records].map(({ key }) => key).sort();
+
+test("a packed record comes back as it was", () => {
+  const text = fc.string({ unit: "binary", maxLength: 300, size: "max" });
+  const maybe = <T>(some: fc.Arbitrary<T>) => fc.option(some, { nil: undefined, freq: 2 });
+  const writer = { node: fc.string(), incarnation: fc.maxSafeNat() };
+  const touch = { ...writer, number: fc.maxSafeNat() };
+  const revision = fc.record({ ...touch, touch: maybe(fc.record(touch)) });
+  const version = fc.record({ ...writer, counter: fc.maxSafeNat(), revision: maybe(revision) });
+  const record = fc.record({
+    key: text,
+    value: fc.option(text),
+    version,
+    expireAtMs: fc.double({ noNaN: true }),
+    operation: fc.maxSafeNat(),
+    changes: maybe(fc.array(version, { maxLength: 8 })),
+  });
+  const packer = new Packer();
+  fc.assert(
+    fc.property(record, (given) => void expect(packer.unpack(packer.pack(given) as string)).toEqual(given)),
+    { seed: 1 },
+  );
+});
+
+test("a map has what a plain one has after writes, removals, hiding and sweeps, and earlier maps stay as they were", () => {
+  const key = fc.oneof(
+    fc.constantFrom(...TWINS),
+    fc.nat(20).map((number) => `k${number * 70}`),
+  );
+  const kind = fc.constantFrom("put", "put", "tombstone", "remove", "hide", "sweep");
+  const first = RecordMap.of(MANY);
+  fc.assert(
+    fc.property(fc.array(fc.tuple(kind, key, fc.nat(900)), { minLength: 30, maxLength: 40 }), (steps) => {
+      const model = new Map(MANY.map((record) => [record.key, record]));
+      let map = first;
+      for (const [what, name, number] of steps) {
+        if (what === "sweep") map = map.sweep(1 + number).swept;
+        else if (what === "remove") {
+          map = map.remove(name);
+          model.delete(name);
+        } else if (what === "hide") {
+          const isKept = (each: string): boolean => each !== name && (hashText(each) + number) % 40 !== 0;
+          map = map.keepOnly(isKept);
+          for (const each of model.keys()) if (!isKept(each)) model.delete(each);
+        } else {
+          const record = recordOf(name, number, what === "put" ? "é" : null);
+          map = map.put(record);
+          model.set(name, record);
+        }
+        expect(map.get(name)).toEqual(model.get(name));
+      }
+      expect(keysOf(map.values()).join()).toBe(keysOf(model.values()).join());
+      const { swept } = map.sweep(Infinity);
+      const values = [...model.values()].filter(({ value }) => value !== null);
+      expect([swept.size, swept.valueCount, swept.bytes, swept.valueEndMs]).toEqual([
+        model.size,
+        values.length,
+        Buffer.byteLength(values.map((record) => record.key + String(record.value)).join("")),
+        Math.min(...values.map(({ expireAtMs }) => expireAtMs)),
+      ]);
+      expect(keysOf(swept.values({ ...VALUES, valueEndMs: 520 }))).toEqual(
+        keysOf(values.filter(({ expireAtMs }) => expireAtMs <= 520)),
+      );
+    }),
+    { seed: 1, numRuns: 20 },
+  );
+  expect(MANY.map((record) => first.get(record.key))).toEqual(MANY);
+});
+
+test("keys of one hash are on one page, and have marks of their own", () => {
+  const map = RecordMap.of([...MANY, ...TWINS.map((key) => recordOf(key, 1))]);
+  const hash = hashText(TWINS[0]);
+  expect(keysOf(map.page({ from: hash }, 1).records)).toEqual(TWINS);
+  for (const [place, key] of TWINS.entries()) map.markSlot(key, place + 1);
+  expect([1, 2].map((slot) => map.keyInSlot(slot, hash))).toEqual(TWINS);
+});
+
+test("a vote outlasts the value, but not the hiding of its record", () => {
+  const record = recordOf("a", 1);
+  const map = RecordMap.of([record]);
+  map.markVoted("a", true);
+  expect(map.put({ ...record, value: null }).isVoted(record)).toBe(true);
+  expect(
+    map
+      .keepOnly(() => false)
+      .put(record)
+      .isVoted(record),
+  ).toBe(false);
+});
+
+test("it is a Map of Immutable.js", () => {
+  const map = RecordMap.of(MANY.slice(0, 5));
+  const plain = ImmutableMap(MANY.slice(0, 5).map((record) => [record.key, record] as const));
+  expect([ImmutableMap.isMap(map), is(map, plain), is(plain, map)]).toEqual([true, true, true]);
+  const uses: ((records: typeof plain) => unknown)[] = [
+    (records) => records.toJS(),
+    (records) => Object.fromEntries(records),
+    (records) => records.map(({ value }) => value).toObject(),
+    (records) => records.filter(({ key }) => key > "k2").toObject(),
+    (records) => records.deleteAll(["k1"]).merge({ x: 1 }).toObject(),
+    (records) => records.setIn(["k1", "value"], "2").toObject(),
+    (records) => records.keySeq().reverse().sort().toArray(),
+    (records) => [...records.toSeq().reverse().keys()].toReversed().join() === [...records.keys()].join(),
+    (records) => [records.has("k1"), records.has("x"), records.get("x", 1), records.clear().size],
+  ];
+  for (const use of uses) expect(use(map)).toEqual(use(plain));
+});
+
+test("the set of a key's owners has the nodes of its placement", () => {
+  const group = fc.subarray(
+    Array.from({ length: 20 }, (_, index) => `n${index}`),
+    { minLength: 3 },
+  );
+  fc.assert(
+    fc.property(
+      group,
+      fc.option(group),
+      fc.boolean(),
+      fc.integer({ min: 1, max: 3 }),
+      (now, before, hasZones, replication) => {
+        const membersOf = (ids: string[]) =>
+          ids.map((id) => ({ id, zone: hasZones ? `z${hashText(id) % 3}` : null }));
+        const configuration = { epoch: 2, members: membersOf(now), previous: before && membersOf(before) };
+        const placement = createConfiguredPlacement(configuration, replication);
+        const keys = keysOf(MANY.slice(0, 20));
+        expect(keys.map(createOwnerSets(configuration, replication))).toEqual(
+          keys.map((key) => placement.ownersOf(key).toSorted()),
+        );
+      },
+    ),
+    { seed: 1 },
+  );
+});
