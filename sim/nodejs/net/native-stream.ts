@@ -6,6 +6,7 @@ import type { Socket } from "node:net";
 import { countAs } from "../../world/sockets/counted-bytes.ts";
 import { JSStream, type Request } from "../internals.ts";
 import { type ProgramInstance, nextTurn } from "../program-instance.ts";
+import { nativeRequest } from "./native-requests.ts";
 
 export abstract class NativeStream extends JSStream {
   protected readonly instance: ProgramInstance;
@@ -39,7 +40,7 @@ export abstract class NativeStream extends JSStream {
   }
 
   onwrite(native: object, chunks: readonly Uint8Array[]): number {
-    const request: Request = { oncomplete: (status) => this.finishWrite(native, status) };
+    const request = nativeRequest(this.instance, this.secured, (status) => this.finishWrite(native, status));
     const bytes = Buffer.concat(chunks);
     const count = this.countWrite();
     const status = this.write(request, count === null ? bytes : countAs(bytes, count)) as number;
@@ -48,7 +49,9 @@ export abstract class NativeStream extends JSStream {
   }
 
   onshutdown(native: object): number {
-    const request: Request = { oncomplete: (status) => this.finishShutdown(native, status) };
+    const request = nativeRequest(this.instance, this.secured, (status) =>
+      this.finishShutdown(native, status),
+    );
     const status = this.shutdown(request);
     if (status !== 0) nextTurn(this.instance, () => request.oncomplete(status));
     return 0;

@@ -22,12 +22,23 @@ test("HTTP/2 measures virtual time, repeats itself, and notices a killed server"
   expect([second.lines, second.digest]).toEqual([first.lines, first.digest]);
 });
 
-test("open sessions and streams do not keep a run in memory", async () => {
-  const runs = [await run("server"), await run("client")];
+/** Kills a program that talks HTTP/2 to itself, first without TLS and then with it. */
+async function killAfter(events: number) {
+  const machines = createMachines({ programs: { n1: await fixture("programs/http2.mjs") } });
+  const { kernel, world } = machines;
+  world.machine("n1").processor.countDown({}, events, () => world.crash("n1"));
+  await kernel.run(1_000_000);
+  machines.stop();
+  return { kernel: new WeakRef(kernel) };
+}
+
+test("open sessions, streams and TLS writes do not keep a run in memory", async () => {
+  const runs: { readonly kernel: WeakRef<object> }[] = [await run("server"), await run("client")];
+  for (let events = 30; events < 250; events += 23) runs.push(await killAfter(events));
   await run("server");
   for (let i = 0; i < 3; i++) {
     await sleep(1);
     collectGarbage();
   }
-  expect(runs.map(({ kernel }) => kernel.deref() === undefined)).toEqual([true, true]);
+  expect(runs.filter(({ kernel }) => kernel.deref() !== undefined).length).toBe(0);
 });
