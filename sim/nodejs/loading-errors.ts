@@ -1,6 +1,4 @@
-/** Programs tell the errors of Node's loader apart by their codes. */
-export const codedError = (code: string, message: string): Error =>
-  Object.assign(new Error(message), { code });
+import { codedError } from "./coded-error.ts";
 
 export const errorCode = (error: unknown): string | undefined =>
   (error as NodeJS.ErrnoException | null)?.code;

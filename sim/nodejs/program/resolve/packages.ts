@@ -1,7 +1,7 @@
 /** Where packages are, and what their package.json says about loading them. */
 import { basename, dirname, join } from "node:path";
 import type { PathConditions, PathConditionsMap } from "resolve-pkg-maps";
-import { codedError } from "../../loading-errors.ts";
+import { codedError } from "../../coded-error.ts";
 import { type ModuleFiles, projectFiles } from "./module-files.ts";
 
 export interface Package {

@@ -5,7 +5,8 @@
 import { createRequire, isBuiltin } from "node:module";
 import { dirname, extname, join, resolve } from "node:path";
 import { resolveExports, resolveImports } from "resolve-pkg-maps";
-import { codedError, errorCode } from "../../loading-errors.ts";
+import { codedError } from "../../coded-error.ts";
+import { errorCode } from "../../loading-errors.ts";
 import { type ModuleFiles, projectFiles } from "./module-files.ts";
 import { isInstalled, type Package, packageAround, packageFolders, packageIn } from "./packages.ts";
 import { isTypeScript, tsconfigOf } from "./tsconfig.ts";

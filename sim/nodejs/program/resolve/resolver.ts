@@ -1,6 +1,6 @@
 /** Resolution for one start of a program: its settings and its disk, on top of what earlier starts have found. */
 import { isBuiltin } from "node:module";
-import { codedError } from "../../loading-errors.ts";
+import { codedError } from "../../coded-error.ts";
 import type { ModuleFiles } from "./module-files.ts";
 import { CONDITIONS, findModule, type Search, usualSearch, type Way } from "./resolve.ts";
 
