@@ -76,7 +76,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
 
   static {
     // Immutable.js calls this, without `new`, to make the result of `filter` and the like.
-    RecordMap.prototype.constructor = Map;
+    this.prototype.constructor = Map;
   }
 
   private constructor(lineage: Lineage) {
