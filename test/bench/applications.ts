@@ -16,7 +16,7 @@ import { freePorts } from "../support/free-ports.ts";
 import { cpuMs, repeat } from "./measure.ts";
 
 const NAMES = ["fastify", "verdaccio", "node-red", "next"];
-const STARTS = 9;
+const STARTS = 15;
 const START_US = 1_000_000;
 const POLL_MS = 200;
 
@@ -36,12 +36,12 @@ const envOf = (
     Object.entries(settings.env ?? {}).map(([name, value]) => [name, change(String(value))]),
   );
 
-/** The whole command, from the start of Node.js. */
+/** In a new process, from the start of Node.js. */
 async function firstRun(file: string) {
-  const command = ["bin/cache-sim.js", "replay", "calm", "--system", file, "--seed", "1", "--log", "none"];
+  const command = ["dist/test/bench/first-run.js", file];
   const { stdout } = await promisify(execFile)(process.execPath, ["--import", REPORTER, ...command]);
   const usage = JSON.parse(stdout.trim().split("\n").at(-1) ?? "") as NodeJS.ResourceUsage;
-  return { ...costOf(usage), visits: Number(/^operations +(\d+)/m.exec(stdout)?.[1]) };
+  return { ...costOf(usage), visits: Number.parseInt(stdout, 10) };
 }
 
 /** CPU time includes the client's, and memory is the server's alone. */

@@ -51,6 +51,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/nodejs/program/transform/runtime-types.ts declarations": "as above",
   "sim/nodejs/program/module-code.ts generated": "used only for the same text",
   "sim/nodejs/program/module-code.ts awaiting": "weak, and by the code",
+  "sim/nodejs/program/scope.ts expressions": "by the text that was compiled",
   "sim/nodejs/program/places.ts placesByFile": "set when a file is compiled",
   "sim/nodejs/program/transform/disk-cache.ts folder": "holds results by the hash of their input",
   "sim/nodejs/program-instance.ts running": "nobody's again after each run",

@@ -45,6 +45,17 @@ export function script<T>(code: T): T | string {
   return cached(["script", code], () => transformScript(code)).code;
 }
 
+/** Validators and routers generate the same functions at each start. */
+const expressions = new Map<string, Scoped<unknown>>();
+const EXPRESSIONS_MAX = 2000;
+
+function compileExpression(code: string): Scoped<unknown> {
+  if (expressions.size > EXPRESSIONS_MAX) expressions.clear();
+  let compiled = expressions.get(code);
+  if (compiled === undefined) expressions.set(code, (compiled = compileScoped("", "", script(code), "")));
+  return compiled;
+}
+
 export interface Scope {
   readonly global: GlobalObject;
   /** Evaluates it with the globals of this program. */
@@ -60,7 +71,7 @@ export function createScope(global: GlobalObject): Scope {
   const scope: Scope = {
     global,
     enter({ make, makesFunctions }, load) {
-      const evaluate = (code: string): unknown => scope.enter(compileScoped("", "", script(code), ""), load);
+      const evaluate = (code: string): unknown => scope.enter(compileExpression(code), load);
       const ownFunction = makesFunctions ? createFunction(global, SCOPED_NAMES, evaluate) : Function;
       const [value, refresh] = make(Object.assign(load, { script }), ownFunction, ...(values ??= read()));
       refreshes.push(refresh);
