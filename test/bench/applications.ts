@@ -13,6 +13,7 @@ import { machinesOf, type ServiceMachine } from "../../sim/registry/services/ser
 import { servicesOf } from "../../sim/registry/services/service-shape.ts";
 import { PORT, send, type Visit } from "../apps/visit.ts";
 import { freePorts } from "../support/free-ports.ts";
+import { scenario } from "./end-to-end.ts";
 import { cpuMs, repeat } from "./measure.ts";
 
 const NAMES = ["fastify", "verdaccio", "node-red", "next"];
@@ -38,7 +39,7 @@ const envOf = (
 
 /** In a new process, from the start of Node.js. */
 async function firstRun(file: string) {
-  const command = ["dist/test/bench/first-run.js", file];
+  const command = ["dist/test/bench/first-run.js", file, JSON.stringify(scenario("calm"))];
   const { stdout } = await promisify(execFile)(process.execPath, ["--import", REPORTER, ...command]);
   const usage = JSON.parse(stdout.trim().split("\n").at(-1) ?? "") as NodeJS.ResourceUsage;
   return { ...costOf(usage), visits: Number.parseInt(stdout, 10) };

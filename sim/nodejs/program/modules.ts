@@ -123,7 +123,7 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
   function announceTypeScript(): void {
     for (const extension of [".ts", ".tsx", ".cts", ".mts"])
       Module._extensions[extension] ??= Module._extensions[".js"];
-    Object.assign(process, { _preload_modules: ["tsx"] });
+    Object.defineProperty(process, "_preload_modules", { value: ["tsx"], configurable: true });
   }
 
   const load: Import = (specifier, options) => es.importAt(here())(specifier, options);

@@ -60,8 +60,9 @@ test("a late change through an alias is reported, and undone after the run", asy
 });
 
 test("a run finds nothing of the last one in Node's pools", async () => {
+  // Node 26 aligns its pool to 64 bytes of real memory, so the low bits of an offset are random.
   const n1 = await program(`const { parsers } = require("_http_common");
-    console.log(Buffer.from("left").byteOffset, parsers.list.length, Buffer.allocUnsafe(5000).some(Boolean));
+    console.log(Buffer.from("left".repeat(100)).byteOffset >> 6, parsers.list.length, Buffer.allocUnsafe(5000).some(Boolean));
     parsers.free(parsers.alloc());`);
   const first = await printedBy({ n1 });
   expect(first).toMatch(/ 0 false\n$/);
