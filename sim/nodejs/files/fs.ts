@@ -7,6 +7,7 @@ import { promisify } from "node:util";
 import { changedModule } from "../changed-module.ts";
 import { type ProgramInstance, nextTurn } from "../program-instance.ts";
 import { refusal } from "../unsimulated-error.ts";
+import { isProcessBlocked } from "../workers/atomics.ts";
 import { optionsOf, pathOf } from "./arguments.ts";
 import { type ByteOptions, createByteFunctions, type StandardStreams } from "./byte-functions.ts";
 import { createCopying } from "./copying.ts";
@@ -69,6 +70,11 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
 
   /** The disk tells when it is done, in an event of its own. */
   const sync: Ask = ([fd], told) => {
+    // A logger waits for its thread to close a file.
+    if (isProcessBlocked(instance)) {
+      inTurn(now["fsync"] as Work)([fd], told);
+      return;
+    }
     instance.hold(1, REQUEST);
     const tell = (error: unknown): void => {
       instance.enter(() => {

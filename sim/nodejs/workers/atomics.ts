@@ -8,6 +8,7 @@ import { promiseHooks } from "node:v8";
 import type { MachineEnv } from "../../world/machines/machine-env.ts";
 import { changedModule } from "../changed-module.ts";
 import { withOwnTicks } from "../internals.ts";
+import type { ProgramProcess } from "../process/process.ts";
 import { nextTurn, type ProgramInstance, runningInstance } from "../program-instance.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 import { nextThreadTimer } from "./thread-timers.ts";
@@ -41,6 +42,10 @@ function waitingIn({ mainThread }: ProgramInstance): Waiting {
   processes.set(mainThread, waiting);
   return waiting;
 }
+
+/** Whether a thread of its process is blocked, so that no event of the kernel can come. */
+export const isProcessBlocked = ({ mainThread }: ProgramInstance): boolean =>
+  (processes.get(mainThread)?.blocked.size ?? 0) > 0;
 
 const cellOf = (array: Int32Array, index = 0): Uint8Array =>
   new Uint8Array(array.buffer, array.byteOffset + index * array.BYTES_PER_ELEMENT, 1);
@@ -87,8 +92,10 @@ function block(instance: ProgramInstance, cell: Uint8Array, timeoutMs: number): 
     const what = "an Atomics.wait that only the main thread, a promise or the network could end";
     instance.refuse(new UnsimulatedError(what, "use Atomics.waitAsync or a message"));
   }
-  if (hasPromiseJobs) (instance.builtIn("process") as NodeJS.Process).stderr.write(STARVED);
-  watch.skipTo(untilMs);
+  const process = instance.builtIn("process") as ProgramProcess;
+  if (hasPromiseJobs) process.stderr.write(STARVED);
+  // A last flush that only the simulation holds up must not stall the other processes of the machine.
+  if (!process._exiting) watch.skipTo(untilMs);
   return "timed-out";
 }
 
