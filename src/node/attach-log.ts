@@ -5,6 +5,7 @@ import { countDisk } from "../base/observe/counting.ts";
 import type { CacheEvent } from "../base/observe/events.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";
 import type { Knowledge } from "./knowledge.ts";
+import { recordsOf } from "../base/state.ts";
 
 /**
  * The log is kept for this node, and hears of what changes in what it knows of lives.
@@ -30,6 +31,7 @@ export function attachLog(
       promised: promises.upTo(),
     }),
     live: () => state.deref().records.values(),
+    liveBytes: () => recordsOf(state).heapBytes,
     isVote: votes.has,
     epoch: () => membership.epoch,
     mayHold: (key) => membership.mayHold(key),

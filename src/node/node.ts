@@ -322,7 +322,8 @@ export function createNode(
     values,
     subscriptions,
     steps,
-    dropAll(namespaces) {
+    async dropAll(namespaces) {
+      if (log !== null && log.startOver === undefined) return false;
       const isIdle = (): boolean => kit.underWay.oldestMs() === Infinity && [...underWay()].length === 0;
       async function onDropped(): Promise<boolean> {
         changes.noteAll();

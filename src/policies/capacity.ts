@@ -21,7 +21,7 @@ export function requireFit(
 /** Nothing was sent yet. */
 export function noRoomError({ key }: Pick<Operation, "key">): StoreFullError {
   return new StoreFullError(
-    `too many owners of ${keyText(key)} have no room for it; drop keys, or raise recordsMax or bytesMax`,
+    `too many owners of ${keyText(key)} have no room for it; drop keys, or raise recordsMax or bytesMax, or the heap limit`,
   );
 }
 

@@ -87,7 +87,8 @@ export function createKeyCounts(state: Atom<CacheState>, membership: Membership,
     },
     prefixes,
     keysBesides(namespaces) {
-      const reserved = index.peek()?.reserved ?? null;
+      const reserved =
+        state.deref().records.size > steps.recordsMax ? (index.peek()?.reserved ?? null) : null;
       return reserved !== null &&
         prefixes().every((prefix) => namespaces.includes(namedKeyOf(prefix)?.namespace))
         ? [...reserved]

@@ -123,7 +123,12 @@ async function cluster(bench: Bench, preloaded: number): Promise<void> {
     rmSync(join(folder, "n2"), { recursive: true });
     await member(2, "catch-up of an empty node");
   });
-  await during(bench, first, "join", () => member(3));
+  await during(bench, first, "join", async () => {
+    const { client } = await member(3);
+    // It is a member before it has its three quarters of the keys.
+    while (Number(/db0:keys=(\d+)/.exec(await client.info("keyspace"))?.[1] ?? 0) < 0.73 * keys)
+      await sleep(500);
+  });
   await during(bench, first, "leave", async () => bench.nodes.at(-1)?.stop("SIGTERM"));
   assert.equal(await first.client.dbsize(), keys);
   await during(bench, first, "1 % more keys expire", async () => {

@@ -34,10 +34,10 @@ export function createEvictionWatch(
   }
 
   /** Whether another value should have gone in the place of this one: it has expired, or was not used for longer. */
-  function isOutOfTurn({ key, value, expireAtMs }: CacheRecord): boolean {
+  function isOutOfTurn({ key, value }: CacheRecord): boolean {
     const atMs = nowMs();
     const bytes = Buffer.byteLength(key) + Buffer.byteLength(value ?? "");
-    if (expireAtMs <= atMs || bytes > (bytesMax ?? Infinity)) return false;
+    if (bytes > (bytesMax ?? Infinity)) return false;
     let isOlder = true;
     for (const other of present) {
       if (other === key) isOlder = false;
@@ -53,6 +53,8 @@ export function createEvictionWatch(
     if (after !== undefined && after.value === null) {
       // What is left of an evicted value has its version.
       if (before === undefined || compareVersions(before.version, after.version) !== 0) unclear++;
+      // An expired value is freed also where there is room, and then that is no eviction.
+      else if (before.value !== null && before.expireAtMs <= nowMs()) unclear++;
       else {
         seen++;
         const hadRoom = bytesMax === undefined && present.size <= recordsMax;

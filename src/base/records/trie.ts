@@ -54,7 +54,7 @@ export function placeIn(cells: readonly Cell[], hash: number, key: string): numb
 /**
  * @param place as `placeIn` has said
  * @param entry null removes the one that is there
- * @param isSpent nobody will read the old trie again, so its branches are reused
+ * @param isSpent nobody will read the old trie again, so its nodes are reused
  */
 export function changed(
   node: TrieNode,
@@ -65,6 +65,16 @@ export function changed(
   isSpent = false,
   depth = 0,
 ): TrieNode {
+  if (
+    isSpent &&
+    node.cells.length > 0 &&
+    place < 0 &&
+    entry !== null &&
+    endOf(entry) >= (hasValue(entry) ? node.valueEndMs : node.tombstoneEndMs)
+  ) {
+    node.cells.splice(~place, 0, hash | 0, entry, mark);
+    return split(node, depth);
+  }
   if (node.children === null) return split(changedLeaf(node, hash, place, entry, mark), depth);
   const branch = branchOf(hash, depth);
   const before = node.children[branch] as TrieNode;

@@ -34,7 +34,7 @@ export async function countKeys(
     const count = views.reduce((sum, view) => sum + medianOf(view)[1], 0);
     if (views.every((view) => agreeingIn(view) === view.length)) return count;
     if (count <= FEW) break;
-    const disputed = views.filter((view) => agreeingIn(view) < majorityOf(medianOf(view)[0].length));
+    const disputed = views.filter((view) => agreeingIn(view) < quorumOf(view, node.membership.replication));
     if (disputed.length === 0) return count;
     const told = JSON.stringify(disputed);
     if (told === before || disputed.some(isFarApart)) break;
@@ -75,6 +75,12 @@ function viewsOf(answers: ReadonlyMap<string, CountAnswer>): KeyGroup[][] | null
       .sort((one, other) => one[1] - other[1] || one[2] - other[2]),
   );
   return views.some((view) => view.length === 0) ? null : views;
+}
+
+/** While members change, a key has more owners. One newcomer cannot outvote those who hold it, but two could. */
+function quorumOf(view: readonly KeyGroup[], replication: number): number {
+  const owners = medianOf(view)[0].length;
+  return owners > replication + 1 ? owners : majorityOf(Math.max(replication, view.length));
 }
 
 function medianOf(view: readonly KeyGroup[]): KeyGroup {

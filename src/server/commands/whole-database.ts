@@ -11,6 +11,7 @@ import { countOf } from "./numbers.ts";
 import type { PlainCommands } from "./plain-command.ts";
 import { changeEach, failureAmong } from "./several-changes.ts";
 import { dropAllOf } from "../../node/drop-all.ts";
+import { StoreFullError } from "../../base/errors.ts";
 
 const CONCURRENCY = 64;
 /** So many places a listing may begin at. */
@@ -100,14 +101,17 @@ async function randomKey(host: Host, database: number): Promise<Reply> {
 /** Those of the first database are deleted one by one, since programs have their keys there as well. */
 async function flush(host: Host, database: number): Promise<void> {
   const namespace = namespaceOf(database);
-  if (namespace !== undefined) {
-    await host.cache.namespace(namespace).clear();
-    return;
+  const named = namespace === undefined ? null : host.cache.namespace(namespace);
+  try {
+    if (named !== null) return await named.clear();
+  } catch (error) {
+    // A new generation takes room, and deletions do not.
+    if (!(error instanceof StoreFullError)) throw error;
   }
   let hasDeleted = false;
   try {
     for await (const keys of pagesOf(host, database)) {
-      const remove = (key: string): Promise<Reply> => host.cache.delete(key).then(() => OK);
+      const remove = (key: string): Promise<Reply> => (named ?? host.cache).delete(key).then(() => OK);
       // One late answer should not end a long flush.
       const insist = (key: string): Promise<Reply> => remove(key).catch(() => remove(key));
       await changeEach(keys, CONCURRENCY, hasDeleted ? insist : remove);

@@ -220,7 +220,9 @@ function readMembership(reader: FrameReader): MembershipState {
 
 function prefixed(writer: FrameWriter): Uint8Array {
   const frame = writer.end();
-  const entry = new Uint8Array(PREFIX_BYTES + frame.length);
+  // From a pool: an array with memory of its own costs more than encoding the record.
+  const { buffer, byteOffset, length } = Buffer.allocUnsafe(PREFIX_BYTES + frame.length);
+  const entry = new Uint8Array(buffer, byteOffset, length);
   setWord(entry, 0, frame.length);
   setWord(entry, 4, mix32(frame.length ^ LENGTH_SALT));
   entry.set(frame, PREFIX_BYTES);

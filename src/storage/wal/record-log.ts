@@ -25,6 +25,8 @@ export interface LogOwner {
   /** What must survive, at any time. */
   readonly life: () => Life;
   readonly live: () => Iterable<CacheRecord>;
+  /** About how much room those take. A long log is not rewritten while it takes less. */
+  readonly liveBytes?: () => number;
   /** Whether the node has voted for the record; never by default. */
   readonly isVote?: ((record: CacheRecord) => boolean) | undefined;
   /** The epoch of the configuration in `life`, where that may change. */
@@ -272,11 +274,15 @@ class DiskLog implements RecordLog {
     if (notSynced !== null) this.fail(notSynced.reason);
     else if (notAppended === null) {
       this.settle(write, "kept");
-      if (this.bytes > this.rewriteAtBytes && !this.isRewriting) void this.compact();
+      if (this.bytes > this.rewriteAtBytes && !this.isRewriting && !this.isMostlyLive()) void this.compact();
     } else if (isDiskFull(notAppended.reason)) {
       this.bytes -= write.bytes.length;
       this.settle(write, "full");
     } else this.fail(notAppended.reason);
+  }
+
+  private isMostlyLive(): boolean {
+    return this.bytes > ASIDE_BYTES_MIN && this.bytes < (this.owner.liveBytes?.() ?? 0);
   }
 
   private settle(write: Write, end: WriteEnd): void {

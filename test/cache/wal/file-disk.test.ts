@@ -256,7 +256,7 @@ test("a log cut off at any byte of the file gives back every entry before", asyn
     const entryCount = entries.filter((entry) => (end += entry.length) <= length).length;
     expect(found.status).toBe("whole");
     expect([...found.records.keys()].toSorted()).toEqual(
-      Array.from({ length: entryCount - 1 }, (_, i) => `k${i}`),
+      Array.from({ length: entryCount - 1 }, (_, i) => `k${i}`).toSorted(),
     );
     await torn.close();
   }
