@@ -38,7 +38,8 @@ const WHILE_LOADING: readonly Probe[] = [
 ];
 
 test.each([
-  ...[...AT_ANY_TIME, ...WHILE_LOADING],
+  ...AT_ANY_TIME,
+  ...WHILE_LOADING,
   ...AT_ANY_TIME.map(([change, look]): Probe => [`setTimeout(() => { ${change} }, 50)`, look]),
 ])("%s holds for that program alone", async (change, look) => {
   const looks = (name: string, atMs: number): string =>

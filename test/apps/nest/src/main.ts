@@ -1,3 +1,4 @@
+// oxlint-disable typescript/consistent-type-imports, typescript/no-extraneous-class -- decorators need both
 import { Body, Controller, Get, Injectable, Module, Param, Post, ValidationPipe } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
 import { Id, Order } from "./order";
