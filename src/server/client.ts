@@ -38,6 +38,8 @@ export interface Client {
   readonly sinceMs: number;
   readonly writer: ReplyWriter;
   readonly buffers: Buffers;
+  /** It has quit, or was killed, and may still be connected for a moment. */
+  readonly hasEnded: boolean;
   database: number;
   isTrusted: boolean;
   name: Text;

@@ -121,6 +121,10 @@ export class ClientConnection implements Client {
     this.reader.isTrusted = isTrusted;
   }
 
+  get hasEnded(): boolean {
+    return this.end === "now";
+  }
+
   get buffers(): Buffers {
     const { pipeline, connection, reader, writer } = this;
     return {

@@ -170,7 +170,10 @@ export async function serverFigures(print: Print): Promise<void> {
     await withServers(
       members.length,
       (port, index) => startNode(port, [`--listen=${members[index]}`, `--members=${members.join()}`]),
-      (nodes) => compare(print, "three nodes", nodes, redis, 1),
+      async (nodes) => {
+        await compare(print, "three nodes", nodes, redis, 1);
+        await compare(print, "three nodes", nodes, redis, 16);
+      },
     );
   });
   printLoad();

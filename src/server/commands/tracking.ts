@@ -91,7 +91,7 @@ async function track(host: Host, client: Client, options: readonly Text[]): Prom
     prefixes: flags.has("BCAST") ? prefixesOf(wanted.prefixes, before?.prefixes ?? []) : null,
     mode: flags.has("OPTIN") ? "optin" : flags.has("OPTOUT") ? "optout" : "all",
     isDeafToItself: flags.has("NOLOOP"),
-    own: before?.own ?? new Set(),
+    own: before?.own ?? new Map(),
     isException: false,
     isBroken: false,
   });

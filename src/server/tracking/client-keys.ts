@@ -62,13 +62,13 @@ export function trackedKeysOf(
       if (event.operation === null || !WRITE_STARTS.has(event.type)) return;
       const named = namedKeyOf(event.key);
       if (named?.key !== key || named.namespace !== namespaceOf(database)) return;
-      if (++started === 1) own.add((first = event.operation));
+      if (++started === 1) own.set((first = event.operation), false);
     });
     const working = work();
     // In a namespace the operation starts later, and the write of somebody else may be taken for it.
     const isIdentified = started > 0;
     if (isIdentified) endNoting();
-    for (const oldest of own) {
+    for (const oldest of own.keys()) {
       if (own.size <= OWN_MAX) break;
       own.delete(oldest);
     }

@@ -24,8 +24,11 @@ export interface Tracker {
   readonly mode: "all" | "optin" | "optout";
   /** It does not want to be told of what it changes itself. */
   readonly isDeafToItself: boolean;
-  /** Operations by which it has changed keys, the latest. It was told of these at once, or does not want to be. */
-  readonly own: Set<string>;
+  /**
+   * Operations by which it has changed keys, the latest, and whether each was seen to leave a value. It was told of these at once, or
+   * does not want to be.
+   */
+  readonly own: Map<string, boolean>;
   /** CLIENT CACHING was said: the next command is an exception. */
   isException: boolean;
   /** The client that was to be told in its place is gone. */
@@ -59,6 +62,14 @@ export function beginningOf(text: Text): string {
   return bytesOf(text).toString("latin1");
 }
 
+/** The expiry or eviction of a value names the operation that wrote it, but is news to its writer. */
+function isOwn({ tracker }: Client, { operation, hasValue }: KeyChange): boolean {
+  const hadValue = tracker?.own.get(operation);
+  if (hadValue === undefined) return false;
+  if (hasValue) tracker?.own.set(operation, true);
+  return hasValue || !hadValue;
+}
+
 export function createTracking(
   cache: Pick<Cache, "followChanges" | "ask" | "onAsk" | "members" | "self">,
   clock: Clock,
@@ -66,7 +77,7 @@ export function createTracking(
 ): Tracking {
   const keys = createReadKeys<Client>(clock, {
     tell: (client, key) => tell(client, [clientKeyOf(key)]),
-    ignores: ({ tracker }, { operation }) => tracker?.own.has(operation) === true,
+    ignores: isOwn,
   });
   const trackers = new Set<Client>();
   /** Those of them who want to hear of all keys. */
@@ -84,7 +95,7 @@ export function createTracking(
     if (tracker === null) return;
     const { redirect } = tracker;
     const target = redirect === 0 ? client : clients.get(redirect);
-    if (target === undefined) {
+    if (target === undefined || (target !== client && target.hasEnded)) {
       tracker.isBroken = true;
       if (writer.protocol === 3) client.pushAfterReplies(new Push(["tracking-redir-broken", redirect]));
     } else if (target.writer.protocol === 3) target.pushAfterReplies(new Push(["invalidate", told]));
@@ -117,10 +128,10 @@ export function createTracking(
     changed = [];
     told.sort((a, b) => (a.beginning < b.beginning ? -1 : 1));
     for (const client of listeners) {
-      const { prefixes, own } = client.tracker ?? {};
+      const { prefixes } = client.tracker ?? {};
       for (const prefix of prefixes ?? []) {
         const ofPrefix = told.filter(
-          ({ beginning, operation }) => beginning.startsWith(prefix) && own?.has(operation) !== true,
+          (change) => change.beginning.startsWith(prefix) && !isOwn(client, change),
         );
         const texts = [...new Map(ofPrefix.map(({ beginning, text }) => [beginning, text])).values()];
         if (texts.length > 0) tell(client, texts);

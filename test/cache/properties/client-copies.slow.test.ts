@@ -54,7 +54,7 @@ async function startClient(cluster: Cluster): Promise<{
     prefixes: null,
     mode: "all",
     isDeafToItself: false,
-    own: new Set(),
+    own: new Map(),
     isException: false,
     isBroken: false,
   };

@@ -163,3 +163,29 @@ test("beyond tracking-table-max-keys the oldest keys are invalidated, and a scri
   await cluster.stop();
   expect(next).toBe(">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\na\r\n");
 });
+
+test("with NOLOOP a client still hears that its own value has expired", async () => {
+  // With these notifications the node looks for expired values more often.
+  const cluster = await serveCluster(1, { notifyKeyspaceEvents: "x" });
+  const client = await connectRaw(cluster.ports[0] as number);
+  for (const command of ["HELLO 3", "CLIENT TRACKING ON BCAST NOLOOP", "SET k 1 PX 1"])
+    await client.ask(...command.split(" "));
+  const next = await client.next();
+  await cluster.stop();
+  expect(next).toBe(">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n");
+});
+
+test("a redirection is broken as soon as its target has quit", async () => {
+  const cluster = await serveCluster(1);
+  const port = cluster.ports[0] as number;
+  const { clients, withIds } = await connect({ a: port, b: port, c: port });
+  clients.c.socket.allowHalfOpen = true;
+  for (const command of ["HELLO 3", withIds("CLIENT TRACKING ON REDIRECT {c}"), "GET k"])
+    await clients.a.ask(...command.split(" "));
+  await clients.c.ask("QUIT");
+  await clients.a.ask("SET", "k", "1");
+  const next = await clients.a.ask("PING");
+  clients.c.socket.destroy();
+  await cluster.stop();
+  expect(next).toContain("tracking-redir-broken");
+});
