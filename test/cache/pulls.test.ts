@@ -27,7 +27,7 @@ function createHost() {
     clock: createControlledClock(),
     hooks: NO_HOOKS,
     epoch: () => epoch,
-    shared: { isLarge: () => false, with: () => [] },
+    shared: { isLarge: () => false, inOrder: () => [] },
     store: { noteForgotten() {} },
     takeOver: (_: unknown, done: (isWhole: boolean) => void) => (keep = done),
   } as unknown as PullHost;

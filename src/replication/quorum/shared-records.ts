@@ -9,7 +9,7 @@ export interface SharedRecords {
   /** Whether the store has too many records to sort them in one step. */
   isLarge(): boolean;
   /** Those after a key, in the order of UTF-16 code units. */
-  with(peer: string, after?: string | null): Iterable<CacheRecord>;
+  inOrder(peer: string, after?: string | null): Iterable<CacheRecord>;
   /** One of them, if it is found in one step. */
   sample(peer: string): readonly CacheRecord[];
 }
@@ -36,7 +36,7 @@ export function createSharedRecords(
 
   return {
     isLarge,
-    with(peer, after = null) {
+    inOrder(peer, after = null) {
       if (placement.epoch !== epoch || !isLarge()) sorted.clear();
       ({ epoch } = placement);
       const keys = (after === null ? undefined : sorted.get(peer)) ?? sortedKeys(peer);

@@ -51,7 +51,7 @@ export class PullSession implements PendingCall {
     this.beganMs = host.clock.now().monoMs;
     this.tookOverAll = host.hooks.witness?.takesOver(peer) ?? null;
     const isLarge = host.shared.isLarge();
-    this.shared = isLarge ? [] : [...host.shared.with(peer)];
+    this.shared = isLarge ? [] : [...host.shared.inOrder(peer)];
     const { rpc } = host;
     this.request = isLarge ? this.emptyPage() : this.page(null);
     this.frame = rpc.encode(this.request);
@@ -199,7 +199,7 @@ function pageFor(
   // The page ends with the record that reaches this many characters.
   const charactersMax = host.hooks.maybe("short-pages") ? 1 : sizeOf(host.hooks, "charactersPerPage");
   let coveredTo: string | null = null;
-  for (const record of host.shared.with(from, request.after)) {
+  for (const record of host.shared.inOrder(from, request.after)) {
     if (request.upTo !== null && record.key > request.upTo) break;
     if (characters >= charactersMax) {
       coveredTo = (records.at(-1) as CacheRecord).key;

@@ -1,4 +1,5 @@
 /** How much of the heap the records of a node may take, whatever its limits say. A process that runs out of heap dies. */
+// oxlint-disable no-restricted-imports, no-restricted-properties -- this is about the real process, and simulated stores stay far below it
 import { getHeapStatistics } from "node:v8";
 
 const MIB = 1_048_576;

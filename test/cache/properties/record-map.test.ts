@@ -34,7 +34,9 @@ test("a packed record comes back as it was", () => {
   });
   const packer = new Packer();
   fc.assert(
-    fc.property(record, (given) => void expect(packer.unpack(packer.pack(given) as string)).toEqual(given)),
+    fc.property(record, (given) => {
+      expect(packer.unpack(packer.pack(given) as string)).toEqual(given);
+    }),
     { seed: 1 },
   );
 });

@@ -44,7 +44,8 @@ export async function checkEntries(pick: RandomInt): Promise<string | null> {
   const bytes = Buffer.concat(entries);
   const found = await readInPieces(pick, bytes);
   const written = { status: "whole", life, records, votes, droppedBytes: 0, problem: null };
-  if (isDeepStrictEqual(found, written)) return checkZeros(pick, entries);
+  if (isDeepStrictEqual({ ...found, records: new Map(found.records) }, written))
+    return checkZeros(pick, entries);
   return `a journal had ${textOf(written)}, and was read as ${textOf(found)}`;
 }
 

@@ -92,7 +92,7 @@ function drawPair(pick: RandomInt, isCut: boolean) {
       store: { get: (key: string) => records.get(key), noteForgotten() {} },
       shared: {
         isLarge: () => false,
-        with: (_: string, after?: string | null) =>
+        inOrder: (_: string, after?: string | null) =>
           [...records.keys()]
             .filter((key) => key > (after ?? ""))
             .toSorted()

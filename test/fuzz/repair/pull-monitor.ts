@@ -80,7 +80,7 @@ export function hostOf(pick: RandomInt, stage: Stage, giver: FakeGiver): PullHos
     records: () => kit.state.deref().records,
     shared: {
       isLarge: () => false,
-      with: () => KEYS.flatMap((key) => store.get(key) ?? []),
+      inOrder: () => KEYS.flatMap((key) => store.get(key) ?? []),
       sample: () => [],
     },
     trees: { with: () => null, note() {} },

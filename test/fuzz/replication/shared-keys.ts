@@ -71,7 +71,11 @@ export function trySharedKeys(pick: RandomInt, clock: Clock): void {
       .map((key) => records.get(key) as CacheRecord);
     const textsOf = (view: readonly CacheRecord[]): string[] =>
       view.map((record) => `${record.key}: ${record.version.counter}`);
-    mustMatch(`after ${step} changes`, { view: textsOf([...views.with(peer)]) }, { view: textsOf(shared) });
+    mustMatch(
+      `after ${step} changes`,
+      { view: textsOf([...views.inOrder(peer)]) },
+      { view: textsOf(shared) },
+    );
     while (trees.with(peer) === null) timers.advanceBy(1);
     tryRange(pick, trees.with(peer) as merkle.MerkleTree, shared);
   }
