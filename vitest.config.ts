@@ -1,6 +1,7 @@
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { configDefaults, defineConfig } from "vitest/config";
+import { COMPILED_FILES, compiledCode } from "./test/support/compiled-code.ts";
 
 /** Measure, patch or kill the thread or process that they run in, which no other test may see. */
 const APART = [
@@ -14,17 +15,33 @@ const ROOTS = "{test,packages/*/test,examples}";
 const ELSEWHERE = [...configDefaults.exclude, "test/{apps,browser,clients,public-bugs}/**"];
 const LONGER = "**/*.{slow,full}.test.ts";
 
-/** The suffix of a file says when it runs: `.slow` in every run of CI, `.full` before a release. */
+/** These replace exports of the product, which only works with sources. */
+const PATCHING = ["test/fuzz/entry.slow.test.ts", "test/fuzz/planted-bugs/*.slow.test.ts"];
+const PATIENCE = { testTimeout: 600_000, hookTimeout: 180_000 };
+
+/** Workspace packages resolve to their sources, so that short tests need no build. */
+const FROM_SOURCES = {
+  extends: true as const,
+  resolve: { conditions: ["source"] },
+  ssr: { resolve: { conditions: ["source"] } },
+};
+
+/** The suffix of a file says when it runs: `.slow` in every run of CI, `.full` before a release. Both need a build. */
 const longer = (name: string) => ({
   extends: true as const,
-  test: { name, include: [`${ROOTS}/**/*.${name}.test.ts`], exclude: ELSEWHERE, testTimeout: 600_000 },
+  plugins: [compiledCode()],
+  test: {
+    name,
+    include: [`${ROOTS}/**/*.${name}.test.ts`],
+    exclude: [...ELSEWHERE, ...PATCHING],
+    isolate: false,
+    server: { deps: { external: [COMPILED_FILES] } },
+    ...PATIENCE,
+  },
 });
 
-// Tests import the TypeScript sources of every package through its "source" export condition,
-// so that a test never runs against a stale build.
 export default defineConfig({
   resolve: {
-    conditions: ["source"],
     // The examples import the package by its name, as its users do.
     alias: {
       "cache-sim/vitest": fileURLToPath(new URL("sim/vitest.ts", import.meta.url)),
@@ -34,14 +51,13 @@ export default defineConfig({
       "cache-sim": fileURLToPath(new URL("src/index.ts", import.meta.url)),
     },
   },
-  ssr: { resolve: { conditions: ["source"] } },
   test: {
     pool: "threads",
     maxWorkers: availableParallelism(),
     testTimeout: 20_000,
     projects: [
       {
-        extends: true,
+        ...FROM_SOURCES,
         test: {
           // One thread loads the code once for all of its files: a run leaves nothing behind in it.
           name: "together",
@@ -50,8 +66,9 @@ export default defineConfig({
           exclude: [...ELSEWHERE, ...APART, LONGER],
         },
       },
-      { extends: true, test: { name: "apart", include: APART, exclude: [...ELSEWHERE, LONGER] } },
+      { ...FROM_SOURCES, test: { name: "apart", include: APART, exclude: [...ELSEWHERE, LONGER] } },
       longer("slow"),
+      { ...FROM_SOURCES, test: { name: "slow-patching", include: PATCHING, ...PATIENCE } },
       longer("full"),
     ],
   },

@@ -25,8 +25,7 @@ const VERSIONS = [
 ];
 
 /** This one also builds the package, from a git URL. */
-const commit = execFileSync("git", ["rev-parse", "--short=7", "HEAD"], { encoding: "utf8" });
-const builder = VERSIONS[Number.parseInt(commit, 16) % VERSIONS.length];
+const builder = VERSIONS.at(-1);
 
 const trial = resolve(".ci/trial");
 const compiler = resolve("node_modules/.bin/tsc");
