@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+import module from "node:module";
 import process from "node:process";
 import { start } from "./start.js";
 
@@ -17,5 +18,9 @@ function takeOver() {
   process.off("SIGINT", onSigint);
   process.off("SIGTERM", onSigterm);
 }
+
+// Node.js 22 and later keep compiled code on disk. Worker threads find the folder in the environment.
+const { directory } = module.enableCompileCache?.() ?? {};
+if (directory !== undefined) process.env.NODE_COMPILE_CACHE ??= directory;
 
 await start("cache-sim", () => import("../dist/bundle/cli.js"), takeOver);

@@ -47,8 +47,8 @@ class SlabWriter implements FrameWriter {
     this.reserve(VARINT_BYTES_MAX);
     let rest = value;
     while (rest >= 0x80) {
+      this.slab[this.position++] = (rest & 0x7f) | 0x80;
       // Division, not a shift: shifts see 32 bits only.
-      this.slab[this.position++] = (rest % 0x80) | 0x80;
       rest = Math.floor(rest / 0x80);
     }
     this.slab[this.position++] = rest;

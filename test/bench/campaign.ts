@@ -2,6 +2,8 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { campaignsAgainst } from "./against.ts";
 import { figures, repeat, row } from "./measure.ts";
 
 type Print = (line?: string) => void;
@@ -26,8 +28,15 @@ function campaign(folder: string, words: readonly string[]): Ended {
 const FULL = ["everything", "--policy", "abd"];
 const SEEDS = 500;
 
-/** Whole campaigns: what a second worker gives, how long thousands of seeds take, and how long until anything runs. */
 export async function campaigns(print: Print): Promise<void> {
+  const options = { against: { type: "string" }, rounds: { type: "string", default: "3" } } as const;
+  const { against, rounds } = parseArgs({ args: process.argv.slice(3), options }).values;
+  if (against === undefined) await wholeCampaigns(print);
+  else campaignsAgainst(print, against, Number(rounds));
+}
+
+/** Whole campaigns: what a second worker gives, how long thousands of seeds take, and how long until anything runs. */
+async function wholeCampaigns(print: Print): Promise<void> {
   print();
   print("Campaigns");
   const folder = mkdtempSync(join(tmpdir(), "cache-sim-bench-"));

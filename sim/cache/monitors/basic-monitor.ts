@@ -22,6 +22,8 @@ export function createBasicMonitor(machine: MachineEnv, plan: Plan, options: Mon
   const { readers, writesBack, recoversAll, isKept } = options;
   const view = viewOf(plan, machine);
   const { self, end } = enterView(view, machine, plan, isKept, null);
+  /** These keys are checked at the node's next event, when its store is no longer in the middle of a change. */
+  const dropped: string[] = [];
 
   function tell(contradiction: string | null): void {
     if (contradiction !== null) machine.journal(contradictionNote(contradiction));
@@ -44,6 +46,7 @@ export function createBasicMonitor(machine: MachineEnv, plan: Plan, options: Mon
   return {
     end,
     note(event) {
+      while (dropped.length > 0) tell(missedWrite(view, dropped.pop() as string, readers));
       if (event.type === "cache.get.hit") {
         if (writesBack && event.version !== null) lookAtRead(event.key, event.version);
       } else if (event.type === "cache.membership.changed") lookAtAllKeys();
@@ -62,7 +65,9 @@ export function createBasicMonitor(machine: MachineEnv, plan: Plan, options: Mon
         tell(missedWrite(view, record.key, readers));
       },
       changed(before, after) {
-        if (before !== undefined && after === undefined) tell(forgottenTooEarly(view, self, before));
+        if (before === undefined || after !== undefined) return;
+        tell(forgottenTooEarly(view, self, before));
+        dropped.push(before.key);
       },
       compares: () => ignore,
       takesOver: () => ignore,
