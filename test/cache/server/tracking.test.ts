@@ -28,6 +28,11 @@ function known(reply: string): string {
   return reply.startsWith("%7") ? "hello" : reply;
 }
 
+/** In RESP3, or as a message of the channel that RESP2 uses for it. */
+function isPushed(reply: string): boolean {
+  return reply.startsWith(">") || reply.startsWith("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n");
+}
+
 describe.each(comparedServers)("clients of %s that keep values", (_, start) => {
   let cluster: ComparedServer;
   beforeAll(async () => {
@@ -49,7 +54,7 @@ describe.each(comparedServers)("clients of %s that keep values", (_, start) => {
       if (place >= 0) return early[name].splice(place, 1)[0] as string;
       for (;;) {
         const reply = known(await clients[name].next());
-        if (cluster.ports.length === 1 || reply === expected || !reply.startsWith(">")) return reply;
+        if (cluster.ports.length === 1 || reply === expected || !isPushed(reply)) return reply;
         early[name].push(reply);
       }
     }
