@@ -122,6 +122,7 @@ async function serve(
       host,
       port,
       password,
+      pipelineOrder: settings.pipelineOrder,
       notifyKeyspaceEvents: settings.notifyKeyspaceEvents,
       random: Math.random,
       processInfo: () => processInfoOf(process),

@@ -59,6 +59,11 @@ export const SETTINGS = {
   policy: setting("NAME", "Replication policy (paxos)", oneOf(policyNames)),
   maxMemory: setting("SIZE", "Memory limit for values, with LRU eviction", parseBytes),
   notifyKeyspaceEvents: setting("FLAGS", "Keyspace notifications, such as KEA (none)", parseEventFlags),
+  pipelineOrder: setting(
+    "cluster|node",
+    "Whose clients see a pipeline in order (cluster)",
+    oneOf<"cluster" | "node">(["cluster", "node"]),
+  ),
   log: setting("text|json", "Log format (text on a terminal)", oneOf<"text" | "json">(["text", "json"])),
 } as const;
 

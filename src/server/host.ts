@@ -48,6 +48,7 @@ export interface Host {
   /** Most bytes that values may take; 0 without a bound. */
   readonly bytesMax: number;
   readonly clientsMax: number;
+  readonly pipelineOrder: "cluster" | "node";
   readonly tunables: Tunables;
   readonly isDurable: boolean;
   readonly clients: ReadonlyMap<number, Client>;

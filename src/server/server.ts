@@ -55,6 +55,11 @@ export interface ServerOptions {
   readonly settings?: { readonly isDurable?: boolean; readonly bytesMax?: number } | undefined;
   /** Which keyspace notifications are published, as Redis's flags, such as `KEA`. By default those of the other nodes, or none. */
   readonly notifyKeyspaceEvents?: string | undefined;
+  /**
+   * Whose clients see the commands of a pipeline take effect in order: those of the whole `cluster` (the default), or only those
+   * of this `node`, which lets a cluster run them concurrently.
+   */
+  readonly pipelineOrder?: "cluster" | "node" | undefined;
   /** Uniform in [0, 1), for RANDOMKEY, SPOP and the like. A fixed sequence by default. */
   readonly random?: (() => number) | undefined;
 }
@@ -114,6 +119,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     databases,
     bytesMax: settings.bytesMax ?? 0,
     clientsMax,
+    pipelineOrder: options.pipelineOrder ?? "cluster",
     tunables: { ...TUNABLES },
     isDurable: settings.isDurable ?? false,
     clients,

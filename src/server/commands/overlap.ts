@@ -28,7 +28,7 @@ function costOf(keys: number, words: readonly Text[]): number {
 }
 
 export function createOverlapOf(
-  { scripts }: Pick<Host, "scripts">,
+  { scripts, cache, pipelineOrder }: Pick<Host, "scripts" | "cache" | "pipelineOrder">,
   commandOf: (words: readonly Text[]) => Command | undefined,
 ): (client: Client, words: readonly Text[]) => Overlap {
   /** Otherwise other nodes are asked for the script, or compiling it eats into the deadlines of the commands in flight. */
@@ -47,7 +47,15 @@ export function createOverlapOf(
     return { kind: "write", cost: Math.max(1, cost) };
   }
 
+  /** The queues order only the commands of this node's clients. */
+  function isOrderedByQueues(): boolean {
+    if (pipelineOrder === "node") return true;
+    const { members, previous } = cache.members();
+    return members.length === 1 && previous === null && members[0]?.id === cache.self;
+  }
+
   return ({ tracker, transaction, watched }, words) => {
+    if (!isOrderedByQueues()) return EXCLUSIVE;
     const command = commandOf(words);
     if (command === undefined) return EXCLUSIVE;
     const { key, name, plain } = command;

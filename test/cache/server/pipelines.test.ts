@@ -3,6 +3,7 @@ import { type ControlledClock, createControlledClock, ms } from "@phyxius/clock"
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { IndeterminateError, UnavailableError } from "../../../src/base/errors.ts";
 import type { Cache } from "../../../src/index.ts";
+import type { ServerOptions } from "../../../src/server/index.ts";
 import { connectRaw, type RawClient } from "../../support/raw-client.ts";
 import { type ServedCluster, serveCluster } from "../../support/served-cluster.ts";
 
@@ -22,11 +23,19 @@ function slowRandom(): number {
 }
 
 /** Two clients of the first node. */
-async function start(nodes = 3): Promise<readonly [RawClient, RawClient]> {
+async function start(
+  nodes = 3,
+  options: Pick<ServerOptions, "pipelineOrder"> = { pipelineOrder: "node" },
+): Promise<readonly [RawClient, RawClient]> {
   clock = createControlledClock();
   // A server sleeps for a moment to write replies together.
   clock.sleep = () => setImmediate();
-  cluster = await serveCluster(nodes, { clock, random: slowRandom, limits: { valueBytesMax: 1000 } });
+  cluster = await serveCluster(nodes, {
+    clock,
+    random: slowRandom,
+    limits: { valueBytesMax: 1000 },
+    ...options,
+  });
   cache = cluster.caches[0] as Cache;
   const port = cluster.ports[0] as number;
   const pair = [await connectRaw(port), await connectRaw(port)] as const;
@@ -56,6 +65,19 @@ const untilStarted = (count: number) =>
   vi.waitUntil(() => cluster.servers[0]?.counts.commands === count, { timeout: 20_000, interval: 2 });
 
 describe("behind a slow write", () => {
+  test("by default, a client of another node does not see a later write", async () => {
+    const [client] = await start(3, {});
+    const remote = await connectRaw(cluster.ports[1] as number);
+    clients.push(remote);
+    const release = holdNextSet();
+    const replies = pipeline(client, "SET data new", "SET flag 1");
+    await untilStarted(1);
+    expect(await pipeline(remote, "GET flag")).toEqual(["$-1"]);
+    release();
+    await replies;
+    expect(await pipeline(remote, "GET flag", "GET data")).toEqual(["$1 1", "$3 new"]);
+  });
+
   test("commands, transactions and scripts on other keys run, and replies keep their order", async () => {
     const [client, other] = await start();
     const release = holdNextSet();
@@ -107,7 +129,7 @@ describe("behind a slow write", () => {
   });
 
   test("a connection starts a bounded number of commands", async () => {
-    const [client] = await start(1);
+    const [client] = await start(1, {});
     const release = holdNextSet();
     const replies = pipeline(client, ...Array<string>(600).fill("SET k v"));
     await untilStarted(64);
