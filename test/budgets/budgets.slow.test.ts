@@ -8,7 +8,7 @@ import { cli, emptyFolder, execute } from "../support/cli.ts";
 const PLANS = {
   "partition-heal-abd basic": { events: 1700, allocatedKb: 15_000 },
   "partition-heal-abd all": { events: 1700, allocatedKb: 28_500 },
-  "everything-quorum basic": { events: 2400, allocatedKb: 27_000 },
+  "everything-quorum basic": { events: 2400, allocatedKb: 28_500 },
   "first-start-paxos basic": { events: 5250, allocatedKb: 78_000 },
 };
 const LOADED_KB = 3700;

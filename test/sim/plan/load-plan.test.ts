@@ -231,7 +231,7 @@ describe("what is wrong with a field", () => {
     [
       "a key of a fault",
       fault({ machin: "n1" }),
-      ['"machin"', "faults[0].machin: unknown key: expected when or keepsDisk"],
+      ['"machin"', "faults[0].machin: unknown key: expected when, keepsDisk or keepsKernel"],
     ],
     [
       "an unknown kind of fault",
