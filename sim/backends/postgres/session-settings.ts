@@ -32,6 +32,12 @@ const MADE_UP = /\bset\s+(?:session\s+)?([\w"]+\.[\w".]+)\s*(?:=|to\b)|\bset_con
 /** The name of a setting may be a parameter of the statement. */
 const NAMED_BY_PARAMETER = /\bset_config\s*\(\s*\$(\d+)/gi;
 
+/** The command tags of statements that can change a setting. */
+const CHANGING: ReadonlySet<string> = new Set(["SET\0", "RESET\0", "DISCARD ALL\0", "DO\0"]);
+/** So can a function of the user's. Looking for one is much cheaper than reading `pg_settings`. */
+const CHANGING_FUNCTIONS =
+  "select 1 from pg_catalog.pg_proc where oid >= 16384 and (prosrc ilike '%set%' or prosqlbody is not null) limit 1";
+
 let count = 0;
 
 /** @param first what its connection began with: names and values in turn */
@@ -47,7 +53,8 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
     ...pairs,
     ...(first.includes("options") ? given.map(([, name = "", value = ""]) => [name, value] as const) : []),
   ];
-  let hasChanged = values.length > 0;
+  /** Whether the client has ever run a statement that can change a setting. */
+  let hasChanged = false;
   /** Those that PostgreSQL has in no list. */
   const unlisted = new Set(["role", ...values.map(([name]) => name).filter((name) => name.includes("."))]);
   /** For each statement, the numbers of the parameters that name a setting. */
@@ -106,8 +113,11 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
           unlisted.add(((set ?? called) as string).replaceAll('"', ""));
       }
       hasChanged ||=
-        answer.some(({ type, body }) => type === "C" && body.toString() === "SET\0") ||
-        asked.some(({ type, body }) => (type === "Q" || type === "P") && body.includes("set_config"));
+        answer.some(({ type, body }) => type === "C" && CHANGING.has(body.toString())) ||
+        asked.some(
+          ({ type, body }) =>
+            (type === "Q" || type === "P") && /set_config|pg_settings/i.test(body.toString()),
+        );
     },
     enter(ask, [first]) {
       if (values.length > 0) {
@@ -125,11 +135,14 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
       else areDropped = true;
     },
     leave(ask) {
-      if (!hasChanged) return;
-      const names = [...unlisted].map(quoted).join();
-      const query = `select name, setting from pg_settings where source = 'session' union all
+      if (!hasChanged && values.length === 0) return;
+      hasChanged ||= rowsOf(ask(message("Q", CHANGING_FUNCTIONS))).length > 0;
+      if (hasChanged) {
+        const names = [...unlisted].map(quoted).join();
+        const query = `select name, setting from pg_settings where source = 'session' union all
         select name, current_setting(name, true) from unnest(array[${names}]) name where current_setting(name, true) not in ('', 'none')`;
-      values = rowsOf(ask(message("Q", query))).map(([name, value]) => [name ?? "", value ?? ""] as const);
+        values = rowsOf(ask(message("Q", query))).map(([name, value]) => [name ?? "", value ?? ""] as const);
+      }
       ask(message("Q", "reset role"), message("Q", "reset all"));
     },
   };

@@ -137,6 +137,16 @@ test("a client keeps the settings that it makes up, however it names them", asyn
   expect(outputs.slice(-2)).toEqual([",,,", "1,2,3,4"]);
 });
 
+test("a setting that a function changes stays with its session", async () => {
+  const outputs = await talk("default", "", [
+    ["b", "create function widen() returns void language plpgsql as $$ begin set work_mem = '9MB'; end $$"],
+    ["a", "select widen()"],
+    ["b", "show work_mem"],
+    ["a", "show work_mem"],
+  ]);
+  expect(outputs.slice(-2)).toEqual(["4MB", "9MB"]);
+});
+
 test.each([
   ["discard all", []],
   ["deallocate all", [["sold", "one"]]],
