@@ -36,7 +36,11 @@ export interface OpenOptions {
 }
 
 /** Opens pages from files, as a reader does: `file://`, no server. */
-export function useBrowser(): { open(html: string, options?: OpenOptions): Promise<OpenedPage> } {
+export function useBrowser(): {
+  open(html: string, options?: OpenOptions): Promise<OpenedPage>;
+  /** Replaces the page that was shown last. A window for each of many pages would take minutes. */
+  show(html: string): Promise<Page>;
+} {
   let browser: Browser | null = null;
   const folder = mkdtempSync(join(tmpdir(), "page-"));
   let count = 0;
@@ -52,11 +56,21 @@ export function useBrowser(): { open(html: string, options?: OpenOptions): Promi
     await browser?.close();
     rmSync(folder, { recursive: true, force: true });
   });
+  async function load(page: Page, html: string): Promise<Page> {
+    const file = join(folder, `${count++}.html`);
+    writeFileSync(file, html);
+    await page.goto(pathToFileURL(file).href);
+    await page.locator("#verdict").filter({ hasText: "Unpacking" }).waitFor({ state: "detached" });
+    return page;
+  }
+  let shown: Page | null = null;
   return {
+    async show(html) {
+      shown = shown === null ? (await this.open(html)).page : await load(shown, html);
+      return shown;
+    },
     async open(html, { width = 1400, height = 1000, isDark = false, scale = 1 } = {}) {
       if (browser === null) throw new Error("there is no browser");
-      const file = join(folder, `${count++}.html`);
-      writeFileSync(file, html);
       const context = await browser.newContext({
         viewport: { width, height },
         deviceScaleFactor: scale,
@@ -73,8 +87,7 @@ export function useBrowser(): { open(html: string, options?: OpenOptions): Promi
         if (!request.url().startsWith("file:") && !request.url().startsWith("blob:"))
           complaints.push(request.url());
       });
-      await page.goto(pathToFileURL(file).href);
-      await page.locator("#verdict").filter({ hasText: "Unpacking" }).waitFor({ state: "detached" });
+      await load(page, html);
       return { page, complaints };
     },
   };

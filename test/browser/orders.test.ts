@@ -83,7 +83,7 @@ describeInBrowser("the order of one key's operations, as the page shows it", () 
   test.each(plans)("is right: %s", async (name, plan) => {
     if (system === undefined) throw new Error("there is no system");
     const replayed = await replay(plan(), { system, invariants });
-    const { page } = await browser.open(
+    const page = await browser.show(
       htmlPage(replayed, { command: "", whyExpected: () => null, writer: { code: "", node: "" } }),
     );
     const { history } = replayed.outcome.record;

@@ -22,8 +22,6 @@ const KNOWN: Readonly<Record<string, string>> = {
   "packages/effect/src/ids.ts standaloneCount": "no run moves it: see below",
   "packages/process/src/process-id.ts counters": "weak, and by clock: each run has its own",
   "packages/process/src/process-id.ts standaloneCount": "no run moves it: see below",
-  "sim/nodejs/web/channels.ts instances":
-    "keeps the channels of two instances apart, whose names programs do not see",
   "sim/cache/workload/api/judged-by-invariants.ts copies": "weak, and by the life of a node",
   "sim/cache/workload/api/fuzz-entry.ts loaded": "a module, which a run that needs it always finds loaded",
   "sim/cache/adapter/other-release.ts counterparts": "errors of a release are met only in runs that have it",

@@ -20,7 +20,8 @@ test.each(files)(`abd keeps all its promises under ${SEEDS} seeds of %s`, async 
   for (let seed = firstSeed; seed < firstSeed + SEEDS; seed++) {
     const plan = drawPlan(loaded.value, { seed, system: plainCache, policy: "abd", invariants: names });
     const checked = invariants.filter(({ name }) => plan.invariants.includes(name));
-    const { violations } = await run(plan, { system: cacheSystem, invariants: checked });
+    const monitors = seed % 2 === 0 ? "basic" : "all";
+    const { violations } = await run({ ...plan, monitors }, { system: cacheSystem, invariants: checked });
     expect({ seed, violations }).toEqual({ seed, violations: [] });
   }
 });
