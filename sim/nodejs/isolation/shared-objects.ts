@@ -20,7 +20,9 @@ export type Shared = Record<PropertyKey, unknown>;
 const GLOBALS =
   `Array ArrayBuffer Atomics BigInt Boolean DataView Date Error Function Intl Iterator JSON Map Number Object Promise RangeError
   Reflect RegExp Set String Symbol SyntaxError TypeError Uint8Array WeakMap WeakSet AbortController Blob Buffer Event EventTarget
-  ReadableStream TextDecoder TextEncoder URL URLSearchParams WritableStream`.split(/\s+/);
+  ReadableStream TextDecoder TextEncoder URL URLSearchParams WritableStream AggregateError EvalError ReferenceError URIError
+  SharedArrayBuffer Int8Array Int16Array Int32Array Uint8ClampedArray Uint16Array Uint32Array Float32Array Float64Array BigInt64Array
+  BigUint64Array TransformStream`.split(/\s+/);
 
 /** Without asking getters, which may load or warn. */
 const classesIn = (module: object): [string, unknown][] =>
@@ -31,7 +33,7 @@ const classesIn = (module: object): [string, unknown][] =>
 
 const roots: readonly (readonly [string, unknown])[] = [
   ...GLOBALS.map((name) => [name, Reflect.get(globalThis, name)] as const),
-  ...[asyncHooks, dgram, events, http, http2, https, net, stream, tls, zlib].flatMap(classesIn),
+  ...[Intl, asyncHooks, dgram, events, http, http2, https, net, stream, tls, zlib].flatMap(classesIn),
   ...Object.entries({
     globalThis,
     TypedArray: Object.getPrototypeOf(Uint8Array) as unknown,

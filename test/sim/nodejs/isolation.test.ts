@@ -17,6 +17,8 @@ const AT_ANY_TIME: readonly Probe[] = [
     "Buffer.poolSize",
     "Reflect.getMetadata",
     "Math.more",
+    "Intl.NumberFormat.prototype.tag",
+    "Float64Array.prototype.sum",
     "require('events').defaultMaxListeners",
     "require('util').inspect.defaultOptions.depth",
     "require('http').ServerResponse.prototype.end",
