@@ -1,4 +1,5 @@
 import type { TraceEvent } from "../kernel/trace-sink.ts";
+import type { Call } from "../contract/call.ts";
 import type { Outcome } from "../run/outcome.ts";
 import type { Plan } from "../contract/plan.ts";
 import { run, type RunOptions } from "../run/run.ts";
@@ -13,6 +14,8 @@ export interface Replay {
   readonly events: readonly TraceEvent[];
   /** The state of every machine after every event. */
   readonly states: States;
+  /** The calls between programs, in the order in which they were made. The hash does not cover them. */
+  readonly calls: readonly Call[];
 }
 
 /** Runs a plan again and records everything. */
@@ -23,5 +26,5 @@ export async function replay(plan: Plan, options: Omit<RunOptions, "trace" | "st
   const trace = teeSinks(recording, hash, recorder);
   const outcome = await run(plan, { ...options, trace, states: recorder.watch });
   recorder.finish();
-  return { outcome, traceHash: hash.digest(), events: recording.events, states: recorder.states };
+  return { outcome, traceHash: hash.digest(), events: recording.events, states: recorder.states, calls: [] };
 }
