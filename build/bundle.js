@@ -90,6 +90,9 @@ export async function bundle() {
   });
   writeFileSync("dist/THIRD-PARTY-NOTICES.txt", noticesOf(output.flatMap((file) => file.moduleIds ?? [])));
 
+  // Programs load this in production, so it shares no chunk with the others.
+  await build({ input: "dist/sim/assert.js", platform: "node", output: { file: "dist/bundle/assert.js" } });
+
   for (const [name, input] of Object.entries(pages)) {
     await build({ input, output: { file: `dist/bundle/page/${name}.js`, format: "iife" } });
   }

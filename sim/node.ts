@@ -10,6 +10,7 @@ export {
   type ServiceInvariant,
   type ServiceOperation,
   type ServiceProgram,
+  type ServiceRun,
   type ServiceSystem,
   type ServiceVariant,
 } from "./registry/services/service-system.ts";
@@ -29,6 +30,7 @@ export {
   type PostgresSettings,
 } from "./backends/postgres/postgres-machine.ts";
 export type { Data, Operation } from "./contract/history.ts";
+export type { Fact, LogLine } from "./contract/program-reports.ts";
 export type { RunRecord } from "./contract/invariant.ts";
 export type { OwnInvariant, OwnViolation } from "./contract/invariant-file.ts";
 export type { Draw } from "./kernel/draw.ts";

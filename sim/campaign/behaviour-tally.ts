@@ -2,6 +2,7 @@ import { hasSucceeded } from "../check/untested.ts";
 import { REFUSED } from "../contract/history.ts";
 import type { Behaviour } from "../run/behaviour/behaviour.ts";
 import type { Outcome } from "../run/outcome.ts";
+import { assertionFeature } from "./assertion-tally.ts";
 
 /** What occurred in many runs. Tallies can be merged in any order, and their size is bounded. */
 export interface BehaviourTally {
@@ -17,7 +18,7 @@ export interface BehaviourTally {
 
 export const TRANSITIONS_KEPT = 4096;
 /** A system may have any number of names for its states. */
-const FEATURES_KEPT = 2000;
+export const FEATURES_KEPT = 2000;
 
 export const noBehaviour: BehaviourTally = { features: [], transitions: [] };
 
@@ -28,9 +29,10 @@ export function tallyBehaviour(seed: number, { features, transitions }: Behaviou
   };
 }
 
-/** Which operations of a system of the user's own were asked for, which of them succeeded, and what was unreachable. */
+/** Which operations of a system of the user's own were asked for, which of them succeeded, what was unreachable, and its assertions. */
 export function withAnswers({ behaviour, record }: Pick<Outcome, "behaviour" | "record">): Behaviour {
   const answers = new Set(record.unreachable?.map(({ text }) => `unreachable/${text}`));
+  for (const assertion of record.assertions ?? []) answers.add(assertionFeature(assertion));
   for (const operation of record.history) {
     const { f, error } = operation;
     // What a policy cannot do at all, it has said.

@@ -21,12 +21,12 @@ const IMPLIED: Readonly<Record<string, readonly string[]>> = {
   "no-thin-air": ["linearizable"],
 };
 
-/** Errors describe themselves, so different messages have different causes. */
-const TOLD_BY_MESSAGE = "no-unhandled-rejection";
+/** Errors and assertions describe themselves, so different messages have different causes. */
+const TOLD_BY_MESSAGE = ["no-unhandled-rejection", "assertions-hold"];
 
 /** Invariants that no policy may break. An invariant in the user's own file may be one too. */
 export const OWED_BY_ALL: ReadonlySet<string> = new Set([
-  TOLD_BY_MESSAGE,
+  ...TOLD_BY_MESSAGE,
   "health-follows-history",
   "near-copies",
   "outside-copies",
@@ -61,7 +61,7 @@ export function causeOf(finding: Finding, principalOf: Principal): string {
   switch (kind) {
     case "violation": {
       const promise = principalOf(finding);
-      const told = promise === TOLD_BY_MESSAGE ? shape : null;
+      const told = TOLD_BY_MESSAGE.includes(promise) ? shape : null;
       return JSON.stringify([kind, holdsWhateverThePolicy(promise) ? null : policy, promise, told]);
     }
     case "error":

@@ -5,6 +5,7 @@ import type { HealthLife } from "./health-ledger.ts";
 import type { History, Operation } from "./history.ts";
 import type { KnownMembers } from "./members.ts";
 import type { Plan } from "./plan.ts";
+import type { ProgramReports } from "./program-reports.ts";
 
 /** A key as one machine stored it when the run ended. */
 export interface ReplicaEntry {
@@ -94,8 +95,8 @@ export interface RoundTrips {
   readonly asked?: number | undefined;
 }
 
-/** Everything that an invariant may know about a finished run. */
-export interface RunRecord {
+/** Everything that an invariant may know about a finished run. Only runs of programs have `ProgramReports`. */
+export interface RunRecord extends Partial<ProgramReports> {
   readonly plan: Plan;
   readonly history: History;
   /** False when all operations are about one thing, so that their keys say nothing. */

@@ -87,6 +87,18 @@ export const CLIENTS_MAX = 10_000;
 /** The protocol of clients that use none and call the system directly, like programs that embed it. */
 export const CALLS = "calls";
 
+/** Behaviour of the world that a plan has to ask for, so that plans from before it replay unchanged. */
+const ruleSchema = z.enum([
+  // Programs get ANTITHESIS_OUTPUT_DIR.
+  "antithesis-output",
+]);
+
+export type Rule = z.infer<typeof ruleSchema>;
+
+export function hasRule({ rules }: Pick<Plan, "rules">, rule: Rule): boolean {
+  return rules?.includes(rule) === true;
+}
+
 export const planSchema = z.strictObject({
   format: z.literal(PLAN_FORMAT),
   version: z.literal(PLAN_VERSION),
@@ -183,6 +195,8 @@ export const planSchema = z.strictObject({
   invariants: z.array(text),
   /** Which of the system's monitors check its internal state during the run: `all` (the default), or only the `basic` ones. */
   monitors: z.enum(["all", "basic"]).optional(),
+  /** The rules of the world that apply. Default: none. */
+  rules: z.array(ruleSchema).optional(),
   /** Choices that are set by hand: identity -> quantile in [0, 1). They override those of the seed. */
   choices: z.record(z.string(), z.number().min(0).lt(1)).optional(),
   /** Where all other choices come from: the seed (`drawn`, the default), or the mildest outcome of each (0). */

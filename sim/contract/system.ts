@@ -269,6 +269,8 @@ export interface System {
    * Default: it does, within the fault budget.
    */
   readonly survives?: (loss: DataLoss, machine: string) => boolean;
+  /** The `rules` of a plan that has just been drawn. Default: none. */
+  readonly rulesOf?: (plan: Plan) => Plan["rules"];
   /** Protocols that a plan's `protocol` may select, by name, each with a sentence that explains it. */
   readonly protocols?: Readonly<Record<string, string>>;
   /** Describes the system's events. Without it, explanations show their data. */

@@ -1,4 +1,6 @@
 /** What a program finds without importing anything, for one instance. */
+import { declarationsOf } from "./assertions/declarations.ts";
+import { SINK_KEY } from "./assertions/reporter.ts";
 import { createBuiltIns } from "./built-ins.ts";
 import { createChance, createMath } from "./chance/chance.ts";
 import { createGlobalObject, lazily } from "./global-object.ts";
@@ -72,6 +74,7 @@ export function createGlobals(
     },
     () => scope.refresh(),
   );
+  Object.defineProperty(object, SINK_KEY, { value: instance.reporter });
   const scope = createScope(object);
   own.globalThis = own.global = object;
   object["globalThis"] = object["global"] = object;
@@ -79,7 +82,10 @@ export function createGlobals(
     scope,
     builtIn,
     files: machineFiles(instance.machine.disk.files),
-    evaluating: (code) => activeIsolation()?.loading(code),
+    evaluating(code) {
+      for (const [kind, message] of declarationsOf(code)) instance.reporter.report(kind, message, "declared");
+      activeIsolation()?.loading(code);
+    },
   });
   return modules;
 }

@@ -7,6 +7,7 @@
 import { AsyncResource } from "node:async_hooks";
 import type { Socket } from "node:net";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
+import type { Reporter } from "./assertions/reporter.ts";
 import type { EndOfProgram, Ending } from "./process/end-of-program.ts";
 import type { Watch } from "./time/watch.ts";
 
@@ -20,6 +21,7 @@ export interface ProgramInstance {
   startChild(options: ChildOptions): ProgramInstance & { readonly end: EndOfProgram; release(): void };
   readonly isOver: boolean;
   readonly watch: Watch;
+  readonly reporter: Reporter;
   /** What the program finds in `process.env`, and may change. */
   readonly env: Record<string, string | undefined>;
   /** Where the program is. */

@@ -3,6 +3,7 @@ import { AsyncResource } from "node:async_hooks";
 import { dirname } from "node:path";
 import { MachineStopped } from "../world/machines/hooks.ts";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
+import { Reporter } from "./assertions/reporter.ts";
 import { createGlobals } from "./globals.ts";
 import { releaseParser } from "./http/release-parser.ts";
 import { activeIsolation } from "./isolation/isolation.ts";
@@ -11,6 +12,7 @@ import { createEnvironment } from "./process/environment.ts";
 import { createEndOfProgram, type EndOfProgram, type Ending } from "./process/end-of-program.ts";
 import { createOutput, type Output } from "./process/output.ts";
 import { createProcess, type ProgramProcess } from "./process/process.ts";
+import { commandFolder } from "./process/process-replacements.ts";
 import { ownPlace } from "./program/places.ts";
 import type { Program } from "./program/program.ts";
 import { useDateClass } from "./time/date.ts";
@@ -63,6 +65,7 @@ export function startInstance(
     startChild: (next) =>
       startInstance(next.machine, optionsOfChild(instance, options, next), { ...next, parent: instance }),
     watch: child?.parent.watch ?? createWatch(machine),
+    reporter: new Reporter((note) => void (isOver || machine.journal(note)), commandFolder),
     env: child?.env ?? createEnvironment(env),
     home: child?.parent.home ?? dirname(program.file),
     folder,

@@ -40,6 +40,7 @@ export function collectRecord(
     roundTrips: card?.roundTrips,
     rejections,
     contradictions,
+    ...simulation.observed.reports?.result(),
     ...(host?.endings !== undefined && { endings: host.endings() }),
     ...(host?.unreachable !== undefined && { unreachable: host.unreachable() }),
     ownTimeUs: (machine, fromUs, untilUs) => world.machine(machine).ownTimeUs(fromUs, untilUs),

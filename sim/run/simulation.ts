@@ -27,6 +27,7 @@ import { type Clients, createClients } from "./clients.ts";
 import { createExpiryMeter, type ExpiryMeter } from "./expiry-meter.ts";
 import { createMover, type Mover, unusedAtFirst } from "./moves.ts";
 import type { RunOptions } from "./run.ts";
+import { ReportCollector } from "./report-collector.ts";
 
 /** What is observed of the machines while a run goes on. */
 interface Observations {
@@ -38,6 +39,8 @@ interface Observations {
   readonly rejections: Rejection[];
   readonly contradictions: string[];
   readonly behaviour: BehaviourRecorder;
+  /** Null if the machines run no programs. */
+  readonly reports: ReportCollector | null;
 }
 
 interface PlanKernel {
@@ -70,7 +73,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
   const host = system.host?.(plan);
   const { kernel, tripwire, planChooser } = buildKernel(plan, options, host);
   const nodes = new Map<string, SystemNode>();
-  const observed = createObservations();
+  const observed = createObservations(host);
   const { audit, health, accounts, crashedAtUs, rejections, contradictions, behaviour } = observed;
 
   const card = system.policies.find(({ name }) => name === policyName(plan.policy));
@@ -102,6 +105,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
       allProcesses: system.processes ?? [],
       kill: (machine, process) => nodes.get(machine)?.kill?.(process),
       journal(machine, incarnation, note: SystemNote) {
+        if (observed.reports?.note({ machine, incarnation, atUs: kernel.nowUs }, note) === false) return;
         const { type, operation, edge, data } = note;
         accounts.note(machine, incarnation, note);
         behaviour.noted(machine, note);
@@ -193,7 +197,7 @@ function buildKernel(plan: Plan, options: RunOptions, host: Host | undefined): P
   return { kernel, tripwire, planChooser: usual };
 }
 
-function createObservations(): Observations {
+function createObservations(host: Host | undefined): Observations {
   return {
     audit: createAuditLedger(),
     health: createHealthLedger(),
@@ -202,6 +206,7 @@ function createObservations(): Observations {
     rejections: [],
     contradictions: [],
     behaviour: createBehaviour(),
+    reports: host === undefined ? null : new ReportCollector(),
   };
 }
 

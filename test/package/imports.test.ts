@@ -50,6 +50,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "sim/fast-check.ts": ["packages", "sim"],
   "sim/system.ts": ["packages", "sim"],
   "sim/node.ts": ["packages", "sim"],
+  "sim/assert.ts": ["sim/contract"],
 };
 
 function layers(parent: string, names: string): string[] {

@@ -30,6 +30,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/kernel/guards.ts guardedModules": "as above",
   "sim/kernel/guards.ts modulesSeen": "as above",
   "sim/kernel/guards.ts holderCount": "back at zero after each run",
+  "sim/nodejs/assertions/declarations.ts byCode": "weak, and by the code",
   "sim/nodejs/changed-module.ts templates": "weak, and by the module",
   "sim/nodejs/global-object.ts objects": "weak, and by the instance",
   "sim/nodejs/internals.ts sample": "never connected: it only shows what Node calls its inner parts",

@@ -28,3 +28,10 @@ export class Device extends StoredFile {
 
   override truncate(): void {}
 }
+
+/** The file to which programs write assertions for Antithesis. No fault of the disk affects it. */
+export class CaptureFile extends Device {
+  constructor(attributes: Attributes) {
+    super(() => new Uint8Array(0), attributes);
+  }
+}

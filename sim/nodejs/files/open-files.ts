@@ -3,8 +3,9 @@ import { constants } from "node:fs";
 import type { DiskPort } from "../../world/disks/disk-port.ts";
 import { type Entry, Folder } from "../../world/disks/file-tree.ts";
 import { type Attributes, StoredFile } from "../../world/disks/stored-file.ts";
+import { createCapture } from "../assertions/antithesis.ts";
 import type { ProgramInstance } from "../program-instance.ts";
-import { Device } from "./devices.ts";
+import { CaptureFile, Device } from "./devices.ts";
 import { fileError, type FileProblem } from "./file-error.ts";
 import { namesFolder, type TreeWalk } from "./tree-walk.ts";
 
@@ -41,6 +42,7 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
   tables.set(instance.mainThread, opened);
   /** What the standard streams seem to be. */
   let standard: Entry | null = null;
+  let capture: ((bytes: Uint8Array) => void) | undefined;
 
   function get(fd: number, syscall: string): OpenFile {
     const file = opened.get(fd);
@@ -116,6 +118,7 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
     write(fd, bytes, position) {
       const file = fileFor(fd, "write");
       const { entry, flags } = file;
+      if (entry instanceof CaptureFile) (capture ??= createCapture(instance.reporter))(bytes);
       if (entry instanceof Device) return bytes.length;
       const at = (flags & O_APPEND) !== 0 ? entry.length : (position ?? file.position);
       const grown = at + bytes.length - entry.length;

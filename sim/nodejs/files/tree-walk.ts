@@ -1,8 +1,9 @@
 /** Finds files and folders by their path: those on the machine's disk, and below them those of the project. */
 import { isAbsolute, join, resolve, sep } from "node:path";
 import { type Entry, type FileTree, Folder, GONE } from "../../world/disks/file-tree.ts";
+import { CAPTURE_FILE, OUTPUT_VARIABLE } from "../assertions/antithesis.ts";
 import type { ProgramInstance } from "../program-instance.ts";
-import { Device, DEVICE_MODE, DEVICES } from "./devices.ts";
+import { CaptureFile, Device, DEVICE_MODE, DEVICES } from "./devices.ts";
 import { type FileProblem, fileError } from "./file-error.ts";
 import { createProjectFiles, PROJECT_MS, ProjectFile } from "./project-files.ts";
 
@@ -36,14 +37,22 @@ export const isNothing = (place: Place | FileProblem): boolean =>
 export function createTreeWalk(instance: ProgramInstance): TreeWalk {
   const tree = instance.machine.disk.files;
   const project = createProjectFiles(instance.home);
+  const output = instance.env[OUTPUT_VARIABLE] ?? "";
+  const capturePath = output === "" ? "" : resolve(instance.folder, output, CAPTURE_FILE);
 
   /** What is seen of the project is on the disk from then on, and can be changed there. */
   function entryIn(folder: Folder, name: string, path: string): Entry | null {
     const entry = folder.entries.get(name);
     if (entry !== undefined) return entry === GONE ? null : entry;
-    const own = folder.isOpen ? firstEntryAt(path) : null;
+    const own = (folder.isOpen && path !== capturePath ? firstEntryAt(path) : null) ?? captureEntryAt(path);
     if (own !== null) folder.entries.set(name, own);
     return own;
+  }
+
+  /** The capture file exists from the start, with the folders above it. */
+  function captureEntryAt(path: string): Entry | null {
+    if (path === capturePath) return new CaptureFile(tree.attributes(DEVICE_MODE, PROJECT_MS));
+    return capturePath.startsWith(path + sep) ? new Folder(false, tree.attributes(0o777, PROJECT_MS)) : null;
   }
 
   function firstEntryAt(path: string): Entry | null {

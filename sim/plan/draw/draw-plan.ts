@@ -45,6 +45,7 @@ export type DrawnSystem = Pick<
   | "tellsRecovery"
   | "samplesMonitors"
   | "survives"
+  | "rulesOf"
 > &
   Partial<Pick<System, "policies">>;
 
@@ -58,7 +59,9 @@ export type DrawnSystem = Pick<
  * with each other, because it removes those that exceed it.
  */
 export function drawPlan(scenario: Scenario, choice: PlanChoice): Plan {
-  return withSurvivableFaults(drawByStrategy(scenario, choice), choice.system);
+  const plan = withSurvivableFaults(drawByStrategy(scenario, choice), choice.system);
+  const rules = choice.system.rulesOf?.(plan);
+  return rules === undefined ? plan : { ...plan, rules };
 }
 
 function drawByStrategy(scenario: Scenario, choice: PlanChoice): Plan {

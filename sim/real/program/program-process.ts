@@ -5,6 +5,7 @@
 import { createRequire } from "node:module";
 import process from "node:process";
 import { packageFile } from "../../files/package-files.ts";
+import { Reporter, SINK_KEY } from "../../nodejs/assertions/reporter.ts";
 import { createModules, type LoadSettings } from "../../nodejs/program/modules.ts";
 import { stackReplacement } from "../../nodejs/program/places.ts";
 import { projectFiles } from "../../nodejs/program/resolve/module-files.ts";
@@ -37,6 +38,11 @@ const given = isHarness
   ? Object.fromEntries(await Promise.all(GIVEN.map(async (name) => [name, await loadGiven(name)] as const)))
   : {};
 const link = await joinNetwork(address);
+const reporter = new Reporter(
+  (note) => link.tell({ kind: "note", note, waits: false }),
+  () => process.cwd(),
+);
+Object.defineProperty(globalThis, SINK_KEY, { value: reporter });
 const modules = createModules({
   scope: createRealScope(),
   // Here a program writes to the real disk.

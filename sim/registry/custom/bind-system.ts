@@ -22,17 +22,30 @@ import { type OwnSystem, SystemFileError } from "./own-system.ts";
  * Returns the system of a module, named by the path of the file. Its variants are the policies
  * `FILE#VARIANT`. A system without variants has one policy, named by the path.
  *
+ * @param builtIn further invariants, unless the system has its own of the same name
  * @throws SystemFileError for a module whose system cannot be used
  */
-export function bindSystem(file: string, module: { readonly system: unknown }): System {
+export function bindSystem(
+  file: string,
+  module: { readonly system: unknown },
+  builtIn: readonly Invariant[] = [],
+): System {
   const own = ownSystemOf(file, module);
-  return bind(file, own, new Map());
+  return bind(file, own, new Map(), builtIn);
 }
 
 /** @param others what machines with other releases run, by name */
-function bind(file: string, own: OwnSystem, others: ReadonlyMap<string, OwnBuild>): System {
+function bind(
+  file: string,
+  own: OwnSystem,
+  others: ReadonlyMap<string, OwnBuild>,
+  builtIn: readonly Invariant[] = [],
+): System {
   const levels = levelsOf(file, own);
-  const invariants = invariantsOf(file, own, levels);
+  const invariants = [
+    ...invariantsOf(file, own, levels),
+    ...builtIn.filter(({ name }) => own.invariants?.[name] === undefined),
+  ];
   return {
     name: file,
     policies: cardsOf(file, own, invariants, levels),

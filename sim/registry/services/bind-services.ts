@@ -1,6 +1,8 @@
 /** Binds services, as they run in production, to the simulator. What all systems of a user's own have is bound by `own/`. */
 import { resolve } from "node:path";
 import { stripVTControlCharacters } from "node:util";
+import { assertionsHold } from "../../check/invariants/assertions-hold.ts";
+import type { Assertion, Fact } from "../../contract/program-reports.ts";
 import type { System, Told } from "../../contract/system.ts";
 import { describePacket } from "../../nodejs/datagrams/packet.ts";
 import { loadProgram, type Program } from "../../nodejs/program/program.ts";
@@ -40,9 +42,13 @@ export function loadServices(file: string): Promise<System> {
 async function bindServices(file: string): Promise<System> {
   const { module, program } = await readDefinition(file);
   const services = servicesOf(file, module);
-  const { withReleases: _, ...bound } = bindSystem(file, {
-    system: { ...ownSystemFrom(services), describeFrame: describePacket },
-  });
+  const { withReleases: _, ...bound } = bindSystem(
+    file,
+    {
+      system: { ...ownSystemFrom(services), describeFrame: describePacket },
+    },
+    [assertionsHold],
+  );
   const machines = machinesOf(file, services);
   const shelf = await loadShelf(file, services, program);
   const isOutside = ({ service }: ServiceMachine): boolean =>
@@ -81,6 +87,7 @@ async function bindServices(file: string): Promise<System> {
     survives: (loss, machine) =>
       loss === "disk-loss" && services.survives?.includes(loss) === true && programMachines.includes(machine),
     tell,
+    rulesOf: () => ["antithesis-output"],
     host: (plan) => createServiceHost(deployment, plan),
     programs: createServicePrograms(
       deployment,
@@ -116,10 +123,15 @@ interface Noted {
   readonly signal?: string;
 }
 
-/** What programs print, and how they end. */
+/** What programs print and report, and how they end. */
 function tell({ kind, data }: Told): string | null {
   if (kind !== "journal") return null;
   const { type, text = "", code, signal } = data as Noted;
+  if (type === "fact") return `reports ${(data as Fact).name} ${JSON.stringify((data as Fact).value)}`;
+  if (type === "assertion") {
+    const { status, message, details } = data as Assertion;
+    return `${status === "failed" ? "fails the assertion" : "reaches"} "${message}"${details === undefined ? "" : ` with ${details}`}`;
+  }
   if (type === "ended") return `ends ${signal === undefined ? `with code ${code}` : `by ${signal}`}`;
   return `prints "${stripVTControlCharacters(text).split("\n")[0]}"`;
 }

@@ -1,9 +1,10 @@
 /** One run of a system of services: starts their programs, and those of the clients, and starts again what has ended. */
 import { inspect } from "node:util";
 import type { Host } from "../../contract/host.ts";
-import type { Plan } from "../../contract/plan.ts";
+import { hasRule, type Plan } from "../../contract/plan.ts";
 import { policyName } from "../../contract/policy-text.ts";
 import type { SystemNode } from "../../contract/system.ts";
+import { OUTPUT_FOLDER, OUTPUT_VARIABLE } from "../../nodejs/assertions/antithesis.ts";
 import { createEventLoopQuiescence } from "../../nodejs/event-loop.ts";
 import type { Ending } from "../../nodejs/process/end-of-program.ts";
 import { ownPlace } from "../../nodejs/program/places.ts";
@@ -40,6 +41,7 @@ export function createServiceHost(deployment: Deployment, plan: Plan): Host {
   requireMachines(deployment, plan);
   const { file, machines, programs, clients: clientProgram, shelf, audit, variants } = deployment;
   const variant = variants[policyName(plan.policy).slice(file.length + 1)];
+  const antithesis = hasRule(plan, "antithesis-output") && { [OUTPUT_VARIABLE]: OUTPUT_FOLDER };
   const byName = new Map(machines.map((machine) => [machine.name, machine]));
   const instances = new Map<string, StartedInstance>();
   let nowUs = (): number => 0;
@@ -65,7 +67,7 @@ export function createServiceHost(deployment: Deployment, plan: Plan): Host {
       program,
       args,
       ...(folder !== null && { folder }),
-      env: textsOf({ HOSTNAME: env.id, ...variables, ...variant?.env }),
+      env: textsOf({ HOSTNAME: env.id, ...antithesis, ...variables, ...variant?.env }),
       output(stream, text) {
         const printed = fromHere(text).replace(/\n$/, "");
         note(env, stream, { text: printed });

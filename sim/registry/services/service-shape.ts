@@ -174,7 +174,7 @@ function invariantFrom(name: string, check: ServiceInvariant): OwnInvariant {
   return {
     summary: name,
     check(run) {
-      const found = check(run) ?? [];
+      const found = check({ assertions: [], facts: [], logs: [], ...run }) ?? [];
       const list = typeof found === "string" ? [found] : found;
       if (!Array.isArray(list)) return found as readonly OwnViolation[];
       return list.map((each: string | OwnViolation): OwnViolation =>

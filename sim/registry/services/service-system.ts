@@ -7,6 +7,7 @@ import type { OwnVariant } from "../custom/own-system.ts";
 import type { Draw } from "../../kernel/draw.ts";
 import type { HttpMachine } from "../../backends/http/http-machine.ts";
 import type { PostgresMachine } from "../../backends/postgres/postgres-machine.ts";
+import type { ProgramReports } from "../../contract/program-reports.ts";
 
 /** What stands under a name in `machines`: a program of the user's own, or something from the shelf. */
 export type Machine = ServiceProgram | NamedMachine | HttpMachine | PostgresMachine;
@@ -80,8 +81,11 @@ export interface ServiceOperation<Input = Data> {
 // oxlint-disable-next-line typescript/no-explicit-any
 type Known<Input> = unknown extends Input ? any : Input;
 
+/** A finished run of services. */
+export type ServiceRun = RunRecord & ProgramReports;
+
 /** Says what is wrong with a run: in a sentence, or with the operations that prove it. Nothing when all is well. */
-export type ServiceInvariant = (run: RunRecord) => string | readonly (string | OwnViolation)[] | undefined;
+export type ServiceInvariant = (run: ServiceRun) => string | readonly (string | OwnViolation)[] | undefined;
 
 export interface ServiceSystem<Inputs extends object = Readonly<Record<string, Data>>> {
   /** One line for lists. */

@@ -1,3 +1,5 @@
+import { isAssertionFeature, neverHappened } from "../../campaign/assertion-tally.ts";
+import { FEATURES_KEPT } from "../../campaign/behaviour-tally.ts";
 import { untestedFindings } from "../../campaign/findings.ts";
 import type { CampaignRow } from "../../campaign/ledger.ts";
 import { subjectName } from "../../contract/subject.ts";
@@ -7,7 +9,7 @@ import { wrap } from "../text/wrap.ts";
 
 const UNREACHABLE_MAX = 10;
 
-/** What a campaign has left untested although it may pass: operations that never succeeded, and hosts that do not exist. */
+/** What a campaign has left untested although it may pass: operations that never succeeded, assertions that never happened, and hosts that do not exist. */
 export function campaignWarnings(all: readonly CampaignRow[]): string[] {
   // The finding of a policy that tested nothing says all this.
   const failed = new Set(untestedFindings(all).map(({ policy }) => policy));
@@ -20,7 +22,18 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
     return `Never succeeded under ${subjectName(policy)}: ${names.join(", ")}; replay a seed with --log all to see why`;
   });
   const unreachable = [...namesOf("unreachable", rows)].slice(0, UNREACHABLE_MAX);
-  return [...unanswered, ...unreachable.map((text) => `Unreachable: ${text}`)];
+  return [...unanswered, ...assertionWarnings(rows), ...unreachable.map((text) => `Unreachable: ${text}`)];
+}
+
+/** Variants share their source, so an assertion needs to happen in only one of them. */
+function assertionWarnings(rows: readonly CampaignRow[]): string[] {
+  const lists = rows.map(({ tally }) => tally.behaviour.features.map(([feature]) => feature));
+  if (lists.some((list) => list.length >= FEATURES_KEPT && list.some(isAssertionFeature))) {
+    return [
+      "Too many different assertions to tell which never happened: move what varies from messages to details",
+    ];
+  }
+  return neverHappened(new Set(lists.flat())).map((name) => `Never happened: ${name}`);
 }
 
 export function renderWarnings(rows: readonly CampaignRow[], { width, style }: Page): string[] {

@@ -31,6 +31,7 @@ const PLAIN_WORDS: Readonly<Partial<Record<string, string>>> = {
   "no-needless-waits": "an operation waited without need",
   "no-needless-messages": "nodes sent more than they needed to",
   excuses: "a policy gave up promises though nothing was wrong",
+  "assertions-hold": "an assertion failed",
   "no-unhandled-rejection": "an error was not caught",
 };
 

@@ -1,0 +1,79 @@
+/**
+ * Reads the JSON lines that programs write to `$ANTITHESIS_OUTPUT_DIR/sdk.jsonl`, in the format of Antithesis's fallback SDK:
+ * https://antithesis.com/docs/reference/sdk/fallback/assert/
+ */
+import { StringDecoder } from "node:string_decoder";
+import { z } from "zod";
+import { type Reporter, statusOf } from "./reporter.ts";
+
+export const OUTPUT_VARIABLE = "ANTITHESIS_OUTPUT_DIR";
+export const OUTPUT_FOLDER = "/antithesis";
+export const CAPTURE_FILE = "sdk.jsonl";
+
+/** Lines with other keys are lifecycle events or guidance. */
+const lineSchema = z.object({
+  antithesis_assert: z
+    .object({
+      hit: z.boolean(),
+      must_hit: z.boolean(),
+      assert_type: z.enum(["always", "sometimes", "reachability"]),
+      condition: z.boolean(),
+      message: z.string(),
+      id: z.string().optional(),
+      location: z.object({ file: z.string(), begin_line: z.number() }).partial().nullish(),
+      details: z.unknown().optional(),
+    })
+    .optional(),
+});
+
+/** @returns takes what one process writes, in pieces of any size */
+export function createCapture(reporter: Reporter): (bytes: Uint8Array) => void {
+  const decoder = new StringDecoder();
+  let rest = "";
+  return (bytes) => {
+    const lines = decoder.write(Buffer.from(bytes)).split("\n");
+    lines[0] = rest + lines[0];
+    rest = lines.pop() ?? "";
+    // Without this, a failed assertion whose line is never ended would pass.
+    if (rest.endsWith("}") && parseJson(rest) !== undefined) {
+      lines.push(rest);
+      rest = "";
+    }
+    for (const line of lines) if (line.trim() !== "") readLine(line, reporter);
+  };
+}
+
+function readLine(line: string, reporter: Reporter): void {
+  const { data, error } = lineSchema.safeParse(parseJson(line));
+  const [issue] = error?.issues ?? [];
+  if (issue !== undefined) {
+    const problem =
+      issue.path.length === 0 ? "write one JSON object a line" : `${issue.path.join(".")}: ${issue.message}`;
+    reporter.report("always", `a line of ${CAPTURE_FILE} cannot be read: ${problem}`, "failed", line);
+  }
+  if (data?.antithesis_assert === undefined) return;
+  const {
+    hit,
+    must_hit,
+    assert_type,
+    condition,
+    message,
+    id = message,
+    location,
+    details,
+  } = data.antithesis_assert;
+  const kind = assert_type !== "reachability" ? assert_type : must_hit ? "reachable" : "unreachable";
+  const name = id === message ? message : `${message} [${id}]`;
+  const { file = "", begin_line = 0 } = location ?? {};
+  const locate = (): string | undefined => (file === "" ? undefined : `${file}:${begin_line}`);
+  if (hit) reporter.report(kind, name, statusOf(kind, condition), details ?? undefined, locate);
+  else if (must_hit) reporter.report(kind, name, "declared");
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
