@@ -19,11 +19,11 @@ export interface Replay {
 }
 
 /** Runs a plan again and records everything. */
-export async function replay(plan: Plan, options: Omit<RunOptions, "trace" | "states">): Promise<Replay> {
+export async function replay(plan: Plan, options: Omit<RunOptions, "states">): Promise<Replay> {
   const recording = createRecording();
   const hash = createTraceHash();
   const recorder = createStateRecording(plan.cluster.machines);
-  const trace = teeSinks(recording, hash, recorder);
+  const trace = teeSinks(recording, hash, recorder, ...(options.trace === undefined ? [] : [options.trace]));
   const outcome = await run(plan, { ...options, trace, states: recorder.watch });
   recorder.finish();
   return { outcome, traceHash: hash.digest(), events: recording.events, states: recorder.states, calls: [] };

@@ -20,6 +20,7 @@ export async function replayReal(
   words: readonly string[],
 ): Promise<ExitCode> {
   refuseWithReal(flags, ["until", "around", "state", "print", "step", "diff", "twice", "trace", "runLimit"]);
+  refuseWithReal(flags, ["inspect", "inspectPort", "breakAt"]);
   const { process } = context;
   const { source, other } = filesOf(words, flags);
   const found = await loadReplayable(source, flags, process);

@@ -32,7 +32,7 @@ import { loadReplayable, type Replayable } from "../load-replayable.ts";
 import { requireReal } from "./real-flags.ts";
 import { writeOutputs } from "./replay-files.ts";
 import { watchReplay } from "../watch-replay.ts";
-import { filesOf, type ReplayFlags } from "./replay-flags.ts";
+import { filesOf, isInspected, type ReplayFlags } from "./replay-flags.ts";
 import { requireTerminal, stepThrough } from "./step-through.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
 import { registryFor, whatOf, withSystem } from "../user-policies.ts";
@@ -41,6 +41,10 @@ import { packageVersion } from "../../files/package-files.ts";
 
 /** Runs one plan, records every event, and shows the run. */
 async function replayPlan(context: CliContext, given: ReplayFlags, ...words: string[]): Promise<ExitCode> {
+  const debugging =
+    isInspected(given) && !given.real
+      ? (await import("../debugger/attach.ts")).openInspector(context, given)
+      : null;
   const flags = await withSystem(given, context.process.cwd());
   const { stdout, stderr, env, version: nodeVersion } = context.process;
   if (flags.real) {
@@ -59,19 +63,26 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
       : await recordedPlan(written.plan, source, flags, context.process.cwd());
   requireMachine(flags, plan.cluster.machines);
   const interrupt = catchInterrupt(context.process, context.takeOver);
-  const watch = watchReplay(plan, (line) => printLines(stderr, [line]));
+  const watch = watchReplay(plan, (line) => printLines(stderr, debugging === null ? [line] : []));
   const isAborted = (nowUs: number): boolean => watch.isFull(nowUs) || interrupt.signal.aborted;
   const options = { ...optionsFor(registry, plan), isAborted };
   let twice: RecordedTwice | null = null;
   let plainDigest: string;
   let replayed: Replay;
   try {
-    await requireEnd(plan, { limitMs: flags.runLimit, signal: interrupt.signal });
-    // First, since some defects show only in the first run of a process.
-    if (flags.twice) twice = await recordTwice(plan, options);
-    // The run without a trace, as in a campaign, must equal the run with one.
-    plainDigest = (await run(plan, options)).digest;
-    replayed = await replay(plan, options);
+    if (debugging === null) {
+      await requireEnd(plan, { limitMs: flags.runLimit, signal: interrupt.signal });
+      // First, since some defects show only in the first run of a process.
+      if (flags.twice) twice = await recordTwice(plan, options);
+      // The run without a trace, as in a campaign, must equal the run with one.
+      plainDigest = (await run(plan, options)).digest;
+      replayed = await replay(plan, options);
+    } else {
+      // A handler of Ctrl-C could not run while the thread is paused.
+      interrupt.release();
+      replayed = await replay(plan, { ...options, trace: debugging.begin() });
+      plainDigest = replayed.outcome.digest;
+    }
   } catch (error) {
     const noRoom = watch.problem();
     if (noRoom !== null) throw new UsageError([noRoom]);
@@ -83,6 +94,7 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
     printTwice();
     return EXIT.violation;
   } finally {
+    debugging?.end();
     interrupt.release();
   }
   const whyExpected = reasonOf(registry, plan, flags.strict);
@@ -163,9 +175,10 @@ function requireMachine({ state }: ReplayFlags, machines: readonly string[]): vo
 
 /** The part of the run that the flags select in place of the report; null without such a flag. */
 function viewLines(replayed: Replay, flags: ReplayFlags, page: Page): string[] | null {
-  const { until, around, state, print } = flags;
+  const { until, around, state, print, breakAt } = flags;
   const { length } = replayed.events;
   const problems = [
+    breakAt === undefined ? null : eventProblem("--break-at", breakAt, length),
     until === undefined ? null : eventProblem("--until", until, length),
     around === undefined ? null : eventProblem("--around", around, length),
     state === undefined ? null : eventProblem("--state", state.event, length),

@@ -13,6 +13,9 @@ export interface ReplayFlags extends SeedFlags {
   readonly state?: StatePlace;
   readonly print?: "journal";
   readonly step: boolean;
+  readonly inspect: boolean;
+  readonly inspectPort?: number;
+  readonly breakAt?: number;
   readonly diff: boolean;
   readonly trace?: string;
   readonly html?: string;
@@ -38,6 +41,19 @@ export function parseEvent(text: string): number {
   const digits = /^#?(\d{1,15})$/.exec(text)?.[1];
   if (digits === undefined) throw new RangeError("expected the number of an event, such as 1234");
   return Number(digits);
+}
+
+export function parsePort(text: string): number {
+  if (/^\d{1,5}$/.test(text) && Number(text) <= 65_535) return Number(text);
+  throw new RangeError("expected a port up to 65535, or 0 for any free one");
+}
+
+/** Whether the run is for a debugger. Refuses flags that contradict that. */
+export function isInspected({ inspect, inspectPort, breakAt, twice, diff, runLimit }: ReplayFlags): boolean {
+  if (!inspect && inspectPort === undefined && breakAt === undefined) return false;
+  const other = [twice && "--twice", diff && "--diff", runLimit !== undefined && "--run-limit"].find(Boolean);
+  if (other === undefined) return true;
+  throw new UsageError([`under a debugger the plan runs once, without a time limit: leave out ${other}`]);
 }
 
 export function parseStatePlace(text: string): StatePlace {

@@ -1,5 +1,11 @@
 import { buildCommand } from "@stricli/core";
-import { type ReplayFlags, parseEvent, parseExportKind, parseStatePlace } from "../commands/replay-flags.ts";
+import {
+  type ReplayFlags,
+  parseEvent,
+  parseExportKind,
+  parsePort,
+  parseStatePlace,
+} from "../commands/replay-flags.ts";
 import type { CliContext } from "../context.ts";
 import { type HelpText, EXIT_CODES } from "../help-text.ts";
 import { parseTimeBudget } from "../parse/parse-budget.ts";
@@ -17,6 +23,10 @@ the same output on every computer.
 --open writes an HTML report, to --html or into reports/, and opens it.
 --twice runs the plan twice more and compares the runs, which finds a system
 that is not deterministic.
+
+--inspect waits for Chrome or an editor, and runs the plan once, without a time
+limit. Virtual time stands still at a breakpoint. --break-at does the same, and
+pauses at an event of the log or the report.
 
 A trace file contains its plan. Replaying it checks that the same trace results.
 
@@ -99,6 +109,15 @@ export const replay = buildCommand<ReplayFlags, string[], CliContext>({
         default: false,
         withNegated: false,
       },
+      inspect: { kind: "boolean", brief: "Run under a debugger", default: false, withNegated: false },
+      inspectPort: {
+        kind: "parsed",
+        parse: parsePort,
+        brief: "Port for the debugger (9229)",
+        placeholder: "PORT",
+        optional: true,
+      },
+      breakAt: { ...event, brief: "Pause the debugger at EVENT", optional: true },
       diff: {
         kind: "boolean",
         brief: "Compare two traces",

@@ -1,15 +1,18 @@
 /** Reads, transforms and compiles a file once for the process. Each start of a program calls the compiled function again. */
 import inspector from "node:inspector";
 import { dirname, isAbsolute } from "node:path";
-import { placesByFile, sourceMapOf } from "./places.ts";
+import { placesByFile } from "./places.ts";
 import type { ModuleFiles } from "./resolve/module-files.ts";
 import { isInstalled, packageAround } from "./resolve/packages.ts";
 import { resolveInProject } from "./resolve/resolve.ts";
 import { isTypeScript } from "./resolve/tsconfig.ts";
-import { compileScoped, type Scoped } from "./scope.ts";
+import { compileScoped, OPENING, type Scoped } from "./scope.ts";
 import { cached } from "./transform/disk-cache.ts";
+import type { Edited } from "./transform/edits.ts";
 import { type ModuleFunction, type ModuleShape, transformModule } from "./transform/es-module.ts";
+import { keepLines } from "./transform/keep-lines.ts";
 import { mayImport, transformScript } from "./transform/script.ts";
+import { type Source, sourceMapComment } from "./transform/source-map.ts";
 import { parse } from "./transform/syntax.ts";
 import { compileTypeScript } from "./transform/typescript.ts";
 
@@ -88,50 +91,50 @@ function declaredFormat(files: ModuleFiles, file: string): Format | undefined {
 function compile(file: string, written: string, format: Format | undefined): ModuleCode {
   const text = written.startsWith("#!") ? `//${written.slice(2)}` : written;
   if (isTypeScript(file)) {
-    const { code, mappings, hasModuleSyntax } = compileTypeScript(file, text);
-    if (format === "module") return compileModule(file, code, "module", mappings);
-    return hasModuleSyntax
-      ? compileModule(file, code, "transpiled", mappings)
-      : compileScript(file, code, mappings);
+    const compiled = compileTypeScript(file, text);
+    const { code, mappings, hasModuleSyntax } = isDebugged() ? keepLines(file, compiled) : compiled;
+    const source = { file, written, mappings };
+    if (format === "module") return compileModule(source, code, "module");
+    return hasModuleSyntax ? compileModule(source, code, "transpiled") : compileScript(source, code);
   }
-  if (format === "module") return compileModule(file, text, "module");
+  const source = { file, written };
+  if (format === "module") return compileModule(source, text, "module");
   try {
-    return compileScript(file, text);
+    return compileScript(source, text);
   } catch (error) {
-    if (format === undefined) return compileModule(file, text, "module");
+    if (format === undefined) return compileModule(source, text, "module");
     // The parser's message has the place.
     parse(file, text, { lang: "js", sourceType: "commonjs" });
     throw error;
   }
 }
 
-function compileScript(file: string, text: string, mappings?: string): ScriptCode {
-  const edited = mayImport(text) ? cached(["script", text], () => transformScript(text)) : null;
-  placesByFile.set(file, { shifts: edited?.shifts ?? [], mappings });
-  return {
-    kind: "script",
-    text,
-    body: compileScoped(file, WRAPPER, edited?.code ?? text, `${mapComment(file, mappings)}}`),
-  };
+function compileScript(source: Source, text: string): ScriptCode {
+  const edited = mayImport(text)
+    ? cached(["script", text], () => transformScript(text))
+    : { code: text, shifts: [] };
+  return { kind: "script", text, body: compileBody(source, WRAPPER, edited, "}") };
 }
 
-function compileModule(file: string, text: string, kind: LinkedCode["kind"], mappings?: string): LinkedCode {
-  const { head, code, shifts, shape } = cached(["module", text], () => transformModule(file, text));
-  placesByFile.set(file, { shifts, mappings });
+function compileModule(source: Source, text: string, kind: LinkedCode["kind"]): LinkedCode {
+  const { head, shape, ...edited } = cached(["module", text], () => transformModule(source.file, text));
   const wrapper = kind === "module" ? "function () {" : WRAPPER;
-  return {
-    kind,
-    text,
-    shape,
-    body: compileScoped(file, `${wrapper} return (${head}`, code, `${mapComment(file, mappings)}})}`),
-  };
+  return { kind, text, shape, body: compileBody(source, `${wrapper} return (${head}`, edited, "})}") };
 }
 
-/** Only debuggers read it. */
-function mapComment(file: string, mappings: string | undefined): string {
-  if (mappings === undefined || inspector.url() === undefined) return "";
-  const map = encodeURIComponent(JSON.stringify(sourceMapOf(file, mappings)));
-  return `//# sourceMappingURL=data:application/json,${map}\n`;
+const isDebugged = (): boolean => inspector.url() !== undefined;
+
+function compileBody<T>(source: Source, head: string, { code, shifts }: Edited, tail: string): Scoped<T> {
+  const { file, mappings } = source;
+  if (!isDebugged()) {
+    placesByFile.set(file, { shifts, mappings });
+    return compileScoped(file, head, code, tail);
+  }
+  // Debuggers take a script with a line offset for part of an HTML file, and apply its source map a line off.
+  const moved = [1, 0, OPENING.length + head.length, ...shifts];
+  placesByFile.set(file, { shifts: moved, mappings });
+  const map = isInstalled(file) && mappings === undefined ? "" : sourceMapComment(source, moved);
+  return compileScoped(file, head, code, map + tail, "in line 1");
 }
 
 const awaiting = new WeakMap<ModuleCode, boolean>();

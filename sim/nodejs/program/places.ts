@@ -13,7 +13,7 @@ interface Places {
 /** Has every file of every program. */
 export const placesByFile = new Map<string, Places>();
 
-export const sourceMapOf = (file: string, mappings: string): object => ({
+const sourceMapOf = (file: string, mappings: string): object => ({
   version: 3,
   sources: [file],
   names: [],

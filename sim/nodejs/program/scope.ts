@@ -30,11 +30,21 @@ export interface Scoped<T> {
 
 const PARAMETERS = [IMPORT, "Function", ...SCOPED_NAMES];
 
+/** Stands before the head. */
+export const OPENING = "return [(";
+
 /** @param code lies between `head` and `tail`, and begins in line 1 */
-export function compileScoped<T>(filename: string, head: string, code: string, tail: string): Scoped<T> {
-  const text = `return [(${head}\n${code}\n${tail}), ($) => { [${SCOPED_NAMES.join()}] = $; }];`;
+export function compileScoped<T>(
+  filename: string,
+  head: string,
+  code: string,
+  tail: string,
+  headIs: "above" | "in line 1" = "above",
+): Scoped<T> {
+  const [gap, lineOffset] = headIs === "above" ? ["\n", -1] : ["", 0];
+  const text = `${OPENING}${head}${gap}${code}\n${tail}), ($) => { [${SCOPED_NAMES.join()}] = $; }];`;
   return {
-    make: compileFunction(text, PARAMETERS, { filename, lineOffset: -1 }) as Scoped<T>["make"],
+    make: compileFunction(text, PARAMETERS, { filename, lineOffset }) as Scoped<T>["make"],
     makesFunctions: /\bFunction\s*(?:\(|\.(?:apply|call)\()/.test(code),
   };
 }

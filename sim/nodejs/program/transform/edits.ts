@@ -35,3 +35,12 @@ export function originalColumn(shifts: Edited["shifts"], [line, edited]: Positio
   }
   return column;
 }
+
+export function editedColumn(shifts: Edited["shifts"], [line, original]: Position): number {
+  let column = original;
+  for (let index = 0; index < shifts.length && (shifts[index] as number) <= line; index += 3) {
+    if (shifts[index] === line && (shifts[index + 1] as number) < original)
+      column += shifts[index + 2] as number;
+  }
+  return column;
+}

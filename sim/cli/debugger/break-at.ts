@@ -1,0 +1,68 @@
+/**
+ * Pauses the debugger at an event. The simulator records events, and its frames interest nobody. So from the event on, every
+ * line of the user's files has a breakpoint, until one is hit. If time moves or another machine acts first, the run pauses there.
+ */
+import { type Debugger, Session } from "node:inspector";
+import { packageFile } from "../../files/package-files.ts";
+import type { TraceEvent, TraceSink } from "../../kernel/trace-sink.ts";
+import { pause } from "./pause.ts";
+
+/** `end` is for an event after which the run has no other. */
+export function breakAt(index: number): TraceSink & { end(): void } {
+  const lines = createLineBreakpoints();
+  let reached: TraceEvent | null = null;
+  function pauseAt(event: TraceEvent): void {
+    lines.clear();
+    pause(`event-${index}`, `Event ${index} runs none of your code.\n${JSON.stringify(event, null, 2)}`);
+  }
+  return {
+    event(event) {
+      if (event.index === index) {
+        reached = event;
+        if (event.machine !== null) lines.set();
+        if (!lines.areSet()) pauseAt(event);
+      } else if (reached !== null && lines.areSet() && event.machine !== reached.machine) pauseAt(reached);
+    },
+    step({ timeUs }) {
+      if (reached !== null && lines.areSet() && timeUs > reached.timeUs) pauseAt(reached);
+    },
+    end() {
+      if (reached !== null && lines.areSet()) pauseAt(reached);
+    },
+  };
+}
+
+/** A session in the same thread answers at once, and its breakpoints pause every debugger. Any pause clears them. */
+function createLineBreakpoints(): { set(): void; clear(): void; areSet(): boolean } {
+  const session = new Session();
+  const scripts: Debugger.ScriptParsedEventDataType[] = [];
+  const ids: string[] = [];
+  const ours = ["dist/", "bin/"].map((folder) => packageFile(folder).href);
+  function clear(): void {
+    for (const breakpointId of ids.splice(0)) session.post("Debugger.removeBreakpoint", { breakpointId });
+  }
+  function setIn({ scriptId, endLine }: Debugger.ScriptParsedEventDataType): void {
+    // The first and the last line have the loader's wrapper.
+    for (let lineNumber = 1; lineNumber < endLine - 1; lineNumber++) {
+      const range = { start: { scriptId, lineNumber }, end: { scriptId, lineNumber: lineNumber + 1 } };
+      let locations: readonly Debugger.Location[] = [];
+      session.post("Debugger.getPossibleBreakpoints", range, (error, found) => {
+        if (error === null) ({ locations } = found as Debugger.GetPossibleBreakpointsReturnType);
+      });
+      for (const location of locations) {
+        session.post("Debugger.setBreakpoint", { location }, (error, made) => {
+          if (error === null) ids.push(made.breakpointId);
+        });
+      }
+    }
+  }
+  session.connect();
+  session.on("Debugger.scriptParsed", ({ params: script }) => {
+    const { url } = script;
+    if (!url.startsWith("file:") || url.includes("/node_modules/")) return;
+    if (!ours.some((folder) => url.startsWith(folder))) scripts.push(script);
+  });
+  session.on("Debugger.paused", clear);
+  session.post("Debugger.enable");
+  return { set: () => scripts.forEach(setIn), clear, areSet: () => ids.length > 0 };
+}
