@@ -27,6 +27,8 @@ const modules = {
   sim: "dist/sim/index.js",
   system: "dist/sim/system.js",
   node: "dist/sim/node.js",
+  "s3-server": "dist/sim/backends/s3/s3-server.js",
+  "smtp-server": "dist/sim/backends/smtp/smtp-server.js",
   "http-server": "dist/sim/backends/http/http-server.js",
   "postgres-server": "dist/sim/backends/postgres/postgres-server.js",
   "installed-server": "dist/sim/backends/installed/installed-server.js",

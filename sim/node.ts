@@ -15,6 +15,15 @@ export {
   type ServiceVariant,
 } from "./registry/services/service-system.ts";
 export { cache, type CacheSettings } from "./cache/adapter/cache-machine.ts";
+export { objectsOf, s3, type S3Machine, type S3Object, type S3Settings } from "./backends/s3/s3-machine.ts";
+export {
+  type Mail,
+  mailsOf,
+  smtp,
+  type SmtpMachine,
+  type SmtpSettings,
+} from "./backends/smtp/smtp-machine.ts";
+export type { Trouble } from "./backends/trouble.ts";
 export {
   http,
   type HttpCall,

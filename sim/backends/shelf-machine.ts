@@ -1,5 +1,6 @@
 /** A machine that is no program of the user's own, ready for all runs of this process. */
 import { fileURLToPath } from "node:url";
+import type { BackendContents } from "../contract/invariant.ts";
 import { packageFile } from "../files/package-files.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
 
@@ -8,15 +9,22 @@ export interface ShelfRun {
   readonly isTroubled: () => boolean;
 }
 
+export interface ShelfProgram extends Program {
+  /** Further host names of its machine. */
+  readonly aliases?: readonly string[];
+  /** What it holds at the end of the run, for invariants. */
+  readonly contents?: () => Omit<BackendContents, "machine">;
+}
+
 /** Prepares a run, and returns what the machine executes in each of its lives. */
-export type ShelfMachine = ((run: ShelfRun) => Program) & {
+export type ShelfMachine = ((run: ShelfRun) => ShelfProgram) & {
   /** What its user should know about how it was loaded. */
   readonly notes?: readonly string[];
 };
 
 /** A program of the package's own, for a simulated machine: the names are those of `bundle.js`. */
 export function loadShelfProgram(
-  name: "http-server" | "postgres-server" | "installed-server",
+  name: "http-server" | "s3-server" | "smtp-server" | "postgres-server" | "installed-server",
 ): Promise<Program> {
   return loadProgram(fileURLToPath(packageFile(`dist/bundle/${name}.js`)), { isHarness: true });
 }

@@ -5,7 +5,7 @@ import type { MachineEnv } from "../world/machines/machine-env.ts";
 import type { CreateDisk } from "../world/disks/disk.ts";
 import type { CreateProcessor } from "../world/machines/processor.ts";
 import type { BuiltWorld } from "../world/world.ts";
-import type { ProgramEnding, Unreachable } from "./invariant.ts";
+import type { BackendContents, ProgramEnding, Unreachable } from "./invariant.ts";
 import type { SystemNode } from "./system.ts";
 
 /**
@@ -40,6 +40,7 @@ export interface Host {
   endings?(): readonly ProgramEnding[];
   /** What programs tried to reach, and was never there. */
   unreachable?(): readonly Unreachable[];
+  contents?(): readonly BackendContents[];
   /** Called when the run is over. Ends all programs that still run. */
   end(): void | Promise<void>;
 }

@@ -66,6 +66,13 @@ export interface Unreachable {
   readonly text: string;
 }
 
+/** What a backend held when the run ended. */
+export interface BackendContents {
+  readonly machine: string;
+  readonly kind: string;
+  readonly items: readonly unknown[];
+}
+
 /** A probe that ended promises of the policy: see `endedPromises`. */
 export interface Excuse {
   readonly probe: string;
@@ -133,6 +140,8 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly endings?: readonly ProgramEnding[];
   /** Left out if the machines run no programs. */
   readonly unreachable?: readonly Unreachable[];
+  /** Read it with `mailsOf` and `objectsOf`. Left out if the machines run no programs. */
+  readonly contents?: readonly BackendContents[];
   /**
    * How much of a time span a machine could use, in microseconds of its own monotonic clock. Time in which it
    * was paused or busy with earlier work does not count.

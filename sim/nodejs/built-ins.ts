@@ -27,6 +27,7 @@ import { createCommands } from "./process/commands.ts";
 import { createDeprecate } from "./process/deprecate.ts";
 import { createV8 } from "./process/heap.ts";
 import { createOs } from "./os.ts";
+import { createNodeSqlite } from "./sqlite/bindings.ts";
 import { monitorEventLoopDelay } from "./time/event-loop-delay.ts";
 import { createEnrolled } from "./time/enrolled.ts";
 import type { InstanceTimers } from "./time/timers.ts";
@@ -113,6 +114,7 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
       return changedModule(util, { deprecate: createDeprecate(instance), parseArgs });
     },
     "util/types": () => (load("util") as typeof util).types,
+    sqlite: () => createNodeSqlite(instance),
     sys: () => load("util"),
     "readline/promises": () => (load("readline") as { readonly promises: object }).promises,
     tls: () => createTls(instance),

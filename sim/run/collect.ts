@@ -43,6 +43,7 @@ export function collectRecord(
     ...simulation.observed.reports?.result(),
     ...(host?.endings !== undefined && { endings: host.endings() }),
     ...(host?.unreachable !== undefined && { unreachable: host.unreachable() }),
+    ...(host?.contents !== undefined && { contents: host.contents() }),
     ownTimeUs: (machine, fromUs, untilUs) => world.machine(machine).ownTimeUs(fromUs, untilUs),
     clockTimeUs(machine, fromUs, untilUs) {
       const { hardware } = world.machine(machine);

@@ -35,6 +35,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/nodejs/global-object.ts objects": "weak, and by the instance",
   "sim/nodejs/internals.ts sample": "never connected: it only shows what Node calls its inner parts",
   "sim/nodejs/datagrams/exchange.ts exchanges": "weak, and by the instance",
+  "sim/nodejs/sqlite/gate.ts loaded": "a library, whose open files belong to instances and close with them",
   "sim/nodejs/dns/dns.ts modules": "weak, and by the instance",
   "sim/nodejs/isolation/isolation.ts active": "null again after each run",
   "sim/nodejs/isolation/isolation.ts reported": "only keeps a warning from being printed twice",

@@ -2,18 +2,11 @@
 import type { Program } from "../../nodejs/program/program.ts";
 import { identityFor } from "../../nodejs/tls/public-authority.ts";
 import { loadShelfProgram, type ShelfMachine } from "../shelf-machine.ts";
+import type { Trouble } from "../trouble.ts";
 import type { serve } from "./http-server.ts";
 
 /** Which share of requests meets with what, from 0 to 1. All but `repeated` may add up to 1 at most. */
-export interface HttpTrouble {
-  /** Refused with 429, and nothing is done. */
-  readonly busy?: number;
-  /** Answered with 500, done or not. */
-  readonly broken?: number;
-  /** Done, and answered many seconds later. */
-  readonly slow?: number;
-  /** Done, and the connection breaks instead of an answer. */
-  readonly lost?: number;
+export interface HttpTrouble extends Trouble {
   /** Webhooks that come once more, though they were confirmed. */
   readonly repeated?: number;
 }

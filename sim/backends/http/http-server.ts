@@ -3,28 +3,17 @@ import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
 import { setTimeout as wait } from "node:timers/promises";
 import { inspect } from "node:util";
-import type { HttpCall, HttpSettings, HttpTls, HttpTrouble, WebhookOptions } from "./http-machine.ts";
+import { awaitFate, drawFate, USUAL_SHARE } from "../trouble.ts";
+import type { HttpCall, HttpSettings, HttpTls, WebhookOptions } from "./http-machine.ts";
 
-const USUAL_TROUBLE: HttpTrouble = { busy: 0.02, broken: 0.02, slow: 0.02, lost: 0.02, repeated: 0.02 };
-/** Longer than most clients wait. */
-const SLOW_MS = [2000, 20_000] as const;
 /** The delay doubles a few times, and then stays, so that who is back hears of it soon. */
 const WEBHOOK = { delayMs: 100, timeoutMs: 5000, doublings: 5 };
 
-type Kind = "busy" | "broken" | "slow" | "lost";
-const KINDS: readonly Kind[] = ["busy", "broken", "slow", "lost"];
-
+const CODES = { busy: 429, broken: 500 };
 const FAILURES = {
-  busy: () => Response.json({ error: "too many requests" }, { status: 429, headers: { "retry-after": "1" } }),
-  broken: () => Response.json({ error: "internal error" }, { status: 500 }),
-};
-
-/** What the trace says of each. */
-const ENDS: Readonly<Record<Kind, string>> = {
-  busy: "refused with 429",
-  broken: "answered with 500",
-  slow: "answered late",
-  lost: "the answer is lost",
+  busy: () =>
+    Response.json({ error: "too many requests" }, { status: CODES.busy, headers: { "retry-after": "1" } }),
+  broken: () => Response.json({ error: "internal error" }, { status: CODES.broken }),
 };
 
 export interface HttpServing {
@@ -35,15 +24,9 @@ export interface HttpServing {
 }
 
 export function serve(settings: HttpSettings, { isTroubled, identity }: HttpServing): void {
-  const { state, routes, delayMs = [5, 50], trouble = USUAL_TROUBLE, tls } = settings;
+  const { state, routes, trouble = { repeated: USUAL_SHARE }, tls } = settings;
   const known = Object.entries(routes).map(([name, answer]) => ({ ...readRoute(name), answer }));
   const kept = state?.();
-
-  function draw(): Kind | null {
-    if (!isTroubled()) return null;
-    let left = Math.random();
-    return KINDS.find((kind) => (left -= trouble[kind] ?? 0) < 0) ?? null;
-  }
 
   async function webhook(url: string, body: string, options: WebhookOptions = {}): Promise<void> {
     const { delayMs = WEBHOOK.delayMs, headers = {} } = options;
@@ -114,15 +97,11 @@ export function serve(settings: HttpSettings, { isTroubled, identity }: HttpServ
   }
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const name = `${request.method} ${request.url}`;
-    const kind = draw();
-    const [minMs, maxMs] = kind === "slow" ? SLOW_MS : delayMs;
-    const workMs = minMs + Math.random() * (maxMs - minMs);
-    const isUndone = kind === "busy" || (kind === "broken" && Math.random() < 0.5);
-    const result = isUndone ? FAILURES[kind]() : await answer(request);
+    const fate = drawFate(settings, isTroubled());
+    const { kind } = fate;
+    const result = fate.isDone ? await answer(request) : FAILURES.busy();
     request.resume();
-    await wait(workMs);
-    if (kind !== null) process.stdout.write(`${name} is ${isUndone ? "not " : ""}done, and ${ENDS[kind]}\n`);
+    await awaitFate(`${request.method} ${request.url}`, fate, CODES);
     if (kind === "lost") response.destroy();
     else await send(kind === "broken" ? FAILURES.broken() : result, response);
   }

@@ -8,6 +8,7 @@ import type { Schema } from "../schema/read-schema.ts";
 import { createLibraries, offerExtensions } from "./extensions.ts";
 import { emptyFiles, loadPGlite, type Surroundings } from "./pglite.ts";
 import { message, messagesOf, STARTUP } from "./protocol.ts";
+import { offerSleep, SESSION_FUNCTIONS } from "./session-functions.ts";
 import { takeSnapshot } from "./wasm-snapshot.ts";
 
 export interface Database extends AppliedSchema {
@@ -22,19 +23,7 @@ export interface Database extends AppliedSchema {
 /** Small, since all of its files are in memory anyway. */
 const START = ["-c", "shared_buffers=4MB", "-c", "max_connections=100"];
 /** Loads what PostgreSQL would otherwise load when somebody needs it first. */
-const WARM_UP = `
-  select to_tsvector('english', 'cats');
-  do $do$ declare f record; begin
-    for f in select oid::regprocedure::text as call, prorettype::regtype as result, proname || '_' as old from pg_proc
-      where proname ~ '^pg_(try_)?advisory_(un)?lock(_shared)?$'
-    loop
-      execute format('alter function %s rename to %I', f.call, f.old);
-      execute format('create function pg_catalog.%s returns %s language plpgsql as $$ begin
-        raise feature_not_supported using message = %L, hint = %L; end $$', f.call, f.result,
-        'this PostgreSQL has one session, so advisory locks of sessions would keep nobody out',
-        'Use pg_advisory_xact_lock, or postgres({ server: "installed" }).');
-    end loop;
-  end $do$;`;
+const WARM_UP = "select to_tsvector('english', 'cats'), pg_sleep(0)";
 
 const EXTENSION_ADVICE =
   'PGlite does not ship it. For vector, install @electric-sql/pglite-pgvector; for others, use postgres({ server: "installed" })';
@@ -57,6 +46,8 @@ export async function createDatabase(from: string, schema: Schema): Promise<Data
     FS.unlink(`/dev/${name}`);
     FS.createDevice("/dev", name, () => Math.floor(present.random() * 256), null);
   }
+  offerSleep(database.Module, (ms) => present.sleep(ms));
+  await database.exec(SESSION_FUNCTIONS);
   await database.exec(WARM_UP);
   offerExtensions(database.Module, file);
   const applied = await applySchema(
@@ -87,7 +78,7 @@ function beginning(): Surroundings {
   let state = 1;
   return {
     nowMs: () => WALL_START_MS,
-    isFrozen: true,
+    sleep() {},
     random() {
       state = (state * 48_271) % 2_147_483_647;
       return state / 2_147_483_647;

@@ -6,7 +6,7 @@ import { compileFunction } from "node:vm";
 import { threadId } from "node:worker_threads";
 import { createDate } from "../../nodejs/time/date.ts";
 import { WALL_START_MS } from "../../world/clocks/machine-clock.ts";
-import { ShelfError } from "../shelf-error.ts";
+import { findPackages } from "../optional-packages.ts";
 import type { EmscriptenModule } from "./wasm-snapshot.ts";
 
 const PACKAGE = "@electric-sql/pglite";
@@ -15,8 +15,8 @@ const PACKAGE = "@electric-sql/pglite";
 export interface Surroundings {
   readonly nowMs: () => number;
   readonly random: () => number;
-  /** Whether time stands still, so that no timer is ever due. */
-  readonly isFrozen?: boolean;
+  /** Advances `nowMs`, for `pg_sleep`. */
+  readonly sleep: (ms: number) => void;
 }
 
 export interface PGlite {
@@ -42,7 +42,7 @@ type Body = (module: object, ...names: readonly unknown[]) => void;
 
 /** @param from the file that asks for it */
 export function loadPGlite(from: string, present: () => Surroundings): LoadedPGlite {
-  const file = findPGlite(from);
+  const [file] = findPackages("PostgreSQL", from, [PACKAGE]);
   const realRequire = createRequire(file);
   const fill = <T extends ArrayBufferView>(view: T): T => {
     const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
@@ -63,8 +63,8 @@ export function loadPGlite(from: string, present: () => Surroundings): LoadedPGl
     importLate: async (id: string) => require(id),
     Date: createDate({ watch: { look: () => ({ wallMs: present().nowMs() }) }, env: {} }),
     performance: { now: () => present().nowMs() - WALL_START_MS },
-    setTimeout: (callback: () => void, ms: number) =>
-      present().isFrozen ? undefined : setTimeout(callback, ms),
+    // Its own timeouts would hit whichever client comes next: see `timeouts.ts`.
+    setTimeout() {},
     crypto: { getRandomValues: fill },
   };
   // A text that is compiled so can import nothing by itself.
@@ -72,15 +72,6 @@ export function loadPGlite(from: string, present: () => Surroundings): LoadedPGl
   const body = compileFunction(text, ["module", ...Object.keys(names)], { filename: file }) as Body;
   body(module, ...Object.values(names));
   return { PGlite: (module.exports as LoadedPGlite).PGlite, file };
-}
-
-function findPGlite(from: string): string {
-  for (const place of [from, import.meta.url]) {
-    try {
-      return createRequire(place).resolve(PACKAGE);
-    } catch {}
-  }
-  throw new ShelfError(`PostgreSQL is not installed: npm install --save-dev ${PACKAGE}`);
 }
 
 /**

@@ -12,19 +12,24 @@ import {
   MessageReader,
   messagesOf,
   type Problem,
+  quoted,
+  rowsOf,
   textsOf,
 } from "./protocol.ts";
+import { USE_INSTALLED } from "./session-functions.ts";
+import { createSessionObjects } from "./session-objects.ts";
 import { createSessionSettings, type SessionSettings } from "./session-settings.ts";
+import { readTimeouts, TIMEOUT_ERRORS, type TimeoutName, type Timeouts, timeoutsOf } from "./timeouts.ts";
+import { featuresIn } from "./used-features.ts";
 
 /** Who waits longer may wait for itself: programs can have several connections. */
 const TURN_MS = 5000;
 
 const FULL: Problem = { severity: "FATAL", code: "53300", text: "sorry, too many clients already" };
-const BUSY: Problem = {
-  code: "55P03",
-  text: "canceling statement due to lock timeout",
-  hint: 'This PostgreSQL runs one transaction at a time, and another one has been open for long. With postgres({ server: "installed" }) they run at the same time.',
-};
+const BUSY_HINT = `This PostgreSQL runs one transaction at a time, and another one has been open for long. With ${USE_INSTALLED} they run at the same time.`;
+const SEQUENCE_HINT = `This PostgreSQL forgets it when another client has had a turn. Use RETURNING, one transaction, or ${USE_INSTALLED}.`;
+const FUNCTION_BODIES =
+  "select prosrc from pg_proc where oid >= 16384 and pronamespace <> 'pg_catalog'::regnamespace";
 
 interface Session {
   readonly pid: number;
@@ -36,7 +41,9 @@ interface Session {
   readonly waiting: (readonly Message[])[];
   /** Whether what it asks belongs to something that has been refused. */
   isRefused: boolean;
-  timer: NodeJS.Timeout | null;
+  timeouts: Timeouts;
+  /** For what it is in: the queue, `pg_sleep`, idleness, a transaction. */
+  readonly timers: Map<"queue" | "sleep" | "idle" | "transaction", NodeJS.Timeout>;
 }
 
 export interface PostgresServerOptions {
@@ -46,7 +53,13 @@ export interface PostgresServerOptions {
 }
 
 export function serve(database: Database, { connectionsMax, isRecovering }: PostgresServerOptions): void {
-  const surroundings = { nowMs: () => Date.now(), random: () => Math.random() };
+  /** How long the current statement has slept. It runs at once, and its answer is delayed. */
+  let sleptMs = 0;
+  const surroundings = {
+    nowMs: () => Date.now() + sleptMs,
+    random: () => Math.random(),
+    sleep: (ms: number) => void (sleptMs += ms),
+  };
   const ask = (...messages: readonly Uint8Array[]): Message[] =>
     messagesOf(database.answer(Buffer.concat(messages), surroundings));
   const sessions = new Set<Session>();
@@ -62,6 +75,10 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
     ask(message("Q", "discard all"));
     setTimeout(() => (isReady = true), RECOVERY_MS);
   }
+  const used = new Set(featuresIn(rowsOf(ask(message("Q", FUNCTION_BODIES))).join()));
+  const objects = createSessionObjects(ask, used);
+  /** Closed sessions whose objects are dropped before the next turn. */
+  const closed: Session[] = [];
 
   /** Ends what a client has left open. After an error, the database skips all questions up to the end of those that belong together. */
   function takeBack(): void {
@@ -75,17 +92,20 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
       return null;
     }
     const [texts] = textsOf(first.subarray(4), first.subarray(4).filter((byte) => byte === 0).length);
+    const settings = createSessionSettings([...database.defaults.flat(), ...texts]);
     const session: Session = {
       pid: 100 + ++count,
       secret: Math.floor(Math.random() * 2 ** 31),
       socket,
-      settings: createSessionSettings([...database.defaults.flat(), ...texts]),
+      settings,
       channels: new Set(),
       waiting: [],
       isRefused: false,
-      timer: null,
+      timeouts: timeoutsOf(settings.initial),
+      timers: new Map(),
     };
     sessions.add(session);
+    limit(session, "idle", "idle_session_timeout");
     socket.write(
       Buffer.concat([
         message("R", 0),
@@ -99,49 +119,114 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
 
   function close(session: Session): void {
     if (!sessions.delete(session)) return;
-    leaveQueue(session);
+    queue.delete(session);
+    for (const timer of session.timers.values()) clearTimeout(timer);
     if (holder === session) {
       takeBack();
       holder = null;
     }
     for (const name of session.settings.statements) ask(message("C", Buffer.from("S"), name));
-    if (present === session) {
-      session.settings.leave(ask);
-      present = null;
-    }
+    if (present === session) leave();
+    closed.push(session);
     goOn();
+  }
+
+  /** Ends the session after that timeout, unless the timer is stopped or runs already. */
+  function limit(session: Session, timer: "idle" | "transaction", name: TimeoutName): void {
+    const timeoutMs = session.timeouts[name];
+    if (!timeoutMs) return stopTimer(session, timer);
+    if (session.timers.has(timer)) return;
+    const end = (): void => {
+      session.socket.end(errorMessage(TIMEOUT_ERRORS[name]));
+      close(session);
+    };
+    session.timers.set(timer, setTimeout(end, timeoutMs));
   }
 
   function leaveQueue(session: Session): void {
     queue.delete(session);
-    if (session.timer !== null) clearTimeout(session.timer);
-    session.timer = null;
+    stopTimer(session, "queue");
   }
 
   /** Lets those go on who may. */
   function goOn(): void {
     const next = (): Session | undefined => holder ?? queue.values().next().value;
-    for (let session = next(); session !== undefined && session.waiting.length > 0; session = next()) {
+    for (let session = next(); session?.waiting.length && !session.timers.has("sleep"); session = next()) {
+      stopTimer(session, "queue");
       work(session);
       if (session.waiting.length === 0) leaveQueue(session);
     }
+    for (const session of queue) if (session !== holder && !session.timers.has("queue")) limitWait(session);
+  }
+
+  /** Waiting for a turn counts as waiting for a lock. */
+  function limitWait(session: Session): void {
+    const lockMs = session.timeouts.lock_timeout || TURN_MS;
+    const statementMs = session.timeouts.statement_timeout || Infinity;
+    const error = TIMEOUT_ERRORS[statementMs <= lockMs ? "statement_timeout" : "lock_timeout"];
+    const giveUp = (): void => {
+      leaveQueue(session);
+      for (const each of session.waiting.splice(0)) refuse(session, each, { ...error, hint: BUSY_HINT });
+      limit(session, "idle", "idle_session_timeout");
+    };
+    session.timers.set("queue", setTimeout(giveUp, Math.min(lockMs, statementMs)));
+  }
+
+  function leave(): void {
+    if (present === null) return;
+    present.settings.leave(ask);
+    objects.leave(present.pid);
+    ask(message("Q", "discard sequences"));
+    present = null;
+  }
+
+  /** A message as the database gets it. One that is refused must fail in there, so that its transaction aborts. */
+  function translate(session: Session, { type, body }: Message): Buffer {
+    const renamed = session.settings.renamed(type, body);
+    // The name of a setting may be a parameter.
+    if (type === "B" && body.includes("_timeout")) used.add("timeouts");
+    if (type !== "Q" && type !== "P") return message(type, renamed);
+    const [texts, rest] = textsOf(renamed, type === "Q" ? 1 : 2);
+    const sql = texts.at(-1) as string;
+    for (const feature of featuresIn(sql)) used.add(feature);
+    const name = objects.foreignNameIn(sql, session.pid);
+    if (name === undefined) return message(type, renamed);
+    const text = `this PostgreSQL has one session, and another client has a cursor or prepared statement "${name}"`;
+    const raise = `raise feature_not_supported using message = ${quoted(text)}, hint = 'Use another name, or ${USE_INSTALLED}.'`;
+    return message(type, ...texts.slice(0, -1), `do ${quoted(`begin ${raise}; end`)}`, rest);
   }
 
   function work(session: Session): void {
     const batch = session.waiting.shift() as readonly Message[];
-    if (present !== session) {
-      present?.settings.leave(ask);
+    if (holder === null && (present !== session || closed.some(({ pid }) => objects.has(pid)))) {
+      leave();
+      for (const { pid } of closed.splice(0)) objects.drop(pid);
+      objects.enter(session.pid);
       session.settings.enter(ask, batch);
       present = session;
     }
-    const answer = ask(...batch.map(({ type, body }) => message(type, session.settings.renamed(type, body))));
+    const answer = ask(...batch.map((each) => translate(session, each)));
     session.settings.note(batch, answer);
     keepOthers(session, answer);
+    if (sleptMs === 0) return finish(session, batch, answer);
+    const wake = (): void => {
+      stopTimer(session, "sleep");
+      finish(session, batch, answer);
+      goOn();
+    };
+    holder = session;
+    session.timers.set("sleep", setTimeout(wake, sleptMs));
+    sleptMs = 0;
+  }
+
+  function finish(session: Session, batch: readonly Message[], answer: readonly Message[]): void {
     follow(session, batch, answer);
     const isCopying = batch.some(({ type }) => type === "d" || type === "c" || type === "f");
     const told = answer.filter(({ type }) => type !== "A" && !(isCopying && type === "G"));
     session.socket.write(
-      Buffer.concat(told.map(({ type, body }) => message(type, session.settings.told(type, body)))),
+      Buffer.concat(
+        told.map(withHint).map(({ type, body }) => message(type, session.settings.told(type, body))),
+      ),
     );
     const end = answer.findLast(({ type }) => type === "Z");
     // A statement that is only prepared keeps nobody out, also if its client is never heard of again.
@@ -153,6 +238,16 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
     if (isPrepared) ask(message("S"));
     // Without an end, it goes on within what it has begun.
     holder = isPrepared || end?.body.toString() === "I" ? null : session;
+    if (end !== undefined) startTimeouts(session, end.body.toString());
+  }
+
+  /** @param status `I` outside of a transaction, `T` in one, `E` in one that has failed */
+  function startTimeouts(session: Session, status: string): void {
+    if (used.has("timeouts") && status !== "E") session.timeouts = readTimeouts(ask);
+    if (status === "I") stopTimer(session, "transaction");
+    else limit(session, "transaction", "transaction_timeout");
+    if (session.waiting.length > 0) return;
+    limit(session, "idle", status === "I" ? "idle_session_timeout" : "idle_in_transaction_session_timeout");
   }
 
   /** What a client discards, the database discards for all of them. */
@@ -194,22 +289,20 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
   }
 
   /** An error, unless it has been told already, and the end if what belongs together ends here. */
-  function refuse(session: Session, batch: readonly Message[]): void {
+  function refuse(session: Session, batch: readonly Message[], problem?: Problem): void {
     const isEnd = batch.at(-1)?.type !== "H";
-    const error = session.isRefused ? [] : [errorMessage(BUSY)];
+    const error = session.isRefused || problem === undefined ? [] : [errorMessage(problem)];
     const end = isEnd ? [message("Z", Buffer.from("I"))] : [];
     session.isRefused = !isEnd;
     session.socket.write(Buffer.concat([...error, ...end]));
   }
 
   function request(session: Session, batch: readonly Message[]): void {
+    if (!sessions.has(session)) return;
     if (session.isRefused) return refuse(session, batch);
+    stopTimer(session, "idle");
     session.waiting.push(batch);
     queue.add(session);
-    session.timer ??= setTimeout(() => {
-      leaveQueue(session);
-      for (const each of session.waiting.splice(0)) refuse(session, each);
-    }, TURN_MS);
     goOn();
   }
 
@@ -247,4 +340,15 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
   });
   server.listen(PORT);
   endOnSigterm(() => Array.from(sessions, ({ socket }) => socket));
+}
+
+function stopTimer({ timers }: Session, name: Parameters<Session["timers"]["get"]>[0]): void {
+  clearTimeout(timers.get(name));
+  timers.delete(name);
+}
+
+/** Explains why `currval` and `lastval` can fail here. */
+function withHint({ type, body }: Message): Message {
+  if (type !== "E" || !body.includes("is not yet defined in this session")) return { type, body };
+  return { type, body: Buffer.concat([body.subarray(0, -1), Buffer.from(`H${SEQUENCE_HINT}\0\0`)]) };
 }

@@ -92,6 +92,11 @@ export function errorMessage({ severity = "ERROR", code, text, hint }: Problem):
   return message("E", ...fields, Buffer.from([0]));
 }
 
+/** A text as a literal of SQL. */
+export function quoted(text: string): string {
+  return `'${text.replaceAll("'", "''")}'`;
+}
+
 /** The rows of an answer, as texts. */
 export function rowsOf(answer: readonly Message[]): (string | null)[][] {
   return answer.flatMap(({ type, body }) => {

@@ -1,9 +1,11 @@
 /** What a client of the database has for itself, though all of them share one session: its settings, and the statements that it has prepared. */
-import { message, type Message, rowsOf, textsOf } from "./protocol.ts";
+import { message, type Message, quoted, rowsOf, textsOf } from "./protocol.ts";
 
 export type Ask = (...messages: readonly Uint8Array[]) => readonly Message[];
 
 export interface SessionSettings {
+  /** Those that its connection began with. */
+  readonly initial: readonly (readonly [name: string, value: string])[];
   /** The names of its statements, as the database knows them. */
   readonly statements: ReadonlySet<string>;
   /** A message with the names that only this session has. */
@@ -56,7 +58,11 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
   /** Whether the client has ever run a statement that can change a setting. */
   let hasChanged = false;
   /** Those that PostgreSQL has in no list. */
-  const unlisted = new Set(["role", ...values.map(([name]) => name).filter((name) => name.includes("."))]);
+  const unlisted = new Set([
+    "session_authorization",
+    "role",
+    ...values.map(([name]) => name).filter((name) => name.includes(".")),
+  ]);
   /** For each statement, the numbers of the parameters that name a setting. */
   const naming = new Map<string, readonly number[]>();
   let unnamed: Buffer | null = null;
@@ -72,6 +78,7 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
 
   return {
     statements,
+    initial: values,
     renamed(type, body) {
       if (type === "P") {
         const [[name = ""], rest] = textsOf(body, 1);
@@ -143,7 +150,7 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
         select name, current_setting(name, true) from unnest(array[${names}]) name where current_setting(name, true) not in ('', 'none')`;
         values = rowsOf(ask(message("Q", query))).map(([name, value]) => [name ?? "", value ?? ""] as const);
       }
-      ask(message("Q", "reset role"), message("Q", "reset all"));
+      ask(message("Q", "set session authorization postgres; reset role; reset all"));
     },
   };
 }
@@ -151,8 +158,4 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
 /** @param rest of a message that binds a statement, after the names: the formats, and then the values as in a row */
 function parametersOf(rest: Buffer): readonly (string | null)[] {
   return rowsOf([{ type: "D", body: rest.subarray(2 + 2 * rest.readInt16BE(0)) }])[0] ?? [];
-}
-
-function quoted(text: string): string {
-  return `'${text.replaceAll("'", "''")}'`;
 }

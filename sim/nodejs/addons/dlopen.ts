@@ -2,6 +2,7 @@
 import { writeSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ProgramInstance } from "../program-instance.ts";
+import { createBetterSqlite, isBetterSqlite } from "../sqlite/bindings.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 import { type AddonImports, importsOf } from "./imports.ts";
 import { copyExports } from "./membrane.ts";
@@ -42,6 +43,8 @@ export function createDlopen(instance: ProgramInstance) {
     const file = resolve(instance.folder, path);
     const name = file.split("/node_modules/").at(-1) as string;
     const addon = load(file, flags);
+    if (isBetterSqlite(addon.exports))
+      return void (module.exports = createBetterSqlite(instance, addon.exports));
     module.exports = copyExports(addon.exports, (member, call, args) => {
       const what = `${member} of the native addon ${name}`;
       const { inputOutput } = (addon.imports ??= inspect(file, name));

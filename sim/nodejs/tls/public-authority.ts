@@ -68,11 +68,11 @@ export function usualAuthorities(): readonly string[] {
   return (usual ??= Object.freeze([publicAuthority(), ...rootCertificates]));
 }
 
-export function identityFor(host: string): ServerIdentity {
+export function identityFor(host: string, aliases: readonly string[] = []): ServerIdentity {
   const { intermediate, intermediateCertificate } = authorityOf();
   const server = signerOf(host);
   return {
     key: server.key.export({ type: "pkcs8", format: "pem" }) as string,
-    cert: `${issue(server, intermediate, [host]).toString()}${intermediateCertificate.toString()}`,
+    cert: `${issue(server, intermediate, [host, ...aliases]).toString()}${intermediateCertificate.toString()}`,
   };
 }

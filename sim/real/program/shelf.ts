@@ -17,6 +17,7 @@ export async function serveFromShelf(
   isTroubled: () => boolean,
 ): Promise<void> {
   if (machine === undefined) return;
+  if ("s3" in machine || "smtp" in machine) throw new Error("s3() and smtp() work only in simulated runs");
   if ("http" in machine) serveHttp(machine.http, { isTroubled, identity: identityFor(hostname()) });
   if ("postgres" in machine) await servePostgres(file, machine.postgres);
 }

@@ -11,6 +11,8 @@ import { loadHttp } from "../../backends/http/http-machine.ts";
 import { loadPostgres } from "../../backends/postgres/postgres-machine.ts";
 import { ShelfError } from "../../backends/shelf-error.ts";
 import type { ShelfMachine } from "../../backends/shelf-machine.ts";
+import { loadS3 } from "../../backends/s3/s3-machine.ts";
+import { loadSmtp } from "../../backends/smtp/smtp-machine.ts";
 import { bindSystem } from "../custom/bind-system.ts";
 import { SystemFileError } from "../custom/own-system.ts";
 import { readDefinition } from "./service-definition.ts";
@@ -52,7 +54,7 @@ async function bindServices(file: string): Promise<System> {
   const machines = machinesOf(file, services);
   const shelf = await loadShelf(file, services, program);
   const isOutside = ({ service }: ServiceMachine): boolean =>
-    "http" in (services.machines[service] as Machine);
+    ["http", "s3", "smtp"].some((kind) => kind in (services.machines[service] as Machine));
   const programs = new Map<string, Program>();
   for (const { service, file: main, settings } of machines) {
     if (main === null || programs.has(service)) continue;
@@ -106,6 +108,8 @@ async function loadShelf(
   for (const [name, machine] of Object.entries(machines)) {
     try {
       if ("http" in machine) shelf.set(name, await loadHttp(definition, name));
+      else if ("s3" in machine) shelf.set(name, await loadS3(resolve(file), name, machine.s3));
+      else if ("smtp" in machine) shelf.set(name, await loadSmtp(resolve(file), name, machine.smtp));
       else if ("postgres" in machine) shelf.set(name, await loadPostgres(resolve(file), machine.postgres));
     } catch (error) {
       if (!(error instanceof ShelfError)) throw error;

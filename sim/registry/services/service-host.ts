@@ -91,6 +91,8 @@ export function createServiceHost(deployment: Deployment, plan: Plan): Host {
       supervisor = createSupervisor(kernel, world);
       nowUs = () => kernel.nowUs;
       ({ deadEnds } = world.sockets);
+      for (const [name, { aliases = [] }] of fromShelf)
+        for (const alias of aliases) world.sockets.names.group(alias, [name]);
       for (const { service } of machines) {
         const group = machines.filter((other) => other.service === service);
         world.sockets.names.group(
@@ -125,6 +127,8 @@ export function createServiceHost(deployment: Deployment, plan: Plan): Host {
     },
     endings: () => endings.all,
     unreachable: () => (deadEnds === null ? [] : unreachableIn(deadEnds, machines)),
+    contents: () =>
+      [...fromShelf].flatMap(([machine, { contents }]) => (contents ? [{ machine, ...contents() }] : [])),
     end() {
       for (const instance of instances.values()) instance.release();
     },

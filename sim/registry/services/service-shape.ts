@@ -49,8 +49,33 @@ function textOf(value: unknown): string {
   return value instanceof Uint8Array ? Buffer.from(value).toString("latin1") : String(value);
 }
 
+const trouble = z
+  .strictObject({ busy: share, broken: share, slow: share, lost: share })
+  .superRefine(({ busy = 0, broken = 0, slow = 0, lost = 0 }, context) => {
+    // Binary fractions make a little more than 1 of 0.2 + 0.4 + 0.3 + 0.1.
+    const sum = Number((busy + broken + slow + lost).toFixed(12));
+    if (sum <= 1) return;
+    const message = `expected at most 1 for busy, broken, slow and lost together, got ${sum}: a request meets only one of them, so lower the shares`;
+    context.addIssue({ code: "custom", message });
+  });
+
+const provider = {
+  delayMs: z.tuple([millis, millis]).optional(),
+  trouble: trouble.optional(),
+  port: z.int().min(1).max(65_535).optional(),
+};
+
+const bucket = z
+  .string()
+  .regex(
+    /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/,
+    "expected the name of a bucket: 3 to 63 small letters, digits, '-' and '.'",
+  );
+
 /** Those from the shelf, by what their functions return. */
 const SHELF = {
+  s3: z.strictObject({ ...provider, buckets: z.array(bucket).optional() }),
+  smtp: z.strictObject(provider),
   http: z.strictObject({
     state: aFunction.optional(),
     routes: z.record(
@@ -62,18 +87,8 @@ const SHELF = {
         ),
       aFunction,
     ),
-    delayMs: z.tuple([millis, millis]).optional(),
-    trouble: z
-      .strictObject({ busy: share, broken: share, slow: share, lost: share, repeated: share })
-      .superRefine(({ busy = 0, broken = 0, slow = 0, lost = 0 }, context) => {
-        // Binary fractions make a little more than 1 of 0.2 + 0.4 + 0.3 + 0.1.
-        const sum = Number((busy + broken + slow + lost).toFixed(12));
-        if (sum <= 1) return;
-        const message = `expected at most 1 for busy, broken, slow and lost together, got ${sum}: a request meets only one of them, so lower the shares`;
-        context.addIssue({ code: "custom", message });
-      })
-      .optional(),
-    port: z.int().min(1).max(65_535).optional(),
+    ...provider,
+    trouble: trouble.safeExtend({ repeated: share }).optional(),
     tls: z
       .union(
         [

@@ -5,12 +5,14 @@ import type { RunRecord } from "../../contract/invariant.ts";
 import type { OwnInvariant, OwnViolation } from "../../contract/invariant-file.ts";
 import type { OwnVariant } from "../custom/own-system.ts";
 import type { Draw } from "../../kernel/draw.ts";
+import type { S3Machine } from "../../backends/s3/s3-machine.ts";
+import type { SmtpMachine } from "../../backends/smtp/smtp-machine.ts";
 import type { HttpMachine } from "../../backends/http/http-machine.ts";
 import type { PostgresMachine } from "../../backends/postgres/postgres-machine.ts";
 import type { ProgramReports } from "../../contract/program-reports.ts";
 
 /** What stands under a name in `machines`: a program of the user's own, or something from the shelf. */
-export type Machine = ServiceProgram | NamedMachine | HttpMachine | PostgresMachine;
+export type Machine = ServiceProgram | NamedMachine | HttpMachine | S3Machine | SmtpMachine | PostgresMachine;
 
 /** A program that has to know the name of its machines. */
 export interface NamedMachine {

@@ -39,7 +39,7 @@ function valuesOf(answer: Uint8Array): (string | null)[] {
 function ask(database: Database, sql: string, seed = 1): (string | null)[] {
   let state = seed;
   const random = (): number => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647;
-  return valuesOf(database.answer(message("Q", sql), { nowMs: () => 1.8e12, random }));
+  return valuesOf(database.answer(message("Q", sql), { sleep() {}, nowMs: () => 1.8e12, random }));
 }
 
 async function onPGlite(folder: string, schema: string): Promise<Loaded> {

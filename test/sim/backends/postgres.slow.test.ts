@@ -404,3 +404,67 @@ export const system = defineSystem({
   );
   await expect(load(file)).rejects.toThrow(problem);
 });
+
+test("PGlite enforces statement and lock timeouts, and sleeps in virtual time", async () => {
+  const outputs = await talk("turns", "", [
+    ["a", "set statement_timeout = 100"],
+    ["a", "update stock set n = 0 where pg_sleep(0.06)::text || pg_sleep_for('60 ms')::text = ''"],
+    ["b", "select n, round(extract(epoch from clock_timestamp() - now()), 1) from stock, pg_sleep(0.3)"],
+    ["b", "begin; update stock set n = 1"],
+    ["a", "update stock set n = 2"],
+    ["?lock_timeout=50", "update stock set n = 3"],
+    ["b", "select pg_sleep(2)"],
+  ]);
+  const statement = "57014 canceling statement due to statement timeout";
+  expect(outputs.slice(1, 3)).toEqual([statement, "10,0.3"]);
+  expect(outputs.slice(4)).toEqual([
+    statement,
+    "55P03 canceling statement due to lock timeout",
+    "no answer within 1000 ms",
+  ]);
+});
+
+test.each([
+  ["idle_in_transaction_session_timeout = 500", "select 1", "25P03", "10"],
+  ["transaction_timeout = '1s'", "select 1", "25P04", "10"],
+  ["idle_session_timeout = 500", "commit", "57P05", "0"],
+])("PGlite ends a session with %s", async (setting, last, code, left) => {
+  const outputs = await talk("default", "", [
+    ["a", `set ${setting}`],
+    ["a", "begin"],
+    ["a", "update stock set n = 0"],
+    ["a", last],
+    ["b", "select n from stock"],
+    ["a", "told"],
+  ]);
+  expect(outputs.slice(4)).toEqual([left, expect.arrayContaining([code])]);
+});
+
+test("PGlite keeps the objects of sessions apart, or refuses", async () => {
+  const like = (pattern: RegExp): unknown => expect.stringMatching(pattern);
+  const steps = [
+    ["a", "create temp table stock (id serial primary key, n int)", null],
+    ["a", "insert into stock (n) values (1)", 1],
+    ["b", "select lastval()", like(/^55000/)],
+    ["b", "select n from stock", "10"],
+    ["b", "create temp table stock (id serial primary key)", null],
+    ["b", "discard all", null],
+    ["a", "select n from stock", "1"],
+    ["a", "prepare one as select 1", null],
+    ["b", "execute one", like(/^0A000 .* "one"/)],
+    ["a", "execute one", "1"],
+    ["a", "set session authorization pg_monitor", null],
+    ["b", "select session_user", "postgres"],
+    ["a", "select session_user", "pg_monitor"],
+    ["a", "end", null],
+    ["b", "prepare one as select 2", null],
+    ["b", "select count(*) from pg_class where relpersistence = 't'", "0"],
+    ["b", "select pg_terminate_backend(1)", like(/^0A000/)],
+  ];
+  const outputs = await talk(
+    "default",
+    "",
+    steps.map((step) => step.slice(0, 2)),
+  );
+  expect(outputs).toEqual(steps.map((step) => step[2]));
+});

@@ -1,0 +1,15 @@
+/**
+ * Which session features a run may be using. Each costs extra queries, so it is off until a statement or a stored function has its
+ * keyword. A false positive only costs time.
+ */
+const KEYWORDS = {
+  timeouts: /_timeout\b/i,
+  temporary: /\b(?:temp|temporary|pg_temp)\b/i,
+  named: /\b(?:prepare|hold)\b/i,
+};
+
+export type Feature = keyof typeof KEYWORDS;
+
+export function featuresIn(text: string): Feature[] {
+  return (Object.keys(KEYWORDS) as Feature[]).filter((feature) => KEYWORDS[feature].test(text));
+}

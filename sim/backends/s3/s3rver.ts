@@ -1,0 +1,62 @@
+/** The package S3rver, on a Unix socket and the disk of the simulated machine. */
+import { once } from "node:events";
+import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import http, { type IncomingHttpHeaders, type IncomingMessage, type RequestListener } from "node:http";
+import { createRequire } from "node:module";
+import { buffer } from "node:stream/consumers";
+import type { S3Object } from "./s3-machine.ts";
+import type { S3Request } from "./s3-request.ts";
+
+export interface S3Response {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer;
+}
+
+export type Send = (request: S3Request) => Promise<S3Response>;
+
+type S3rver = new (options: object) => { configureBuckets(): Promise<unknown>; callback(): RequestListener };
+
+const FOLDER = "/tmp/cache-sim-buckets";
+const SOCKET = `${FOLDER}.sock`;
+/** What it appends to a key to name its files. */
+const SUFFIX = { body: "._S3rver_object", headers: "._S3rver_metadata.json" };
+
+/** @param main the main file of the package */
+export async function startS3rver(main: string, buckets: readonly string[]): Promise<Send> {
+  mkdirSync(FOLDER, { recursive: true });
+  const app = new (createRequire(main)(main) as S3rver)({
+    directory: FOLDER,
+    silent: true,
+    vhostBuckets: false,
+    allowMismatchedSignatures: true,
+    configureBuckets: buckets.map((name) => ({ name })),
+  });
+  await app.configureBuckets();
+  http.createServer({ keepAliveTimeout: 0 }, app.callback()).listen(SOCKET);
+  const agent = new http.Agent({ keepAlive: true });
+  return async ({ method, path, query, headers, body }) => {
+    const request = http.request({ socketPath: SOCKET, agent, method, path: path + query, headers });
+    const [response] = (await once(
+      request.end(body).on("error", () => {}),
+      "response",
+    )) as [IncomingMessage];
+    const { connection: _, ...kept } = response.headers;
+    return { status: response.statusCode as number, headers: kept, body: await buffer(response) };
+  };
+}
+
+export function readObjects(): S3Object[] {
+  const paths = readdirSync(FOLDER, { recursive: true, encoding: "utf8" })
+    .filter((name) => name.endsWith(SUFFIX.body))
+    .map((name) => name.slice(0, -SUFFIX.body.length))
+    .filter((path) => existsSync(`${FOLDER}/${path}${SUFFIX.headers}`));
+  return paths.toSorted().map((path) => {
+    const [bucket = "", ...key] = path.split("/");
+    const body = readFileSync(`${FOLDER}/${path}${SUFFIX.body}`);
+    const headers = JSON.parse(
+      readFileSync(`${FOLDER}/${path}${SUFFIX.headers}`, "utf8"),
+    ) as S3Object["headers"];
+    return { bucket, key: key.join("/"), body, text: body.toString(), headers };
+  });
+}

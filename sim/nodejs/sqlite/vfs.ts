@@ -1,0 +1,146 @@
+/**
+ * SQLite's files, clock and randomness on a simulated machine. `sqlite-vfs.c` forwards each operation here. It writes and syncs
+ * what SQLite's own file system for Unix does, so a crash loses what the pragmas `journal_mode` and `synchronous` allow.
+ */
+import type crypto from "node:crypto";
+import type fs from "node:fs";
+import { constants } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { type ProgramInstance, rootOf } from "../program-instance.ts";
+import { createAtomics } from "../workers/atomics.ts";
+import { FileLocks } from "./locks.ts";
+
+/** SQLite's result codes, negated. */
+const [BUSY, IOERR, FULL, CANTOPEN, SHORT_READ] = [-5, -10, -13, -14, -522];
+const OPEN = { readWrite: 0x2, create: 0x4, deleteOnClose: 0x8, exclusive: 0x10, journals: 0x8_4800 };
+const INDEX_EXCLUSIVE = 8;
+/** SQLite counts from the first Julian day. */
+const UNIX_EPOCH_MS = 210_866_760_000_000;
+
+type Result = number | Buffer | void;
+type Operations<Subject> = Readonly<
+  Record<string, (subject: Subject, a: number, b: number, bytes: Buffer) => Result>
+>;
+
+interface OpenFile {
+  readonly instance: ProgramInstance;
+  readonly fd: number;
+  readonly locks: FileLocks;
+  /** The folder of a new journal, which is synced with its first sync. */
+  unsyncedFolder: string | null;
+}
+
+const fsOf = (instance: ProgramInstance): typeof fs => instance.builtIn("fs") as typeof fs;
+const pathIn = (bytes: Buffer): string => bytes.toString().split("\0", 1)[0] as string;
+
+function syncFolder(instance: ProgramInstance, folder: string): void {
+  const { openSync, fsyncSync, closeSync } = fsOf(instance);
+  const fd = openSync(folder, "r");
+  fsyncSync(fd);
+  closeSync(fd);
+}
+
+const ON_FILE: Operations<OpenFile> = {
+  read: ({ instance, fd }, at, _, bytes) =>
+    fsOf(instance).readSync(fd, bytes.fill(0), 0, bytes.length, at) < bytes.length ? SHORT_READ : 0,
+  write: ({ instance, fd }, at, _, bytes) => fsOf(instance).writeSync(fd, bytes, 0, bytes.length, at),
+  truncate: ({ instance, fd }, length) => fsOf(instance).ftruncateSync(fd, length),
+  size: ({ instance, fd }) => fsOf(instance).fstatSync(fd).size,
+  sync(file) {
+    fsOf(file.instance).fsyncSync(file.fd);
+    if (file.unsyncedFolder !== null) syncFolder(file.instance, file.unsyncedFolder);
+    file.unsyncedFolder = null;
+  },
+  close({ instance, fd, locks }) {
+    locks.release();
+    fsOf(instance).closeSync(fd);
+  },
+  lock: ({ locks }, level) => (locks.lock(level) ? 0 : BUSY),
+  unlock: ({ locks }, level) => locks.unlock(level),
+  isReserved: ({ locks }) => Number(locks.isReserved),
+  mapIndex: ({ locks }, region, length) => locks.mapIndex(region, length),
+  unmapIndex: ({ locks }) => locks.unmapIndex(),
+  lockIndex: ({ locks }, slots, flags) =>
+    locks.lockIndex(slots, (flags & INDEX_EXCLUSIVE) !== 0) ? 0 : BUSY,
+  unlockIndex: ({ locks }, slots) => locks.unlockIndex(slots),
+};
+
+const ON_MACHINE: Operations<ProgramInstance> = {
+  resolve({ folder }, _a, _b, bytes) {
+    const path = Buffer.from(`${resolve(folder, pathIn(bytes))}\0`);
+    return path.length > bytes.length ? CANTOPEN : path.copy(bytes);
+  },
+  exists(instance, _a, _b, bytes) {
+    const stats = fsOf(instance).statSync(pathIn(bytes), { throwIfNoEntry: false });
+    return Number(stats !== undefined && (stats.size > 0 || !stats.isFile()));
+  },
+  delete(instance, isSynced, _, bytes) {
+    fsOf(instance).rmSync(pathIn(bytes), { force: true });
+    if (isSynced) syncFolder(instance, dirname(pathIn(bytes)));
+  },
+  sleep(instance, us) {
+    (createAtomics(instance) as Atomics).wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, us / 1000);
+  },
+  now: ({ watch }) => UNIX_EPOCH_MS + Math.floor(watch.look().wallMs),
+  random: (instance, _a, _b, bytes) =>
+    void (instance.builtIn("crypto") as typeof crypto).randomFillSync(bytes),
+};
+
+export interface Vfs {
+  /** @param id of an open file; 0 for an operation on the machine of `caller` */
+  perform(
+    caller: ProgramInstance | null,
+    name: string,
+    id: number,
+    a: number,
+    b: number,
+    bytes: Buffer,
+  ): number | Buffer;
+  /** Releases the locks of a process or thread that has ended. */
+  release(instance: ProgramInstance): void;
+}
+
+export function createVfs(): Vfs {
+  const files = new Map<number, OpenFile>();
+  /** By the first process of a machine, and by inode. */
+  const holders = new WeakMap<ProgramInstance, Record<number, Set<FileLocks>>>();
+  let count = 0;
+
+  function open(instance: ProgramInstance, path: string, flags: number): number {
+    const { openSync, fstatSync, unlinkSync } = fsOf(instance);
+    const has = (flag: number): boolean => (flags & flag) !== 0;
+    const { O_RDWR, O_CREAT, O_EXCL } = constants;
+    const mode =
+      (has(OPEN.readWrite) ? O_RDWR : 0) |
+      (has(OPEN.create) ? O_CREAT : 0) |
+      (has(OPEN.exclusive) ? O_EXCL : 0);
+    const fd = openSync(path, mode, 0o644);
+    if (has(OPEN.deleteOnClose)) unlinkSync(path);
+    const ofMachine = holders.get(rootOf(instance)) ?? {};
+    holders.set(rootOf(instance), ofMachine);
+    const locks = new FileLocks((ofMachine[fstatSync(fd).ino] ??= new Set()));
+    const unsyncedFolder = has(OPEN.create) && has(OPEN.journals) ? dirname(path) : null;
+    files.set(++count, { instance, fd, locks, unsyncedFolder });
+    return count;
+  }
+
+  return {
+    perform(caller, name, id, a, b, bytes) {
+      const file = files.get(id);
+      const instance = id === 0 ? caller : file?.instance;
+      if (name === "close") files.delete(id);
+      // The connections of a crashed program are closed to free their memory. That must not roll back or checkpoint anything.
+      if (instance?.isOver !== false) return IOERR;
+      try {
+        if (name === "open") return open(instance, pathIn(bytes) || "/tmp/sqlite-temporary", a);
+        return (file ? ON_FILE[name]?.(file, a, b, bytes) : ON_MACHINE[name]?.(instance, a, b, bytes)) ?? 0;
+      } catch (error) {
+        if (name === "open") return CANTOPEN;
+        return (error as NodeJS.ErrnoException).code === "ENOSPC" ? FULL : IOERR;
+      }
+    },
+    release(instance) {
+      for (const file of files.values()) if (file.instance === instance) file.locks.release();
+    },
+  };
+}
