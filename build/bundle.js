@@ -31,7 +31,6 @@ const modules = {
   "smtp-server": "dist/sim/backends/smtp/smtp-server.js",
   "http-server": "dist/sim/backends/http/http-server.js",
   "postgres-server": "dist/sim/backends/postgres/postgres-server.js",
-  "installed-server": "dist/sim/backends/installed/installed-server.js",
   server: "dist/src/server/index.js",
   "phyxius-cache": "dist/src/command/main.js",
   vitest: "dist/sim/vitest.js",

@@ -3,10 +3,15 @@ import { fileURLToPath } from "node:url";
 import type { BackendContents } from "../contract/invariant.ts";
 import { packageFile } from "../files/package-files.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
+import type { Names } from "../world/sockets/names.ts";
 
 export interface ShelfRun {
   /** Whether anything may still go wrong by chance. */
   readonly isTroubled: () => boolean;
+  /** The host names of the run, once it has begun. */
+  readonly names: () => Names;
+  /** Ends the run with an error, for a failure that is no bug of the system under test. */
+  readonly abort: (error: Error) => void;
 }
 
 export interface ShelfProgram extends Program {
@@ -20,11 +25,13 @@ export interface ShelfProgram extends Program {
 export type ShelfMachine = ((run: ShelfRun) => ShelfProgram) & {
   /** What its user should know about how it was loaded. */
   readonly notes?: readonly string[];
+  /** For an installed server: the folder with the files from which each run starts. */
+  readonly snapshot?: string;
 };
 
 /** A program of the package's own, for a simulated machine: the names are those of `bundle.js`. */
 export function loadShelfProgram(
-  name: "http-server" | "s3-server" | "smtp-server" | "postgres-server" | "installed-server",
+  name: "http-server" | "s3-server" | "smtp-server" | "postgres-server",
 ): Promise<Program> {
   return loadProgram(fileURLToPath(packageFile(`dist/bundle/${name}.js`)), { isHarness: true });
 }

@@ -7,13 +7,14 @@ import { createEventLoopQuiescence } from "./event-loop.ts";
 import type { Ending } from "./process/end-of-program.ts";
 import type { Program } from "./program/program.ts";
 import { createSharedRuntime } from "./shared-runtime.ts";
-import { type StartedInstance, startInstance } from "./start-instance.ts";
+import { type StartedInstance, startInstance, type StartOptions } from "./start-instance.ts";
 
 export interface MachinesOptions {
   /** What each machine runs, by its name. */
   readonly programs: Readonly<Record<string, Program>>;
   readonly seed?: number;
   readonly env?: Readonly<Record<string, string>>;
+  readonly start?: Pick<StartOptions, "args" | "folder">;
   readonly network?: Partial<NetworkOptions>;
 }
 
@@ -44,7 +45,13 @@ export interface Machines {
 
 const EVENTS_MAX = 10_000_000;
 
-export function createMachines({ programs, seed = 1, env = {}, network = {} }: MachinesOptions): Machines {
+export function createMachines({
+  programs,
+  seed = 1,
+  env = {},
+  start,
+  network = {},
+}: MachinesOptions): Machines {
   const kernel = createKernel({
     chooser: createSeededChooser(seed),
     tripwire: createSharedRuntime(),
@@ -65,6 +72,7 @@ export function createMachines({ programs, seed = 1, env = {}, network = {} }: M
         const instance = startInstance(machine, {
           program: programs[id] as Program,
           env,
+          ...start,
           output: (stream, text) => void written.push({ ...now(), stream, text }),
           ended(ending) {
             endings.push({ ...ending, ...now() });

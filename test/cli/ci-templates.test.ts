@@ -25,6 +25,7 @@ const setup: Setup = {
   folder: "apps/my shop",
   nodeMajor: 22,
   debianPackages: ["postgresql"],
+  condaPackages: ["mongodb"],
   steps: [{ folder: "apps/my shop", command: "npm ci" }],
 };
 const filesOf = (server: CiServer) => ciFiles(server, campaign, setup, templates);

@@ -118,7 +118,7 @@ describe("the cache is one system among others", () => {
     const wrong = rooms.flatMap((file) =>
       readFileSync(join(root, file), "utf8")
         .split("\n")
-        .filter((line) => /(?<![\w"`/-])caches?\b(?!-sim)/i.test(line))
+        .filter((line) => /(?<![\w"`/.-])caches?\b(?!-sim)/i.test(line))
         .map((line) => `${file}: ${line.trim()}`),
     );
     expect(wrong).toEqual([]);

@@ -1,95 +1,64 @@
-/** The program of a `postgres({ server: "installed" })` machine: hands on what clients and the real server say to each other. */
-import { createServer, type Socket } from "node:net";
-import { endOnSigterm, PORT, RECOVERY_MS, STARTING, takeStartup } from "../postgres/connections.ts";
-import { errorMessage, type Message, message, MessageReader, textsOf } from "../postgres/protocol.ts";
-import type { Link } from "./link.ts";
-import type { Reply } from "./lockstep.ts";
+/** What the simulator has to know of a server that is installed on this computer. `servers/` has a file for each. */
+import type { Connection } from "./server-process.ts";
+import type { Software } from "./software.ts";
 
-/** Messages after which a client wants to hear something: a query, the end of a batch, of a copy, of the session. */
-const ASKING = "QSHFcfX";
-
-/** The real server. Virtual time stands still until it has answered. */
 export interface InstalledServer {
-  open(first: Uint8Array): Promise<{ readonly link: Link; readonly bytes: Uint8Array }>;
-  ask(link: Link, messages: readonly Message[]): Promise<readonly Reply[]>;
-  close(link: Link): Promise<readonly Reply[]>;
+  readonly software: Software;
+  /** Where clients reach its machine. */
+  readonly port: number;
+  /** The name of its Unix socket, if it cannot choose any. */
+  readonly socketName?: string;
+  /** What it prints to stdout or stderr once it accepts clients. */
+  readonly readyLine: RegExp;
+  /** Makes it shut down cleanly, without waiting for its clients. */
+  readonly stopSignal: NodeJS.Signals;
+  /** How long it may sleep while it starts. It starts that much before each run. Default: 0. */
+  readonly bootMs?: number;
+  readonly env?: Readonly<Record<string, string>>;
+  readonly replication?: Replication | undefined;
+  /** A command, with its arguments, that fills the empty data folder. It runs once, in real time. */
+  initialize?(paths: ServerPaths): readonly string[];
+  /** It has to stay in the foreground, and listen only on `paths.socket`. */
+  args(paths: ServerPaths, role: Role): readonly string[];
+  /** Runs once, before `setup`. @returns notes for the user */
+  prepare?(connect: () => Connection): Promise<readonly string[]>;
+  /** Changes what passes through one client's connection. Without it, bytes pass as they are. */
+  translate?(ends: ConnectionEnds): Translator;
+  /** Whether a power loss cuts off what has been appended to this file since its last sync. Other files lose nothing. */
+  readonly isAppendOnly?: (path: string) => boolean;
 }
 
-/** @param isRecovering whether the machine has run before */
-export function serve(server: InstalledServer, isRecovering: boolean): void {
-  const sockets = new Map<Link, Socket>();
-  let isReady = !isRecovering;
-  if (isRecovering) setTimeout(() => (isReady = true), RECOVERY_MS);
-
-  function tell(replies: readonly Reply[]): void {
-    for (const { link, bytes } of replies) {
-      const socket = sockets.get(link);
-      socket?.write(bytes);
-      if (link.isOver) socket?.end();
-    }
-  }
-
-  async function open(socket: Socket, first: Buffer): Promise<Link | null> {
-    if (!isReady) {
-      socket.end(errorMessage(STARTING));
-      return null;
-    }
-    const { link, bytes } = await server.open(asOwner(first));
-    socket.write(bytes);
-    if (link.isOver) socket.end();
-    else sockets.set(link, socket);
-    return link;
-  }
-
-  const listener = createServer((socket) => {
-    const reader = new MessageReader();
-    const waiting: Message[] = [];
-    let link: Link | null = null;
-    let last: Promise<unknown> = Promise.resolve();
-    async function read(bytes: Buffer): Promise<void> {
-      reader.add(bytes);
-      if (link === null) {
-        const first = takeStartup(reader, socket);
-        link = first && (await open(socket, first));
-        if (link === null) return;
-      }
-      for (let next = reader.takeNext(); next !== null; next = reader.takeNext()) waiting.push(next);
-      // Before that the server answers when it likes.
-      const end = waiting.findLastIndex(({ type }) => ASKING.includes(type)) + 1;
-      if (end > 0 && !link.isOver) tell(await server.ask(link, waiting.splice(0, end)));
-    }
-    socket.on("error", () => {});
-    socket.on("data", (bytes) => (last = last.then(() => read(bytes))));
-    socket.on("close", () => {
-      last = last.then(async () => {
-        if (link === null || !sockets.delete(link)) return;
-        tell(await server.close(link));
-      });
-    });
-  });
-  listener.listen(PORT);
-  endOnSigterm(() => sockets.values());
+export interface ServerPaths {
+  readonly program: string;
+  /** Also its working directory. */
+  readonly data: string;
+  readonly socket: string;
 }
 
-/** Any user and any database will do: all of them are the server's own. */
-export function asOwner(first: Buffer): Buffer {
-  const rest = first.subarray(4);
-  const [texts] = textsOf(rest, rest.filter((byte) => byte === 0).length);
-  const others = texts.flatMap((name, index) =>
-    index % 2 === 0 && name !== "" && name !== "user" && name !== "database"
-      ? [name, texts[index + 1] ?? ""]
-      : [],
-  );
-  // It has a length, as all messages, but no letter.
-  const version = first.subarray(0, 4);
-  return message(
-    "?",
-    version,
-    "user",
-    "postgres",
-    "database",
-    "postgres",
-    ...others,
-    Buffer.from([0]),
-  ).subarray(1);
+export interface Role {
+  /** It is writing the files from which all runs start. */
+  readonly isPreparing?: boolean;
+  /** The host to replicate. */
+  readonly primary?: string | undefined;
+}
+
+export interface ConnectionEnds {
+  readonly toServer: (bytes: Uint8Array) => void;
+  readonly toClient: (bytes: Uint8Array) => void;
+  readonly close: () => void;
+  /** Null in the machine's first life. */
+  readonly sinceRestartMs: number | null;
+}
+
+export interface Translator {
+  readonly fromClient: (bytes: Buffer) => void;
+  readonly fromServer: (bytes: Buffer) => void;
+}
+
+/** A primary and a replica: see `failover.ts`. */
+export interface Replication {
+  readonly failoverMs: number;
+  /** False if the replica has no copy of the data yet. */
+  promote(connection: Connection): boolean;
+  demote(connection: Connection, primary: string): void;
 }

@@ -1,205 +1,211 @@
-/**
- * An installed PostgreSQL on this computer, for the runs of one process. It only listens on a Unix socket in a temporary folder. A shell
- * around it waits for the end of this process, however that comes, and then ends the server and removes the folder.
- */
-import { execFileSync, spawn, spawnSync } from "node:child_process";
-import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
-import { createInterface } from "node:readline";
+/** An installed server under its controller. It runs only within `step`, and its clock moves only when it is told. */
+import { spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { constants } from "node:os";
+import { join } from "node:path";
 import { ShelfError } from "../shelf-error.ts";
+import { Controller, type Message, OWNER } from "./controller.ts";
+import { DataFolder } from "./data-folder.ts";
+import type { InstalledServer, Role, ServerPaths } from "./installed-server.ts";
+import { LIBRARY } from "./native-build.ts";
+import { findProgram } from "./software.ts";
 
-/** Nothing that would work in the background, at times of its own; and no wait for a disk that nobody will need again. */
-const SETTINGS: Readonly<Record<string, string | number>> = {
-  listen_addresses: "",
-  fsync: "off",
-  full_page_writes: "off",
-  autovacuum: "off",
-  checkpoint_timeout: "1d",
-  bgwriter_lru_maxpages: 0,
-  wal_writer_delay: "10s",
-  max_parallel_workers_per_gather: 0,
-  jit: "off",
-  max_logical_replication_workers: 0,
-  max_wal_senders: 0,
-  superuser_reserved_connections: 0,
-  shared_buffers: "16MB",
-  // In files of the server, which go with its folder.
-  dynamic_shared_memory_type: "mmap",
-  // Each wait for a lock is told at once, when it is certain that it is no deadlock.
-  deadlock_timeout: "1ms",
-  log_lock_waits: "on",
-  log_line_prefix: "%p ",
-  lc_messages: "C",
-  timezone: "UTC",
-  log_timezone: "UTC",
-};
-
-/** Who looks who waits for whom, besides its clients. */
-const OBSERVERS = 1;
-const LOG_LINES = 20;
-
-/** Ends whatever server has its files in the folder, and removes it with the memory that outlives a server. */
-const KEEPER = `read -r _
-for file in "$0"/*/postmaster.pid; do
-  read -r pid < "$file" && kill -KILL "$pid" $(cat "/proc/$pid/task/$pid/children")
-  set -- $(sed -n 7p "$file") && ipcrm -m "$2"
-done 2>/dev/null
-rm -rf "$0"`;
-
-export interface Owner {
-  readonly uid?: number;
-  readonly gid?: number;
+/** The other end of one of the server's connections. */
+export interface Peer {
+  data(bytes: Buffer): void;
+  closed(): void;
 }
 
-/** Where the programs of the newest version are. @throws ShelfError when none is installed */
-export function findInstallation(): string {
-  const debian = "/usr/lib/postgresql";
-  const versions = existsSync(debian) ? readdirSync(debian) : [];
-  const folders = [
-    ...versions.toSorted((a, b) => Number(b) - Number(a)).map((version) => `${debian}/${version}/bin`),
-    ...(process.env["PATH"] ?? "").split(":"),
-  ];
-  const found = folders.find((folder) =>
-    ["postgres", "initdb"].every((name) => existsSync(join(folder, name))),
-  );
-  if (found !== undefined) return found;
-  throw new ShelfError(
-    'postgres({ server: "installed" }) needs PostgreSQL on this computer, such as by apt install postgresql',
-  );
+/** A connection of the simulator's own. */
+export interface Connection {
+  /**
+   * @param isComplete lets time pass for the server until its answer is complete; not for use during a run
+   * @returns what the server has sent once it is idle
+   */
+  ask(bytes: Uint8Array | string, isComplete?: (answer: Buffer) => boolean): Buffer;
+  close(): void;
 }
 
-/** PostgreSQL refuses to run as root. */
-export function findOwner(): Owner {
-  if (process.getuid?.() !== 0) return {};
-  const users = readFileSync("/etc/passwd", "utf8")
-    .split("\n")
-    .map((line) => line.split(":"));
-  const user = users.find(([name]) => name === "postgres") ?? users.find(([name]) => name === "nobody");
-  return { uid: Number(user?.[2]), gid: Number(user?.[3]) };
-}
+/** What its monotonic clock shows when it starts. */
+const UPTIME_US = 1_000_000_000;
+/** Virtual time, for starting, stopping, or one answer. */
+const WAIT_US_MAX = 600_000_000;
+/** Real time, for one step. Restoring a dump may take long. */
+const STEP_S_MAX = { running: 60, preparing: 1800 };
+const LOG_LINES = 4;
 
-/** A folder of the server's own, which goes when this process does. */
-export function createFolder({ uid, gid }: Owner): string {
-  const folder = mkdtempSync(join(tmpdir(), "cache-sim-postgres-"));
-  if (uid !== undefined && gid !== undefined) chownSync(folder, uid, gid);
-  const keeper = spawn("sh", ["-c", KEEPER, folder], {
-    cwd: "/",
-    detached: true,
-    stdio: ["pipe", "ignore", "ignore"],
-  });
-  keeper.unref();
-  (keeper.stdin as unknown as { unref(): void }).unref();
-  return folder;
-}
+export class ServerProcess {
+  readonly server: InstalledServer;
+  readonly data: DataFolder;
+  monoUs = UPTIME_US;
+  /** When it wakes by itself, on its monotonic clock. */
+  deadlineUs = Infinity;
+  exitCode: number | null = null;
+  /** Called when the server opens a connection. Null refuses it. */
+  onDial: ((id: number, host: string, port: number) => Peer) | null = null;
+  private wallUs = 0;
+  private hasBeenReady = false;
+  private stepSMax = STEP_S_MAX.running;
+  private connectionCount = 0;
+  private readonly controller: Controller;
+  private readonly paths: ServerPaths;
+  private readonly peers = new Map<number, Peer>();
 
-/** Makes the files of an empty database. */
-export function createFiles(programs: string, data: string, owner: Owner): void {
-  const options = ["-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-locale", "-N", "--wal-segsize=1"];
-  execFileSync(join(programs, "initdb"), ["-D", data, ...options], {
-    ...owner,
-    cwd: dirname(data),
-    stdio: ["ignore", "ignore", "pipe"],
-  });
-}
-
-/** @param to where a server may have run that has crashed */
-export function copyFiles(from: string, to: string): void {
-  const segment = segmentOf(to);
-  // It may be gone already, and nothing depends on it.
-  if (segment !== null) spawnSync("ipcrm", ["-m", segment]);
-  rmSync(to, { recursive: true, force: true });
-  execFileSync("cp", ["-a", from, to]);
-}
-
-/**
- * The shared memory by which a server knows that another one runs on the same files. It outlives a server that
- * has crashed. Null if none has run there.
- */
-export function segmentOf(data: string): string | null {
-  const file = join(data, "postmaster.pid");
-  if (!existsSync(file)) return null;
-  return readFileSync(file, "utf8").split("\n")[6]?.trim().split(/\s+/)[1] ?? null;
-}
-
-export interface ServerProcess {
-  /** Ends it at once, as a crash does. What it has committed stays in its files. */
-  crash(): void;
-  /** Ends it in order. */
-  stop(): Promise<void>;
-}
-
-export interface ServerOptions {
-  readonly programs: string;
-  readonly data: string;
-  readonly connectionsMax: number;
-  readonly owner: Owner;
-  /** Told each line of its log. */
-  readonly told: (line: string) => void;
-}
-
-/** Resolves when it accepts connections, at a socket beside its files. */
-export function startServer({
-  programs,
-  data,
-  connectionsMax,
-  owner,
-  told,
-}: ServerOptions): Promise<ServerProcess> {
-  const settings = {
-    ...SETTINGS,
-    max_connections: connectionsMax + OBSERVERS,
-    unix_socket_directories: dirname(data),
-  };
-  const flags = Object.entries(settings).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
-  const server = spawn(join(programs, "postgres"), ["-D", data, ...flags], {
-    ...owner,
-    cwd: dirname(data),
-    stdio: ["ignore", "ignore", "pipe"],
-  });
-  const { pid = 0, stderr } = server;
-  const ended = new Promise<void>((resolve) => server.once("exit", () => resolve()));
-  const log: string[] = [];
-  return new Promise((resolve, reject) => {
-    const process: ServerProcess = {
-      crash: () => crash(pid),
-      async stop() {
-        server.ref();
-        server.kill("SIGINT");
-        await ended;
-      },
-    };
-    createInterface(stderr).on("line", (line) => {
-      log.push(line);
-      if (log.length > LOG_LINES) log.shift();
-      if (line.endsWith("database system is ready to accept connections")) {
-        // Nobody has to wait for it from now on.
-        server.unref();
-        (stderr as unknown as { unref(): void }).unref();
-        resolve(process);
-      }
-      told(line);
-    });
-    server.once("error", reject);
-    void ended.then(() => reject(new ShelfError(`PostgreSQL has ended: ${log.slice(-3).join("; ")}`)));
-  });
-}
-
-function crash(pid: number): void {
-  // It would begin to end its children in order.
-  process.kill(pid, "SIGSTOP");
-  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").trim().split(" ").map(Number);
-  for (const each of [...children, pid]) if (each > 0) process.kill(each, "SIGKILL");
-  while (children.some(isRunning)) Atomics.wait(sleeper, 0, 0, 1);
-}
-
-const sleeper = new Int32Array(new SharedArrayBuffer(4));
-
-/** Whether there is such a process, and it has not ended. */
-export function isRunning(pid: number): boolean {
-  try {
-    return pid > 0 && !/\) [ZX] /.test(readFileSync(`/proc/${pid}/stat`, "utf8"));
-  } catch {
-    return false;
+  /** @param data by default a temporary folder */
+  constructor(server: InstalledServer, data?: string) {
+    const program = findProgram(server.software);
+    this.server = server;
+    this.controller = new Controller();
+    const { folder } = this.controller;
+    this.data = new DataFolder(data ?? join(folder, "data"));
+    this.paths = { program, data: this.data.path, socket: join(folder, server.socketName ?? "socket") };
   }
+
+  /** Fills the empty data folder. */
+  initialize(): void {
+    const [command, ...args] = this.server.initialize?.(this.paths) ?? [];
+    if (command === undefined) return;
+    const options = { ...OWNER, cwd: this.controller.folder, env: this.environment() };
+    const { status, error, stdout, stderr } = spawnSync(command, args, { ...options, encoding: "utf8" });
+    if (status !== 0)
+      throw new ShelfError(`${command} has failed: ${error?.message ?? lastLines(stderr || stdout)}`);
+  }
+
+  /** It begins to run with the next step. */
+  start(role: Role, { seed, wallMs }: { readonly seed: number; readonly wallMs: number }): void {
+    const { paths, controller } = this;
+    const env = { ...this.environment(), LD_PRELOAD: join(controller.folder, LIBRARY) };
+    const lists = [
+      [paths.socket, paths.data],
+      [paths.program, ...this.server.args(paths, role)],
+      Object.entries(env).map((pair) => pair.join("=")),
+    ];
+    controller.send("start", seed, Buffer.from(lists.map((list) => `${list.join("\0")}\0\n\0`).join("")));
+    this.monoUs = UPTIME_US;
+    this.wallUs = Math.round(wallMs * 1000);
+    this.exitCode = null;
+    this.hasBeenReady = false;
+    this.stepSMax = role.isPreparing === true ? STEP_S_MAX.preparing : STEP_S_MAX.running;
+    this.connectionCount = 0;
+  }
+
+  get isReady(): boolean {
+    return (this.hasBeenReady ||= this.exitCode === null && this.server.readyLine.test(this.log()));
+  }
+
+  /** Sets the clocks, delivers what has been sent, and runs the server until all of its threads wait. */
+  step(monoUs = this.monoUs, wallUs = this.wallUs + monoUs - this.monoUs): void {
+    const { controller, stepSMax } = this;
+    this.monoUs = monoUs;
+    this.wallUs = wallUs;
+    controller.send("run", 0, new Uint8Array(Float64Array.of(monoUs, wallUs).buffer));
+    controller.flush();
+    const messages: Message[] = [];
+    let busyS = 0;
+    while (messages.at(-1)?.type !== "idle") {
+      const message = controller.receive();
+      messages.push(message);
+      if (message.type !== "busy" || (busyS += 0.5) !== stepSMax) continue;
+      controller.send("kill");
+      controller.flush();
+    }
+    if (busyS >= stepSMax) {
+      throw new ShelfError(
+        `${this.server.software.name} has worked for ${stepSMax} s of real time without waiting. Work takes no virtual time, ` +
+          "so no time-out can end it: look for an endless query or script",
+      );
+    }
+    for (const message of messages) this.handle(message);
+  }
+
+  /** Lets time pass for the server alone. @param goal as in "did not start" */
+  runUntil(goal: string, isDone: () => boolean): void {
+    const limitUs = this.monoUs + WAIT_US_MAX;
+    for (this.step(); !isDone(); this.step(this.deadlineUs)) {
+      if (this.exitCode !== null || this.deadlineUs > limitUs)
+        throw new ShelfError(`${this.server.software.name} did not ${goal}: ${this.lastWords()}`);
+    }
+  }
+
+  /** @returns the id of a new connection */
+  open(peer: Peer): number {
+    const id = ++this.connectionCount;
+    this.peers.set(id, peer);
+    this.controller.send("open", id);
+    return id;
+  }
+
+  send(type: "data" | "end" | "close", id: number, bytes?: Uint8Array): void {
+    if (type === "close") this.peers.delete(id);
+    this.controller.send(type, id, bytes);
+  }
+
+  connect(): Connection {
+    const received: Buffer[] = [];
+    let isClosed = false;
+    const id = this.open({ data: (bytes) => received.push(bytes), closed: () => (isClosed = true) });
+    return {
+      ask: (bytes, isComplete = () => true) => {
+        this.send("data", id, Buffer.from(bytes));
+        this.runUntil("answer", () => isClosed || isComplete(Buffer.concat(received)));
+        return Buffer.concat(received.splice(0));
+      },
+      close: () => this.send("close", id),
+    };
+  }
+
+  /** It begins to shut down with the next step. */
+  requestStop(): void {
+    this.controller.send("signal", constants.signals[this.server.stopSignal]);
+  }
+
+  /** Returns once all of its processes are gone. Peers are not told. */
+  kill(): void {
+    this.peers.clear();
+    this.onDial = null;
+    this.controller.send("kill");
+    this.step();
+  }
+
+  lastWords(): string {
+    return lastLines(this.log().replaceAll(this.controller.folder, "."));
+  }
+
+  private log(): string {
+    return readFileSync(join(this.controller.folder, "log"), "utf8");
+  }
+
+  private environment(): Record<string, string> {
+    const { PATH = "", LD_LIBRARY_PATH } = process.env;
+    return {
+      PATH,
+      ...(LD_LIBRARY_PATH !== undefined && { LD_LIBRARY_PATH }),
+      TZ: "UTC",
+      LC_ALL: "C",
+      ...this.server.env,
+    };
+  }
+
+  private handle({ type, id, body }: Message): void {
+    if (type === "idle") this.deadlineUs = body.length === 0 ? Infinity : body.readDoubleLE(0);
+    else if (type === "data") this.peers.get(id)?.data(body);
+    else if (type === "synced") this.data.noteSync(body.toString(), id);
+    else if (type === "exited") this.exitCode = id;
+    else if (type === "close") {
+      this.peers.get(id)?.closed();
+      this.peers.delete(id);
+    } else if (type === "dialed") {
+      const [host = "", port] = body.toString().split(":");
+      if (this.onDial === null) this.send("close", id);
+      else this.peers.set(id, this.onDial(id, host, Number(port)));
+    }
+  }
+}
+
+export function lastLines(text: string): string {
+  const lines = text.split("\n").map((line) => line.trim());
+  return lines
+    .filter((line) => line !== "")
+    .slice(-LOG_LINES)
+    .join("; ");
 }

@@ -1,5 +1,5 @@
 /** PostgreSQL beside a user's services. */
-import { loadInstalled } from "../installed/installed-postgres.ts";
+import type { Setup } from "../installed/setup.ts";
 import { readSchema } from "../schema/read-schema.ts";
 import { loadShelfProgram, type ShelfMachine } from "../shelf-machine.ts";
 import { createDatabase } from "./database.ts";
@@ -15,6 +15,10 @@ export interface PostgresSettings {
   readonly server?: "installed";
   /** How many connections it accepts, 100 by default. */
   readonly connectionsMax?: number;
+  /** For an installed server: lines of `postgresql.conf`, as `{ statement_timeout: "5s" }`. */
+  readonly config?: Readonly<Record<string, string | number>>;
+  /** For an installed server. It runs after `schema`. */
+  readonly setup?: Setup;
 }
 
 export interface PostgresMachine {
@@ -33,7 +37,6 @@ export function postgres(settings: PostgresSettings = {}): PostgresMachine {
 export async function loadPostgres(file: string, settings: PostgresSettings): Promise<ShelfMachine> {
   const { connectionsMax = 100 } = settings;
   const schema = readSchema(file, settings.schema ?? "");
-  if (settings.server === "installed") return loadInstalled(schema, connectionsMax);
   const [server, database] = await Promise.all([
     loadShelfProgram("postgres-server"),
     createDatabase(file, schema),

@@ -2,6 +2,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { z } from "zod";
+import { COMPILER, type Software } from "../../backends/installed/software.ts";
+import { installedServerOf, setupStepsOf } from "../../registry/services/installed-servers.ts";
 import { readDefinition } from "../../registry/services/service-definition.ts";
 import { isServiceFile } from "../../registry/services/service-file.ts";
 import { machinesOf } from "../../registry/services/service-machines.ts";
@@ -15,6 +17,8 @@ export interface Setup {
   readonly folder: string;
   readonly nodeMajor: number;
   readonly debianPackages: readonly string[];
+  /** From conda-forge, for servers that Debian does not have. */
+  readonly condaPackages: readonly string[];
   readonly steps: readonly { readonly folder: string; readonly command: string }[];
 }
 
@@ -67,10 +71,15 @@ export async function setupOf(cwd: string, files: readonly string[], nodeMajor: 
   const pathOf = (folder: string): string => relative(root, folder).split(sep).join("/");
   const folders = installed.length > 0 ? installed : [cwd];
   const tools = new Set(folders.flatMap((folder) => toolCommands(managerAt(folder), nodeMajor)));
+  const software = needs.flatMap((each) => each.software);
   return {
     folder: pathOf(cwd),
     nodeMajor,
-    debianPackages: needs.some(({ hasPostgres }) => hasPostgres) ? ["postgresql"] : [],
+    debianPackages: packagesOf(software, "apt-get"),
+    condaPackages: packagesOf(
+      software.filter((each) => !("apt-get" in each.packages)),
+      "conda",
+    ),
     steps: [
       ...[...tools].map((command) => ({ folder: "", command })),
       ...folders.map((folder) => ({ folder: pathOf(folder), command: installCommand(folder) })),
@@ -88,18 +97,25 @@ export function hasCacheSim(cwd: string): boolean {
 
 interface Needs {
   readonly programs: readonly string[];
-  /** The real server; PGlite is a package. */
-  readonly hasPostgres: boolean;
+  readonly software: readonly Software[];
 }
 
 async function needsOf(file: string): Promise<Needs> {
   const services = servicesOf(file, (await readDefinition(file)).module);
+  const installed = Object.entries(services.machines).flatMap(([name, machine]) => {
+    const server = installedServerOf(file, machine);
+    return server === null ? [] : [{ ...server, setup: setupStepsOf(file, name, machine) }];
+  });
   return {
-    programs: machinesOf(file, services).flatMap((machine) => machine.file ?? []),
-    hasPostgres: Object.values(services.machines).some(
-      (machine) => "postgres" in machine && machine.postgres.server === "installed",
+    programs: [...machinesOf(file, services), ...installed.flatMap(({ setup }) => setup)].flatMap(
+      (each) => each.file ?? [],
     ),
+    software: installed.flatMap(({ software }) => [software, COMPILER]),
   };
+}
+
+function packagesOf(software: readonly Software[], manager: keyof Software["packages"]): string[] {
+  return [...new Set(software.flatMap(({ packages }) => packages[manager]?.split(" ") ?? []))];
 }
 
 /** The nearest folder with a lock file, or else with a package.json. */

@@ -1,5 +1,6 @@
 /** Fills the files of `templates/`, in which `__NAME__` stands for a value. */
 import { readFileSync } from "node:fs";
+import { CONDA_PREFIX } from "../../backends/installed/software.ts";
 import { packageFile } from "../../files/package-files.ts";
 import type { CiServer } from "./servers.ts";
 import type { Setup } from "./setup.ts";
@@ -59,15 +60,26 @@ function caseBranch({ name, args, seeds }: CiTarget): string {
 }
 
 /** For a job that begins in the root of a new checkout. */
-function checkoutValues({ folder, nodeMajor, steps, debianPackages }: Setup, sudo: string): Values {
+function checkoutValues(
+  { folder, nodeMajor, steps, debianPackages, condaPackages }: Setup,
+  sudo: string,
+): Values {
   const apt = ["update", `install --yes ${debianPackages.join(" ")}`].map((each) => `${sudo}apt-get ${each}`);
+  const conda = [
+    "curl -fsSL https://micro.mamba.pm/api/micromamba/linux-64/latest | tar -xj -C /tmp bin/micromamba",
+    `${sudo}/tmp/bin/micromamba create --yes --prefix ${CONDA_PREFIX} --channel conda-forge ${condaPackages.join(" ")}`,
+  ];
   const cd = (path: string): string => shellWords(["cd", `./${path}`]);
   const commands = steps.map((step) =>
     step.folder === "" ? step.command : `(${cd(step.folder)} && ${step.command})`,
   );
   return {
     NODE: String(nodeMajor),
-    INSTALL: [...(debianPackages.length > 0 ? apt : []), ...commands].join("\n"),
+    INSTALL: [
+      ...(debianPackages.length > 0 ? apt : []),
+      ...(condaPackages.length > 0 ? conda : []),
+      ...commands,
+    ].join("\n"),
     CD: folder === "" ? "" : cd(folder),
     ROOT: folder === "" ? "" : "../".repeat(folder.split("/").length),
   };

@@ -98,6 +98,7 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
     `The jobs test ${counted(targets.length, "target")}:`,
     ...targets.flatMap(targetLines),
     ...setup.debianPackages.map((name) => `They need the Debian package ${name}.`),
+    ...setup.condaPackages.map((name) => `They need the conda-forge package ${name}.`),
     ...(hasCheckout ? [`They begin with: ${setup.steps.map(({ command }) => command).join(", ")}`] : []),
     "",
     ...files.map(({ file }) => `written: ${file}`),

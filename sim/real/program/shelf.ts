@@ -3,7 +3,8 @@ import { hostname } from "node:os";
 import { identityFor } from "../../nodejs/tls/public-authority.ts";
 import type { Machine } from "../../registry/services/service-system.ts";
 import { serve as serveHttp } from "../../backends/http/http-server.ts";
-import { servePostgres } from "./postgres.ts";
+import { installedServerOf } from "../../registry/services/installed-servers.ts";
+import { serveInstalled } from "./installed.ts";
 
 /**
  * Resolves when the machine accepts connections.
@@ -19,5 +20,6 @@ export async function serveFromShelf(
   if (machine === undefined) return;
   if ("s3" in machine || "smtp" in machine) throw new Error("s3() and smtp() work only in simulated runs");
   if ("http" in machine) serveHttp(machine.http, { isTroubled, identity: identityFor(hostname()) });
-  if ("postgres" in machine) await servePostgres(file, machine.postgres);
+  const server = installedServerOf(file, machine, true);
+  if (server !== null) await serveInstalled(server, process.env["CACHE_SIM_SNAPSHOT"]);
 }

@@ -8,6 +8,7 @@ import { describePacket } from "../../nodejs/datagrams/packet.ts";
 import { loadProgram, type Program } from "../../nodejs/program/program.ts";
 import { ProgramError } from "../../nodejs/program/program-error.ts";
 import { loadHttp } from "../../backends/http/http-machine.ts";
+import { loadInstalled } from "../../backends/installed/installed-machine.ts";
 import { loadPostgres } from "../../backends/postgres/postgres-machine.ts";
 import { ShelfError } from "../../backends/shelf-error.ts";
 import type { ShelfMachine } from "../../backends/shelf-machine.ts";
@@ -15,6 +16,7 @@ import { loadS3 } from "../../backends/s3/s3-machine.ts";
 import { loadSmtp } from "../../backends/smtp/smtp-machine.ts";
 import { bindSystem } from "../custom/bind-system.ts";
 import { SystemFileError } from "../custom/own-system.ts";
+import { installedServerOf, setupStepsOf } from "./installed-servers.ts";
 import { readDefinition } from "./service-definition.ts";
 import { createServiceHost, type Deployment } from "./service-host.ts";
 import { createServicePrograms } from "./service-programs.ts";
@@ -52,7 +54,7 @@ async function bindServices(file: string): Promise<System> {
     [assertionsHold],
   );
   const machines = machinesOf(file, services);
-  const shelf = await loadShelf(file, services, program);
+  const shelf = await loadShelf(file, services, program, machines);
   const isOutside = ({ service }: ServiceMachine): boolean =>
     ["http", "s3", "smtp"].some((kind) => kind in (services.machines[service] as Machine));
   const programs = new Map<string, Program>();
@@ -93,7 +95,7 @@ async function bindServices(file: string): Promise<System> {
     host: (plan) => createServiceHost(deployment, plan),
     programs: createServicePrograms(
       deployment,
-      Object.values(services.machines).some((machine) => "postgres" in machine),
+      Object.values(services.machines).flatMap((machine) => installedServerOf(file, machine, true) ?? []),
     ),
   };
 }
@@ -103,11 +105,17 @@ async function loadShelf(
   file: string,
   { machines }: ServiceSystem,
   definition: Program,
+  all: readonly ServiceMachine[],
 ): Promise<ReadonlyMap<string, ShelfMachine>> {
   const shelf = new Map<string, ShelfMachine>();
   for (const [name, machine] of Object.entries(machines)) {
     try {
-      if ("http" in machine) shelf.set(name, await loadHttp(definition, name));
+      const server = installedServerOf(file, machine);
+      if (server !== null) {
+        const own = all.filter(({ service }) => service === name).map((each) => each.name);
+        const setup = setupStepsOf(file, name, machine);
+        shelf.set(name, await loadInstalled(server, { service: name, machines: own, setup }));
+      } else if ("http" in machine) shelf.set(name, await loadHttp(definition, name));
       else if ("s3" in machine) shelf.set(name, await loadS3(resolve(file), name, machine.s3));
       else if ("smtp" in machine) shelf.set(name, await loadSmtp(resolve(file), name, machine.smtp));
       else if ("postgres" in machine) shelf.set(name, await loadPostgres(resolve(file), machine.postgres));

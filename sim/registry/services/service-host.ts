@@ -5,6 +5,8 @@ import { hasRule, type Plan } from "../../contract/plan.ts";
 import { policyName } from "../../contract/policy-text.ts";
 import type { SystemNode } from "../../contract/system.ts";
 import { OUTPUT_FOLDER, OUTPUT_VARIABLE } from "../../nodejs/assertions/antithesis.ts";
+import { type Kernel, WORLD_LANE } from "../../kernel/kernel.ts";
+import type { BuiltWorld } from "../../world/world.ts";
 import { createEventLoopQuiescence } from "../../nodejs/event-loop.ts";
 import type { Ending } from "../../nodejs/process/end-of-program.ts";
 import { ownPlace } from "../../nodejs/program/places.ts";
@@ -16,9 +18,9 @@ import { type StartedInstance, startInstance } from "../../nodejs/start-instance
 import type { DeadEnds } from "../../world/sockets/dead-ends.ts";
 import type { MachineEnv } from "../../world/machines/machine-env.ts";
 import { type ClientMachine, createClientMachine } from "./client-machine.ts";
-import { CLIENTS, type ServiceMachine } from "./service-machines.ts";
-import type { ShelfMachine } from "../../backends/shelf-machine.ts";
-import type { Environment, ServiceSystem } from "./service-system.ts";
+import { CLIENTS, type ServiceMachine, textsOf } from "./service-machines.ts";
+import type { ShelfMachine, ShelfRun } from "../../backends/shelf-machine.ts";
+import type { ServiceSystem } from "./service-system.ts";
 import { createEndings } from "./endings.ts";
 import { unreachableIn } from "./unreachable.ts";
 import { createSupervisor, type Supervisor } from "./supervisor.ts";
@@ -31,7 +33,7 @@ export interface Deployment {
   readonly programs: ReadonlyMap<string, Program>;
   /** The system's own file. */
   readonly clients: Program;
-  /** What comes from the shelf, by the name of its machine. */
+  /** What comes from the shelf, by the name of its service. */
   readonly shelf: ReadonlyMap<string, ShelfMachine>;
   readonly audit: string | undefined;
   readonly variants: NonNullable<ServiceSystem["variants"]>;
@@ -51,10 +53,21 @@ export function createServiceHost(deployment: Deployment, plan: Plan): Host {
   let deadEnds: DeadEnds | null = null;
   const isTroubled = (): boolean => nowUs() < plan.phases.healMs * 1000;
 
-  const fromShelf = new Map([...shelf].map(([name, prepare]) => [name, prepare({ isTroubled })]));
+  let begun: { readonly kernel: Kernel; readonly world: BuiltWorld };
+  const shelfRun: ShelfRun = {
+    isTroubled,
+    names: () => begun.world.sockets.names,
+    abort(error) {
+      const { kernel } = begun;
+      kernel.schedule(kernel.nowUs, 0, WORLD_LANE, kernel.cause, () => {
+        throw error;
+      });
+    },
+  };
+  const fromShelf = new Map([...shelf].map(([name, prepare]) => [name, prepare(shelfRun)]));
 
-  function programOf({ file, name, service }: ServiceMachine): Program {
-    return (file === null ? fromShelf.get(name) : programs.get(service)) as Program;
+  function programOf({ file, service }: ServiceMachine): Program {
+    return (file === null ? fromShelf.get(service) : programs.get(service)) as Program;
   }
 
   function start(env: MachineEnv): StartedInstance {
@@ -88,6 +101,7 @@ export function createServiceHost(deployment: Deployment, plan: Plan): Host {
     quiescence: createEventLoopQuiescence(),
     clientMachine: CLIENTS,
     begin(kernel, world) {
+      begun = { kernel, world };
       supervisor = createSupervisor(kernel, world);
       nowUs = () => kernel.nowUs;
       ({ deadEnds } = world.sockets);
@@ -148,10 +162,6 @@ function requireMachines({ file, machines }: Deployment, { cluster }: Plan): voi
   throw new RangeError(
     `${file} has the machines ${names.join(", ")}, and the plan has ${cluster.machines.join(", ")}: draw it anew`,
   );
-}
-
-function textsOf(variables: Environment): Record<string, string> {
-  return Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, String(value)]));
 }
 
 function note(machine: MachineEnv, type: string, data: object, survived?: string): void {

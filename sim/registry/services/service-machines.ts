@@ -7,7 +7,7 @@ import { packageFile } from "../../files/package-files.ts";
 import type { LoadSettings } from "../../nodejs/program/modules.ts";
 import { firstOf, resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
 import { SystemFileError } from "../custom/own-system.ts";
-import type { Machine, ServiceProgram, ServiceSystem } from "./service-system.ts";
+import type { Environment, Machine, ServiceProgram, ServiceSystem } from "./service-system.ts";
 
 /** Where the programs of clients run. */
 export const CLIENTS = "clients";
@@ -33,38 +33,54 @@ export interface ServiceMachine {
 export function machinesOf(file: string, { machines }: ServiceSystem): readonly ServiceMachine[] {
   return Object.entries(machines).flatMap(([service, machine]): readonly ServiceMachine[] => {
     const settings = settingsOf(service, machine);
-    if (settings === null)
-      return [{ name: service, service, file: null, settings: {}, folder: null, port: null }];
-    const { program, count = 1, cwd } = settings;
-    const found = fileOf(program, resolve(file));
-    if (found === null) {
-      const advice = isPath(program)
-        ? `there is no file ${resolve(dirname(file), program)}; paths start at the folder of this file`
-        : `no installed package has a command "${program}": install it, or begin the path of a file with ./`;
-      throw new SystemFileError(`${file}: system.machines.${service}: ${advice}`);
-    }
-    const folder = cwd === undefined ? null : resolve(dirname(file), cwd);
-    if (folder !== null && statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) {
-      throw new SystemFileError(`${file}: system.machines.${service}.cwd: there is no folder ${folder}`);
-    }
-    for (const [name, other] of Object.entries(settings.replace ?? {})) {
-      const where = `${file}: system.machines.${service}.replace`;
-      if (isBuiltin(name) || isPath(name))
-        throw new SystemFileError(`${where}: expected the name of a package, got ${name}`);
-      if (resolveInProject(other, resolve(file)) !== null) continue;
-      throw new SystemFileError(
-        `${where}: there is no module ${other}: install it, or begin the path of a file with ./`,
-      );
-    }
+    const count = settings?.count ?? ("redis" in machine && machine.redis.replica === true ? 2 : 1);
+    const located = settings === null ? { file: null, folder: null } : locateProgram(file, service, settings);
     return Array.from({ length: count }, (_, index) => ({
       name: count === 1 ? service : `${service}-${index + 1}`,
       service,
-      file: found,
-      settings,
-      folder,
+      ...located,
+      settings: settings ?? {},
       port: "named" in machine ? (machine.port ?? null) : null,
     }));
   });
+}
+
+/**
+ * @param file of the system
+ * @param service where the program stands in `machines`
+ * @throws SystemFileError when it is nowhere
+ */
+export function locateProgram(
+  file: string,
+  service: string,
+  settings: ServiceProgram,
+): { readonly file: string; readonly folder: string | null } {
+  const { program, cwd } = settings;
+  const found = fileOf(program, resolve(file));
+  if (found === null) {
+    const advice = isPath(program)
+      ? `there is no file ${resolve(dirname(file), program)}; paths start at the folder of this file`
+      : `no installed package has a command "${program}": install it, or begin the path of a file with ./`;
+    throw new SystemFileError(`${file}: system.machines.${service}: ${advice}`);
+  }
+  const folder = cwd === undefined ? null : resolve(dirname(file), cwd);
+  if (folder !== null && statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) {
+    throw new SystemFileError(`${file}: system.machines.${service}.cwd: there is no folder ${folder}`);
+  }
+  for (const [name, other] of Object.entries(settings.replace ?? {})) {
+    const where = `${file}: system.machines.${service}.replace`;
+    if (isBuiltin(name) || isPath(name))
+      throw new SystemFileError(`${where}: expected the name of a package, got ${name}`);
+    if (resolveInProject(other, resolve(file)) !== null) continue;
+    throw new SystemFileError(
+      `${where}: there is no module ${other}: install it, or begin the path of a file with ./`,
+    );
+  }
+  return { file: found, folder };
+}
+
+export function textsOf(variables: Environment): Record<string, string> {
+  return Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, String(value)]));
 }
 
 /** @param file of the system */

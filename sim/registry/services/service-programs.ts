@@ -5,15 +5,16 @@ import { fileURLToPath } from "node:url";
 import { policyName } from "../../contract/policy-text.ts";
 import type { Programs } from "../../contract/programs.ts";
 import { builtModule } from "../../files/package-files.ts";
-import { findInstallation } from "../../backends/installed/server-process.ts";
+import type { InstalledServer } from "../../backends/installed/installed-server.ts";
+import { findProgram } from "../../backends/installed/software.ts";
 import type { Deployment } from "./service-host.ts";
 import { CLIENTS, loadSettingsOf } from "./service-machines.ts";
 import type { Environment } from "./service-system.ts";
 
-/** @param needsPostgres whether one of the machines is a database */
+/** @param servers those that the machines need */
 export function createServicePrograms(
-  { file, machines, variants }: Deployment,
-  needsPostgres: boolean,
+  { file, machines, variants, shelf }: Deployment,
+  servers: readonly InstalledServer[],
 ): Programs {
   const asked = new Set(
     machines.filter(({ service }) => service === machines[0]?.service).map(({ name }) => name),
@@ -25,16 +26,19 @@ export function createServicePrograms(
     clientMachine: CLIENTS,
     isTerminated: true,
     problem() {
+      if (servers.some(({ replication }) => replication !== undefined))
+        return `${file}: failover works only in simulated runs: leave out replica`;
       try {
-        if (needsPostgres) findInstallation();
+        for (const { software } of servers) findProgram(software);
         return null;
-      } catch {
-        return `${file}: its database needs PostgreSQL on this computer, such as by apt install postgresql`;
+      } catch (error) {
+        return `${file}: ${(error as Error).message}`;
       }
     },
     start({ machine, link }, { policy }) {
       const { file: program = null, settings = {} } = machines.find(({ name }) => name === machine) ?? {};
       const isFromShelf = program === null && machine !== CLIENTS;
+      const snapshot = shelf.get(machine)?.snapshot;
       const { args = [], env = {} } = settings;
       const variant = variants[policyName(policy).slice(file.length + 1)];
       const { NODE_OPTIONS, ...variables }: Environment = {
@@ -60,6 +64,7 @@ export function createServicePrograms(
           CACHE_SIM_LINK: link.address,
           ...(machine === CLIENTS && { CACHE_SIM_CLIENTS: "1" }),
           ...(isFromShelf && { CACHE_SIM_SHELF: machine }),
+          ...(snapshot !== undefined && { CACHE_SIM_SNAPSHOT: snapshot }),
         },
         listens: {},
       };

@@ -41,6 +41,24 @@ const programSchema = z.strictObject(
   { error: ({ code }) => (code === "invalid_type" ? 'expected program("./server.ts")' : undefined) },
 );
 
+const setupProgram = programSchema
+  .omit({ count: true, restart: true })
+  .extend({ real: z.boolean().optional() });
+
+/** What all installed servers take. */
+const installed = {
+  config: z
+    .record(
+      z.string().regex(/^\w[\w.-]*$/, "expected the name of a setting"),
+      z.union(
+        [z.string().regex(/^\P{Cc}*$/u, "expected one line"), z.number()],
+        "expected a text or a number",
+      ),
+    )
+    .optional(),
+  setup: z.preprocess((value) => [value].flat(), z.array(setupProgram)).optional(),
+};
+
 const share = z.number().min(0).max(1).optional();
 const millis = z.number().min(0);
 const pem = z.custom((value) => /^-----BEGIN /m.test(textOf(value)));
@@ -100,11 +118,32 @@ const SHELF = {
       )
       .optional(),
   }),
-  postgres: z.strictObject({
-    schema: z.string().optional(),
-    server: z.literal("installed").optional(),
-    connectionsMax: z.int().min(1).max(10_000).optional(),
-  }),
+  postgres: z
+    .strictObject({
+      schema: z.string().optional(),
+      server: z.literal("installed").optional(),
+      connectionsMax: z.int().min(1).max(10_000).optional(),
+      ...installed,
+    })
+    .refine(
+      ({ server, config, setup }) => server === "installed" || (config ?? setup) === undefined,
+      'config and setup need server: "installed"',
+    ),
+  redis: z
+    .strictObject({
+      persistence: z.enum(["none", "rdb", "everysec", "always"]).optional(),
+      replica: z.boolean().optional(),
+      failoverMs: z.number().min(10).optional(),
+      password: z
+        .string()
+        .regex(/^\P{Cc}+$/u, "expected one line")
+        .optional(),
+      ...installed,
+    })
+    .refine(
+      ({ replica, failoverMs }) => replica === true || failoverMs === undefined,
+      "failoverMs needs replica: true",
+    ),
 };
 
 const machineSchema = z.unknown().superRefine((value, context) => {

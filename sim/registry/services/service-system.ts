@@ -8,11 +8,13 @@ import type { Draw } from "../../kernel/draw.ts";
 import type { S3Machine } from "../../backends/s3/s3-machine.ts";
 import type { SmtpMachine } from "../../backends/smtp/smtp-machine.ts";
 import type { HttpMachine } from "../../backends/http/http-machine.ts";
+import type { RedisMachine } from "../../backends/installed/servers/redis-machine.ts";
 import type { PostgresMachine } from "../../backends/postgres/postgres-machine.ts";
 import type { ProgramReports } from "../../contract/program-reports.ts";
 
 /** What stands under a name in `machines`: a program of the user's own, or something from the shelf. */
-export type Machine = ServiceProgram | NamedMachine | HttpMachine | S3Machine | SmtpMachine | PostgresMachine;
+export type Machine =
+  ServiceProgram | NamedMachine | HttpMachine | S3Machine | SmtpMachine | PostgresMachine | RedisMachine;
 
 /** A program that has to know the name of its machines. */
 export interface NamedMachine {
@@ -41,6 +43,8 @@ export interface ServiceProgram {
   readonly replace?: Readonly<Record<string, string>>;
   /** Whether it is started again when it has ended; `always` by default. */
   readonly restart?: Restart;
+  /** Only in the `setup` of a server: runs it as a real process, for a tool that cannot run in the simulator. */
+  readonly real?: boolean;
 }
 
 export type Environment = Readonly<Record<string, string | number | boolean>>;
@@ -113,7 +117,7 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
   /** Whether each operation is about one of the scenario's keys. By default it is when there is a model. */
   readonly isKeyed?: boolean;
   /**
-   * With `disk-loss`, one machine at a time may restart with an empty disk. A `postgres()` machine never does. Default:
+   * With `disk-loss`, one machine at a time may restart with an empty disk. A database server never does. Default:
    * every crash keeps what was synced.
    */
   readonly survives?: readonly "disk-loss"[];

@@ -7,6 +7,8 @@ import type { FileTree } from "./file-tree.ts";
 export interface DiskPort {
   /** The number of this disk, from 1. After a fault destroys a disk, the machine gets a new, empty one. */
   readonly number: number;
+  /** How often the machine had lost its unsynced data when this life began. */
+  readonly powerLossCount?: number;
   /** Reads up to `bytesMax` bytes from `offset` on, and fewer only at the end of the file. */
   read(offset: number, bytesMax: number): Promise<Uint8Array>;
   /** Adds bytes to the end of the file. They are safe when a later `sync` has succeeded. */

@@ -122,6 +122,7 @@ export class SimulatedDisk {
   private isFull = false;
   private failure = 0;
   /** The work under way, followed by the work that waits, in order. */
+  private powerLossCount = 0;
   private works: Work[] = [];
   /** Calls that came after a replacement began. They run when it is done. */
   private later: (() => void)[] | null = null;
@@ -153,6 +154,7 @@ export class SimulatedDisk {
     };
     return {
       number: this.number,
+      powerLossCount: this.powerLossCount,
       read: (offset, bytesMax) => whileAlive(() => this.read(offset, bytesMax)),
       append: (bytes) => whileAlive(() => this.append(bytes)),
       sync: () => whileAlive(() => this.sync()),
@@ -196,6 +198,7 @@ export class SimulatedDisk {
     this.works = [];
     this.later = null;
     this.powerCut = null;
+    if (!keepsCache) this.powerLossCount++;
     if (!keepsFile) {
       file.clear();
       this.files.clear();

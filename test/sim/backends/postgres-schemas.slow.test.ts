@@ -1,18 +1,14 @@
 /** Schemas as real tools write them, on both kinds of server. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { join } from "node:path";
+import { realpathSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { applySchemaAt } from "../../../sim/backends/installed/installed-postgres.ts";
-import { Link } from "../../../sim/backends/installed/link.ts";
-import {
-  copyFiles,
-  createFiles,
-  createFolder,
-  findInstallation,
-  findOwner,
-  startServer,
-} from "../../../sim/backends/installed/server-process.ts";
+import { OWNER } from "../../../sim/backends/installed/controller.ts";
+import { snapshotOf } from "../../../sim/backends/installed/data-folder.ts";
+import { ServerProcess } from "../../../sim/backends/installed/server-process.ts";
+import { postgresServer } from "../../../sim/backends/installed/servers/postgres.ts";
+import { findProgram } from "../../../sim/backends/installed/software.ts";
 import { createDatabase, type Database } from "../../../sim/backends/postgres/database.ts";
 import { message, messagesOf, rowsOf, STARTUP } from "../../../sim/backends/postgres/protocol.ts";
 import { readSchema } from "../../../sim/backends/schema/read-schema.ts";
@@ -20,9 +16,14 @@ import { folderOf } from "../../support/folder-of.ts";
 import { createServiceFiles, runCalls } from "../../support/service-files.ts";
 
 const FIXTURES = fileURLToPath(new URL("../../fixtures/schemas", import.meta.url));
-const [programs, owner] = [findInstallation(), findOwner()];
-const template = join(createFolder(owner), "data");
-beforeAll(() => createFiles(programs, template, owner), 120_000);
+const server = postgresServer("", {});
+const programs = dirname(realpathSync(findProgram(server.software)));
+const [template, installed, source] = [
+  new ServerProcess(server),
+  new ServerProcess(server),
+  new ServerProcess(server),
+];
+beforeAll(() => template.initialize(), 120_000);
 
 interface Loaded {
   readonly notes: readonly string[];
@@ -47,35 +48,32 @@ async function onPGlite(folder: string, schema: string): Promise<Loaded> {
   return { notes: database.notes, select: async (sql) => ask(database, sql) };
 }
 
-/** An empty server, whose socket is in the folder. */
-async function startInstalled() {
-  const folder = createFolder(owner);
-  const data = join(folder, "data");
-  copyFiles(template, data);
-  const server = await startServer({ programs, data, connectionsMax: 5, owner, told() {} });
-  return { folder, socket: join(folder, ".s.PGSQL.5432"), stop: () => server.stop() };
-}
-
 async function onInstalled(folder: string, schema: string): Promise<Loaded> {
-  const { socket, stop } = await startInstalled();
-  onTestFinished(stop);
-  const { notes } = await applySchemaAt(socket, readSchema(join(folder, "system.ts"), schema));
-  async function select(sql: string) {
-    const link = new Link(socket, STARTUP);
-    link.send(messagesOf(message("Q", sql)));
-    await link.quiet();
-    link.close();
-    return valuesOf(link.take());
-  }
-  return { notes, select };
+  installed.data.restore(snapshotOf(template.data.path));
+  installed.start({}, { seed: 1, wallMs: 1.8e12 });
+  onTestFinished(() => installed.kill());
+  installed.runUntil("start", () => installed.isReady);
+  const notes = await postgresServer(join(folder, "system.ts"), { schema }).prepare?.(() =>
+    installed.connect(),
+  );
+  const select = async (sql: string) =>
+    valuesOf(installed.connect().ask(Buffer.concat([STARTUP, message("Q", sql)])));
+  return { notes: notes ?? [], select };
 }
 
-let source: Awaited<ReturnType<typeof startInstalled>>;
+/** The server that is dumped runs in real time, for the real tools. */
+const control = (...flags: readonly string[]): void =>
+  void execFileSync(join(programs, "pg_ctl"), ["-D", ".", ...flags], {
+    ...OWNER,
+    cwd: source.data.path,
+    stdio: "ignore",
+  });
 const client = (program: string, ...flags: readonly string[]): Buffer =>
-  execFileSync(join(programs, program), ["-h", source.folder, "-p", "5432", "-U", "postgres", ...flags]);
+  execFileSync(join(programs, program), ["-h", source.data.path, "-p", "5432", "-U", "postgres", ...flags]);
 
-beforeAll(async () => {
-  source = await startInstalled();
+beforeAll(() => {
+  source.data.restore(snapshotOf(template.data.path));
+  control("start", "-o", `-F -h "" -k ${source.data.path}`);
   client(
     "psql",
     "-X",
@@ -88,7 +86,7 @@ beforeAll(async () => {
   );
   client("psql", "-X", "-v", "ON_ERROR_STOP=1", "-d", "shop", "-f", join(FIXTURES, "shop.sql"));
 }, 120_000);
-afterAll(() => source.stop());
+afterAll(() => control("stop"));
 
 describe.each([
   ["PGlite", onPGlite],

@@ -1,0 +1,100 @@
+/** The files of a server: how they return to a snapshot between runs, and what a power loss does to them. */
+import {
+  constants,
+  copyFileSync,
+  mkdirSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  utimesSync,
+} from "node:fs";
+import { giveToServer } from "./controller.ts";
+
+/** Copies get this modification time, so a file with any other has been written to. */
+const UNCHANGED_S = 1_000_000_000;
+
+/** The entries of a folder; null stands for a file. */
+type Listing = ReadonlyMap<string, Listing | null>;
+
+export interface Snapshot {
+  readonly path: string;
+  readonly listing: Listing;
+}
+
+/** The folder must not change afterwards. */
+export function snapshotOf(path: string): Snapshot {
+  const entries = readdirSync(path, { withFileTypes: true }).filter(
+    (entry) => entry.isFile() || entry.isDirectory(),
+  );
+  return {
+    path,
+    listing: new Map(
+      entries.map((entry) => [
+        entry.name,
+        entry.isFile() ? null : snapshotOf(`${path}/${entry.name}`).listing,
+      ]),
+    ),
+  };
+}
+
+function createFolder(path: string): void {
+  if (mkdirSync(path, { recursive: true, mode: 0o700 }) !== undefined) giveToServer(path);
+}
+
+export class DataFolder {
+  readonly path: string;
+  /** Of the copies, since a rename keeps the modification time. */
+  private readonly inodes = new Map<string, number>();
+  private readonly copiedLengths = new Map<string, number>();
+  private readonly syncedLengths = new Map<string, number>();
+
+  constructor(path: string) {
+    createFolder(path);
+    this.path = realpathSync(path);
+  }
+
+  /** Copies only what has changed. */
+  restore({ path: from, listing }: Snapshot, to = this.path): void {
+    this.syncedLengths.clear();
+    createFolder(to);
+    for (const name of readdirSync(to)) if (!listing.has(name)) rmSync(`${to}/${name}`, { recursive: true });
+    for (const [name, inner] of listing) {
+      if (inner === null) this.restoreFile(`${from}/${name}`, `${to}/${name}`);
+      else this.restore({ path: `${from}/${name}`, listing: inner }, `${to}/${name}`);
+    }
+  }
+
+  noteSync(path: string, length: number): void {
+    this.syncedLengths.set(path, length);
+  }
+
+  /** Cuts off a random part of what has not been synced. */
+  losePower(isAppendOnly: (path: string) => boolean, random: () => number): void {
+    const names = readdirSync(this.path, { recursive: true, encoding: "utf8" });
+    for (const path of names
+      .filter(isAppendOnly)
+      .sort()
+      .map((name) => `${this.path}/${name}`)) {
+      const { size } = statSync(path);
+      const safe = Math.min(size, this.syncedLengths.get(path) ?? this.copiedLengths.get(path) ?? 0);
+      const kept = size - Math.floor(random() * (size - safe + 1));
+      truncateSync(path, kept);
+      this.noteSync(path, kept);
+    }
+  }
+
+  private restoreFile(from: string, to: string): void {
+    const found = statSync(to, { throwIfNoEntry: false });
+    if (found?.mtimeMs === UNCHANGED_S * 1000 && found.ino === this.inodes.get(to)) return;
+    // ext4 would flush a file that is truncated and written again.
+    rmSync(to, { force: true });
+    copyFileSync(from, to, constants.COPYFILE_FICLONE);
+    giveToServer(to);
+    utimesSync(to, UNCHANGED_S, UNCHANGED_S);
+    const { ino, size } = statSync(to);
+    this.inodes.set(to, ino);
+    this.copiedLengths.set(to, size);
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * Failover between a primary and its replica, as a managed service does it. The primary sends heartbeats. A replica that hears none
+ * for a while is promoted, and the service's name then leads to it. The old primary accepts writes until it hears from the new one,
+ * and loses them.
+ */
+import type * as dgram from "node:dgram";
+import type { ProgramInstance } from "../../nodejs/program-instance.ts";
+import type { ShelfRun } from "../shelf-machine.ts";
+import type { Gateway, Surroundings } from "./gateway.ts";
+import type { Replication } from "./installed-server.ts";
+import type { Connection, ServerProcess } from "./server-process.ts";
+
+const PORT = 694;
+/** So many have to be missed. */
+const HEARTBEATS = 4;
+
+/** What the provider knows, for one run. */
+export interface Pair {
+  readonly service: string;
+  readonly machines: readonly string[];
+  primary: string;
+}
+
+export interface Member {
+  readonly instance: ProgramInstance;
+  readonly surroundings: Surroundings;
+  readonly process: ServerProcess;
+  readonly gateway: Gateway;
+}
+
+/** For one life of one of the two machines. */
+export function watchPrimary(run: ShelfRun, pair: Pair, replication: Replication, member: Member): void {
+  const { instance, surroundings, process, gateway } = member;
+  const self = instance.machine.id;
+  const other = pair.machines.find((machine) => machine !== self) as string;
+  const { stdout } = instance.builtIn("process") as NodeJS.Process;
+  const socket = (instance.builtIn("dgram") as typeof dgram).createSocket("udp4");
+  let isPrimary = pair.primary === self;
+  let missed = 0;
+
+  function command<T>(work: (connection: Connection) => T): T | null {
+    gateway.step();
+    if (process.exitCode !== null || !process.isReady) return null;
+    const connection = process.connect();
+    const result = work(connection);
+    connection.close();
+    gateway.step();
+    return result;
+  }
+
+  function beat(): void {
+    if (!isPrimary && ++missed > HEARTBEATS && command((each) => replication.promote(each)) === true) {
+      isPrimary = true;
+      pair.primary = self;
+      run.names().group(pair.service, [self]);
+      stdout.write(`failover: ${self} is now the primary\n`);
+    }
+    if (isPrimary) socket.send("heartbeat", PORT, run.names().addressOf(other));
+    surroundings.at(surroundings.now().monoMs + replication.failoverMs / HEARTBEATS, beat);
+  }
+
+  socket.on("error", () => {});
+  socket.on("message", () => {
+    missed = 0;
+    if (!isPrimary || pair.primary === self || command((each) => replication.demote(each, other)) === null)
+      return;
+    isPrimary = false;
+    stdout.write(`failover: ${self} is now a replica of ${other}\n`);
+  });
+  socket.bind(PORT, beat);
+  run.names().group(pair.service, [pair.primary]);
+}

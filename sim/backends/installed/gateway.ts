@@ -1,0 +1,128 @@
+/** Joins a server to the network and the clock of a machine: each event of either is followed by one step of the server. */
+import type * as net from "node:net";
+import type { Peer, ServerProcess } from "./server-process.ts";
+
+/** A simulated machine, or this computer. */
+export interface Surroundings {
+  readonly net: Pick<typeof net, "createServer" | "connect">;
+  now(): { readonly monoMs: number; readonly wallMs: number };
+  /** @returns a function that cancels it */
+  at(monoMs: number, work: () => void): () => void;
+}
+
+export interface GatewayOptions {
+  readonly isRestart: boolean;
+  /** Default: the server's usual port. */
+  readonly address?: net.ListenOptions;
+  readonly exited: (code: number) => void;
+  /** The simulator cannot go on with this server. */
+  readonly failed: (error: unknown) => void;
+}
+
+export class Gateway {
+  /** It listens once the server is ready. */
+  readonly listener: net.Server;
+  private readonly process: ServerProcess;
+  private readonly surroundings: Surroundings;
+  private readonly options: GatewayOptions;
+  private readonly startedMs: number;
+  /** The server's monotonic clock less that of the machine. */
+  private readonly offsetUs: number;
+  private readonly connections = new Set<number>();
+  private timer = { deadlineUs: Infinity, cancel() {} };
+  private state: "starting" | "listening" | "closed" = "starting";
+
+  constructor(process: ServerProcess, surroundings: Surroundings, options: GatewayOptions) {
+    this.process = process;
+    this.surroundings = surroundings;
+    this.options = options;
+    this.startedMs = surroundings.now().monoMs;
+    this.offsetUs = process.monoUs - Math.round(this.startedMs * 1000);
+    this.listener = surroundings.net.createServer({ allowHalfOpen: true, noDelay: true }, (socket) =>
+      this.accept(socket),
+    );
+    process.onDial = (id, host, port) => this.dial(id, host, port);
+    this.step();
+  }
+
+  /** @param earliestUs keeps rounding from waking the server just before its deadline */
+  step(earliestUs = 0): void {
+    if (this.state === "closed") return;
+    const { process, options } = this;
+    const { monoMs, wallMs } = this.surroundings.now();
+    const monoUs = Math.round(monoMs * 1000) + this.offsetUs;
+    const aheadUs = Math.max(monoUs, earliestUs, process.monoUs) - monoUs;
+    try {
+      process.step(monoUs + aheadUs, Math.round(wallMs * 1000) + aheadUs);
+    } catch (error) {
+      this.close();
+      return options.failed(error);
+    }
+    if (process.exitCode !== null) {
+      this.close();
+      return options.exited(process.exitCode);
+    }
+    if (this.state === "starting" && process.isReady) {
+      this.state = "listening";
+      this.listener.listen(options.address ?? { port: process.server.port });
+    }
+    this.wakeAt(process.deadlineUs);
+  }
+
+  /** Lets go of the server, which keeps running. */
+  close(): void {
+    if (this.state === "closed") return;
+    this.state = "closed";
+    this.timer.cancel();
+    this.process.onDial = null;
+    for (const id of this.connections) this.process.send("close", id);
+  }
+
+  /** A timer that is too early stays, since most steps put the deadline off a little. */
+  private wakeAt(deadlineUs: number): void {
+    if (deadlineUs >= this.timer.deadlineUs) return;
+    this.timer.cancel();
+    const cancel = this.surroundings.at((deadlineUs - this.offsetUs) / 1000, () => {
+      this.timer = { deadlineUs: Infinity, cancel() {} };
+      if (this.process.deadlineUs > deadlineUs) this.wakeAt(this.process.deadlineUs);
+      else this.step(deadlineUs);
+    });
+    this.timer = { deadlineUs, cancel };
+  }
+
+  private accept(socket: net.Socket): void {
+    if (this.state === "closed") return void socket.destroy();
+    const { process } = this;
+    const toServer = (bytes: Uint8Array): void => process.send("data", id, bytes);
+    const toClient = (bytes: Uint8Array): void => void (socket.writable && socket.write(bytes));
+    const close = (): void => socket.destroySoon();
+    const sinceRestartMs = this.options.isRestart ? this.surroundings.now().monoMs - this.startedMs : null;
+    const translator = process.server.translate?.({ toServer, toClient, close, sinceRestartMs });
+    const id = process.open({ data: translator?.fromServer ?? toClient, closed: close });
+    this.forward(socket, id, translator?.fromClient ?? toServer);
+    this.step();
+  }
+
+  private dial(id: number, host: string, port: number): Peer {
+    const socket = this.surroundings.net.connect({ host, port, allowHalfOpen: true });
+    this.forward(socket, id, (bytes) => this.process.send("data", id, bytes));
+    return { data: (bytes) => socket.write(bytes), closed: () => socket.destroySoon() };
+  }
+
+  private forward(socket: net.Socket, id: number, received: (bytes: Buffer) => void): void {
+    const on = (event: string, work: (bytes: Buffer) => void): void =>
+      void socket.on(event, (bytes: Buffer) => {
+        if (this.state === "closed") return;
+        work(bytes);
+        this.step();
+      });
+    this.connections.add(id);
+    socket.on("error", () => {});
+    on("data", received);
+    on("end", () => this.process.send("end", id));
+    on("close", () => {
+      this.connections.delete(id);
+      this.process.send("close", id);
+    });
+  }
+}

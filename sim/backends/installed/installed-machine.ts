@@ -1,0 +1,93 @@
+/** An installed server as a machine of the simulation: reset before each run, killed by a crash, and recovered by a restart. */
+import { renameSync } from "node:fs";
+import type { ProgramInstance } from "../../nodejs/program-instance.ts";
+import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import { ShelfError } from "../shelf-error.ts";
+import type { ShelfMachine } from "../shelf-machine.ts";
+import { type Snapshot, snapshotOf } from "./data-folder.ts";
+import { type Pair, watchPrimary } from "./failover.ts";
+import { Gateway, type Surroundings } from "./gateway.ts";
+import type { InstalledServer } from "./installed-server.ts";
+import { prepareFiles, type SetupStep } from "./prepare-files.ts";
+import { ServerProcess } from "./server-process.ts";
+import { serverProgram } from "./surroundings.ts";
+
+/** Lets what a server has sent last leave its machine. */
+const EXIT_MS = 1;
+
+export interface InstalledService {
+  readonly service: string;
+  /** With a replica there are two, and the first begins as the primary. */
+  readonly machines: readonly string[];
+  readonly setup: readonly SetupStep[];
+}
+
+/** @throws ShelfError */
+export async function loadInstalled(
+  server: InstalledServer,
+  { service, machines, setup }: InstalledService,
+): Promise<ShelfMachine> {
+  const processes = machines.map(() => new ServerProcess(server));
+  const first = processes[0] as ServerProcess;
+  const notes = await prepareFiles(first, service, setup);
+  renameSync(first.data.path, `${first.data.path}-snapshot`);
+  const snapshot = snapshotOf(`${first.data.path}-snapshot`);
+
+  const shelfMachine: ShelfMachine = (run) => {
+    const pair: Pair = { service, machines, primary: machines[0] as string };
+    const disks = new Map<string, MachineEnv["disk"]>();
+    const failed = (error: unknown): void =>
+      run.abort(new ShelfError(`${service}: ${(error as Error).message}`, { cause: error }));
+
+    function begin(surroundings: Surroundings, instance: ProgramInstance): void {
+      const { machine } = instance;
+      const process = processes[machines.indexOf(machine.id)] as ServerProcess;
+      const isRestart = disks.has(machine.id);
+      updateFiles(process, snapshot, machine, disks.get(machine.id));
+      disks.set(machine.id, machine.disk);
+      const earlyMs = isRestart ? 0 : (server.bootMs ?? 0);
+      process.start(
+        { primary: pair.primary === machine.id ? undefined : pair.primary },
+        { seed: Math.floor(machine.random() * 2 ** 32), wallMs: surroundings.now().wallMs - earlyMs },
+      );
+      instance.atEnd(() => process.kill());
+      if (earlyMs > 0) process.runUntil("start", () => process.isReady);
+
+      const own = instance.builtIn("process") as NodeJS.Process;
+      function exited(code: number): void {
+        if (code !== 0) own.stderr.write(`${process.lastWords()}\n`);
+        surroundings.at(surroundings.now().monoMs + EXIT_MS, () => own.exit(code));
+      }
+      const gateway = new Gateway(process, surroundings, { isRestart, exited, failed });
+      instance.atEnd(() => gateway.close());
+      own.on("SIGTERM", () => {
+        process.requestStop();
+        gateway.step();
+      });
+      if (server.replication)
+        watchPrimary(run, pair, server.replication, { instance, surroundings, process, gateway });
+    }
+
+    return serverProgram((surroundings, instance) => {
+      try {
+        begin(surroundings, instance);
+      } catch (error) {
+        failed(error);
+      }
+    });
+  };
+  return Object.assign(shelfMachine, { notes, snapshot: snapshot.path });
+}
+
+/** Does to the real files what has happened to the machine's disk since its last life. */
+function updateFiles(
+  { data, server }: ServerProcess,
+  snapshot: Snapshot,
+  machine: MachineEnv,
+  before?: MachineEnv["disk"],
+): void {
+  const { number, powerLossCount } = machine.disk;
+  if (number !== before?.number) data.restore(snapshot);
+  else if (powerLossCount !== before.powerLossCount && server.isAppendOnly)
+    data.losePower(server.isAppendOnly, () => machine.random());
+}

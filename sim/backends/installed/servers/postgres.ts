@@ -1,0 +1,146 @@
+/** The PostgreSQL of this computer. */
+import { existsSync, readdirSync, realpathSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { PORT, RECOVERY_MS, STARTING } from "../../postgres/connections.ts";
+import type { PostgresSettings } from "../../postgres/postgres-machine.ts";
+import { errorMessage, message, messagesOf, STARTUP, textsOf } from "../../postgres/protocol.ts";
+import { applySchema } from "../../schema/apply-schema.ts";
+import { readSchema } from "../../schema/read-schema.ts";
+import { ShelfError } from "../../shelf-error.ts";
+import type { ConnectionEnds, InstalledServer, Translator } from "../installed-server.ts";
+
+/** A quick start, and no background work that a short run has no use for. */
+const CONFIG = {
+  fsync: "off",
+  full_page_writes: "off",
+  autovacuum: "off",
+  checkpoint_timeout: "1d",
+  bgwriter_lru_maxpages: 0,
+  bgwriter_delay: "10s",
+  max_parallel_workers_per_gather: 0,
+  jit: "off",
+  max_logical_replication_workers: 0,
+  max_wal_senders: 0,
+  superuser_reserved_connections: 0,
+  shared_buffers: "16MB",
+  // The usual second is as long as clients wait, so they would never see the error.
+  deadlock_timeout: "1ms",
+  timezone: "UTC",
+  log_timezone: "UTC",
+};
+
+const INITDB = ["-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-locale", "-N", "--wal-segsize=1"];
+const DEBIAN = "/usr/lib/postgresql";
+const PROTOCOL_MAJOR = 3;
+const STARTUP_BYTES = { min: 8, max: 10_000 };
+
+/** @param file of the system, from which paths begin */
+export function postgresServer(
+  file: string,
+  { schema = "", connectionsMax = 100, config }: PostgresSettings,
+): InstalledServer {
+  return {
+    software: {
+      name: "PostgreSQL",
+      programs: ["postgres"],
+      folders: () =>
+        (existsSync(DEBIAN) ? readdirSync(DEBIAN) : [])
+          .sort((a, b) => Number(b) - Number(a))
+          .map((version) => `${DEBIAN}/${version}/bin`),
+      packages: {
+        "apt-get": "postgresql",
+        dnf: "postgresql-server postgresql-contrib",
+        pacman: "postgresql",
+        conda: "postgresql",
+      },
+    },
+    port: PORT,
+    socketName: `.s.PGSQL.${PORT}`,
+    readyLine: /database system is ready to accept connections/,
+    stopSignal: "SIGINT",
+    initialize: ({ program, data }) => [
+      join(dirname(realpathSync(program)), "initdb"),
+      "-D",
+      data,
+      ...INITDB,
+    ],
+    args({ data, socket }) {
+      const all = {
+        ...CONFIG,
+        max_connections: connectionsMax,
+        ...config,
+        listen_addresses: "",
+        port: PORT,
+        unix_socket_directories: dirname(socket),
+        lc_messages: "C",
+        // In files, which go with the folder.
+        dynamic_shared_memory_type: "mmap",
+      };
+      return ["-D", data, ...Object.entries(all).flatMap(([name, value]) => ["-c", `${name}=${value}`])];
+    },
+    async prepare(connect) {
+      const connection = connect();
+      function exchange(messages: Buffer): Buffer {
+        const answer = connection.ask(messages, (bytes) =>
+          messagesOf(bytes).some(({ type }) => type === "Z"),
+        );
+        if (answer.length === 0) throw new ShelfError("schema: PostgreSQL has closed the connection");
+        return answer;
+      }
+      exchange(STARTUP);
+      const { notes } = await applySchema(
+        readSchema(file, schema),
+        exchange,
+        "Install it for the PostgreSQL of this computer",
+      );
+      connection.close();
+      return notes;
+    },
+    translate,
+  };
+}
+
+/** Changes only the message that begins a session. Requests for encryption may come before it. */
+function translate({ toServer, toClient, close, sinceRestartMs }: ConnectionEnds): Translator {
+  let held: Buffer | null = Buffer.alloc(0);
+  function fromClient(bytes: Buffer): void {
+    if (held === null) return toServer(bytes);
+    const all = (held = Buffer.concat([held, bytes]));
+    if (all.length < STARTUP_BYTES.min) return;
+    const length = all.readInt32BE(0);
+    if (length < STARTUP_BYTES.min || length > STARTUP_BYTES.max) return close();
+    if (all.length < length) return;
+    const isSession = all.readUInt16BE(4) === PROTOCOL_MAJOR;
+    if (isSession && (sinceRestartMs ?? Infinity) < RECOVERY_MS) {
+      toClient(errorMessage(STARTING));
+      return close();
+    }
+    toServer(isSession ? asOwner(all.subarray(4, length)) : all.subarray(0, length));
+    held = isSession ? null : Buffer.alloc(0);
+    fromClient(all.subarray(length));
+  }
+  return { fromClient, fromServer: toClient };
+}
+
+/** Any user and any database will do: all of them are the server's own. */
+function asOwner(first: Buffer): Buffer {
+  const rest = first.subarray(4);
+  const [texts] = textsOf(rest, rest.filter((byte) => byte === 0).length);
+  const others = texts.flatMap((name, index) =>
+    index % 2 === 0 && name !== "" && name !== "user" && name !== "database"
+      ? [name, texts[index + 1] ?? ""]
+      : [],
+  );
+  // It has a length, as all messages, but no letter.
+  const version = first.subarray(0, 4);
+  return message(
+    "?",
+    version,
+    "user",
+    "postgres",
+    "database",
+    "postgres",
+    ...others,
+    Buffer.from([0]),
+  ).subarray(1);
+}

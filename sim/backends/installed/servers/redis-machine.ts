@@ -1,0 +1,27 @@
+/** Redis beside a user's services. */
+import type { Setup } from "../setup.ts";
+
+export interface RedisSettings {
+  /**
+   * What survives a crash. `rdb`, the default of Redis: the last snapshot. `everysec` and `always`: the append-only file, with that
+   * `appendfsync`. `none`: only what `setup` wrote.
+   */
+  readonly persistence?: "none" | "rdb" | "everysec" | "always";
+  /** Adds a second machine with an asynchronous replica. The service's name leads to the current primary. */
+  readonly replica?: boolean;
+  /** How long the primary must be silent before the replica is promoted, 1000 by default. */
+  readonly failoverMs?: number;
+  readonly password?: string;
+  /** Further lines of `redis.conf`, as `{ "notify-keyspace-events": "Ex" }`. */
+  readonly config?: Readonly<Record<string, string | number>>;
+  readonly setup?: Setup;
+}
+
+export interface RedisMachine {
+  readonly redis: RedisSettings;
+}
+
+/** The `redis-server` or `valkey-server` of this computer, in virtual time: `redis://queue`, if that is the machine's name. */
+export function redis(settings: RedisSettings = {}): RedisMachine {
+  return { redis: settings };
+}

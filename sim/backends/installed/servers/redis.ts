@@ -1,0 +1,80 @@
+/** The Redis or Valkey of this computer. */
+import { relative } from "node:path";
+import { ShelfError } from "../../shelf-error.ts";
+import type { InstalledServer, Replication } from "../installed-server.ts";
+import type { Connection } from "../server-process.ts";
+import { hideComputer } from "./redis-info.ts";
+import type { RedisSettings } from "./redis-machine.ts";
+
+const PORT = 6379;
+const SNAPSHOTS = "3600 1 300 100 60 10000";
+const PERSISTENCE = {
+  none: { save: "" },
+  rdb: { save: SNAPSHOTS },
+  everysec: { save: "", appendonly: "yes", appendfsync: "everysec" },
+  always: { save: "", appendonly: "yes", appendfsync: "always" },
+};
+/** Runs last seconds, so a replica does not wait for others before it gets its copy. */
+const CONFIG = { "repl-diskless-sync-delay": 0, "jemalloc-bg-thread": "no", "set-proc-title": "no" };
+/** The simulator sets these, or cannot work with them: I/O threads spin while they wait. */
+const RESERVED =
+  /^(port|tls-port|unixsocket|dir|daemonize|logfile|loglevel|io-threads|cluster-enabled|replicaof|slaveof)$/i;
+
+export function redisServer(settings: RedisSettings): InstalledServer {
+  const { persistence = "rdb", config = {}, replica = false, failoverMs = 1000 } = settings;
+  const password = settings.password ?? config["requirepass"]?.toString();
+  return {
+    software: {
+      name: "Redis",
+      programs: ["redis-server", "valkey-server"],
+      packages: { "apt-get": "redis-server", dnf: "valkey", pacman: "valkey", conda: "redis-server" },
+    },
+    port: PORT,
+    readyLine: /ready to accept connections/i,
+    stopSignal: "SIGTERM",
+    args({ data, socket }, { isPreparing, primary }) {
+      const reserved = Object.keys(config).find((name) => RESERVED.test(name));
+      if (reserved !== undefined)
+        throw new ShelfError(`config: ${reserved} cannot be set in a simulation: leave it out`);
+      const all = {
+        ...CONFIG,
+        ...PERSISTENCE[persistence],
+        ...config,
+        port: 0,
+        ...(isPreparing === true && { save: SNAPSHOTS }),
+        ...(primary !== undefined && { replicaof: `${primary} ${PORT}` }),
+      };
+      return [
+        // `CLIENT LIST` shows the path, so it must not have the name of the temporary folder.
+        "--unixsocket",
+        relative(data, socket),
+        ...Object.entries(all).flatMap(([name, value]) => [`--${name}`, ...String(value).split(" ")]),
+        ...(password === undefined ? [] : ["--requirepass", password, "--masterauth", password]),
+      ];
+    },
+    translate: hideComputer,
+    isAppendOnly: (path) => path.endsWith(".aof") && !path.endsWith(".base.aof"),
+    replication: replica ? replicationOf(failoverMs, password) : undefined,
+  };
+}
+
+function replicationOf(failoverMs: number, password: string | undefined): Replication {
+  const login =
+    password === undefined ? "" : `*2\r\n$4\r\nAUTH\r\n$${Buffer.byteLength(password)}\r\n${password}\r\n`;
+  const ask = (connection: Connection, ...commands: string[]): string =>
+    connection.ask(`${login}${commands.join("\r\n")}\r\n`).toString();
+  return {
+    failoverMs,
+    promote: (connection) =>
+      !ask(connection, "INFO replication").includes("master_link_down_since_seconds:-1") &&
+      ask(connection, "REPLICAOF NO ONE").endsWith("+OK\r\n"),
+    // As Sentinel does, so that clients look for the primary again.
+    demote: (connection, primary) =>
+      void ask(
+        connection,
+        `REPLICAOF ${primary} ${PORT}`,
+        "CLIENT KILL TYPE normal",
+        "CLIENT KILL TYPE pubsub",
+      ),
+  };
+}

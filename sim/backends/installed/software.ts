@@ -1,0 +1,62 @@
+/** Finds programs on this computer, and says how to install those that are missing. */
+import { existsSync } from "node:fs";
+import { delimiter, resolve } from "node:path";
+import { ShelfError } from "../shelf-error.ts";
+
+export interface Software {
+  /** As in "needs Redis". */
+  readonly name: string;
+  /** Any of them will do. */
+  readonly programs: readonly string[];
+  /** Where to look after `PATH`. */
+  readonly folders?: () => readonly string[];
+  /** By package manager. Several are separated by spaces. */
+  readonly packages: Readonly<Partial<Record<keyof typeof INSTALL, string>>>;
+}
+
+/** The conda environment that the jobs of `init ci` create. */
+export const CONDA_PREFIX = "/opt/cache-sim";
+
+const INSTALL = {
+  "apt-get": "apt-get install -y",
+  dnf: "dnf install -y",
+  pacman: "pacman -S",
+  conda: "conda install -c conda-forge",
+};
+
+export const COMPILER: Software = {
+  name: "a C compiler",
+  programs: ["cc", "gcc", "clang"],
+  packages: { "apt-get": "gcc libc6-dev", dnf: "gcc", pacman: "gcc", conda: "c-compiler" },
+};
+
+/** @throws ShelfError if it is not installed, or cannot work on this operating system */
+export function findProgram(software: Software): string {
+  const { name, programs, folders } = software;
+  if (process.platform !== "linux" || existsSync("/etc/alpine-release")) {
+    throw new ShelfError(
+      `${name} runs in virtual time only on Linux with glibc: use WSL 2, or a container such as node:22-bookworm`,
+    );
+  }
+  const found = search(programs, [...(folders?.() ?? []), `${CONDA_PREFIX}/bin`]);
+  if (found !== undefined) return found;
+  throw new ShelfError(
+    `it needs ${name}, and there is no ${programs.join(" or ")} in PATH. Install it: ${installCommand(software)}`,
+  );
+}
+
+/** For the package manager of this computer, or else for the first that has the software. */
+export function installCommand({ packages }: Software): string {
+  const managers = Object.keys(packages) as (keyof typeof INSTALL)[];
+  const manager =
+    managers.find((each) => search([each], ["/usr/bin"]) !== undefined) ?? managers[0] ?? "conda";
+  const sudo = manager === "conda" || process.getuid?.() === 0 ? "" : "sudo ";
+  return `${sudo}${INSTALL[manager]} ${packages[manager]}`;
+}
+
+function search(programs: readonly string[], others: readonly string[]): string | undefined {
+  return [...(process.env["PATH"] ?? "").split(delimiter), ...others]
+    .filter((folder) => folder !== "")
+    .flatMap((folder) => programs.map((program) => resolve(folder, program)))
+    .find((path) => existsSync(path));
+}
