@@ -7,6 +7,8 @@ export const requests = {
   operations: {
     ask: { run: () => fetch("http://web/") },
   },
+  // Requests come at their planned times, also while the service is down.
+  clientsWait: false,
   // Asked at the end: the service answers again when all faults are over.
   audit: "ask",
   invariants: {

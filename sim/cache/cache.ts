@@ -58,6 +58,9 @@ export function createCacheSystem(
   return {
     name: "cache",
     policies: choice,
+    // Only a write-ahead log in a folder has names that a crash could undo.
+    rulesOf: ({ thresholds }) =>
+      thresholds?.["journalBytesPerPart"] === undefined ? undefined : ["strict-syncs"],
     hooks: { detours: DETOURS, probes: PROBES, crashpoints: CRASHPOINTS, needs: REACH_NEEDS },
     workload: cacheWorkload,
     processes: [...new Set(choice.flatMap(({ background }) => background))],

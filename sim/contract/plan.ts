@@ -91,6 +91,10 @@ export const CALLS = "calls";
 const ruleSchema = z.enum([
   // Programs get ANTITHESIS_OUTPUT_DIR.
   "antithesis-output",
+  // A sync covers only its own file or folder. A blocking one takes time, and meets the faults of the disk.
+  "strict-syncs",
+  // While no machine is up, clients keep their operations for later.
+  "waiting-clients",
 ]);
 
 export type Rule = z.infer<typeof ruleSchema>;

@@ -91,7 +91,7 @@ export function createMachines({
       },
     },
     () => null,
-    { hooks: { detours: {}, untilUs: 0 } },
+    { hooks: { detours: {}, untilUs: 0 }, hasStrictSyncs: true },
   );
   world.start();
   return {

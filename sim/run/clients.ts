@@ -2,7 +2,7 @@ import { operationCause } from "../kernel/cause.ts";
 import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
 import type { Operation } from "../contract/history.ts";
 import type { Load } from "../contract/invariant.ts";
-import type { Plan, PlanOperation } from "../contract/plan.ts";
+import { hasRule, type Plan, type PlanOperation } from "../contract/plan.ts";
 import type { SystemNode } from "../contract/system.ts";
 import type { OperationAnswer, OperationRequest, Workload } from "../contract/workload.ts";
 import { plainClientSide } from "./plain-client-side.ts";
@@ -12,6 +12,9 @@ import { plainClientSide } from "./plain-client-side.ts";
  * as late, not as missing.
  */
 export const CLIENT_PATIENCE_MS = 50;
+
+/** How often a waiting client looks for a machine that is up. */
+const RETRY_US = 100_000;
 
 /** What clients need from the machines. */
 export interface Servers {
@@ -60,6 +63,9 @@ export interface Clients {
 /**
  * Creates the clients. Each sends one operation at a time, at its planned time or when the one before has
  * ended. It calls its own machine, or, while that is down, the next one that is up.
+ *
+ * With `waiting-clients`, a client waits while all machines are down, until the faults end. Its later operations keep their
+ * relative distances, in the time that is left until then.
  */
 export function createClients(kernel: Kernel, plan: Plan, workload: Workload, servers: Servers): Clients {
   const grantedUs = ({ deadlineMs = plan.deadlineMs }: PlanOperation): number =>
@@ -69,6 +75,8 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
   const open: (OpenOperation | null)[] = plan.clients.map(() => null);
   const side = workload.clients?.(plan.operations, () => kernel.nowUs) ?? plainClientSide;
   const home = new Map(plan.clients.map((client) => [client.id, client.machine]));
+
+  const waitsUntilUs = hasRule(plan, "waiting-clients") ? Math.round(plan.phases.healMs * 1000) : 0;
 
   function chooseMachine(client: string): string | null {
     const { machines } = plan.cluster;
@@ -173,18 +181,29 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
 
   function runClient(client: number, operations: readonly PlanOperation[]): void {
     let next = 0;
+    /** The time that was left after the client's last wait, as a share of what the plan had left. */
+    let pace = 1;
+    function dueUs({ atMs }: PlanOperation): number {
+      const atUs = Math.round(atMs * 1000);
+      return atUs >= waitsUntilUs ? atUs : waitsUntilUs - Math.round((waitsUntilUs - atUs) * pace);
+    }
+    function callOrWait(planned: PlanOperation): void {
+      const retryUs = kernel.nowUs + RETRY_US;
+      if (retryUs >= waitsUntilUs || chooseMachine(planned.client) !== null) {
+        call(client, planned, arm);
+        return;
+      }
+      pace = (waitsUntilUs - retryUs) / (waitsUntilUs - Math.round(planned.atMs * 1000));
+      kernel.schedule(retryUs, kernel.cause.hash, WORLD_LANE, kernel.cause, () => callOrWait(planned));
+    }
     function arm(): void {
       const planned = operations[next++];
       if (planned === undefined) return;
       const cause = operationCause(planned.id);
       const earliestUs =
         planned.afterMs === undefined ? 0 : kernel.nowUs + Math.round(planned.afterMs * 1000);
-      kernel.schedule(
-        Math.max(Math.round(planned.atMs * 1000), earliestUs),
-        cause.hash,
-        WORLD_LANE,
-        cause,
-        () => call(client, planned, arm),
+      kernel.schedule(Math.max(dueUs(planned), earliestUs), cause.hash, WORLD_LANE, cause, () =>
+        callOrWait(planned),
       );
     }
     arm();

@@ -16,7 +16,7 @@ import { type AuditLedger, createAuditLedger } from "../contract/audit-ledger.ts
 import { createHealthLedger, type HealthLedger } from "../contract/health-ledger.ts";
 import type { Host } from "../contract/host.ts";
 import type { Rejection } from "../contract/invariant.ts";
-import type { Plan } from "../contract/plan.ts";
+import { hasRule, type Plan } from "../contract/plan.ts";
 import { policyName } from "../contract/policy-text.ts";
 import type { PolicyCard, System, SystemNode } from "../contract/system.ts";
 import { stateName, type SystemNote } from "../contract/system-note.ts";
@@ -130,6 +130,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
       hooks: { detours: plan.detours ?? {}, untilUs: Math.round(plan.phases.healMs * 1000) },
       kindOf: (frame) => system.kindOf?.(frame) ?? null,
       syncLatency: plan.disk?.sync,
+      hasStrictSyncs: hasRule(plan, "strict-syncs"),
       uptimesMs: plan.cluster.uptimesMs,
       clocksStopMs: plan.cluster.clocksStopMs,
       release: plan.cluster.release,

@@ -64,6 +64,8 @@ export interface WorldOptions {
   readonly kindOf?: KindOf | undefined;
   /** The latency of a sync of the disks. */
   readonly syncLatency?: LatencyModel | undefined;
+  /** See `FileTree.isStrict`. */
+  readonly hasStrictSyncs?: boolean | undefined;
   /**
    * What the monotonic clock of each machine shows at the start, in milliseconds. The clocks of later lives
    * then begin at 0. By default a machine has one monotonic clock for all lives, which begins at 0.
@@ -93,6 +95,7 @@ export function createWorld(
     hooks: hookOptions,
     kindOf = () => null,
     syncLatency = DEFAULT_SYNC_LATENCY,
+    hasStrictSyncs = false,
     uptimesMs,
     clocksStopMs = Infinity,
     release = PRESENT,
@@ -116,7 +119,7 @@ export function createWorld(
       sockets,
       hooks,
       observer,
-      createDisk: (host) => diskOf(kernel, host, syncLatency, diskStatistics),
+      createDisk: (host) => diskOf(kernel, host, syncLatency, diskStatistics, hasStrictSyncs),
       uptimeUs: uptimes === null ? null : Math.round((uptimes.get(id) ?? 0) * 1000),
       stillFromUs: Math.round(clocksStopMs * 1000),
       release,

@@ -166,15 +166,14 @@ export function createSimulatedComputer(
 
     async function makeSafe(): Promise<void> {
       requireOpen();
-      const { length = 0 } = entry instanceof StoredFile ? entry : {};
+      const endSync = tree.beginSync(entry);
       try {
         await sync();
       } catch {
-        if (entry instanceof StoredFile) entry.doubt();
+        endSync(false);
         throw problem("EIO", path);
       }
-      if (entry instanceof StoredFile) entry.makeSafe(Math.min(length, entry.length));
-      tree.makeSafe();
+      endSync(true);
     }
 
     return whileAlive({

@@ -1,7 +1,9 @@
 /** The functions of `node:fs` that read and write files, as they do it at once. */
 import { constants } from "node:fs";
+import { MachineStopped } from "../../world/machines/hooks.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { bytesOf, flagsOf, modeOf, optionsOf, pathOf, timeOf } from "./arguments.ts";
+import { Device } from "./devices.ts";
 import { fileError } from "./file-error.ts";
 import type { OpenFiles } from "./open-files.ts";
 import { statsOf } from "./stats.ts";
@@ -63,7 +65,11 @@ export function createByteFunctions(instance: ProgramInstance, files: OpenFiles,
   }
 
   function writeBytes(fd: number, bytes: Uint8Array, position: number | null): number {
-    if (fd !== 1 && fd !== 2) return files.write(fd, bytes, position);
+    if (fd !== 1 && fd !== 2) {
+      const count = files.write(fd, bytes, position);
+      if (files.syncsWrites(fd)) fsync(fd);
+      return count;
+    }
     (fd === 1 ? streams.stdout : streams.stderr).write(Buffer.from(bytes));
     return bytes.length;
   }
@@ -147,27 +153,36 @@ export function createByteFunctions(instance: ProgramInstance, files: OpenFiles,
     fchown: (fd: number): void => void files.entryOf(fd, "fchown"),
   };
 
-  /** The machine waits for its disk, which costs it no time here. */
-  const fsync = (fd: number): void => {
+  /** The whole machine waits for its disk. */
+  function fsync(fd: number): void {
     if (instance.isOver) return;
     const entry = files.entryOf(fd, "fsync");
-    if (entry.kind === "file") entry.makeSafe();
-    instance.machine.disk.files.makeSafe();
-  };
+    const {
+      machine: { disk },
+      watch,
+    } = instance;
+    const endSync = disk.files.beginSync(entry);
+    if (!disk.files.isStrict || fd <= 2 || entry instanceof Device) {
+      endSync(true);
+      return;
+    }
+    const { result, tookUs } = disk.syncNow();
+    if (result === "power-cut") throw new MachineStopped(`${instance.machine.id} has lost power`);
+    watch.skipTo(watch.now().monoMs + tookUs / 1000);
+    endSync(result === "ok");
+    if (result === "failed") throw fileError("EIO", "fsync");
+  }
 
-  /** Takes the disk's time, and fails when the disk does. */
   async function syncLater(fd: number): Promise<void> {
-    const entry = files.entryOf(fd, "fsync");
     const { disk } = instance.machine;
-    const length = entry.kind === "file" ? entry.length : 0;
+    const endSync = disk.files.beginSync(files.entryOf(fd, "fsync"));
     try {
       await disk.sync();
     } catch {
-      if (entry.kind === "file") entry.doubt();
+      endSync(false);
       throw fileError("EIO", "fsync");
     }
-    if (entry.kind === "file") entry.makeSafe(Math.min(length, entry.length));
-    disk.files.makeSafe();
+    endSync(true);
   }
 
   return { now: { ...own, fsync, fdatasync: fsync }, syncLater };

@@ -4,6 +4,7 @@
  */
 import fs from "node:fs";
 import { promisify } from "node:util";
+import { MachineStopped } from "../../world/machines/hooks.ts";
 import { changedModule } from "../changed-module.ts";
 import { type ProgramInstance, nextTurn } from "../program-instance.ts";
 import { refusal } from "../unsimulated-error.ts";
@@ -47,6 +48,9 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
     return new OpenFolder(String(path), list, later);
   };
 
+  /** A power cut in a blocking sync unwinds the program's stack. Its `catch` and `finally` blocks must not reach the disk. */
+  const isCutOff = (): boolean => instance.isOver && walk.tree.isStrict;
+
   function later(tell: () => void): void {
     instance.hold(1, REQUEST);
     nextTurn(instance, () => {
@@ -58,6 +62,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
   const inTurn =
     (work: Work): Ask =>
     (args, told) => {
+      if (isCutOff()) return;
       const signal = signalOf(args);
       const { value, error } = signal?.aborted === true ? { error: null } : attempt(work, args);
       later(() => {
@@ -89,6 +94,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
   const flushing =
     (name: string, usualFlag: string): Ask =>
     ([file, data, options], told) => {
+      if (isCutOff()) return;
       const write = inTurn(now[name] as Work);
       const { flush, ...rest } = optionsOf<ByteOptions>(options);
       if (flush !== true) {
@@ -190,6 +196,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
     Object.entries(now).map(([name, work]) => {
       const encode = encoding(name, work);
       const own: Work = (...args) => {
+        if (isCutOff()) throw new MachineStopped(`${instance.machine.id} is down`);
         checkArguments(name, args);
         return encode(...args);
       };

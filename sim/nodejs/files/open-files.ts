@@ -9,7 +9,8 @@ import { CaptureFile, Device } from "./devices.ts";
 import { fileError, type FileProblem } from "./file-error.ts";
 import { namesFolder, type TreeWalk } from "./tree-walk.ts";
 
-const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_DIRECTORY } = constants;
+const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_DIRECTORY, O_SYNC, O_DSYNC } =
+  constants;
 
 /** Below it are those that Node itself has open. */
 const FIRST = 20;
@@ -29,6 +30,8 @@ export interface OpenFiles {
   /** @param position null for where it was left */
   read(fd: number, into: Uint8Array, position: number | null): number;
   write(fd: number, bytes: Uint8Array, position: number | null): number;
+  /** Whether it was opened with `O_SYNC` or `O_DSYNC`. */
+  syncsWrites(fd: number): boolean;
   truncate(fd: number, length: number): void;
   close(fd: number): void;
 }
@@ -128,6 +131,7 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
       if (position === null) file.position = at + bytes.length;
       return bytes.length;
     },
+    syncsWrites: (fd) => tree.isStrict && (get(fd, "write").flags & (O_SYNC | O_DSYNC)) !== 0,
     truncate: (fd, length) => resize(fileFor(fd, "ftruncate").entry, Math.max(0, length)),
     close(fd) {
       get(fd, "close");

@@ -9,6 +9,7 @@ import { drawFaults } from "./draw-plan-faults.ts";
 import { drawOperations } from "./draw-plan-operations.ts";
 import { drawTraceExcerpt } from "./draw-plan-recorded.ts";
 import { drawRounds } from "./draw-plan-rounds.ts";
+import { withClientsOnBothSides } from "./draw-plan-sides.ts";
 import { drawSwarm } from "./draw-plan-swarm.ts";
 import { smallWorldOf } from "./draw-plan-world.ts";
 import { lastingMembers, membersAtFirst, membersAtLast, movesMachines } from "../../contract/members.ts";
@@ -46,6 +47,7 @@ export type DrawnSystem = Pick<
   | "samplesMonitors"
   | "survives"
   | "rulesOf"
+  | "machines"
 > &
   Partial<Pick<System, "policies">>;
 
@@ -59,7 +61,10 @@ export type DrawnSystem = Pick<
  * with each other, because it removes those that exceed it.
  */
 export function drawPlan(scenario: Scenario, choice: PlanChoice): Plan {
-  const plan = withSurvivableFaults(drawByStrategy(scenario, choice), choice.system);
+  const plan = withClientsOnBothSides(
+    withSurvivableFaults(drawByStrategy(scenario, choice), choice.system),
+    choice.system,
+  );
   const rules = choice.system.rulesOf?.(plan);
   return rules === undefined ? plan : { ...plan, rules };
 }

@@ -68,6 +68,7 @@ function bind(
     ...(own.tellsRecovery === true && { tellsRecovery: true }),
     survives: (loss) => own.survives?.includes(loss) === true,
     tell,
+    rulesOf: () => ["waiting-clients"],
     owners: () => null,
   };
 }

@@ -91,7 +91,11 @@ async function bindServices(file: string): Promise<System> {
     survives: (loss, machine) =>
       loss === "disk-loss" && services.survives?.includes(loss) === true && programMachines.includes(machine),
     tell,
-    rulesOf: () => ["antithesis-output"],
+    rulesOf: () => [
+      "antithesis-output",
+      "strict-syncs",
+      ...(services.clientsWait === false ? [] : ["waiting-clients" as const]),
+    ],
     host: (plan) => createServiceHost(deployment, plan),
     programs: createServicePrograms(
       deployment,

@@ -171,7 +171,15 @@ function note(machine: MachineEnv, type: string, data: object, survived?: string
 /** Gives what the program threw, if that has ended it. */
 function noteEnd(env: MachineEnv, { code, signal, error }: Ending): string | undefined {
   const thrown = error === undefined ? undefined : fromHere(errorText(error));
-  note(env, "ended", { ...(code !== null && { code }), ...(signal !== null && { signal }) }, thrown);
+  // Dying is the safe response to a failed sync, since the next one may succeed without the data.
+  const { code: problem, syscall } = Object(error) as NodeJS.ErrnoException;
+  const isFailStop = problem === "EIO" && syscall === "fsync" && env.disk.files.isStrict;
+  note(
+    env,
+    "ended",
+    { ...(code !== null && { code }), ...(signal !== null && { signal }) },
+    isFailStop ? undefined : thrown,
+  );
   return thrown;
 }
 

@@ -162,6 +162,7 @@ const systemSchema = z.looseObject({
     .record(hostName, machineSchema)
     .refine((machines) => Object.keys(machines).length > 0, "expected at least one machine"),
   operations: z.record(z.string(), z.looseObject({ run: aFunction })),
+  clientsWait: z.boolean().optional(),
   survives: z.array(z.literal("disk-loss")).optional(),
   variants: z.record(z.string(), z.looseObject({ env: environment.optional() })).optional(),
   invariants: z

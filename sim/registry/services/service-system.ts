@@ -121,6 +121,8 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
    * every crash keeps what was synced.
    */
   readonly survives?: readonly "disk-loss"[];
+  /** Whether clients wait while no machine of the first service is up. Otherwise their operations are refused. Default: true. */
+  readonly clientsWait?: boolean;
 }
 
 /** Says what a system of services is made of. Returns it as it is: the types are what this is for. */

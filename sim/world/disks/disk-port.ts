@@ -15,12 +15,19 @@ export interface DiskPort {
   append(bytes: Uint8Array): Promise<void>;
   /** Resolves when everything that was appended before survives a crash. */
   sync(): Promise<void>;
+  /** A sync for which the caller blocks. The caller lets the time pass. After a `power-cut`, its life is over. */
+  syncNow(): BlockingSync;
   /** Replaces the whole file. A crash leaves either the old one or the new one. */
   replace(parts: Iterable<Uint8Array>): Promise<void>;
-  /** The tree changes at once. To make changes safe, call `sync` first, and then tell the tree. */
+  /** The tree changes at once. To make changes safe, call `sync` within `files.beginSync`. */
   readonly files: FileTree;
   /** Call this before a file of the tree grows. @throws DiskFailure if the disk is full */
   takeRoom(bytes: number): void;
+}
+
+export interface BlockingSync {
+  readonly result: "ok" | "failed" | "power-cut";
+  readonly tookUs: number;
 }
 
 /** The error with which a disk rejects. Systems recognize it by its `code`. */

@@ -3,7 +3,7 @@ import { site, type Site } from "../../kernel/choices.ts";
 import { type Kernel, type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";
 import { mixInt } from "../../kernel/mix.ts";
 import { DiskFile } from "./disk-file.ts";
-import { DiskFailure, type DiskPort } from "./disk-port.ts";
+import { type BlockingSync, DiskFailure, type DiskPort } from "./disk-port.ts";
 import { FileTree } from "./file-tree.ts";
 import { type LatencyModel, type LatencySampler, latencySampler } from "../network/latency.ts";
 
@@ -17,6 +17,8 @@ export interface DiskCondition {
    * speed.
    */
   readonly delayFactor?: number;
+  /** When the delay is lifted at the latest. A blocking sync has to know that in advance. */
+  readonly untilUs?: number;
   /** The disk refuses appends and replacements, and its content stays unchanged. */
   readonly isFull?: boolean;
   /** Probability that a sync or a replacement fails. */
@@ -61,6 +63,8 @@ export interface DiskUser {
 
 export const DEFAULT_SYNC_LATENCY: LatencyModel = { kind: "constant", ms: 1 };
 
+const POWER_CUT: BlockingSync = { result: "power-cut", tookUs: 0 };
+
 /** The identity of a call's choices. */
 interface Call {
   readonly cause: Cause;
@@ -104,6 +108,8 @@ interface PowerCut {
 export class SimulatedDisk {
   readonly file = new DiskFile();
   readonly files: FileTree;
+  /** When the last blocking sync ends. */
+  blockedUntilUs = 0;
   private number = 1;
   private readonly kernel: Kernel;
   private readonly host: DiskHost;
@@ -128,12 +134,18 @@ export class SimulatedDisk {
   private later: (() => void)[] | null = null;
   private powerCut: PowerCut | null = null;
 
-  constructor(kernel: Kernel, host: DiskHost, latency: LatencyModel, statistics: DiskStatistics) {
+  constructor(
+    kernel: Kernel,
+    host: DiskHost,
+    latency: LatencyModel,
+    statistics: DiskStatistics,
+    isStrict = false,
+  ) {
     this.kernel = kernel;
     this.host = host;
     this.sample = latencySampler(latency);
     this.statistics = statistics;
-    this.files = new FileTree(() => kernel.nowUs);
+    this.files = new FileTree(() => kernel.nowUs, isStrict);
     const label = `disk/${host.id}`;
     this.latencySite = site(`${label}/latency`);
     this.failureSite = site(`${label}/failure`);
@@ -158,6 +170,7 @@ export class SimulatedDisk {
       read: (offset, bytesMax) => whileAlive(() => this.read(offset, bytesMax)),
       append: (bytes) => whileAlive(() => this.append(bytes)),
       sync: () => whileAlive(() => this.sync()),
+      syncNow: () => (user.isAlive ? this.syncNow() : POWER_CUT),
       replace: (parts) => whileAlive(() => this.replace(parts)),
       files: this.files,
       takeRoom: (bytes) => this.takeRoom(bytes),
@@ -196,6 +209,7 @@ export class SimulatedDisk {
   crash(keepsFile: boolean, keepsCache = false): void {
     const { file, statistics } = this;
     this.works = [];
+    this.blockedUntilUs = 0;
     this.later = null;
     this.powerCut = null;
     if (!keepsCache) this.powerLossCount++;
@@ -268,6 +282,26 @@ export class SimulatedDisk {
       });
       this.cutPower(work, call);
     });
+  }
+
+  private syncNow(): BlockingSync {
+    const { powerCut, failure } = this;
+    this.statistics.syncs++;
+    if (powerCut?.event === null) {
+      powerCut.cut();
+      return POWER_CUT;
+    }
+    const startUs = Math.max(this.kernel.nowUs, this.blockedUntilUs);
+    const usualUs = this.sample(this.choose(this.latencySite)) * 1000;
+    const slowedUs = [...this.conditions.values()].map(({ delayFactor = 1, untilUs = Infinity }) =>
+      Math.min(usualUs * delayFactor, untilUs - startUs + usualUs),
+    );
+    const tookUs = Math.round(Math.max(usualUs, ...slowedUs));
+    this.blockedUntilUs = startUs + tookUs;
+    const isFailing = failure > 0 && this.choose(this.failureSite) >= 1 - failure;
+    if (isFailing) this.failed("sync");
+    else this.trace("disk.sync", { bytes: this.file.length });
+    return { result: isFailing ? "failed" : "ok", tookUs };
   }
 
   private replace(parts: Iterable<Uint8Array>): Promise<void> {

@@ -39,23 +39,28 @@ export interface FileObserver {
 
 interface Change {
   readonly atUs: number;
+  readonly renamings: readonly Renaming[];
+  /** Whether it moves or removes a folder. */
+  readonly displacesFolder: boolean;
   readonly undo: () => void;
 }
 
 /**
- * A tree of files and folders. Names change in order: a crash loses the last few changes, but none before one
- * that it keeps. Any sync makes all changes of names safe. The bytes of a file are separate, so after a crash
- * a new name may exist while its bytes are lost.
+ * A tree of files and folders. A crash undoes the last few changes of names that no sync has covered. The bytes of a file are
+ * separate, so after a crash a new name may exist while its bytes are lost.
  */
 export class FileTree {
   root = createRoot();
+  /** Whether a sync covers only the names that `coveredBy` finds. Otherwise it covers all. */
+  readonly isStrict: boolean;
   private readonly now: () => number;
   private unsafe: Change[] = [];
   private numberCount = 1;
   private observers: Set<FileObserver> | null = null;
 
   /** @param now returns the present, in microseconds of virtual time */
-  constructor(now: () => number) {
+  constructor(now: () => number, isStrict = true) {
+    this.isStrict = isStrict;
     this.now = now;
   }
 
@@ -83,12 +88,32 @@ export class FileTree {
   change(renamings: readonly Renaming[]): void {
     this.forgetSafe();
     for (const observer of this.observers ?? []) observer.renaming(renamings);
+    const displacesFolder = renamings.some(({ folder, name }) => folder.entries.get(name) instanceof Folder);
     const undo = renamings.map(({ folder, name, entry }) => {
       const before = folder.entries.get(name) ?? null;
       set(folder, name, entry);
       return () => set(folder, name, before);
     });
-    this.unsafe.push({ atUs: this.now(), undo: () => undo.reverse().forEach((each) => each()) });
+    this.unsafe.push({
+      atUs: this.now(),
+      renamings,
+      displacesFolder,
+      undo: () => undo.reverse().forEach((each) => each()),
+    });
+  }
+
+  /** @returns the function to call when the disk has answered. What changes until then is not covered */
+  beginSync(entry: Entry): (isOk: boolean) => void {
+    const file = entry.kind === "file" ? entry : null;
+    const length = file?.length ?? 0;
+    const covered = this.isStrict ? coveredBy(entry, this.unsafe) : null;
+    return (isOk) => {
+      if (isOk) {
+        file?.makeSafe(Math.min(length, file.length));
+        this.unsafe = covered === null ? [] : this.unsafe.filter((change) => !covered.has(change));
+      } else if (this.isStrict) file?.dropDirty();
+      else file?.doubt();
+    };
   }
 
   /** Makes all present names survive a crash. */
@@ -116,6 +141,29 @@ export class FileTree {
     const first = this.unsafe.findIndex(({ atUs }) => atUs > sinceUs);
     if (first !== 0) this.unsafe = first === -1 ? [] : this.unsafe.slice(first);
   }
+}
+
+/**
+ * The sync of a folder covers the changes of its names. That of a file covers its creation, but no rename. Both include the earlier
+ * changes that these build on, so that undoing the others leaves a tree that could exist.
+ */
+function coveredBy(synced: Entry, changes: readonly Change[]): ReadonlySet<Change> {
+  const covered = new Set<Change>();
+  const namesIn = new Map<Renaming["entry"], Set<string>>([[synced, new Set()]]);
+  let coversRest = false;
+  for (const change of changes.toReversed()) {
+    const { renamings } = change;
+    const isNeeded = ({ folder, name, entry }: Renaming): boolean =>
+      folder === synced ||
+      namesIn.get(folder)?.has(name) === true ||
+      (renamings.length === 1 && namesIn.has(entry));
+    if (!coversRest && !renamings.some(isNeeded)) continue;
+    covered.add(change);
+    coversRest ||= change.displacesFolder;
+    for (const { folder, name } of renamings)
+      namesIn.set(folder, (namesIn.get(folder) ?? new Set<string>()).add(name));
+  }
+  return covered;
 }
 
 function createRoot(): Folder {

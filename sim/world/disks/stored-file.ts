@@ -15,6 +15,16 @@ export interface Attributes {
   mode: number;
 }
 
+type Span = [from: number, to: number];
+
+/** What a failed sync has not written. */
+interface Hole {
+  spans: Span[];
+  readonly old: Uint8Array | null;
+  /** Whether a later sync has succeeded. Until then, the bytes are like any unsynced ones. */
+  isSkipped: boolean;
+}
+
 /**
  * A file that can be written at any offset. A crash may lose changes that were not synced: the end of what
  * was appended, or all changes of earlier bytes. It does not shorten what was safe, unless that was cut off.
@@ -27,6 +37,9 @@ export class StoredFile extends DiskFile {
   private before: Uint8Array | null = null;
   /** The shortest length since then. So many bytes are there after any crash, old or new. */
   private shortest = 0;
+  /** What was written since the file was last safe. */
+  private dirty: Span[] = [];
+  private readonly holes: Hole[] = [];
 
   constructor(attributes: Attributes) {
     super();
@@ -40,6 +53,10 @@ export class StoredFile extends DiskFile {
     const known = bytes.subarray(0, this.length - offset);
     this.bytes.set(known, offset);
     this.append(bytes.subarray(known.length));
+    const last = this.dirty.at(-1);
+    if (last?.[1] === offset) last[1] += bytes.length;
+    else this.dirty.push([offset, offset + bytes.length]);
+    this.repair([offset, offset + bytes.length]);
   }
 
   truncate(length: number, nowUs: number): void {
@@ -49,12 +66,36 @@ export class StoredFile extends DiskFile {
     else this.bytes = this.bytes.slice(0, length);
     this.length = length;
     this.shortest = Math.min(this.shortest, length);
+    this.dirty = without(this.dirty, [length, Infinity]);
+    this.repair([length, Infinity]);
+  }
+
+  /**
+   * A sync has failed. As on Linux, its bytes can still be read, but later syncs skip them unless they are written again. A crash
+   * then shows the old content there, or zeros.
+   */
+  dropDirty(): void {
+    this.holes.push({ spans: this.dirty.splice(0), old: this.before, isSkipped: false });
+  }
+
+  private repair(span: Span): void {
+    for (const hole of this.holes) hole.spans = without(hole.spans, span);
+  }
+
+  private revealHoles(): void {
+    for (const { spans, old, isSkipped } of this.holes.splice(0)) {
+      for (const [from, to] of isSkipped ? without(spans, [this.length, Infinity]) : []) {
+        this.bytes.fill(0, from, to).set(old?.subarray(from, to) ?? [], from);
+      }
+    }
   }
 
   override makeSafe(length = this.length): void {
     super.makeSafe(length);
     if (this.safeLength < length) return;
     this.before = null;
+    this.dirty = without(this.dirty, [0, length]);
+    for (const hole of this.holes) hole.isSkipped = true;
     // The file may have grown since.
     if (length >= this.length) this.unsafeSinceUs = null;
   }
@@ -73,10 +114,12 @@ export class StoredFile extends DiskFile {
     }
     this.before = null;
     this.unsafeSinceUs = null;
+    this.dirty = [];
+    this.revealHoles();
   }
 
   get isUnsafe(): boolean {
-    return this.unsafeSinceUs !== null;
+    return this.unsafeSinceUs !== null || this.holes.length > 0;
   }
 
   /** @param offset where the content begins to change */
@@ -93,4 +136,13 @@ export class StoredFile extends DiskFile {
   private writeBack(nowUs: number): void {
     if (this.unsafeSinceUs !== null && nowUs - this.unsafeSinceUs >= WRITTEN_BACK_US) this.makeSafe();
   }
+}
+
+function without(spans: readonly Span[], [start, end]: Span): Span[] {
+  return spans
+    .flatMap(([from, to]): Span[] => [
+      [from, Math.min(to, start)],
+      [Math.max(from, end), to],
+    ])
+    .filter(([from, to]) => from < to);
 }

@@ -11,6 +11,8 @@ const faultSchema = z.strictObject({
   ...faultWindow,
   /** Who is cut off, in turn: the first again after the last. */
   machines: z.array(machineName).min(1).max(1000),
+  /** A machine that reaches all others throughout. */
+  bridge: machineName.optional(),
   /** For how long each is. */
   periodMs: z.number().min(1).max(2_592_000_000),
 });
@@ -21,9 +23,13 @@ interface RollingPartitionSpec {
   readonly period: Range;
 }
 
-function conditionAt({ machines }: RollingPartition, turn: number) {
+function conditionAt({ machines, bridge }: RollingPartition, turn: number) {
   const alone = machines[turn % machines.length];
-  return { matches: (from: string, to: string) => (from === alone) !== (to === alone), isBlocked: true };
+  return {
+    matches: (from: string, to: string) =>
+      (from === alone) !== (to === alone) && from !== bridge && to !== bridge,
+    isBlocked: true,
+  };
 }
 
 export const rollingPartition = {
@@ -47,7 +53,7 @@ export const rollingPartition = {
       periodMs: wholeMicros(Math.max(PERIOD_MS_MIN, (endMs - startMs) / PERIODS_MAX, drawnMs)),
     };
   },
-  machines: (fault) => fault.machines,
+  machines: ({ machines, bridge }) => (bridge === undefined ? machines : [...machines, bridge]),
   forgets: () => [],
   checkFault({ startMs, endMs, periodMs }) {
     if ((endMs - startMs) / periodMs <= PERIODS_MAX) return [];

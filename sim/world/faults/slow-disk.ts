@@ -39,6 +39,9 @@ export const slowDisk = {
   machines: (fault) => [fault.machine],
   forgets: () => [],
   needsJournal: () => true,
-  start: (world, fault) => world.disk(fault.machine).impose(fault, { delayFactor: fault.factor }),
+  start: (world, fault) =>
+    world
+      .disk(fault.machine)
+      .impose(fault, { delayFactor: fault.factor, untilUs: Math.round(fault.endMs * 1000) }),
   stop: (world, fault) => world.disk(fault.machine).lift(fault),
 } satisfies FaultKind<SlowDiskSpec, SlowDisk>;

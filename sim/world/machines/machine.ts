@@ -177,6 +177,10 @@ class SimulatedMachine implements Machine {
     return this.ownDisk;
   }
 
+  get blockedUntilUs(): number {
+    return this.ownDisk?.blockedUntilUs ?? 0;
+  }
+
   receive(from: string, frame: Uint8Array): void {
     if (this.processor.isFree) this.handleFrame(from, frame);
     else this.processor.enter(() => this.handleFrame(from, frame));

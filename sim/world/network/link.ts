@@ -11,6 +11,8 @@ export interface Endpoint {
   readonly isUp: boolean;
   /** The machine is down, and its operating system does not answer either. */
   readonly isDark: boolean;
+  /** Its program has run ahead to this time in a blocking sync, so what it writes now leaves then. */
+  readonly blockedUntilUs?: number;
   receive(from: string, frame: Uint8Array): void;
   reset(peer: string): void;
 }

@@ -86,10 +86,11 @@ export class Wire {
       return null;
     }
     const awayUs = this.journeys?.extraUs(link.from.id, link.to.id, chooser, cause) ?? 0;
+    const blockedUs = size === 0 ? 0 : Math.max(0, (link.from.blockedUntilUs ?? 0) - nowUs);
     const arrival = transit.depart(link, {
       quantile: luck.quantile,
       sample: link.settings.sample,
-      extraUs: awayUs + luck.lateUs / link.delayFactor,
+      extraUs: awayUs + (luck.lateUs + blockedUs) / link.delayFactor,
       isOrdered: false,
       tie,
       leavesUs: isNarrow ? transit.enqueue(link, size, Infinity) : 0,

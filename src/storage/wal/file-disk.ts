@@ -56,6 +56,8 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
   let length = 0;
   /** By this process; whoever made an older one has written to it. */
   let isMade = false;
+  /** Whether this process has synced the folder since the file got its name. */
+  let isNameSafe = false;
   let jobs: Job[] = [];
   let isBusy = false;
   let closed: Promise<void> | null = null;
@@ -94,7 +96,18 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     if (appends.length > 0) {
       await settle(appends, () => write(Buffer.concat(appends.map(({ bytes }) => bytes))));
     }
-    if (syncs.length > 0) await settle(syncs, async () => (await opened()).datasync());
+    if (syncs.length > 0) await settle(syncs, syncFile);
+  }
+
+  async function syncFile(): Promise<void> {
+    await (await opened()).datasync();
+    // An earlier process may have died between a rename and the sync of the folder. A power cut would bring the old file back.
+    if (!isNameSafe) await syncName();
+  }
+
+  async function syncName(): Promise<void> {
+    await syncFolder(computer, folder);
+    isNameSafe = true;
   }
 
   async function settle(waiting: readonly Job[], run: () => Promise<void>): Promise<void> {
@@ -158,7 +171,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     file = await computer.open(path, "w+");
     length = 0;
     isMade = true;
-    await syncFolder(computer, folder);
+    await syncName();
     return file;
   }
 
@@ -233,11 +246,12 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     }
     const old = file;
     file = fresh;
+    isNameSafe = false;
     length = freshLength;
     // The new file is in place, but whether a crash would leave it there is known only now.
     await mustWork(async () => {
       await old?.close();
-      await syncFolder(computer, folder);
+      await syncName();
     });
     await keepSpareRoom(computer, sparePath);
   }
