@@ -108,3 +108,18 @@ export interface Call {
   /** The frame of `stack` to show: the innermost that is not a wrapper around calls of several kinds. */
   readonly source: SourceLine | null;
 }
+
+export interface RecordedCalls {
+  /** The calls between programs, in the order in which they were made. The hash of a trace does not cover them. */
+  readonly calls: readonly Call[];
+  /** Returns a copy of logs or operations without secrets, also without those seen only in calls. Only for programs. */
+  readonly hideSecrets?: <T>(data: T) => T;
+}
+
+/** Asks a run of programs for its calls. */
+export interface CallSink {
+  /** How many events the trace has by now. */
+  eventCount(): number;
+  /** Called when the run is over. */
+  recorded(calls: RecordedCalls): void;
+}

@@ -1,6 +1,7 @@
 import type { Kernel, KernelOptions } from "../kernel/kernel.ts";
 import type { Quiescence } from "../kernel/quiescence.ts";
 import type { Tripwire } from "../kernel/tripwire.ts";
+import type { Secrets } from "../text/secrets.ts";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
 import type { CreateDisk } from "../world/disks/disk.ts";
 import type { CreateProcessor } from "../world/machines/processor.ts";
@@ -41,6 +42,8 @@ export interface Host {
   /** What programs tried to reach, and was never there. */
   unreachable?(): readonly Unreachable[];
   contents?(): readonly BackendContents[];
+  /** The secrets that its programs are given. */
+  secrets?(): Secrets;
   /** Called when the run is over. Ends all programs that still run. */
   end(): void | Promise<void>;
 }

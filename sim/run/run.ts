@@ -2,6 +2,7 @@ import type { Chooser } from "../kernel/choices.ts";
 import { holdGuards, suspendGuards } from "../kernel/guards.ts";
 import type { TraceSink } from "../kernel/trace-sink.ts";
 import { NondeterminismError } from "../kernel/tripwire.ts";
+import type { CallSink } from "../contract/call.ts";
 import type { Invariant } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { Snapshot, System } from "../contract/system.ts";
@@ -19,6 +20,8 @@ export interface RunOptions {
   readonly invariants: readonly Invariant[];
   /** Receives every event. Without it the run is faster and has the same outcome. */
   readonly trace?: TraceSink | undefined;
+  /** Receives the calls between programs. Without it nothing is decoded, and the run is the same. */
+  readonly calls?: CallSink | undefined;
   /**
    * Called before the run with a function that returns the state of any machine. See
    * `sim/trace/state-recording.ts`.

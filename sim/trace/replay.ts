@@ -1,30 +1,36 @@
 import type { TraceEvent } from "../kernel/trace-sink.ts";
-import type { Call } from "../contract/call.ts";
+import type { RecordedCalls } from "../contract/call.ts";
 import type { Outcome } from "../run/outcome.ts";
 import type { Plan } from "../contract/plan.ts";
 import { run, type RunOptions } from "../run/run.ts";
+import { CallRecording } from "./call-recording.ts";
 import { createRecording, teeSinks } from "./recording.ts";
 import { createStateRecording, type States } from "./state-recording.ts";
 import { createTraceHash } from "./trace-hash.ts";
 
-export interface Replay {
+export interface Replay extends RecordedCalls {
   readonly outcome: Outcome;
   /** SHA-256 of the canonical trace. It is the same on every machine and every supported Node version. */
   readonly traceHash: string;
   readonly events: readonly TraceEvent[];
   /** The state of every machine after every event. */
   readonly states: States;
-  /** The calls between programs, in the order in which they were made. The hash does not cover them. */
-  readonly calls: readonly Call[];
 }
 
 /** Runs a plan again and records everything. */
-export async function replay(plan: Plan, options: Omit<RunOptions, "states">): Promise<Replay> {
+export async function replay(plan: Plan, options: Omit<RunOptions, "states" | "calls">): Promise<Replay> {
   const recording = createRecording();
   const hash = createTraceHash();
   const recorder = createStateRecording(plan.cluster.machines);
   const trace = teeSinks(recording, hash, recorder, ...(options.trace === undefined ? [] : [options.trace]));
-  const outcome = await run(plan, { ...options, trace, states: recorder.watch });
+  const calls = new CallRecording(recording.events);
+  const outcome = await run(plan, { ...options, trace, calls, states: recorder.watch });
   recorder.finish();
-  return { outcome, traceHash: hash.digest(), events: recording.events, states: recorder.states, calls: [] };
+  return {
+    outcome,
+    traceHash: hash.digest(),
+    events: recording.events,
+    states: recorder.states,
+    ...calls.result,
+  };
 }

@@ -60,6 +60,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/nodejs/ticks.ts changed": "weak, and by the parser",
   "sim/nodejs/net/attempts.ts others": "weak, and by the socket",
   "sim/nodejs/net/net.ts choices": "weak, and by the instance",
+  "sim/nodejs/net/wiretap.ts active": "null again after each run",
   "sim/nodejs/net/unix-sockets.ts abstractPorts": "weak, and by the instance",
   "sim/nodejs/net/unix-sockets.ts owners": "weak, and by the file on a disk of the run",
   "sim/nodejs/process/process.ts captures": "weak, and by the instance's own process",

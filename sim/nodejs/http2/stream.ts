@@ -3,6 +3,7 @@ import type { Http2Stream, OutgoingHttpHeaders, ServerHttp2Stream } from "node:h
 import { httpDateOf, namesDate } from "../http/date-header.ts";
 import { symbolOf } from "../internals.ts";
 import { withMachineTimer } from "../net/idle-timer.ts";
+import { activeWiretap } from "../net/wiretap.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { wrapMethod } from "../replacement.ts";
 import { createFileResponses } from "./file-responses.ts";
@@ -19,6 +20,7 @@ export function adoptStream(instance: ProgramInstance, stream: Http2Stream): Htt
     wrapCallback(stream, name, (done) => guarded((error) => instance.isOver || done(error)));
   }
   if ("respond" in stream) adoptServerStream(instance, stream as ServerHttp2Stream);
+  activeWiretap()?.stream(stream);
   return stream;
 }
 

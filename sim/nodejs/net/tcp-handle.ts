@@ -34,6 +34,7 @@ import {
 import { tryAddresses } from "./attempts.ts";
 import { statusOf, type SystemProblem } from "./system-errors.ts";
 import { portAt } from "./unix-sockets.ts";
+import { activeWiretap, type SocketTap } from "./wiretap.ts";
 import { WritingStream } from "./writing-stream.ts";
 
 /** How much Node reads at a time. */
@@ -51,6 +52,7 @@ export class TcpHandle extends WritingStream {
   private unread: Uint8Array | null = null;
   /** Node keeps its own note here. */
   reading = false;
+  readonly #tap: SocketTap | undefined;
   private readonly hold: Hold;
   /** That of whoever has made the connection: what arrives on it is told there. */
   private readonly context = new AsyncResource("TCPWRAP");
@@ -70,6 +72,12 @@ export class TcpHandle extends WritingStream {
     super(instance);
     this.hold = new Hold(instance, "TCPSocketWrap");
     instance.connections.add(this);
+    this.#tap = activeWiretap()?.socket(instance, this);
+  }
+
+  /** Not a property: a program that prints its socket must print the same with a tap as without. */
+  get tap(): SocketTap | undefined {
+    return this.#tap;
   }
 
   /** The server's side of a connection. */
@@ -77,6 +85,7 @@ export class TcpHandle extends WritingStream {
     const handle = new TcpHandle(instance);
     handle.connection = connection;
     handle.kind = kind;
+    handle.tap?.accepted(connection);
     return handle;
   }
 
@@ -136,9 +145,14 @@ export class TcpHandle extends WritingStream {
           return;
         }
         const enter = (problem: SocketProblem | null): void =>
-          instance.enter(() => (this.isClosed ? undefined : told(problem)), context);
+          instance.enter(() => {
+            if (this.isClosed) return;
+            this.tap?.connected(problem);
+            told(problem);
+          }, context);
         const options = { from: this.from, acceptsFirst: true };
         this.connection = sockets.connect({ address, port }, enter, options);
+        this.tap?.connecting(this.connection);
       },
       fail: (error) => {
         over("ECONNREFUSED");
@@ -197,6 +211,7 @@ export class TcpHandle extends WritingStream {
   shutdown(request: Request): number {
     const { connection } = this;
     if (connection === null) return statusOf("ENOTCONN");
+    this.tap?.ended();
     connection.end();
     if (connection.waitingBytes > 0) this.wait(request);
     else nextTurn(this.instance, () => request.oncomplete(0));
@@ -217,6 +232,7 @@ export class TcpHandle extends WritingStream {
   close(closed?: () => void): void {
     if (this.isClosed) return;
     this.isClosed = true;
+    this.tap?.closed();
     this.hold.end();
     this.instance.connections.delete(this);
     this.letGo();
@@ -267,6 +283,7 @@ export class TcpHandle extends WritingStream {
     noteWritten(bytes.length, false);
     if (connection === null) return statusOf(this.isClosed ? "EBADF" : "EPIPE");
     this.written += bytes.length;
+    this.tap?.wrote(bytes);
     connection.write(bytes);
     if (connection.waitingBytes === 0) return 0;
     noteWritten(bytes.length, true);
@@ -282,7 +299,10 @@ export class TcpHandle extends WritingStream {
       drained: () => this.enter(() => this.completeWrites()),
       ended: () => {
         this.hasEnded = true;
-        this.enter(() => this.emitEOF());
+        this.enter(() => {
+          this.tap?.lost(null);
+          this.emitEOF();
+        });
         this.noteActivity();
       },
       closed: (problem) => {
@@ -290,6 +310,7 @@ export class TcpHandle extends WritingStream {
         this.noteActivity();
         if (problem === null) return;
         this.enter(() => {
+          this.tap?.lost(problem);
           // Nobody reads any more, so only whoever writes learns of it.
           if (this.hasEnded) {
             this.completeWrites(statusOf("EPIPE"));
@@ -309,11 +330,16 @@ export class TcpHandle extends WritingStream {
   private read(bytes: Uint8Array): void {
     let rest = bytes;
     while (rest.length > this.bytesAtOnce && !this.isPaused) {
+      this.tap?.reading(this.bytesAtOnce);
       this.readBuffer(rest.subarray(0, this.bytesAtOnce));
       rest = rest.subarray(this.bytesAtOnce);
     }
     if (this.isPaused) this.unread = rest;
-    else this.readBuffer(rest);
+    else {
+      this.tap?.reading(rest.length);
+      this.readBuffer(rest);
+    }
+    this.tap?.hasRead();
   }
 
   private readOn(): void {

@@ -33,12 +33,16 @@ export abstract class WritingStream extends NativeStream {
     chunks: readonly (Uint8Array | string)[],
     areBuffers: boolean,
   ): number | Request {
-    if (areBuffers) return this.write(request, Buffer.concat(chunks as readonly Uint8Array[]));
-    const parts: Uint8Array[] = [];
-    for (let i = 0; i < chunks.length; i += 2) {
-      const chunk = chunks[i] as Uint8Array | string;
-      parts.push(typeof chunk === "string" ? Buffer.from(chunk, chunks[i + 1] as BufferEncoding) : chunk);
-    }
-    return this.write(request, Buffer.concat(parts));
+    return this.write(request, joinChunks(chunks, areBuffers));
   }
+}
+
+export function joinChunks(chunks: readonly (Uint8Array | string)[], areBuffers: boolean): Buffer {
+  if (areBuffers) return Buffer.concat(chunks as readonly Uint8Array[]);
+  const parts: Uint8Array[] = [];
+  for (let i = 0; i < chunks.length; i += 2) {
+    const chunk = chunks[i] as Uint8Array | string;
+    parts.push(typeof chunk === "string" ? Buffer.from(chunk, chunks[i + 1] as BufferEncoding) : chunk);
+  }
+  return Buffer.concat(parts);
 }

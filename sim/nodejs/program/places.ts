@@ -21,15 +21,27 @@ const sourceMapOf = (file: string, mappings: string): object => ({
 });
 
 /** @param position in the JavaScript that the file was compiled to, if it is TypeScript */
-export function writtenPlace(file: string, [line, column]: Position): string {
+export const writtenPlace = (file: string, position: Position): string =>
+  [file, ...inSource(file, position)].join(":");
+
+/** Where a frame of a program is, in the text that the user wrote. */
+export function writtenPosition(frame: NodeJS.CallSite): Position {
+  const [file, line] = [frame.getFileName() ?? "", frame.getLineNumber() ?? 1];
+  return inSource(file, [
+    line,
+    originalColumn(placesByFile.get(file)?.shifts ?? [], [line, frame.getColumnNumber() ?? 1]),
+  ]);
+}
+
+function inSource(file: string, [line, column]: Position): Position {
   const places = placesByFile.get(file);
-  if (places?.mappings === undefined) return `${file}:${line}:${column}`;
+  if (places?.mappings === undefined) return [line, column];
   places.decoded ??= new SourceMap(sourceMapOf(file, places.mappings) as SourceMapPayload);
   const { originalLine = 0, originalColumn = 0 } = places.decoded.findEntry(
     line - 1,
     column - 1,
   ) as Partial<SourceMapping>;
-  return `${file}:${originalLine + 1}:${originalColumn + 1}`;
+  return [originalLine + 1, originalColumn + 1];
 }
 
 type Prepare = (error: Error, frames: readonly NodeJS.CallSite[]) => string;
@@ -37,12 +49,9 @@ type Prepare = (error: Error, frames: readonly NodeJS.CallSite[]) => string;
 function describeFrame(frame: NodeJS.CallSite): string {
   const text = (frame as { toString(): string }).toString();
   const file = frame.getFileName() ?? "";
-  const places = placesByFile.get(file);
-  if (places === undefined) return text;
+  if (!placesByFile.has(file)) return text;
   const [line, column] = [frame.getLineNumber() ?? 1, frame.getColumnNumber() ?? 1];
-  return text.replace(`${file}:${line}:${column}`, () =>
-    writtenPlace(file, [line, originalColumn(places.shifts, [line, column])]),
-  );
+  return text.replace(`${file}:${line}:${column}`, () => [file, ...writtenPosition(frame)].join(":"));
 }
 
 export const stackReplacement: Replacement = replaceMethod<Prepare>(

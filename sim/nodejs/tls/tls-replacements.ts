@@ -10,6 +10,7 @@ import { withDefaults } from "./tls.ts";
 import { type SecureContext, type Trust, trustOf } from "./trust.ts";
 
 interface TlsHandle extends StreamHandle {
+  readonly bytesRead: number;
   readonly bytesWritten: number;
   readonly _secureContext: object;
   verifyError(): VerifyError | null;
@@ -52,6 +53,7 @@ export const tlsReplacements: readonly Replacement[] = [
       const handle = Reflect.apply(original, this, [socket, below, ...rest]);
       if (below instanceof TcpHandle) {
         below.secured = this;
+        below.tap?.secured(handle);
         below.countWrite = createMeter(this, handle);
       }
       const verify = handle.verifyError.bind(handle);

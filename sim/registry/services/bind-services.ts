@@ -96,7 +96,7 @@ async function bindServices(file: string): Promise<System> {
       "strict-syncs",
       ...(services.clientsWait === false ? [] : ["waiting-clients" as const]),
     ],
-    host: (plan) => createServiceHost(deployment, plan),
+    host: (plan, calls) => createServiceHost(deployment, plan, calls),
     programs: createServicePrograms(
       deployment,
       Object.values(services.machines).flatMap((machine) => installedServerOf(file, machine, true) ?? []),

@@ -1,5 +1,6 @@
 /** One run of a system of services: starts their programs, and those of the clients, and starts again what has ended. */
 import { inspect } from "node:util";
+import type { CallSink } from "../../contract/call.ts";
 import type { Host } from "../../contract/host.ts";
 import { hasRule, type Plan } from "../../contract/plan.ts";
 import { policyName } from "../../contract/policy-text.ts";
@@ -15,6 +16,7 @@ import type { Program } from "../../nodejs/program/program.ts";
 import { nextTurn } from "../../nodejs/program-instance.ts";
 import { createSharedRuntime } from "../../nodejs/shared-runtime.ts";
 import { type StartedInstance, startInstance } from "../../nodejs/start-instance.ts";
+import { Secrets } from "../../text/secrets.ts";
 import type { DeadEnds } from "../../world/sockets/dead-ends.ts";
 import type { MachineEnv } from "../../world/machines/machine-env.ts";
 import { type ClientMachine, createClientMachine } from "./client-machine.ts";
@@ -39,7 +41,7 @@ export interface Deployment {
   readonly variants: NonNullable<ServiceSystem["variants"]>;
 }
 
-export function createServiceHost(deployment: Deployment, plan: Plan): Host {
+export function createServiceHost(deployment: Deployment, plan: Plan, calls?: CallSink): Host {
   requireMachines(deployment, plan);
   const { file, machines, programs, clients: clientProgram, shelf, audit, variants } = deployment;
   const variant = variants[policyName(plan.policy).slice(file.length + 1)];
@@ -51,6 +53,8 @@ export function createServiceHost(deployment: Deployment, plan: Plan): Host {
   let clients: ClientMachine | null = null;
   let supervisor: Supervisor | null = null;
   let deadEnds: DeadEnds | null = null;
+  let endCalls: (() => void) | undefined;
+  const secrets = (): Secrets => new Secrets([variant?.env, machines.map(({ settings }) => settings.env)]);
   const isTroubled = (): boolean => nowUs() < plan.phases.healMs * 1000;
 
   let begun: { readonly kernel: Kernel; readonly world: BuiltWorld };
@@ -114,6 +118,10 @@ export function createServiceHost(deployment: Deployment, plan: Plan): Host {
           group.map(({ name }) => name),
         );
       }
+      if (calls === undefined) return undefined;
+      return import("../../calls/record-calls.ts").then(({ recordCalls }) => {
+        endCalls = recordCalls(kernel, plan, secrets(), calls);
+      });
     },
     boot(env) {
       const instance = start(env);
@@ -143,7 +151,9 @@ export function createServiceHost(deployment: Deployment, plan: Plan): Host {
     unreachable: () => (deadEnds === null ? [] : unreachableIn(deadEnds, machines)),
     contents: () =>
       [...fromShelf].flatMap(([machine, { contents }]) => (contents ? [{ machine, ...contents() }] : [])),
+    secrets,
     end() {
+      endCalls?.();
       for (const instance of instances.values()) instance.release();
     },
   };

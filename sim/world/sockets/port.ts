@@ -49,6 +49,8 @@ export interface Listening {
 export interface Socket {
   readonly local: SocketAddress;
   readonly remote: SocketAddress;
+  /** The other side, once the connection is made. Only simulated connections have it here. */
+  readonly peer?: Socket | null;
   /** How many written bytes wait because the operating system has no room for them. */
   readonly waitingBytes: number;
   /** Whether there is data that the program has not read. */

@@ -46,7 +46,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
   private readonly options: SocketOptions;
   private readonly inbox: Inbox;
   private out: Flow | null = null;
-  private peer: SimulatedSocket | null = null;
+  peer: SimulatedSocket | null = null;
   private reader: SocketReader | null = null;
   private waiting: { readonly bytes: Uint8Array; readonly cause: Cause }[] = [];
   /** Bytes that this program has written and the other one has not read. */

@@ -1,0 +1,72 @@
+/** A decoder is a generator that yields while it waits for bytes. So it reads like code that has them all. */
+export type Reading<T = void> = Generator<void, T, void>;
+
+/** The bytes that one side of a connection has written, and a decoder has not taken yet. */
+export class Input {
+  /** How many bytes have been taken. */
+  position = 0;
+  isEnded = false;
+  private chunks: Buffer[] = [];
+  private length = 0;
+
+  add(bytes: Buffer): void {
+    this.chunks.push(bytes);
+    this.length += bytes.length;
+  }
+
+  /** Waits for so many bytes, and returns all that are there. */
+  *peek(count = 1): Reading<Buffer> {
+    while (this.length < count) yield;
+    if (this.chunks.length !== 1) this.chunks = [Buffer.concat(this.chunks)];
+    return this.chunks[0] as Buffer;
+  }
+
+  *take(count: number): Reading<Buffer> {
+    if (!Number.isInteger(count) || count < 0) throw new RangeError(`${count} is not a length`);
+    const all = yield* this.peek(count);
+    this.chunks = count === all.length ? [] : [all.subarray(count)];
+    this.length -= count;
+    this.position += count;
+    return all.subarray(0, count);
+  }
+
+  /** Takes a line, and returns it without its CRLF. */
+  *line(): Reading<string> {
+    let all = yield* this.peek();
+    while (!all.includes("\r\n")) all = yield* this.peek(all.length + 1);
+    return (yield* this.take(all.indexOf("\r\n") + 2)).toString().slice(0, -2);
+  }
+
+  /** Waits for a byte or for the end. */
+  *hasMore(): Reading<boolean> {
+    while (this.length === 0 && !this.isEnded) yield;
+    return this.length > 0;
+  }
+}
+
+/** Reads the fields of a complete message. Throws a RangeError past its end. */
+export class Fields {
+  rest: Buffer;
+
+  constructor(bytes: Buffer) {
+    this.rest = bytes;
+  }
+
+  take(count: number): Buffer {
+    const { rest } = this;
+    if (count < 0 || count > rest.length) throw new RangeError("the message ends inside a field");
+    this.rest = rest.subarray(count);
+    return rest.subarray(0, count);
+  }
+
+  byte(): number {
+    return this.take(1).readUInt8();
+  }
+
+  /** A text that ends with a zero. */
+  text(): string {
+    const text = this.take(this.rest.indexOf(0)).toString();
+    this.take(1);
+    return text;
+  }
+}

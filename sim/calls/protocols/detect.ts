@@ -1,0 +1,24 @@
+import type { Decoder, Side } from "../decoder.ts";
+import { decodeHttp1 } from "./http1.ts";
+import { decodeHttp2 } from "./http2.ts";
+import { decodeMongodb, isMongodb } from "./mongodb.ts";
+import { decodeMysql, isMysqlGreeting } from "./mysql.ts";
+import { decodePostgres, isPostgres } from "./postgres.ts";
+import { decodeResp } from "./resp.ts";
+
+/** The type, flags and stream of the frame with which an HTTP/2 server may speak first. */
+const SETTINGS = "\x04\0\0\0\0\0";
+
+/** Chooses the decoder by the first write on a connection. Ports say nothing: programs listen where they like. */
+export function detect(side: Side, bytes: Buffer): Decoder | null {
+  const text = bytes.toString("latin1", 0, 65_536);
+  if (side === "server") {
+    if (text.startsWith(SETTINGS, 3)) return decodeHttp2;
+    return isMysqlGreeting(bytes) ? decodeMysql : null;
+  }
+  if (text.startsWith("PRI * HTTP/2")) return decodeHttp2;
+  if (/^[A-Z-]+ \S+ HTTP\/1/.test(text)) return decodeHttp1;
+  if (/^\*\d+\r\n/.test(text)) return decodeResp;
+  if (isPostgres(bytes)) return decodePostgres;
+  return isMongodb(bytes) ? decodeMongodb : null;
+}

@@ -1,0 +1,73 @@
+/** Records the calls of one run of programs. Only a run that asks for calls loads this folder. */
+import { ClientRequest } from "node:http";
+import type { Http2Stream } from "node:http2";
+import type { CallSink } from "../contract/call.ts";
+import type { Plan } from "../contract/plan.ts";
+import type { Kernel } from "../kernel/kernel.ts";
+import { hiddenOf } from "../nodejs/internals.ts";
+import { setWiretap } from "../nodejs/net/wiretap.ts";
+import { replaceProperty } from "../nodejs/replacement.ts";
+import type { Secrets } from "../text/secrets.ts";
+import { finishCalls } from "./live-call.ts";
+import { Origins } from "./origins.ts";
+import { type Recording, TappedSocket } from "./tapped-socket.ts";
+
+/** @returns ends the recording. Call it before the programs are ended. */
+export function recordCalls(kernel: Kernel, plan: Plan, secrets: Secrets, sink: CallSink): () => void {
+  let order = 0;
+  const origins = new Origins({
+    kernel,
+    operations: new Set(plan.operations.map(({ id }) => id)),
+    nextOrder: () => ++order,
+    catchUp: () => recording.decrypting?.catchUp(),
+  });
+  const recording: Recording = {
+    calls: [],
+    secrets,
+    origins,
+    connections: new Map(),
+    requests: new WeakMap(),
+    streams: new WeakMap(),
+    decrypting: null,
+    lastRead: null,
+    now: () => ({ timeUs: kernel.nowUs, event: sink.eventCount() - 1, order: ++order }),
+  };
+
+  // Node's constructor sets this property. A setter sees that, and is in no stack trace as a wrapper would be.
+  const onRequest = replaceProperty(ClientRequest.prototype, "reusedSocket", {
+    set(this: object, value: unknown) {
+      Object.defineProperty(this, "reusedSocket", {
+        value,
+        writable: true,
+        enumerable: true,
+        configurable: true,
+      });
+      const found = origins.here();
+      recording.requests.set(this, found.origin.stack.length > 0 ? { ...found, evidence: "certain" } : found);
+    },
+  });
+
+  function stream(opened: Http2Stream): void {
+    if ("respond" in opened) {
+      const call = recording.lastRead?.streams.get(opened.id ?? 0);
+      if (call !== undefined) origins.serve(call);
+    } else if (opened.session !== undefined) {
+      const socket = hiddenOf<object>(opened.session, "socket");
+      const others = (recording.streams.get(socket) ?? []).filter(({ destroyed }) => !destroyed);
+      recording.streams.set(socket, [...others, opened]);
+      recording.requests.set(opened, origins.here());
+    }
+  }
+
+  onRequest.install();
+  setWiretap({ socket: (instance, handle) => new TappedSocket(recording, instance, handle), stream });
+  return () => {
+    setWiretap(null);
+    onRequest.remove();
+    origins.stop();
+    sink.recorded({
+      calls: finishCalls(recording.calls, secrets),
+      hideSecrets: (data) => secrets.hideIn(data),
+    });
+  };
+}

@@ -1,0 +1,42 @@
+/** How decoders show values, and how they take them out of the kind of a call. */
+import { isUtf8 } from "node:buffer";
+
+/** How much of a body is kept until its secrets are hidden. Reports show less. */
+export const KEPT_BYTES = 16_384;
+export const ROWS_MAX = 50;
+
+// oxlint-disable-next-line no-control-regex
+const CONTROL = /[\0-\x08\x0b\x0c\x0e-\x1f]/;
+
+/** Null if the bytes are not text. */
+export function asText(bytes: Buffer): string | null {
+  let end = Math.min(bytes.length, KEPT_BYTES);
+  while (end > 0 && (bytes[end] ?? 0) >> 6 === 2) end--;
+  const text = bytes.toString("utf8", 0, end);
+  return isUtf8(bytes.subarray(0, end)) && !CONTROL.test(text) ? text : null;
+}
+
+/** Text as it is, and other bytes with escapes. Plain hexadecimal would carry secrets past the search for them. */
+export function bytesText(bytes: Buffer): string {
+  const escape = (byte: string): string => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
+  return asText(bytes) ?? bytes.toString("latin1", 0, KEPT_BYTES).replaceAll(/[^ -~\r\n]/g, escape);
+}
+
+/** Whether a part of a path or key looks like a name that a programmer chose. */
+export const isWord = (part: string): boolean =>
+  /^(?:[a-z_.-]{0,30}|(?:[A-Z]?[a-z]{2,12}){1,4}|v\d+|oauth2)$/.test(part);
+
+/** Collects the beginning of a body. */
+export class Body {
+  private readonly chunks: Buffer[] = [];
+  private length = 0;
+
+  add(bytes: Buffer): void {
+    if (this.length <= KEPT_BYTES) this.chunks.push(bytes.subarray(0, KEPT_BYTES + 1));
+    this.length += bytes.length;
+  }
+
+  get bytes(): Buffer {
+    return Buffer.concat(this.chunks);
+  }
+}
