@@ -10,7 +10,6 @@ const modules = {
   cli: "dist/sim/cli/main.js",
   worker: "dist/sim/campaign/worker.js",
   hunter: "dist/sim/cache/bugs/hunter.js",
-  "plan-worker": "dist/sim/campaign/plan-worker.js",
   "trial-worker": "dist/sim/campaign/trial-worker.js",
   "study-worker": "dist/sim/cli/workers/study-worker.js",
   "page-worker": "dist/sim/cli/workers/page-worker.js",

@@ -4,8 +4,9 @@ import type { Plan } from "../contract/plan.ts";
 import { isPolicyFile } from "../contract/policy-file.ts";
 import { RUN_LIMIT_MS } from "./campaign.ts";
 import { builtModule } from "../files/package-files.ts";
-import { isDeath, startThreads } from "../threads/worker-threads.ts";
-import type { PlanTask } from "./plan-worker.ts";
+import { isDeath, startThreads, type WorkerThreads } from "../threads/worker-threads.ts";
+import type { TrialResult } from "../shrink/trial.ts";
+import type { TrialSetup, TrialTask } from "./trial-worker.ts";
 
 export interface RequireEndOptions {
   /** The time limit of the run, in real time. Default: one minute. */
@@ -20,18 +21,36 @@ export interface RequireEndOptions {
  *
  * @throws RunawayError, AbortedError
  */
-export async function requireEnd(
+export async function requireEnd(plan: Plan, options: RequireEndOptions): Promise<void> {
+  if (hasOwnCode(plan)) await withTrialThread(plan, (thread) => requireEndIn(thread, options));
+}
+
+export type TrialThread = WorkerThreads<TrialTask, TrialResult | null>;
+
+export async function withTrialThread<Result>(
   plan: Plan,
+  work: (thread: TrialThread) => Promise<Result>,
+): Promise<Result> {
+  const setup: TrialSetup = { systemsModule: builtModule("systems").href, plan };
+  const thread: TrialThread = startThreads(builtModule("trial-worker"), 1, setup);
+  try {
+    return await work(thread);
+  } finally {
+    await thread.close();
+  }
+}
+
+/** Like {@link requireEnd}, in a thread that keeps its compiled code for later trials. */
+export async function requireEndIn(
+  thread: TrialThread,
   { limitMs = RUN_LIMIT_MS, signal }: RequireEndOptions,
 ): Promise<void> {
-  if (!hasOwnCode(plan)) return;
-  const thread = startThreads<PlanTask, void>(builtModule("plan-worker"), 1, builtModule("systems").href);
   let limit: AbortSignal | undefined;
   try {
     // The limit is for the run, not for loading its code.
-    await thread.perform({ plan, isRun: false }, AbortSignal.any([signal]));
+    await thread.perform("load", AbortSignal.any([signal]));
     limit = AbortSignal.timeout(limitMs);
-    await thread.perform({ plan, isRun: true }, AbortSignal.any([signal, limit]));
+    await thread.perform("run", AbortSignal.any([signal, limit]));
   } catch (error) {
     if (signal.aborted) throw new AbortedError("the run was stopped");
     if (limit?.aborted === true) {
@@ -41,8 +60,6 @@ export async function requireEnd(
     }
     if (isDeath(error)) throw new RunawayError(`the thread of the run died: ${error.message}`);
     // Other errors occur again in the thread of the caller, with more details.
-  } finally {
-    await thread.close();
   }
 }
 

@@ -1,6 +1,7 @@
 import { workerData } from "node:worker_threads";
 import type { Plan } from "../contract/plan.ts";
-import { loadRegistry, type Registry } from "../registry/registry.ts";
+import { run } from "../run/run.ts";
+import { loadRegistry, optionsFor, type Registry } from "../registry/registry.ts";
 import { withFilesOfPlan } from "../registry/with-files.ts";
 import { type Experiment, runExperiment } from "../explain/experiment.ts";
 import type { TrialResult } from "../shrink/trial.ts";
@@ -15,8 +16,12 @@ export interface TrialSetup {
 const [, { systemsModule, plan }] = workerData as [unknown, TrialSetup];
 let registry: Registry | undefined;
 
-/** Does one trial in a worker thread. Without a trial, it only loads the files of the plan. */
-export default async function work(trial: Experiment | null): Promise<TrialResult | null> {
+/** `load` only loads the files of the plan, and `run` runs it unchanged. */
+export type TrialTask = Experiment | "load" | "run";
+
+/** Does one task in a worker thread. */
+export default async function work(task: TrialTask): Promise<TrialResult | null> {
   registry ??= await withFilesOfPlan(await loadRegistry(systemsModule), plan);
-  return trial === null ? null : runExperiment(registry, trial);
+  if (task === "run") await run(plan, optionsFor(registry, plan));
+  return typeof task === "string" ? null : runExperiment(registry, task);
 }

@@ -2,25 +2,35 @@ import { AbortedError } from "../kernel/kernel.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { Experiment, ExperimentRunner } from "../explain/experiment.ts";
 import { explain, type ExplainOptions, type FailureExplanation } from "../explain/explain.ts";
-import { builtModule } from "../files/package-files.ts";
 import { shrink, type Shrinking, type ShrinkOptions } from "../shrink/shrink.ts";
 import type { TrialLimits, TrialResult } from "../shrink/trial.ts";
-import { isDeath, startThreads, type WorkerThreads } from "../threads/worker-threads.ts";
-import { hasOwnCode } from "./require-end.ts";
-import type { TrialSetup } from "./trial-worker.ts";
-
-type TrialThread = WorkerThreads<Experiment | null, TrialResult | null>;
+import { isDeath } from "../threads/worker-threads.ts";
+import {
+  hasOwnCode,
+  requireEndIn,
+  type RequireEndOptions,
+  type TrialThread,
+  withTrialThread,
+} from "./require-end.ts";
 
 const LOOK_EVERY_MS = 100;
 
-/** Shrinks a plan that is known to end. */
-export function shrinkWatched(plan: Plan, options: ShrinkOptions): Promise<Shrinking> {
-  return watched(plan, (runner) => shrink(plan, options, runner));
+/** @param ending unless the plan is known to end: how to check that first, with the errors of `requireEnd` */
+export function shrinkWatched(
+  plan: Plan,
+  options: ShrinkOptions,
+  ending?: RequireEndOptions,
+): Promise<Shrinking> {
+  return watched(plan, ending, (runner) => shrink(plan, options, runner));
 }
 
-/** Explains a plan that is known to end. */
-export function explainWatched(plan: Plan, options: ExplainOptions): Promise<FailureExplanation | null> {
-  return watched(plan, (runner) => explain(plan, options, runner));
+/** @param ending as for {@link shrinkWatched} */
+export function explainWatched(
+  plan: Plan,
+  options: ExplainOptions,
+  ending?: RequireEndOptions,
+): Promise<FailureExplanation | null> {
+  return watched(plan, ending, (runner) => explain(plan, options, runner));
 }
 
 /**
@@ -29,16 +39,14 @@ export function explainWatched(plan: Plan, options: ExplainOptions): Promise<Fai
  */
 async function watched<Result>(
   plan: Plan,
+  ending: RequireEndOptions | undefined,
   work: (runner?: ExperimentRunner) => Promise<Result>,
 ): Promise<Result> {
   if (!hasOwnCode(plan)) return work();
-  const setup: TrialSetup = { systemsModule: builtModule("systems").href, plan };
-  const thread: TrialThread = startThreads(builtModule("trial-worker"), 1, setup);
-  try {
-    return await work((trial, limits) => runIn(thread, trial, limits));
-  } finally {
-    await thread.close();
-  }
+  return withTrialThread(plan, async (thread) => {
+    if (ending !== undefined) await requireEndIn(thread, ending);
+    return work((trial, limits) => runIn(thread, trial, limits));
+  });
 }
 
 async function runIn(
@@ -53,7 +61,7 @@ async function runIn(
   let limit: NodeJS.Timeout | undefined;
   try {
     // The limit is for the run, not for loading its code.
-    await thread.perform(null, stop.signal);
+    await thread.perform("load", stop.signal);
     limit = setTimeout(() => stop.abort(), limitMs);
     return (await thread.perform(trial, stop.signal)) as TrialResult;
   } catch (error) {

@@ -41,7 +41,7 @@ export interface ExplainOptions {
   readonly registry: Registry;
   /** Which violations to consider. Default: all. The first of them is explained. */
   readonly isMeant?: (violation: Violation) => boolean;
-  /** How many runs to make for each moment. Default: 50, and 15 for Node programs. */
+  /** How many runs to make for each moment. Default: 50. For Node programs 8 at the decisive moment, and 3 at a few others. */
   readonly runs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Called before each run with the number of runs so far. */
@@ -50,7 +50,8 @@ export interface ExplainOptions {
 
 const RUNS = 50;
 /** A run of programs takes a hundred times as long. Moments are compared under the same seeds, so fewer tell enough. */
-const RUNS_OF_PROGRAMS = 15;
+const RUNS_OF_PROGRAMS = 8;
+const PROBES_OF_PROGRAMS = 3;
 const EVENTS_FACTOR = 4;
 const EVENTS_MIN = 10_000;
 
@@ -93,7 +94,15 @@ export async function explain(
     return result.kind === "ran" && result.found !== null && !isExcusedUnlike(result.found, violation);
   };
 
-  const found = await noReturn(taken, runs, (choiceCount, seed) => fails(plan, { choiceCount, seed }));
+  const isSuspect = ({ identity }: TakenChoice): boolean => plan.choices?.[identity] !== undefined;
+  const probing =
+    usual === RUNS || options.runs !== undefined ? undefined : { runs: PROBES_OF_PROGRAMS, isSuspect };
+  const found = await noReturn(
+    taken,
+    runs,
+    (choiceCount, seed) => fails(plan, { choiceCount, seed }),
+    probing,
+  );
   const parts = await necessaryParts(plan, (candidate) => fails(candidate));
   const necessary = parts.flatMap(({ part, index, isNecessary }) =>
     part === "operation" && isNecessary ? (plan.operations[index]?.id ?? []) : [],

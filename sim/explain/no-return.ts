@@ -30,6 +30,14 @@ export interface NoReturn {
 /** Returns whether the run fails if its first choices stay and another seed makes the others. */
 export type Redraw = (choiceCount: number, seed: number) => Promise<boolean>;
 
+/** For expensive runs: no curve over the whole run, and all runs only on both sides of the jump. */
+export interface Probing {
+  /** For each index on the way there. */
+  readonly runs: number;
+  /** Where to look first. */
+  readonly isSuspect: (choice: TakenChoice) => boolean;
+}
+
 const POINTS = 12;
 /** Smaller changes of the share may be chance. */
 const JUMP_MIN = 0.2;
@@ -49,17 +57,19 @@ export async function noReturn(
   taken: readonly TakenChoice[],
   runs: number,
   redraw: Redraw,
+  probing?: Probing,
 ): Promise<NoReturn> {
   const known: Known = new Map();
   /** The index of the first choice of each moment, and the end of the run, where nothing is left to draw. */
   const moments = taken.flatMap(({ timeUs }, place) => (taken[place - 1]?.timeUs === timeUs ? [] : [place]));
   moments.push(taken.length);
 
-  async function oddsAt(place: number): Promise<void> {
-    if (known.has(place)) return;
-    let failures = 0;
-    for (let seed = 1; seed <= runs; seed++) if (await redraw(place, seed)) failures++;
-    known.set(place, { fromUs: taken[place]?.timeUs ?? Number.POSITIVE_INFINITY, failures, runs });
+  const suspects = taken.flatMap((choice, place) => (probing?.isSuspect(choice) === true ? [place] : []));
+
+  async function oddsAt(place: number, wanted = runs): Promise<void> {
+    let { failures, runs: done } = known.get(place) ?? { failures: 0, runs: 0 };
+    while (done < wanted) if (await redraw(place, ++done)) failures++;
+    known.set(place, { fromUs: taken[place]?.timeUs ?? Number.POSITIVE_INFINITY, failures, runs: done });
   }
 
   /** Divides the interval with the largest jump, until its ends are neighbours. */
@@ -71,14 +81,22 @@ export async function noReturn(
       const jump = largestJump(places, known, changeMin);
       if (jump === null) return null;
       const [from, to] = jump.map((place) => places.indexOf(place)) as [number, number];
-      if (to - from <= 1) return jump;
-      await oddsAt(places[(from + to) >> 1] as number);
+      if (to - from > 1) await oddsAt(pivotOf(places.slice(from, to + 1), suspects), probing?.runs);
+      else if (jump.every((place) => known.get(place)?.runs === runs)) return jump;
+      else for (const place of jump) await oddsAt(place);
     }
   }
 
   const last = moments.length - 1;
-  for (let point = 0; point <= POINTS; point++)
-    await oddsAt(moments[Math.round((last * point) / POINTS)] ?? 0);
+  if (probing === undefined) {
+    for (let point = 0; point <= POINTS; point++)
+      await oddsAt(moments[Math.round((last * point) / POINTS)] ?? 0);
+  } else {
+    // With nothing left to draw, every seed repeats the run that failed.
+    known.set(taken.length, { fromUs: Number.POSITIVE_INFINITY, failures: runs, runs });
+    await oddsAt(0, probing.runs);
+    if (shareOf(known.get(0)) > 0) await oddsAt(0);
+  }
   const jump = await narrow(moments, JUMP_MIN);
   const odds = moments.flatMap((place) => known.get(place) ?? []);
   if (jump === null) return { odds, jump: null };
@@ -96,6 +114,16 @@ export async function noReturn(
       decisive: within === null ? null : (taken[within[0]] ?? null),
     },
   };
+}
+
+/** An inner place right before or after a suspect, or else the middle one. */
+function pivotOf(places: readonly number[], suspects: readonly number[]): number {
+  const beside = places
+    .slice(1, -1)
+    .filter((_, index) =>
+      suspects.some((each) => each >= (places[index] as number) && each < (places[index + 2] as number)),
+    );
+  return beside[beside.length >> 1] ?? (places[(places.length - 1) >> 1] as number);
 }
 
 /** The two neighbours with the largest change between them, if it is larger than chance. */

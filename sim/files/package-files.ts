@@ -21,7 +21,6 @@ export function packageVersion(): string {
 
 /** Modules that worker threads load by their file, and so as JavaScript. `bundle.js` uses the same names. */
 export type ThreadModule =
-  | "plan-worker"
   | "trial-worker"
   | "worker"
   | "hunter"

@@ -51,6 +51,7 @@ export async function shrink(plan: Plan | Loaded<Plan>, options?: Usual<ShrinkOp
     harness: true,
     isMeant: true,
     preferred: true,
+    isThorough: true,
     candidatesMax: true,
     timeMsMax: true,
     signal: true,

@@ -56,6 +56,11 @@ export interface Attempts {
    * @throws AttemptsOver when there may be no further run
    */
   attempt(candidate: Plan): Promise<boolean>;
+  /**
+   * While `work` lasts, runs shortened copies of the candidates, if the plan fails so too. The plan itself keeps its time to
+   * recover, and what `work` made of it is dropped unless a whole run confirms it.
+   */
+  withShortRuns(shorten: (plan: Plan) => Plan, work: () => Promise<void>): Promise<void>;
 }
 
 export interface AttemptOptions {
@@ -94,6 +99,7 @@ export function createAttempts(first: Outcome, options: AttemptOptions): Attempt
   };
   let plan = first.plan;
   let violation = matching(first, fingerprint) as Violation;
+  let toRun = whole;
 
   const attempts: Attempts = {
     get plan() {
@@ -104,7 +110,7 @@ export function createAttempts(first: Outcome, options: AttemptOptions): Attempt
     },
     counts,
     async attempt(candidate) {
-      const text = planText(candidate);
+      const text = planText(toRun(candidate));
       if (seen.has(text)) return false;
       seen.add(text);
       if (checkPlan(candidate, known).length > 0 || !hasItsMachines(systemOf(registry, plan), candidate)) {
@@ -119,7 +125,7 @@ export function createAttempts(first: Outcome, options: AttemptOptions): Attempt
       if (over !== null) throw new AttemptsOver(over);
       if (counts.tried >= candidatesMax) throw new AttemptsOver("candidates");
       counts.tried++;
-      const result = await finish(candidate);
+      const result = await finish(toRun(candidate));
       if (result.kind !== "ran") {
         counts[result.kind]++;
         if (result.kind === "broken") counts.firstError ??= result.message;
@@ -137,6 +143,24 @@ export function createAttempts(first: Outcome, options: AttemptOptions): Attempt
       onKept(attempts);
       return true;
     },
+    async withShortRuns(shorten, work) {
+      const before = { plan, violation };
+      toRun = shorten;
+      try {
+        if (!(await attempts.attempt(plan))) toRun = whole;
+        await work();
+      } finally {
+        if (toRun !== whole && plan !== before.plan) {
+          const result = await runner(
+            { candidate: plan, fingerprint, eventsMax },
+            { isAborted: () => false, limitMs },
+          );
+          if (result.kind === "ran" && result.found !== null) seen.add(planText(plan));
+          else ({ plan, violation } = before);
+        }
+        toRun = whole;
+      }
+    },
   };
   return attempts;
 
@@ -149,6 +173,8 @@ export function createAttempts(first: Outcome, options: AttemptOptions): Attempt
     }
   }
 }
+
+const whole = (plan: Plan): Plan => plan;
 
 /** A system whose machines all play parts of their own can do without none of them. */
 function hasItsMachines({ machines }: System, { cluster }: Plan): boolean {

@@ -20,7 +20,7 @@ export async function endEarly(attempts: Attempts, { invariants }: Registry): Pr
   }
 }
 
-function endedAt(plan: Plan, endMs: number): Plan {
+export function endedAt(plan: Plan, endMs: number): Plan {
   const upTo = (ms: number): number => Math.min(ms, endMs);
   const { healMs, settleMs } = plan.phases;
   return {

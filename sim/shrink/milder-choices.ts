@@ -32,16 +32,16 @@ export async function milderChoices(attempts: Attempts, registry: Registry): Pro
   }
 }
 
-type Choice = readonly [identity: string, quantile: number];
+export type Choice = readonly [identity: string, quantile: number];
 
-function withChoices(given: Plan, kept: readonly Choice[]): Plan {
+export function withChoices(given: Plan, kept: readonly Choice[]): Plan {
   const { choices: _, otherChoices: __, ...plan } = given;
   const choices = kept.length === 0 ? {} : { choices: Object.fromEntries(kept) };
   return { ...plan, ...choices, otherChoices: "mildest" };
 }
 
 /** All choices of a run that are not the mildest. */
-async function choicesOf(plan: Plan, registry: Registry): Promise<Choice[]> {
+export async function choicesOf(plan: Plan, registry: Registry): Promise<Choice[]> {
   const taken = new Map<string, number>();
   await run(plan, {
     ...optionsFor(registry, plan),

@@ -26,3 +26,35 @@ export async function minimize<T>(
   }
   return kept;
 }
+
+/**
+ * Removes items in one pass, with few tests if those that are needed come early. It doubles a prefix until that passes, and
+ * then removes halves of it from the end. An item that stays was needed when it was tried, which it may no longer be.
+ *
+ * @param ranked a list that passes, with the likeliest items first
+ */
+export async function keepLikely<T>(
+  ranked: readonly T[],
+  test: (kept: ReadonlySet<T>) => Promise<boolean>,
+): Promise<void> {
+  let [tooFew, enough] = [0, 0];
+  while (enough < ranked.length && !(await test(new Set(ranked.slice(0, enough))))) {
+    [tooFew, enough] = [enough, Math.max(1, enough * 2)];
+  }
+  let kept = ranked.slice(0, enough);
+
+  /** @returns whether the whole range went */
+  async function remove(from: number, to: number, isNeeded: boolean): Promise<boolean> {
+    const without = kept.toSpliced(from, to - from);
+    if (from === to || (!isNeeded && (await test(new Set(without))))) {
+      kept = without;
+      return true;
+    }
+    const middle = (from + to) >> 1;
+    // If one half can go, the other has what is needed.
+    if (middle > from) await remove(from, middle, await remove(middle, to, false));
+    return false;
+  }
+  await remove(tooFew, kept.length, true);
+  await remove(0, tooFew, false);
+}

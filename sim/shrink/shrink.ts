@@ -4,12 +4,13 @@ import type { Violation } from "../contract/invariant.ts";
 import type { Outcome } from "../run/outcome.ts";
 import type { Plan } from "../contract/plan.ts";
 import { type Fingerprint, fingerprintOf } from "./signature.ts";
-import { type Registry, optionsFor } from "../registry/registry.ts";
+import { type Registry, optionsFor, systemOf } from "../registry/registry.ts";
 import { type AttemptCounts, type Attempts, AttemptsOver, createAttempts } from "./attempts.ts";
 import { earlierTimes } from "./earlier-times.ts";
 import { endEarly } from "./end-early.ts";
 import { milderChoices } from "./milder-choices.ts";
 import { pinTimes } from "./pin-times.ts";
+import { quickSearch } from "./quick-search.ts";
 import { removeFaults } from "./remove-faults.ts";
 import { removeMachines } from "./remove-machines.ts";
 import { removeOperations } from "./remove-operations.ts";
@@ -32,6 +33,8 @@ export interface ShrinkOptions {
   readonly isMeant?: (violation: Violation) => boolean;
   /** If there are several, the first of these is chosen, or else the first of all. */
   readonly preferred?: (violation: Violation) => boolean;
+  /** For Node.js programs: also remove pairs of parts and round every number, as for other systems. Takes several times the runs. */
+  readonly isThorough?: boolean | undefined;
   /** The most plans to run. The result depends on this number and on nothing else. Default: 5000. */
   readonly candidatesMax?: number | undefined;
   /**
@@ -64,6 +67,8 @@ export interface Shrunk {
    * - otherwise what ended the search before that.
    */
   readonly ended: "minimal" | AttemptsOver["reason"];
+  /** Set if `isThorough` might make it simpler. */
+  readonly isQuick?: true;
   readonly elapsedMs: number;
 }
 
@@ -94,6 +99,7 @@ export async function shrink(
 ): Promise<Shrinking> {
   const { registry, isMeant = () => true, preferred = () => true, timeMsMax, signal } = options;
   const { candidatesMax = CANDIDATES_MAX } = options;
+  const isThorough = options.isThorough === true || systemOf(registry, plan).host === undefined;
   const startedMs = performance.now();
   const elapsed = (): number => performance.now() - startedMs;
   const { regression: _, ...given } = plan;
@@ -124,7 +130,7 @@ export async function shrink(
   let ended: Shrunk["ended"] = "minimal";
   try {
     await pinTimes(attempts, outcome);
-    await search(attempts, registry);
+    await (isThorough ? search : quickSearch)(attempts, registry);
   } catch (error) {
     if (!(error instanceof AttemptsOver)) throw error;
     ended = error.reason;
@@ -145,6 +151,7 @@ export async function shrink(
     original: plan,
     counts: { ...attempts.counts },
     ended,
+    ...(!isThorough && { isQuick: true }),
     elapsedMs: elapsed(),
   };
 }

@@ -9,10 +9,7 @@ import { rounderNumbers } from "./round-numbers.ts";
 /** Makes each fault shorter and weaker, and lets it affect fewer machines. */
 export async function weakenFaults(attempts: Attempts): Promise<void> {
   for (let index = 0; index < attempts.plan.faults.length; index++) {
-    for (const machine of machinesOf(attempts.plan.faults[index] as Fault)) {
-      const smaller = faultWithout(attempts.plan.faults[index] as Fault, machine);
-      if (smaller !== null) await replaceFault(attempts, index, smaller);
-    }
+    await spareMachines(attempts, index);
     for (const [field, value] of Object.entries(attempts.plan.faults[index] as Fault)) {
       if (typeof value !== "number" || field === "startMs" || field === "endMs") continue;
       for (const number of rounderNumbers(value)) {
@@ -21,6 +18,18 @@ export async function weakenFaults(attempts: Attempts): Promise<void> {
     }
     await simplifyWhen(attempts, index);
     await shorten(attempts, index);
+  }
+}
+
+/** Only lets each fault affect fewer machines. */
+export async function narrowFaults(attempts: Attempts): Promise<void> {
+  for (const index of attempts.plan.faults.keys()) await spareMachines(attempts, index);
+}
+
+async function spareMachines(attempts: Attempts, index: number): Promise<void> {
+  for (const machine of machinesOf(attempts.plan.faults[index] as Fault)) {
+    const smaller = faultWithout(attempts.plan.faults[index] as Fault, machine);
+    if (smaller !== null) await replaceFault(attempts, index, smaller);
   }
 }
 

@@ -6,7 +6,6 @@ import { visible } from "../../report/text/visible.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
 import { reasonOf } from "../../campaign/findings.ts";
 import { optionsFor } from "../../registry/registry.ts";
-import { requireEnd } from "../../campaign/require-end.ts";
 import { explainWatched } from "../../campaign/watched-trials.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -37,14 +36,17 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   const status = createStatusLine(stderr, "at once");
   let explanation: FailureExplanation | null;
   try {
-    await requireEnd(plan, { signal: interrupt.signal });
-    explanation = await explainWatched(plan, {
-      registry,
-      isMeant: ({ invariant }) => wanted === undefined || invariant === wanted,
-      runs: flags.runs,
-      signal: interrupt.signal,
-      onProgress: (runsDone) => status.show(explainProgressText(runsDone)),
-    });
+    explanation = await explainWatched(
+      plan,
+      {
+        registry,
+        isMeant: ({ invariant }) => wanted === undefined || invariant === wanted,
+        runs: flags.runs,
+        signal: interrupt.signal,
+        onProgress: (runsDone) => status.show(explainProgressText(runsDone)),
+      },
+      { signal: interrupt.signal },
+    );
   } catch (error) {
     status.clear();
     if (error instanceof RunawayError) {

@@ -12,7 +12,6 @@ import { reasonOf } from "../../campaign/findings.ts";
 import type { Registry } from "../../registry/registry.ts";
 import { planText } from "../../plan/plan-text.ts";
 import { regressionFile, toRegression } from "../../regressions/regressions.ts";
-import { requireEnd } from "../../campaign/require-end.ts";
 import { explainWatched, shrinkWatched } from "../../campaign/watched-trials.ts";
 import type { Shrinking, ShrinkOptions, Shrunk } from "../../shrink/shrink.ts";
 import { writeFileWhole } from "../../files/write-file.ts";
@@ -31,6 +30,7 @@ import { writeProblem } from "../write-problem.ts";
 
 export interface ShrinkFlags extends SeedFlags {
   readonly invariant?: string;
+  readonly thorough: boolean;
   readonly candidates?: number;
   readonly timeBudget?: number;
   readonly out?: string;
@@ -60,6 +60,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
     registry,
     isMeant,
     preferred: (violation) => whyExpected(violation) === null,
+    isThorough: flags.thorough,
     candidatesMax: flags.candidates,
     timeMsMax: flags.timeBudget,
     signal: interrupt.signal,
@@ -157,13 +158,12 @@ async function shrinkEnding(
   options: ShrinkOptions & { readonly signal: AbortSignal },
 ): Promise<Shrinking> {
   try {
-    await requireEnd(plan, options);
+    return await shrinkWatched(plan, options, { signal: options.signal });
   } catch (error) {
     if (error instanceof AbortedError) return { kind: "interrupted" };
     if (error instanceof RunawayError) return { kind: "unfinished", error };
     throw error;
   }
-  return shrinkWatched(plan, options);
 }
 
 /** File of the shrunk plan. An existing regression stays, since nobody could restore its story. */

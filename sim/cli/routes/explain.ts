@@ -43,7 +43,7 @@ export const explain = buildCommand<ExplainFlags, [string], CliContext>({
       runs: {
         kind: "parsed",
         parse: parseRuns,
-        brief: "Runs for each moment (50; 15 for Node programs)",
+        brief: "Runs for each moment (50; fewer for Node programs)",
         placeholder: "N",
         optional: true,
       },

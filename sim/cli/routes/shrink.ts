@@ -13,6 +13,9 @@ and the same kinds of operations and results in the counterexample. Then it
 rounds times and fault intensities. It rejects a plan whose faults even a
 correct system could not survive.
 
+Runs of Node programs are expensive, so for them it rounds only a few numbers
+and removes no pairs of parts, unless you add --thorough.
+
 The same plan and the same --candidates give the same result. The command runs
 the original and the result twice, to make sure that they are deterministic.
 
@@ -43,6 +46,12 @@ export const shrink = buildCommand<ShrinkFlags, [string], CliContext>({
     flags: {
       ...whichRun,
       invariant: whichFailure,
+      thorough: {
+        kind: "boolean",
+        brief: "Search longer, for Node programs",
+        default: false,
+        withNegated: false,
+      },
       candidates: {
         kind: "parsed",
         parse: parseRuns,

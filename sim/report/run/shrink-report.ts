@@ -27,10 +27,13 @@ export function renderShrunk(shrunk: Shrunk, whyExpected: string | null, page: P
     ...sizeLines(original, plan, page),
     "",
     ...wrap(countsText(counts), width).map(style.faint),
-    ENDED[ended] === null ? style.good(MINIMAL) : style.notable(ENDED[ended]),
+    ENDED[ended] === null
+      ? style.good(shrunk.isQuick === true ? QUICK : MINIMAL)
+      : style.notable(ENDED[ended]),
   ];
 }
 
+const QUICK = "minimal: no single part can be left out; --thorough tries to make them simpler";
 const MINIMAL = "minimal: no single part can be left out or made simpler";
 
 const ENDED: Readonly<Record<Shrunk["ended"], string | null>> = {

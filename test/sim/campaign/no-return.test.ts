@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { operationCause } from "../../../sim/kernel/cause.ts";
 import { type Chooser, createSeededChooser, mildestChooser, site } from "../../../sim/kernel/choices.ts";
-import { type NoReturn, noReturn } from "../../../sim/explain/no-return.ts";
+import { type NoReturn, noReturn, type Probing } from "../../../sim/explain/no-return.ts";
 import { notingChoices, redrawnAfter, type TakenChoice } from "../../../sim/explain/taken-choices.ts";
 
 /** A run of choices, of which each takes place at a time of its own or shares one, and that fails if its values do. */
@@ -22,7 +22,7 @@ function play({ timesUs }: ToyRun, wrap: (usual: Chooser, nowUs: () => number) =
   });
 }
 
-async function found(run: ToyRun): Promise<NoReturn & { readonly redrawn: number }> {
+async function found(run: ToyRun, probing?: Probing): Promise<NoReturn & { readonly redrawn: number }> {
   const taken: TakenChoice[] = [];
   expect(
     run.fails(
@@ -33,10 +33,15 @@ async function found(run: ToyRun): Promise<NoReturn & { readonly redrawn: number
     ),
   ).toBe(true);
   let redrawn = 0;
-  const result = await noReturn(taken, RUNS, (choiceCount, seed) => {
-    redrawn++;
-    return Promise.resolve(run.fails(play(run, redrawnAfter(choiceCount, createSeededChooser(seed)))));
-  });
+  const result = await noReturn(
+    taken,
+    RUNS,
+    (choiceCount, seed) => {
+      redrawn++;
+      return Promise.resolve(run.fails(play(run, redrawnAfter(choiceCount, createSeededChooser(seed)))));
+    },
+    probing,
+  );
   return { ...result, redrawn };
 }
 
@@ -60,6 +65,17 @@ describe("the point of no return", () => {
     expect(fromUs).toEqual([...new Set(fromUs)].sort((a, b) => a - b));
     expect(odds.at(-1)).toEqual({ fromUs: Number.POSITIVE_INFINITY, failures: RUNS, runs: RUNS });
   });
+
+  test.each([99, 20])(
+    "is found by probing with a fraction of the runs, if choice %i is the suspect",
+    async (suspect) => {
+      const run: ToyRun = { timesUs: times(200), fails: (values) => (values[99] ?? 1) < 0.1 };
+      const probed = await found(run, { runs: 3, isSuspect: ({ activity }) => activity === `c${suspect}` });
+      const full = await found(run);
+      expect(probed.jump).toEqual(full.jump);
+      expect(probed.redrawn).toBeLessThan(full.redrawn / 4);
+    },
+  );
 
   test("is a moment, and no choice, when several choices of it have to come together", async () => {
     const together = [8, 9, 10, 11];

@@ -7,7 +7,7 @@ import { run } from "../../../sim/run/run.ts";
 import { fingerprintOf, fingerprintText } from "../../../sim/shrink/signature.ts";
 import { type Registry, namesOf, optionsFor, planOf } from "../../../sim/registry/registry.ts";
 import { planText } from "../../../sim/plan/plan-text.ts";
-import { minimize } from "../../../sim/shrink/minimize.ts";
+import { keepLikely, minimize } from "../../../sim/shrink/minimize.ts";
 import { planSize } from "../../../sim/shrink/plan-size.ts";
 import { shrink, type Shrunk } from "../../../sim/shrink/shrink.ts";
 import { systems } from "../../../sim/cache/index.ts";
@@ -69,6 +69,22 @@ describe.each(FAILURES)("the failure of %s, seed %i, that breaks %s", (scenario,
     expect(again.counts.kept).toBe(0);
   });
 });
+
+test.each([[[]], [[0]], [[1, 2]], [[0, 5, 6]], [[99]], [[3, 64, 65]]])(
+  "keepLikely finds %j among 100",
+  async (needed: number[]) => {
+    let kept = Array.from({ length: 100 }, (_, index) => index);
+    let tests = 0;
+    await keepLikely(kept, async (part) => {
+      tests++;
+      const passes = needed.every((item) => part.has(item));
+      if (passes) kept = [...part];
+      return passes;
+    });
+    expect(kept).toEqual(needed);
+    expect(tests).toBeLessThanOrEqual(2 + 3 * needed.length * Math.log2(2 + Math.max(0, ...needed)));
+  },
+);
 
 describe("minimize", () => {
   test("keeps what is needed, and nothing that could be left out", async () => {

@@ -1,0 +1,214 @@
+/**
+ * The search for systems whose runs are expensive, because each one starts programs. It builds up from what the certificate
+ * probably needs, so even its first runs are small. And it spends runs on removing parts, not on the digits of times.
+ */
+import type { Violation } from "../contract/invariant.ts";
+import type { Plan, PlanOperation } from "../contract/plan.ts";
+import type { Registry } from "../registry/registry.ts";
+import { wholeMicros } from "../world/quantities/quantity-text.ts";
+import type { Attempts } from "./attempts.ts";
+import { cut, momentsOf, withTimes } from "./earlier-times.ts";
+import { endEarly, endedAt } from "./end-early.ts";
+import { type Choice, choicesOf, withChoices } from "./milder-choices.ts";
+import { keepLikely } from "./minimize.ts";
+import { removeFaults, withFaults } from "./remove-faults.ts";
+import { removeMachines } from "./remove-machines.ts";
+import { withOperations } from "./remove-operations.ts";
+import { simplifyWorld } from "./simplify-world.ts";
+import { usualSettings } from "./usual-settings.ts";
+import { narrowFaults } from "./weaken-faults.ts";
+
+export async function quickSearch(attempts: Attempts, registry: Registry): Promise<void> {
+  await keepNearOperations(attempts);
+  await keepNearFaults(attempts);
+  await endEarly(attempts, registry);
+  await healEarly(attempts);
+  await attempts.withShortRuns(withoutIdleEnd, async () => {
+    await simplifyWorld(attempts);
+    await usualSettings(attempts);
+    await keepHarshChoices(attempts, registry);
+    await narrowFaults(attempts);
+    await skipWarmUps(attempts);
+    await closeGaps(attempts);
+  });
+  // A part that was needed at other times, or beside another part, may no longer be.
+  for (let before = Infinity; partCount(attempts.plan) < before;) {
+    before = partCount(attempts.plan);
+    await removeFaults(attempts);
+    for (const left of attempts.plan.operations.toReversed()) {
+      const { plan } = attempts;
+      await attempts.attempt(
+        withOperations(
+          plan,
+          plan.operations.filter((each) => each !== left),
+        ),
+      );
+    }
+    await keepHarshChoices(attempts, registry);
+  }
+  await removeMachines(attempts);
+}
+
+function partCount({ operations, faults, changes = [], choices = {} }: Plan): number {
+  return operations.length + faults.length + changes.length + Object.keys(choices).length;
+}
+
+/** Timers and polling make idle time as expensive as any other. The last operations follow the faults after one deadline, or four. */
+async function healEarly(attempts: Attempts): Promise<void> {
+  const { plan } = attempts;
+  const lastMs = momentsOf(plan).findLast((ms) => ms < plan.phases.healMs) ?? 0;
+  for (const deadlines of [1, 4]) {
+    const healMs = Math.ceil(lastMs + deadlines * plan.deadlineMs);
+    if (await attempts.attempt(withTimes(plan, (ms) => Math.min(ms, healMs)))) return;
+  }
+}
+
+function withoutIdleEnd(plan: Plan): Plan {
+  return endedAt(plan, Math.min(plan.phases.endMs, (momentsOf(plan).at(-1) ?? 0) + plan.deadlineMs));
+}
+
+function rankedBy<T>(items: readonly T[], rank: (item: T) => number): T[] {
+  return items.toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** How much further away something counts that is later, on another machine, or about another key. */
+const UNLIKELY = 4;
+
+/** From the nearest operation of the certificate, or from the start if it has none. */
+function distanceMs({ operations }: Violation, startMs: number, endMs: number): number {
+  const distances = operations.map(({ callUs, returnUs }) =>
+    Math.max(1, callUs / 1000 - endMs, (startMs - returnUs / 1000) * UNLIKELY ** 2),
+  );
+  return distances.length === 0 ? startMs : Math.min(...distances);
+}
+
+async function keepNearOperations(attempts: Attempts): Promise<void> {
+  const { plan, violation } = attempts;
+  const proof = violation.operations;
+  const machineOf = new Map(plan.clients.map(({ id, machine }) => [id, machine]));
+  const isOfKey = ({ key }: PlanOperation): boolean =>
+    proof.length === 0 || proof.some((each) => each.key === key);
+  // Many invariants judge what the last operation reads.
+  const last = plan.operations.findLast(isOfKey);
+  const isSure = (operation: PlanOperation): boolean =>
+    operation === last || proof.some(({ id }) => id === operation.id);
+  const ranked = rankedBy(
+    plan.operations.filter((each) => !isSure(each)),
+    (operation) => {
+      const { atMs, client, f } = operation;
+      const likenesses = [
+        isOfKey(operation),
+        proof.some((each) => machineOf.get(each.client) === machineOf.get(client)),
+        proof.some((each) => each.f === f),
+      ];
+      return distanceMs(violation, atMs, atMs) * UNLIKELY ** likenesses.filter((isLike) => !isLike).length;
+    },
+  );
+  // Side by side, a few warm-ups do what took many in a row, or took a fault that made them overlap.
+  const warmUps = new Set(warmUpsOf(attempts));
+  const likely = ranked.filter((each) => warmUps.has(each)).slice(0, GATHERED_MAX);
+  const atMs = warmUpTimeMs(attempts);
+  const gather = (kept: ReadonlySet<PlanOperation>): Promise<boolean> =>
+    attempts.attempt(
+      withOperations(
+        plan,
+        plan.operations.flatMap((each) => (kept.has(each) ? { ...each, atMs } : isSure(each) ? each : [])),
+      ),
+    );
+  if (await gather(new Set(likely))) return keepLikely(likely, gather);
+  await keepLikely(ranked, (kept) =>
+    attempts.attempt(
+      withOperations(
+        plan,
+        plan.operations.filter((each) => isSure(each) || kept.has(each)),
+      ),
+    ),
+  );
+}
+
+/** Operations before those of the certificate. Often they only open connections. */
+function warmUpsOf({ plan, violation }: Attempts): PlanOperation[] {
+  const proof = plan.operations.filter(({ id }) => violation.operations.some((each) => each.id === id));
+  return plan.operations.filter(({ atMs }) => proof.length > 0 && proof.every((each) => atMs < each.atMs));
+}
+
+const GATHERED_MAX = 8;
+const WARM_UP_MS = 100;
+
+/** Shortly before the certificate's first operation, and before the last fault that began in time to hit it. */
+function warmUpTimeMs({ plan, violation }: Attempts): number {
+  const [first] = rankedBy(violation.operations, ({ callUs }) => callUs);
+  const [callMs, returnMs] = [(first?.callUs ?? 0) / 1000, (first?.returnUs ?? 0) / 1000];
+  const active = plan.faults.filter(({ startMs, endMs }) => startMs < returnMs && endMs > callMs);
+  const [last] = rankedBy(active, ({ startMs }) => -startMs);
+  return Math.max(0, Math.floor(Math.min(callMs, last?.startMs ?? callMs)) - WARM_UP_MS);
+}
+
+const COLD_DELAYS_MS = [2, 5, 10, 20] as const;
+
+/** Without them an operation takes longer to get where a fault hit it, so the fault must begin later. */
+async function skipWarmUps(attempts: Attempts): Promise<void> {
+  const warmUps = warmUpsOf(attempts);
+  const cold = withOperations(
+    attempts.plan,
+    attempts.plan.operations.filter((each) => !warmUps.includes(each)),
+  );
+  const firstMs = Math.min(...cold.operations.map(({ atMs }) => atMs));
+  for (const delayMs of warmUps.length === 0 ? [] : COLD_DELAYS_MS) {
+    const faults = cold.faults
+      .map((fault) => ({ ...fault, startMs: wholeMicros(Math.max(fault.startMs, firstMs) + delayMs) }))
+      .filter(({ startMs, endMs }) => startMs <= endMs);
+    if (await attempts.attempt(withFaults(cold, faults))) return;
+  }
+}
+
+async function keepNearFaults(attempts: Attempts): Promise<void> {
+  const { plan, violation } = attempts;
+  const ranked = rankedBy(plan.faults, ({ startMs, endMs }) => distanceMs(violation, startMs, endMs));
+  await keepLikely(ranked, (kept) =>
+    attempts.attempt(
+      withFaults(
+        plan,
+        plan.faults.filter((each) => kept.has(each)),
+      ),
+    ),
+  );
+}
+
+/** Makes all choices the mildest but those that the failure needs: probably the harshest of the certificate's operations. */
+async function keepHarshChoices(attempts: Attempts, registry: Registry): Promise<void> {
+  const { plan, violation } = attempts;
+  if (await attempts.attempt(withChoices(plan, []))) return;
+  const choices =
+    plan.otherChoices === "mildest" ? Object.entries(plan.choices ?? {}) : await choicesOf(plan, registry);
+  const isOfProof = (identity: string): boolean =>
+    violation.operations.some(({ id }) => identity.includes(` ${id} `));
+  const ranked = rankedBy(choices, ([identity, quantile]) => (isOfProof(identity) ? 0 : 1) - quantile);
+  const keep = (kept: ReadonlySet<Choice>): Promise<boolean> =>
+    attempts.attempt(
+      withChoices(
+        plan,
+        choices.filter((each) => kept.has(each)),
+      ),
+    );
+  // With all of them the run differs only if something makes choices without stable identities.
+  if (plan.otherChoices === "mildest" || (await keep(new Set(choices)))) await keepLikely(ranked, keep);
+}
+
+const GAPS_MS = [10, 100, 300, 1000, 3000] as const;
+
+/** Shortens each stretch in which nothing begins or ends: to nothing, or else to a round length. */
+async function closeGaps(attempts: Attempts): Promise<void> {
+  for (let left = momentsOf(attempts.plan).length; left > 1; left--) {
+    const { plan } = attempts;
+    const [fromMs = 0, toMs = 0] = momentsOf(plan).slice(-left);
+    const leave = (gapMs: number): Promise<boolean> =>
+      attempts.attempt(cut(plan, toMs, wholeMicros(toMs - fromMs - gapMs)));
+    if (await leave(0)) continue;
+    for (let gaps = GAPS_MS.filter((gapMs) => gapMs * 1.5 < toMs - fromMs); gaps.length > 0;) {
+      const middle = gaps.length >> 1;
+      gaps = (await leave(gaps[middle] ?? 0)) ? gaps.slice(0, middle) : gaps.slice(middle + 1);
+    }
+  }
+  await attempts.attempt(withTimes(attempts.plan, Math.floor));
+}
