@@ -27,6 +27,8 @@ export type ShelfMachine = ((run: ShelfRun) => ShelfProgram) & {
   readonly notes?: readonly string[];
   /** For an installed server: the folder with the files from which each run starts. */
   readonly snapshot?: string;
+  /** See `System.outsideDivergence`. */
+  readonly divergence?: () => string | null;
 };
 
 /** A program of the package's own, for a simulated machine: the names are those of `bundle.js`. */

@@ -203,6 +203,8 @@ export interface System {
   readonly policies: readonly PolicyCard[];
   /** What its user should know about how it was loaded, such as files that were skipped. One line each. */
   readonly notes?: readonly string[];
+  /** Called after two runs of one plan have differed. Names the cause if it lies outside of the code under test, as in a real server. */
+  outsideDivergence?(): string | null;
   readonly hooks?: SystemHooks;
   /** The names of all background processes that machines may run. */
   readonly processes?: readonly string[];

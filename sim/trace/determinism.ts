@@ -52,7 +52,7 @@ export async function runTwice(plan: Plan, options: RunOptions): Promise<Twice> 
   const difference = differenceOf(first, second);
   if (difference === null) return { first, second, mismatch: null };
 
-  const mismatch = await locate(plan, options, recording);
+  const mismatch = causedOutside(options) ?? (await locate(plan, options, recording));
   if (mismatch !== null) return { first, second, mismatch };
   const isRecordingToBlame = differenceOf(second, await runToItsEnd(plan, options)) === null;
   const why = isRecordingToBlame
@@ -82,8 +82,17 @@ export async function recordTwice(plan: Plan, options: RunOptions): Promise<Reco
   const difference = differenceOf(...endings) ?? (isSameTrace ? null : "they left different traces");
   if (difference === null) return { eventCount, traceHash, mismatch: null };
 
+  const cause = causedOutside(options);
   const mismatch = await locate(plan, options, first.recording, second.recording);
+  if (cause !== null)
+    return { eventCount, traceHash, mismatch: { ...cause, divergence: mismatch?.divergence ?? null } };
   return { eventCount, traceHash, mismatch: mismatch ?? unlocated(difference, COMES_AND_GOES) };
+}
+
+/** To be called before any further run. */
+function causedOutside({ system }: RunOptions): Mismatch | null {
+  const cause = system.outsideDivergence?.() ?? null;
+  return cause === null ? null : { summary: `two runs of the same plan differ: ${cause}`, divergence: null };
 }
 
 function createRecorder() {

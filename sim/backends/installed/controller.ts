@@ -7,14 +7,16 @@ import {
   chmodSync,
   chownSync,
   closeSync,
+  constants,
   mkdtempSync,
   openSync,
   readSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { ShelfError } from "../shelf-error.ts";
 import { CONTROLLER, installNative, LIBRARY } from "./native-build.ts";
 
@@ -56,7 +58,10 @@ export function giveToServer(path: string): void {
 
 export class Controller {
   readonly folder = mkdtempSync(
-    resolve(USABLE_FOLDER.test(tmpdir()) ? tmpdir() : "/tmp", "cache-sim-server-"),
+    resolve(
+      USABLE_FOLDER.test(tmpdir()) && isReachable(resolve(tmpdir())) ? tmpdir() : "/tmp",
+      "cache-sim-server-",
+    ),
   );
   private readonly requests: number;
   private readonly replies: number;
@@ -70,10 +75,8 @@ export class Controller {
     try {
       installNative(folder);
       for (const name of [CONTROLLER, LIBRARY]) chmodSync(join(folder, name), 0o755);
-      giveToServer(folder);
       const [requests, replies] = [openPipe(join(folder, "requests")), openPipe(join(folder, "replies"))];
       const child = spawn(program, [folder], {
-        ...OWNER,
         cwd: folder,
         detached: true,
         stdio: [requests.reader, replies.writer, 2],
@@ -83,9 +86,8 @@ export class Controller {
       closeSync(replies.writer);
       [this.requests, this.replies] = [requests.writer, replies.reader];
       if (child.pid === undefined)
-        throw new ShelfError(
-          `cannot run ${program}: set TMPDIR to a folder in which every user may run programs`,
-        );
+        throw new ShelfError(`cannot run ${program}: set TMPDIR to a folder in which programs may run`);
+      giveToServer(folder);
     } catch (error) {
       rmSync(folder, { recursive: true, force: true });
       throw error;
@@ -117,6 +119,12 @@ export class Controller {
     this.unread = this.unread.subarray(length);
     return taken;
   }
+}
+
+/** For the server's user. */
+function isReachable(folder: string): boolean {
+  if (OWNER === null || folder === "/") return true;
+  return (statSync(folder).mode & constants.S_IXOTH) !== 0 && isReachable(dirname(folder));
 }
 
 /** The pipes of `spawn` cannot be read synchronously. */

@@ -1,6 +1,7 @@
 /** Joins a server to the network and the clock of a machine: each event of either is followed by one step of the server. */
 import type * as net from "node:net";
 import type { Peer, ServerProcess } from "./server-process.ts";
+import type { Transcript } from "./transcript.ts";
 
 /** A simulated machine, or this computer. */
 export interface Surroundings {
@@ -14,6 +15,7 @@ export interface GatewayOptions {
   readonly isRestart: boolean;
   /** Default: the server's usual port. */
   readonly address?: net.ListenOptions;
+  readonly transcript?: Transcript;
   readonly exited: (code: number) => void;
   /** The simulator cannot go on with this server. */
   readonly failed: (error: unknown) => void;
@@ -52,12 +54,14 @@ export class Gateway {
     const { monoMs, wallMs } = this.surroundings.now();
     const monoUs = Math.round(monoMs * 1000) + this.offsetUs;
     const aheadUs = Math.max(monoUs, earliestUs, process.monoUs) - monoUs;
+    options.transcript?.add("input", `${monoMs} ${wallMs}`);
     try {
       process.step(monoUs + aheadUs, Math.round(wallMs * 1000) + aheadUs);
     } catch (error) {
       this.close();
       return options.failed(error);
     }
+    options.transcript?.add("output", `${process.deadlineUs} ${process.exitCode}`);
     if (process.exitCode !== null) {
       this.close();
       return options.exited(process.exitCode);
@@ -94,7 +98,7 @@ export class Gateway {
     if (this.state === "closed") return void socket.destroy();
     const { process } = this;
     const toServer = (bytes: Uint8Array): void => process.send("data", id, bytes);
-    const toClient = (bytes: Uint8Array): void => void (socket.writable && socket.write(bytes));
+    const toClient = (bytes: Uint8Array): void => this.write(socket, bytes);
     const close = (): void => socket.destroySoon();
     const sinceRestartMs = this.options.isRestart ? this.surroundings.now().monoMs - this.startedMs : null;
     const translator = process.server.translate?.({ toServer, toClient, close, sinceRestartMs });
@@ -106,13 +110,20 @@ export class Gateway {
   private dial(id: number, host: string, port: number): Peer {
     const socket = this.surroundings.net.connect({ host, port, allowHalfOpen: true });
     this.forward(socket, id, (bytes) => this.process.send("data", id, bytes));
-    return { data: (bytes) => socket.write(bytes), closed: () => socket.destroySoon() };
+    return { data: (bytes) => this.write(socket, bytes), closed: () => socket.destroySoon() };
+  }
+
+  private write(socket: net.Socket, bytes: Uint8Array): void {
+    this.options.transcript?.add("output", bytes);
+    if (socket.writable) socket.write(bytes);
   }
 
   private forward(socket: net.Socket, id: number, received: (bytes: Buffer) => void): void {
     const on = (event: string, work: (bytes: Buffer) => void): void =>
       void socket.on(event, (bytes: Buffer) => {
         if (this.state === "closed") return;
+        this.options.transcript?.add("input", `${id} ${event}`);
+        if (event === "data") this.options.transcript?.add("input", bytes);
         work(bytes);
         this.step();
       });

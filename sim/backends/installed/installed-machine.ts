@@ -1,5 +1,6 @@
 /** An installed server as a machine of the simulation: reset before each run, killed by a crash, and recovered by a restart. */
 import { renameSync } from "node:fs";
+import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 import type { ProgramInstance } from "../../nodejs/program-instance.ts";
 import type { MachineEnv } from "../../world/machines/machine-env.ts";
 import { ShelfError } from "../shelf-error.ts";
@@ -11,11 +12,14 @@ import type { InstalledServer } from "./installed-server.ts";
 import { prepareFiles, type SetupStep } from "./prepare-files.ts";
 import { ServerProcess } from "./server-process.ts";
 import { serverProgram } from "./surroundings.ts";
+import { Transcript } from "./transcript.ts";
 
 /** Lets what a server has sent last leave its machine. */
 const EXIT_MS = 1;
 
 export interface InstalledService {
+  /** Of the system, absolute. */
+  readonly file: string;
   readonly service: string;
   /** With a replica there are two, and the first begins as the primary. */
   readonly machines: readonly string[];
@@ -25,15 +29,19 @@ export interface InstalledService {
 /** @throws ShelfError */
 export async function loadInstalled(
   server: InstalledServer,
-  { service, machines, setup }: InstalledService,
+  installed: InstalledService,
 ): Promise<ShelfMachine> {
+  const { service, machines } = installed;
   const processes = machines.map(() => new ServerProcess(server));
-  const first = processes[0] as ServerProcess;
-  const notes = await prepareFiles(first, service, setup);
-  renameSync(first.data.path, `${first.data.path}-snapshot`);
-  const snapshot = snapshotOf(`${first.data.path}-snapshot`);
+  const { snapshot, notes } = await prepareOnce(processes[0] as ServerProcess, installed);
+  const transcript = new Transcript();
+  const divergence = (): string | null =>
+    transcript.hasServerDiverged
+      ? `${server.software.name} on ${service} answered the same input differently, which is no bug of your services`
+      : null;
 
   const shelfMachine: ShelfMachine = (run) => {
+    transcript.beginRun();
     const pair: Pair = { service, machines, primary: machines[0] as string };
     const disks = new Map<string, MachineEnv["disk"]>();
     const failed = (error: unknown): void =>
@@ -58,7 +66,7 @@ export async function loadInstalled(
         if (code !== 0) own.stderr.write(`${process.lastWords()}\n`);
         surroundings.at(surroundings.now().monoMs + EXIT_MS, () => own.exit(code));
       }
-      const gateway = new Gateway(process, surroundings, { isRestart, exited, failed });
+      const gateway = new Gateway(process, surroundings, { isRestart, transcript, exited, failed });
       instance.atEnd(() => gateway.close());
       own.on("SIGTERM", () => {
         process.requestStop();
@@ -76,7 +84,28 @@ export async function loadInstalled(
       }
     });
   };
-  return Object.assign(shelfMachine, { notes, snapshot: snapshot.path });
+  return Object.assign(shelfMachine, { notes, divergence, snapshot: snapshot.path });
+}
+
+interface Prepared {
+  readonly snapshot: Snapshot;
+  readonly notes: readonly string[];
+}
+
+/** The workers of a campaign use the snapshot of the thread that has started them. */
+async function prepareOnce(
+  process: ServerProcess,
+  { file, service, setup }: InstalledService,
+): Promise<Prepared> {
+  const key = JSON.stringify([import.meta.url, file, service]);
+  const inherited = getEnvironmentData(key) as Prepared | undefined;
+  if (inherited !== undefined) return inherited;
+  const notes = await prepareFiles(process, service, setup);
+  const path = `${process.data.path}-snapshot`;
+  renameSync(process.data.path, path);
+  const prepared = { snapshot: snapshotOf(path), notes };
+  setEnvironmentData(key, prepared);
+  return prepared;
 }
 
 /** Does to the real files what has happened to the machine's disk since its last life. */

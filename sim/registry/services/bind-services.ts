@@ -91,6 +91,7 @@ async function bindServices(file: string): Promise<System> {
     survives: (loss, machine) =>
       loss === "disk-loss" && services.survives?.includes(loss) === true && programMachines.includes(machine),
     tell,
+    outsideDivergence: () => [...shelf.values()].flatMap(({ divergence }) => divergence?.() ?? [])[0] ?? null,
     rulesOf: () => [
       "antithesis-output",
       "strict-syncs",
@@ -118,7 +119,10 @@ async function loadShelf(
       if (server !== null) {
         const own = all.filter(({ service }) => service === name).map((each) => each.name);
         const setup = setupStepsOf(file, name, machine);
-        shelf.set(name, await loadInstalled(server, { service: name, machines: own, setup }));
+        shelf.set(
+          name,
+          await loadInstalled(server, { file: resolve(file), service: name, machines: own, setup }),
+        );
       } else if ("http" in machine) shelf.set(name, await loadHttp(definition, name));
       else if ("s3" in machine) shelf.set(name, await loadS3(resolve(file), name, machine.s3));
       else if ("smtp" in machine) shelf.set(name, await loadSmtp(resolve(file), name, machine.smtp));

@@ -4,6 +4,7 @@
  */
 #include "shared.h"
 #include <ftw.h>
+#include <grp.h>
 #include <sys/personality.h>
 
 #define CHECK_MS 20
@@ -113,6 +114,9 @@ static _Noreturn void become_server(char *texts) {
   snprintf(number, sizeof number, "%d", shared_fd);
   setenv(SHARED_FD_VARIABLE, number, 1);
   setpgid(0, 0);
+  /* Servers refuse to run as root, so the simulator has given the folder to another user. */
+  struct stat home;
+  if (getuid() == 0 && (stat(".", &home) || setgroups(0, NULL) || setgid(home.st_gid) || setuid(home.st_uid))) _exit(126);
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   /* For servers that hash or sort by address. Containers may refuse it. */
   personality(ADDR_NO_RANDOMIZE);
@@ -292,7 +296,10 @@ int main(int count, char **args) {
   require((shared = mmap(NULL, sizeof(Shared), PROT_READ | PROT_WRITE, MAP_SHARED, shared_fd, 0)) != MAP_FAILED, "mmap");
   snprintf(dial_address.sun_path, sizeof dial_address.sun_path, "%s/dial", folder);
   dial_fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  /* The folder keeps other users out. */
+  mode_t mask = umask(0);
   require(bind(dial_fd, (struct sockaddr *)&dial_address, sizeof dial_address) == 0 && listen(dial_fd, SOMAXCONN) == 0, "listen");
+  umask(mask);
   Buffer body = {0};
   for (Header message; fread(&message, sizeof message, 1, stdin) == 1; body.length = 0) {
     if (fread(extend(&body, message.length), 1, message.length, stdin) != message.length) break;

@@ -1,0 +1,59 @@
+/** Job queues and Prisma, on the Redis and the PostgreSQL of this computer. */
+import { execFileSync } from "node:child_process";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { expect, onTestFinished, test } from "vitest";
+import { optionsFor, planOf } from "../../sim/registry/registry.ts";
+import { loadServices } from "../../sim/registry/services/bind-services.ts";
+import { run } from "../../sim/run/run.ts";
+import { outputOf } from "../support/long-call.ts";
+import { loadedScenario } from "../support/scenario-files.ts";
+
+const FOLDER = "./test/clients/programs";
+
+test.each(["bullmq", "bull"])("%s runs stalled, repeated and delayed jobs on time", async (f) => {
+  // The first check marks a job, and the next one finds its lock expired.
+  const again = (what: string): unknown => expect.stringMatching(`^${what} [369]$`);
+  expect(await outputOf(`${FOLDER}/queues/redis.sim.mjs`, { f, seconds: 50 })).toEqual([
+    "hanging 0",
+    again("stalled"),
+    again("hanging"),
+    "repeated 20",
+    "delayed 30",
+    "repeated 40",
+  ]);
+});
+
+test.each([
+  ["pg-boss", ["abandoned 10", "delayed 30"]],
+  ["graphile-worker", ["notified 0", "delayed 30", "repeated 60"]],
+])("%s runs its jobs on time", async (f, ran) => {
+  expect(await outputOf(`${FOLDER}/queues/postgres.sim.mjs`, { f, seconds: 70 })).toEqual(ran);
+});
+
+test("Prisma loses an update at READ COMMITTED, and is refused at REPEATABLE READ", async () => {
+  execFileSync(process.execPath, ["../../node_modules/prisma/build/index.js", "generate"], {
+    cwd: `${FOLDER}/prisma`,
+    // Generating needs no schema engine, but Prisma would download one, and look for updates.
+    env: { ...process.env, PRISMA_SCHEMA_ENGINE_BINARY: "/bin/true", CHECKPOINT_DISABLE: "1" },
+  });
+  const race = (input: string) => outputOf(`${FOLDER}/prisma/accounts.sim.mjs`, { f: "race", input });
+  expect(await race("ReadCommitted")).toEqual(["committed", "committed", 110]);
+  expect(await race("RepeatableRead")).toEqual(["committed", "P2034", 110]);
+});
+
+test("the example of a job queue pays twice after a stall, and its repair does not", async () => {
+  // Here it finds BullMQ.
+  const folder = mkdtempSync(`${FOLDER}/job-queue-`);
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  cpSync("examples/job-queue", folder, { recursive: true });
+  const system = await loadServices(`${folder}/payouts.sim.ts`);
+  const registry = { systems: [system], invariants: [] };
+  const scenario = loadedScenario("../examples/job-queue/stalls");
+  const broken: string[][] = [];
+  for (const { name: policy } of system.policies) {
+    const plan = planOf(registry, { scenario, policy }, 1);
+    const { violations } = await run(plan, optionsFor(registry, plan));
+    broken.push([...new Set(violations.map(({ summary }) => summary.replace(/^\S+ /, "")))]);
+  }
+  expect(broken).toEqual([["was paid twice"], []]);
+});
