@@ -3,7 +3,7 @@
  *
  *     npx cache-sim run calm --system ./examples/postgres/lists.sim.ts --seeds 1..5
  *
- * Needs Linux, an installed PostgreSQL, as by `apt install postgresql`, and `npm install express pg`.
+ * Needs Linux, `apt-get install postgresql gcc libc6-dev`, and `npm install express pg`.
  */
 import { defineSystem, postgres, program } from "cache-sim/node";
 import { drawTransactions, type TransactionPart } from "cache-sim/system";

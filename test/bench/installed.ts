@@ -32,6 +32,7 @@ export async function installedFigures(
     const { second, mismatch } = await runTwice(plan, optionsFor(registry, plan));
     if (second.error !== null) throw new Error(`seed ${seed} has failed`, { cause: second.error });
     if (mismatch !== null) print(`seed ${seed}: ${mismatch.summary}`);
+    if (seed % 100 === 0) print(`${seed} plans`);
     runsMs.push(second.elapsedMs);
     counts.differ += mismatch === null ? 0 : 1;
     counts.faults += plan.faults.length;

@@ -47,7 +47,7 @@ static void drop_link(uint32_t index) {
 }
 
 static void kill_server(void) {
-  EACH_TASK(task) if (task->pid > 0) kill(task->pid, SIGKILL);
+  EACH_TASK(task) if (task->pid > 0) kill(task->pid, SIGKILL), kill(-task->pid, SIGKILL);
   if (server > 0) kill(-server, SIGKILL);
   /* Orphans become our children, so this waits for all of them. */
   while (wait(NULL) > 0) continue;

@@ -35,6 +35,8 @@ ALIAS(open64, open);
 
 HOOK FILE *fopen(const char *path, const char *mode) {
   char changed[PATH_MAX];
+  const char *hidden = getenv("CACHE_SIM_EMPTY_FILE");
+  if (hidden && path && strcmp(path, hidden) == 0) path = "/dev/null";
   return REAL(fopen)(real_path(path, changed), mode);
 }
 ALIAS(fopen64, fopen);
