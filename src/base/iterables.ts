@@ -10,3 +10,7 @@ export function* tapped<Item>(items: Iterable<Item>, visit: (item: Item) => void
     yield item;
   }
 }
+
+export function* chained<Item>(...parts: readonly Iterable<Item>[]): Generator<Item> {
+  for (const part of parts) yield* part;
+}

@@ -13,8 +13,8 @@ export function requireOptions(place: string, given: unknown, known: readonly st
     const what = place === "" ? "options" : `option ${place}`;
     throw refusal(`${what}: expected an object with some of ${known.join(", ")}, got ${describe(given)}`);
   }
-  for (const [name, value] of Object.entries(given)) {
-    if (value === undefined || known.includes(name)) continue;
+  for (const name of Object.keys(given)) {
+    if (known.includes(name) || Reflect.get(given, name) === undefined) continue;
     const meant = didYouMean(name, known);
     const way = meant === "" ? `: one of ${known.join(", ")}` : meant;
     throw refusal(`option ${place === "" ? name : `${place}.${name}`}: expected a known name${way}`);

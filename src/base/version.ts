@@ -55,8 +55,17 @@ export function compareMaybeVersions(a: Version | null, b: Version | null): numb
 
 /** For people and for comparing: `counter.node@incarnation`, and after that `+number.node@incarnation` of each revision. */
 export function formatVersion({ counter, node, incarnation, revision }: Version): string {
-  const write = `${counter}.${node}@${incarnation}`;
+  const write = `${digitsOf(counter)}.${node}@${incarnation}`;
   return revision === undefined ? write : write + formatRevision(revision);
+}
+
+const THREE_DIGITS = Array.from({ length: 1000 }, (_, number) => String(number).padStart(3, "0"));
+
+/** Counters that come from a clock have more than 31 bits, and V8 prints such numbers slowly, as floating point. */
+function digitsOf(counter: number): string {
+  if (counter < 2 ** 31 || !Number.isSafeInteger(counter)) return String(counter);
+  const thousands = Math.floor(counter / 1000);
+  return digitsOf(thousands) + (THREE_DIGITS[counter - thousands * 1000] as string);
 }
 
 function formatRevision({ number, node, incarnation, touch }: Revision): string {

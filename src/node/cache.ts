@@ -231,8 +231,6 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
   };
 
   return {
-    ...internal,
-
     namespace: (name) => createNamespace(keyed, name),
 
     async deleteTag(tag, options) {
@@ -312,6 +310,8 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
       stopping ??= node.stop();
       return stopping;
     },
+
+    ...internal,
 
     ...parts.createKeyedOperations(keyed, "", () => {}),
 

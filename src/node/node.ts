@@ -39,6 +39,7 @@ import { type NodeParts, PARTS } from "./parts.ts";
 import { reportMoves } from "./report-moves.ts";
 import type { PullHost } from "../replication/repair/pull-host.ts";
 import { dropAll } from "./drop-all.ts";
+import { chained } from "../base/iterables.ts";
 import { VALUES } from "../base/records/record-map.ts";
 import { FOREVER_MS } from "../storage/ttl/forever.ts";
 
@@ -69,10 +70,9 @@ export function createNode(
   let underWay: () => Iterable<CacheRecord> = () => [];
   const ttl = isRelative
     ? createRelativeTtlClock(clock, clockDriftPpm)
-    : createAbsoluteTtlClock(clock, clockSkewMs, function* () {
-        yield* recordsOf(state).values({ ...VALUES, valueEndMs: FOREVER_MS / 2 });
-        yield* underWay();
-      });
+    : createAbsoluteTtlClock(clock, clockSkewMs, () =>
+        chained(recordsOf(state).values({ ...VALUES, valueEndMs: FOREVER_MS / 2 }), underWay()),
+      );
   const values = createValues(options.serializer, limits);
   const changes = createChangeLog(clock, incarnation, limits.valueBytesMax, hooks);
   let onReplaced: ReplacedListener | null = null;
@@ -146,7 +146,7 @@ export function createNode(
     hooks,
   };
   const pulls = parts.createPulls(pullHost);
-  const repair: RepairHost = { ...pullHost, pulls, seekVotes: () => arrival.ask() };
+  const repair: RepairHost = { pulls, seekVotes: () => arrival.ask(), ...pullHost };
   const near =
     resolved.nearCopies === null
       ? null

@@ -223,3 +223,11 @@ describe("bytes", () => {
     expect(() => JSON.parse(record?.value?.slice(1) ?? "")).toThrow(SyntaxError);
   });
 });
+
+test("a string comes back as it was, with or without characters that JSON escapes", async () => {
+  cache = createCache();
+  for (const value of ["", "plain", '"', 'a"b', '"a"', "\\", "a\\n", "a\nb", "\0", "é😀", "\ud800", "=x"]) {
+    await cache.set("k", value, 60_000);
+    expect(await cache.get("k")).toBe(value);
+  }
+});

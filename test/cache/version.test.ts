@@ -178,3 +178,14 @@ describe("versions", () => {
     expect(compareMaybeVersions(null, null)).toBe(0);
   });
 });
+
+test("a counter of any size is printed as JavaScript prints it", () => {
+  fc.assert(
+    fc.property(
+      fc.oneof(fc.maxSafeNat(), fc.double(), fc.constantFrom(2 ** 31, 1e15, 1e15 + 7)),
+      (counter) => {
+        expect(formatVersion({ counter, node: "n1", incarnation: 2 })).toBe(`${counter}.n1@2`);
+      },
+    ),
+  );
+});

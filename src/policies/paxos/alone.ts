@@ -65,7 +65,11 @@ export function createAlone(
       const { next, result } = decide(held, ballot);
       if (next === null) return { result };
       const changes = changesWith(ballot, held);
-      const record = { key, ...next, version: ballot, operation: number, ...(changes && { changes }) };
+      const { value, expireAtMs } = next;
+      const record: CacheRecord =
+        changes === undefined
+          ? { key, version: ballot, value, expireAtMs, operation: number }
+          : { key, version: ballot, value, expireAtMs, operation: number, changes };
       if (!store.hasRoomFor(record)) return undefined;
       hooks.crashpoint("before-store");
       let isKept = false;

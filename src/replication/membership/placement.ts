@@ -105,18 +105,18 @@ export function createOwnerSets(
   const names = nodesOf(configuration).toSorted();
   const groups = previous === null ? [members] : [members, previous];
   if (groups.every(({ length }) => length <= replication)) return () => names;
-  if (names.length > MASK_BITS || groups.flat().some(({ zone }) => zone !== null)) {
+  if (names.length > MASK_BITS) {
     const rankings = groups.map((group) => createRanking(group, replication));
     return (key) => [...new Set(rankings.flatMap((rank) => rank(key)))].sort();
   }
   const hashes = names.map(hashText);
   const scores = new Uint32Array(names.length);
-  const masks = groups.map((group) => group.reduce((mask, { id }) => mask | (1 << names.indexOf(id)), 0));
+  const masks = groups.map((group) => zoneMasksOf(group, names));
   const sets = new Map<number, readonly string[]>();
   return (key) => {
     score(scores, hashes, key);
     let owners = 0;
-    for (const mask of masks) owners |= bestAmong(scores, mask, replication);
+    for (const zones of masks) owners |= bestAcross(scores, zones, replication);
     let set = sets.get(owners);
     if (set === undefined)
       sets.set(owners, (set = names.filter((_, index) => ((owners >> index) & 1) === 1)));
@@ -126,6 +126,29 @@ export function createOwnerSets(
 
 /** So many nodes have few enough subsets to remember. */
 const MASK_BITS = 16;
+
+/** The members of each zone, with a bit for each of the names. Without zones, all are in one. */
+function zoneMasksOf(members: readonly Member[], names: readonly string[]): number[] {
+  const zones = zonesOf(members);
+  const masks: number[] = [];
+  for (const [index, { id }] of members.entries()) {
+    const zone = zones?.[index] ?? 0;
+    masks[zone] = (masks[zone] ?? 0) | (1 << names.indexOf(id));
+  }
+  return masks;
+}
+
+/** What `bestWithZones` chooses, as a mask. */
+function bestAcross(scores: Uint32Array, zones: readonly number[], count: number): number {
+  let all = 0;
+  let firsts = 0;
+  for (const zone of zones) {
+    all |= zone;
+    firsts |= bestAmong(scores, zone, 1);
+  }
+  if (zones.length >= count) return bestAmong(scores, firsts, count);
+  return firsts | bestAmong(scores, all ^ firsts, count - zones.length);
+}
 
 /** Candidates and result have a bit for each index. Of equal scores the lowest index wins, as in `Top`. */
 function bestAmong(scores: Uint32Array, candidates: number, count: number): number {

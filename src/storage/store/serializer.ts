@@ -40,6 +40,7 @@ class KeptValue {
   }
 }
 
+const QUOTE = 0x22;
 /** No JSON begins so. */
 const MARK = "=";
 /** Then follows Base64. */
@@ -90,6 +91,7 @@ export function createValues(serializer: Serializer | undefined, limits: Limits)
       }
     },
     decode<T>(text: string): T {
+      if (isPlainString(text)) return text.slice(1, -1) as T;
       if (!text.startsWith(MARK)) return JSON.parse(text) as T;
       if (text.startsWith(BYTES)) return bytesOf(text.slice(BYTES.length)) as T;
       if (serializer === undefined) {
@@ -108,9 +110,16 @@ export function createValues(serializer: Serializer | undefined, limits: Limits)
 
 /** @throws InvalidArgumentError for the text of a value that is too long */
 export function requireSize(text: string, { valueBytesMax }: Limits): void {
+  // No UTF-16 code unit takes more than three bytes.
+  if (text.length * 3 <= valueBytesMax) return;
   const bytes = Buffer.byteLength(text);
   if (bytes <= valueBytesMax) return;
   throw refusal(`the value has ${bytes} bytes as text; at most ${valueBytesMax} (limits.valueBytesMax)`);
+}
+
+/** Whether it is the JSON of a string without escapes. Such a value needs no parser and no copy. */
+function isPlainString(text: string): boolean {
+  return text.charCodeAt(0) === QUOTE && text.indexOf('"', 1) === text.length - 1 && !text.includes("\\");
 }
 
 function base64Of({ buffer, byteOffset, byteLength }: Uint8Array): string {

@@ -51,6 +51,7 @@ export class WallSteps {
 
   /** The record with the end that it has by the wall as it is set now. */
   correct(record: CacheRecord): CacheRecord {
+    if (this.corrections.size === 0) return record;
     let excessMs = 0;
     for (const { version, byMs } of this.corrections.get(record.key) ?? []) {
       if (compareVersions(version, record.version) >= 0) excessMs += byMs;

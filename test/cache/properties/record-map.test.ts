@@ -134,11 +134,15 @@ test("the set of a key's owners has the nodes of its placement", () => {
     fc.property(
       group,
       fc.option(group),
+      fc.nat(4),
       fc.boolean(),
       fc.integer({ min: 1, max: 3 }),
-      (now, before, hasZones, replication) => {
+      (now, before, zones, hasAll, replication) => {
         const membersOf = (ids: string[]) =>
-          ids.map((id) => ({ id, zone: hasZones ? `z${hashText(id) % 3}` : null }));
+          ids.map((id, index) => ({
+            id,
+            zone: zones > 0 && (hasAll || index > 0) ? `z${hashText(id) % zones}` : null,
+          }));
         const configuration = { epoch: 2, members: membersOf(now), previous: before && membersOf(before) };
         const placement = createConfiguredPlacement(configuration, replication);
         const keys = keysOf(MANY.slice(0, 20));
