@@ -24,6 +24,7 @@ const WITH_MORE: ReadonlySet<string> = new Set(
   ),
 );
 const WITH_TWO_PATHS: ReadonlySet<string> = new Set(["rename", "copyFile", "cp"]);
+const FLAGS: ReadonlySet<unknown> = new Set(["r", "r+", "w", "w+", "wx", "a", "a+"]);
 
 const isNumber = (value: unknown): boolean =>
   typeof value === "number" && Number.isInteger(value) && value >= 0 && value < NO_FILE;
@@ -42,6 +43,8 @@ function isUsual(name: string, [place, first, ...rest]: readonly unknown[]): boo
   if (!isPlace(name, place)) return false;
   const isText = first === undefined || first === "utf8" || first === "utf-8";
   if (rest.length === 0 && isText && !WITH_MORE.has(name)) return true;
+  if (rest.length === 0 && (name === "open" ? FLAGS.has(first) : name === "rename" && isPath(first)))
+    return true;
   const isData = typeof first === "string" || first instanceof Uint8Array;
   const isWriting = name === "writeFile" || name === "appendFile" || name === "write";
   if (isWriting && isData && rest.every((each) => each === undefined || each === "utf8")) return true;
