@@ -23,6 +23,12 @@ export {
   type SmtpMachine,
   type SmtpSettings,
 } from "./backends/smtp/smtp-machine.ts";
+export {
+  mongodb,
+  type MongodbMachine,
+  type MongodbSettings,
+} from "./backends/installed/servers/mongodb-machine.ts";
+export { mysql, type MysqlMachine, type MysqlSettings } from "./backends/installed/servers/mysql-machine.ts";
 export type { Trouble } from "./backends/trouble.ts";
 export {
   http,

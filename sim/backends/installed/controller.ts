@@ -29,6 +29,8 @@ const TYPES = [
   "close", // in both directions
   "signal", // id: its number
   "kill",
+  "freeze", // makes the idle server a template; it has exited if that fails
+  "fork", // starts a copy of the template; id: the seed
   "run", // body: the monotonic and the wall clock; all that follows is an answer to this
   "dialed", // id: of a connection that the server has opened; body: host and port
   "synced", // id: the length of a file; body: its path

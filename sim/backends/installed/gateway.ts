@@ -101,7 +101,13 @@ export class Gateway {
     const toClient = (bytes: Uint8Array): void => this.write(socket, bytes);
     const close = (): void => socket.destroySoon();
     const sinceRestartMs = this.options.isRestart ? this.surroundings.now().monoMs - this.startedMs : null;
-    const translator = process.server.translate?.({ toServer, toClient, close, sinceRestartMs });
+    const translator = process.server.translate?.({
+      toServer,
+      toClient,
+      close,
+      sinceRestartMs,
+      connect: () => process.connect(),
+    });
     const id = process.open({ data: translator?.fromServer ?? toClient, closed: close });
     this.forward(socket, id, translator?.fromClient ?? toServer);
     this.step();

@@ -13,6 +13,7 @@ import { prepareFiles, type SetupStep } from "./prepare-files.ts";
 import { ServerProcess } from "./server-process.ts";
 import { serverProgram } from "./surroundings.ts";
 import { Transcript } from "./transcript.ts";
+import { createTemplate } from "./template.ts";
 
 /** Lets what a server has sent last leave its machine. */
 const EXIT_MS = 1;
@@ -39,6 +40,7 @@ export async function loadInstalled(
     transcript.hasServerDiverged
       ? `${server.software.name} on ${service} answered the same input differently, which is no bug of your services`
       : null;
+  const template = server.isForked === true ? createTemplate(processes[0] as ServerProcess, snapshot) : null;
 
   const shelfMachine: ShelfMachine = (run) => {
     transcript.beginRun();
@@ -51,13 +53,17 @@ export async function loadInstalled(
       const { machine } = instance;
       const process = processes[machines.indexOf(machine.id)] as ServerProcess;
       const isRestart = disks.has(machine.id);
-      updateFiles(process, snapshot, machine, disks.get(machine.id));
+      const isFork = template !== null && !isRestart;
+      updateFiles(process, isFork ? template : snapshot, machine, disks.get(machine.id));
       disks.set(machine.id, machine.disk);
-      const earlyMs = isRestart ? 0 : (server.bootMs ?? 0);
-      process.start(
-        { primary: pair.primary === machine.id ? undefined : pair.primary },
-        { seed: Math.floor(machine.random() * 2 ** 32), wallMs: surroundings.now().wallMs - earlyMs },
-      );
+      const earlyMs = isRestart || isFork ? 0 : (server.bootMs ?? 0);
+      const seed = Math.floor(machine.random() * 2 ** 32);
+      if (isFork) process.fork(seed);
+      else
+        process.start(
+          { primary: pair.primary === machine.id ? undefined : pair.primary },
+          { seed, wallMs: surroundings.now().wallMs - earlyMs },
+        );
       instance.atEnd(() => process.kill());
       if (earlyMs > 0) process.runUntil("start", () => process.isReady);
 

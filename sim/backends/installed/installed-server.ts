@@ -14,6 +14,8 @@ export interface InstalledServer {
   readonly stopSignal: NodeJS.Signals;
   /** How long it may sleep while it starts. It starts that much before each run. Default: 0. */
   readonly bootMs?: number;
+  /** Whether it starts only once, and each run gets a fork. For a server that is one process, and slow to start. */
+  readonly isForked?: boolean;
   readonly env?: Readonly<Record<string, string>>;
   readonly replication?: Replication | undefined;
   /** A command, with its arguments, that fills the empty data folder. It runs once, in real time. */
@@ -46,6 +48,8 @@ export interface ConnectionEnds {
   readonly toServer: (bytes: Uint8Array) => void;
   readonly toClient: (bytes: Uint8Array) => void;
   readonly close: () => void;
+  /** Another connection to the server. Only `fromClient` may use it. */
+  readonly connect: () => Connection;
   /** Null in the machine's first life. */
   readonly sinceRestartMs: number | null;
 }

@@ -44,6 +44,7 @@ export class ServerProcess {
   /** Called when the server opens a connection. Null refuses it. */
   onDial: ((id: number, host: string, port: number) => Peer) | null = null;
   private wallUs = 0;
+  private frozenAtUs = 0;
   private hasBeenReady = false;
   private stepSMax = STEP_S_MAX.running;
   private connectionCount = 0;
@@ -86,6 +87,23 @@ export class ServerProcess {
     this.exitCode = null;
     this.hasBeenReady = false;
     this.stepSMax = role.isPreparing === true ? STEP_S_MAX.preparing : STEP_S_MAX.running;
+    this.connectionCount = 0;
+  }
+
+  /** Turns the idle server into a template. False if that is impossible; it is gone either way. */
+  freeze(): boolean {
+    this.frozenAtUs = this.monoUs;
+    this.controller.send("freeze");
+    this.step();
+    return this.exitCode === null;
+  }
+
+  /** In place of `start`: a copy of the template, which is ready at once. */
+  fork(seed: number): void {
+    this.controller.send("fork", seed);
+    this.monoUs = this.frozenAtUs;
+    this.exitCode = null;
+    this.hasBeenReady = true;
     this.connectionCount = 0;
   }
 

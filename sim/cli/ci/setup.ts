@@ -103,7 +103,7 @@ interface Needs {
 async function needsOf(file: string): Promise<Needs> {
   const services = servicesOf(file, (await readDefinition(file)).module);
   const installed = Object.entries(services.machines).flatMap(([name, machine]) => {
-    const server = installedServerOf(file, machine);
+    const server = installedServerOf(file, [name, machine]);
     return server === null ? [] : [{ ...server, setup: setupStepsOf(file, name, machine) }];
   });
   return {

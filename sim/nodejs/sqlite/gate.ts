@@ -2,6 +2,7 @@
  * Every call of a SQLite binding passes through here. Connections open on the simulated file system, and are kept until their
  * program ends: if the garbage collector closed one, it would write files at a moment that no seed decides.
  */
+import { MachineStopped } from "../../world/machines/hooks.ts";
 import type { Gate } from "../addons/membrane.ts";
 import type { Native } from "../addons/native-call.ts";
 import { type ProgramInstance, runningInstance } from "../program-instance.ts";
@@ -118,6 +119,8 @@ export function createSqliteGate(
     depth++;
     try {
       const result = OPENING.has(name) ? open(() => call(...args)) : call(...args);
+      // SQLite ignores some failed syncs, such as that of a checkpoint.
+      if (instance.isOver) throw new MachineStopped(`${instance.machine.id} is down`);
       if (thrown.length > 0) throw thrown[0];
       if (result instanceof Database) connections.add(result);
       else if (name === "iterate") iterators.add(result as Iterator<unknown>);

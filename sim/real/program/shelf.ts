@@ -20,6 +20,6 @@ export async function serveFromShelf(
   if (machine === undefined) return;
   if ("s3" in machine || "smtp" in machine) throw new Error("s3() and smtp() work only in simulated runs");
   if ("http" in machine) serveHttp(machine.http, { isTroubled, identity: identityFor(hostname()) });
-  const server = installedServerOf(file, machine, true);
+  const server = installedServerOf(file, [hostname(), machine], true);
   if (server !== null) await serveInstalled(server, process.env["CACHE_SIM_SNAPSHOT"]);
 }

@@ -100,7 +100,7 @@ async function bindServices(file: string): Promise<System> {
     host: (plan, calls) => createServiceHost(deployment, plan, calls),
     programs: createServicePrograms(
       deployment,
-      Object.values(services.machines).flatMap((machine) => installedServerOf(file, machine, true) ?? []),
+      Object.entries(services.machines).flatMap((entry) => installedServerOf(file, entry, true) ?? []),
     ),
   };
 }
@@ -115,7 +115,7 @@ async function loadShelf(
   const shelf = new Map<string, ShelfMachine>();
   for (const [name, machine] of Object.entries(machines)) {
     try {
-      const server = installedServerOf(file, machine);
+      const server = installedServerOf(file, [name, machine]);
       if (server !== null) {
         const own = all.filter(({ service }) => service === name).map((each) => each.name);
         const setup = setupStepsOf(file, name, machine);

@@ -2,6 +2,8 @@
 import { resolve } from "node:path";
 import type { InstalledServer } from "../../backends/installed/installed-server.ts";
 import type { SetupStep } from "../../backends/installed/prepare-files.ts";
+import { mongodbServer } from "../../backends/installed/servers/mongodb.ts";
+import { mysqlServer } from "../../backends/installed/servers/mysql.ts";
 import { postgresServer } from "../../backends/installed/servers/postgres.ts";
 import { redisServer } from "../../backends/installed/servers/redis.ts";
 import type { Setup } from "../../backends/installed/setup.ts";
@@ -12,7 +14,13 @@ import type { Machine } from "./service-system.ts";
  * @param file of the system
  * @param isReal for a run on real processes, which has no PGlite
  */
-export function installedServerOf(file: string, machine: Machine, isReal = false): InstalledServer | null {
+export function installedServerOf(
+  file: string,
+  [host, machine]: readonly [string, Machine],
+  isReal = false,
+): InstalledServer | null {
+  if ("mysql" in machine) return mysqlServer(resolve(file), machine.mysql);
+  if ("mongodb" in machine) return mongodbServer(host, machine.mongodb);
   if ("redis" in machine) return redisServer(machine.redis);
   if ("postgres" in machine && (isReal || machine.postgres.server === "installed"))
     return postgresServer(resolve(file), machine.postgres);

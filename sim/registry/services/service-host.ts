@@ -3,6 +3,7 @@ import { inspect } from "node:util";
 import type { CallSink } from "../../contract/call.ts";
 import type { Host } from "../../contract/host.ts";
 import { hasRule, type Plan } from "../../contract/plan.ts";
+import type { BackendContents } from "../../contract/invariant.ts";
 import { policyName } from "../../contract/policy-text.ts";
 import type { SystemNode } from "../../contract/system.ts";
 import { OUTPUT_FOLDER, OUTPUT_VARIABLE } from "../../nodejs/assertions/antithesis.ts";
@@ -52,6 +53,7 @@ export function createServiceHost(deployment: Deployment, plan: Plan, calls?: Ca
   const endings = createEndings(() => nowUs());
   let clients: ClientMachine | null = null;
   let supervisor: Supervisor | null = null;
+  let held: readonly BackendContents[] = [];
   let deadEnds: DeadEnds | null = null;
   let endCalls: (() => void) | undefined;
   const secrets = (): Secrets => new Secrets([variant?.env, machines.map(({ settings }) => settings.env)]);
@@ -149,11 +151,13 @@ export function createServiceHost(deployment: Deployment, plan: Plan, calls?: Ca
     },
     endings: () => endings.all,
     unreachable: () => (deadEnds === null ? [] : unreachableIn(deadEnds, machines)),
-    contents: () =>
-      [...fromShelf].flatMap(([machine, { contents }]) => (contents ? [{ machine, ...contents() }] : [])),
+    contents: () => held,
     secrets,
     end() {
       endCalls?.();
+      held = [...fromShelf].flatMap(([machine, { contents }]) =>
+        contents && instances.has(machine) ? [{ machine, ...contents() }] : [],
+      );
       for (const instance of instances.values()) instance.release();
     },
   };

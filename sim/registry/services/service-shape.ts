@@ -92,6 +92,18 @@ const bucket = z
 
 /** Those from the shelf, by what their functions return. */
 const SHELF = {
+  mysql: z.strictObject({
+    schema: z.string().optional(),
+    database: z.string().min(1).max(64).optional(),
+    ...installed,
+  }),
+  mongodb: z.strictObject({
+    replicaSet: z
+      .string()
+      .regex(/^[\w-]+$/, 'expected a name, such as "rs0"')
+      .optional(),
+    ...installed,
+  }),
   s3: z.strictObject({ ...provider, buckets: z.array(bucket).optional() }),
   smtp: z.strictObject(provider),
   http: z.strictObject({

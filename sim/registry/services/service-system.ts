@@ -8,13 +8,23 @@ import type { Draw } from "../../kernel/draw.ts";
 import type { S3Machine } from "../../backends/s3/s3-machine.ts";
 import type { SmtpMachine } from "../../backends/smtp/smtp-machine.ts";
 import type { HttpMachine } from "../../backends/http/http-machine.ts";
+import type { MongodbMachine } from "../../backends/installed/servers/mongodb-machine.ts";
+import type { MysqlMachine } from "../../backends/installed/servers/mysql-machine.ts";
 import type { RedisMachine } from "../../backends/installed/servers/redis-machine.ts";
 import type { PostgresMachine } from "../../backends/postgres/postgres-machine.ts";
 import type { ProgramReports } from "../../contract/program-reports.ts";
 
 /** What stands under a name in `machines`: a program of the user's own, or something from the shelf. */
 export type Machine =
-  ServiceProgram | NamedMachine | HttpMachine | S3Machine | SmtpMachine | PostgresMachine | RedisMachine;
+  | ServiceProgram
+  | NamedMachine
+  | HttpMachine
+  | S3Machine
+  | SmtpMachine
+  | PostgresMachine
+  | RedisMachine
+  | MysqlMachine
+  | MongodbMachine;
 
 /** A program that has to know the name of its machines. */
 export interface NamedMachine {

@@ -5,6 +5,7 @@
 
 /* A task that reads the clock so often in one turn is waiting for it to move. */
 #define READS_MAX 1000000
+#define READS_PER_US 32
 /* Monotonic clocks stay below this, and wall clocks above, so a time says which clock it is of. */
 #define WALL_S_MIN 500000000
 #define NEVER_S 8000000000
@@ -26,7 +27,7 @@ int64_t deadline_at(const struct timespec *time) {
 
 HOOK int clock_gettime(clockid_t clock, struct timespec *time) {
   UNLESS_TASK(clock_gettime, clock, time);
-  if (++clock_read_count > READS_MAX) shared->mono_us++;
+  if (++clock_read_count > READS_MAX && clock_read_count % READS_PER_US == 0) shared->mono_us++;
   bool is_wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI;
   *time = timespec_of(shared->mono_us + (is_wall ? shared->wall_offset_us : 0));
   return 0;

@@ -8,6 +8,7 @@
 #include <sys/personality.h>
 
 #define CHECK_MS 20
+#define ANSWER_MS_MAX 60000
 #define BUSY_MS 500
 
 typedef struct {
@@ -26,7 +27,9 @@ typedef struct {
 Shared *shared;
 static int shared_fd, dial_fd;
 static const char *folder;
-static pid_t server;
+static pid_t server, template;
+/* As it was when the template froze. */
+static Shared frozen;
 static struct sockaddr_un server_address = {AF_UNIX, ""}, dial_address = {AF_UNIX, ""};
 static Buffer reply;
 static Link links[TASKS_MAX];
@@ -49,8 +52,8 @@ static void drop_link(uint32_t index) {
 static void kill_server(void) {
   EACH_TASK(task) if (task->pid > 0) kill(task->pid, SIGKILL), kill(-task->pid, SIGKILL);
   if (server > 0) kill(-server, SIGKILL);
-  /* Orphans become our children, so this waits for all of them. */
-  while (wait(NULL) > 0) continue;
+  /* Orphans become our children, so this waits for all of them. A server with a template has none. */
+  while (template == 0 ? wait(NULL) > 0 : server > 0 && waitpid(server, NULL, 0) > 0) continue;
   while (link_count > 0) drop_link(0);
   for (int fd; (fd = accept(dial_fd, NULL, NULL)) >= 0;) close(fd);
   server = shared->task_count = opened_count = dialed_count = 0;
@@ -63,6 +66,7 @@ static int remove_entry(const char *path, const struct stat *status, int kind, s
 }
 
 static _Noreturn void finish(void) {
+  if (template > 0) kill(template, SIGKILL), template = 0;
   if (shared != MAP_FAILED) kill_server();
   nftw(folder, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
   exit(0);
@@ -123,6 +127,9 @@ static _Noreturn void become_server(char *texts) {
   dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), 0);
   dup2(open("log", O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600), 1);
   dup2(1, 2);
+  /* What the simulator has inherited is none of the server's business. */
+  for (int fd = 3; fd < FD_SETSIZE; fd++)
+    if (fd != shared_fd) close(fd);
   while (!atomic_exchange(&shared->tasks[0].bell, 0)) real_futex(&shared->tasks[0].bell, FUTEX_WAIT, 0, NULL);
   sigprocmask(SIG_SETMASK, &(sigset_t){0}, NULL);
   if (chdir(paths[1]) == 0) execv(args[0], args);
@@ -143,6 +150,36 @@ static void start_server(uint32_t seed, char *texts) {
   require((server = fork()) >= 0, "fork");
   if (server == 0) become_server(texts);
   shared->tasks[0] = (Task){RUNNABLE, .pid = server, .tid = server, .virtual_pid = FIRST_PID, .alarm_us = NEVER};
+}
+
+static pid_t await_answer(void) {
+  for (int count = 0; shared->bell = 0, shared->answer == 0; count++) {
+    if (count == ANSWER_MS_MAX / CHECK_MS || waitpid(-1, NULL, WNOHANG) != 0) return -1;
+    real_futex(&shared->bell, FUTEX_WAIT, 0, &(struct timespec){0, CHECK_MS * 1000000});
+  }
+  return atomic_exchange(&shared->answer, 0);
+}
+
+/* The main thread comes last, since it closes the files. */
+static void freeze_server(void) {
+  bool is_frozen = shared->is_freezing = true;
+  for (Task *task = shared->tasks + shared->task_count; is_frozen && task-- > shared->tasks;)
+    if (task->state != FREE) ring(&task->bell), is_frozen = await_answer() == server;
+  shared->is_freezing = false;
+  if (is_frozen) {
+    frozen = *shared;
+    template = server;
+    server = shared->task_count = 0;
+  } else tell(EXITED, 1, "", 0);
+  kill_server();
+}
+
+static void fork_template(uint32_t seed) {
+  kill_server();
+  *shared = frozen;
+  shared->random_state = seed;
+  truncate("log", 0);
+  require(template > 0 && kill(template, FORK_SIGNAL) == 0 && (server = await_answer()) > 0, "fork of its template");
 }
 
 static void open_link(uint32_t id) {
@@ -272,6 +309,8 @@ static void obey(Header message, char *body) {
   while (index < link_count && links[index].id != message.id) index++;
   if (message.type == START) start_server(message.id, body);
   else if (message.type == KILL) kill_server();
+  else if (message.type == FREEZE) freeze_server();
+  else if (message.type == FORK) fork_template(message.id);
   else if (message.type == OPEN) open_link(message.id);
   else if (message.type == SIGNAL && server > 0) kill(server, message.id), wake_signalled(server);
   else if (message.type == RUN) set_clock(((double *)body)[0], ((double *)body)[1]), run_until_idle();

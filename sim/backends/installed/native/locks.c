@@ -9,6 +9,12 @@ static bool await_unlock(const void *lock, int64_t deadline_us) {
   return is_unlocked;
 }
 
+/* A task that unlocks so often in one turn may be polling for another. It sleeps about as long as that much work takes. */
+#define UNLOCKS_MAX 50021
+#define PREEMPTED_US 10000
+
+THREAD_LOCAL unsigned unlock_count;
+
 static int unlocked(const void *lock, int result) {
   if (current() && shared->lock_waiter_count > 0) wake(lock, INT_MAX, true);
   return result;
@@ -37,7 +43,11 @@ LOCK_HOOKS(pthread_rwlock_t, pthread_rwlock_rdlock, pthread_rwlock_timedrdlock, 
 LOCK_HOOKS(pthread_rwlock_t, pthread_rwlock_wrlock, pthread_rwlock_timedwrlock, pthread_rwlock_clockwrlock, pthread_rwlock_trywrlock, (int))
 LOCK_HOOKS(sem_t, sem_wait, sem_timedwait, sem_clockwait, try_semaphore, fail)
 
-HOOK int pthread_mutex_unlock(pthread_mutex_t *lock) { return unlocked(lock, REAL(pthread_mutex_unlock)(lock)); }
+HOOK int pthread_mutex_unlock(pthread_mutex_t *lock) {
+  int result = unlocked(lock, REAL(pthread_mutex_unlock)(lock));
+  if (++unlock_count >= UNLOCKS_MAX && current()) park(NULL, 0, shared->mono_us + PREEMPTED_US);
+  return result;
+}
 HOOK int pthread_rwlock_unlock(pthread_rwlock_t *lock) { return unlocked(lock, REAL(pthread_rwlock_unlock)(lock)); }
 HOOK int sem_post(sem_t *semaphore) { return unlocked(semaphore, REAL(sem_post)(semaphore)); }
 
@@ -53,7 +63,7 @@ HOOK int pthread_once(pthread_once_t *once, void (*initialize)(void)) {
 }
 
 static int await_condition(pthread_cond_t *condition, pthread_mutex_t *lock, const struct timespec *time) {
-  pthread_mutex_unlock(lock);
+  unlocked(lock, REAL(pthread_mutex_unlock)(lock));
   bool is_woken = await_wake(condition, deadline_at(time));
   pthread_mutex_lock(lock);
   return is_woken ? 0 : ETIMEDOUT;

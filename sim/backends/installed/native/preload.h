@@ -36,7 +36,14 @@ void note(uint32_t type, uint32_t id, const char *text);
 int64_t deadline_after(const struct timespec *duration);
 int64_t deadline_at(const struct timespec *time);
 static inline bool is_past(int64_t deadline_us) { return deadline_us <= shared->mono_us; }
-extern THREAD_LOCAL unsigned clock_read_count;
+extern THREAD_LOCAL unsigned clock_read_count, unlock_count, spin_tick_count;
+void watch_spins(void);
+
+/* Returns in each fork of the template. */
+void freeze(Task *self);
+/* False if the process has something that forks cannot have for themselves. */
+bool save_descriptors(void);
+bool restore_descriptors(void);
 
 void fill_random(void *bytes, size_t length);
 bool is_random_device(const struct stat *status);

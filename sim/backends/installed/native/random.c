@@ -26,6 +26,9 @@ HOOK uint32_t arc4random(void) {
   return fill_random(&bits, sizeof bits), bits;
 }
 
+/* `std::random_device` would ask the CPU. */
+ALIAS(_ZNSt13random_device9_M_getvalEv, arc4random);
+
 /* OpenSSL would mix in addresses and the CPU's counter. */
 HOOK int RAND_bytes(unsigned char *bytes, int length) { return fill_random(bytes, length), 1; }
 ALIAS(RAND_priv_bytes, RAND_bytes);

@@ -38,8 +38,11 @@
 /* Connections that the server opens have ids from here on. */
 #define FIRST_DIALED 0x40000000u
 
+/* Asks a template for a fork. */
+#define FORK_SIGNAL SIGRTMAX
+
 /* Messages between the simulator and the controller. `controller.ts` has the same list, and describes them. */
-enum { START, OPEN, DATA, END, CLOSE, SIGNAL, KILL, RUN, DIALED, SYNCED, EXITED, BUSY, IDLE };
+enum { START, OPEN, DATA, END, CLOSE, SIGNAL, KILL, FREEZE, FORK, RUN, DIALED, SYNCED, EXITED, BUSY, IDLE };
 typedef struct {
   uint32_t type, id, length;
 } Header;
@@ -71,6 +74,8 @@ typedef struct {
 typedef struct {
   atomic_int turn, bell;
   pid_t controller_pid;
+  /* For `template.c`. The answer is the id of the process that has frozen or been forked, or negative. */
+  atomic_int is_freezing, answer;
   int task_count, process_count, host_count, lock_waiter_count;
   uint32_t accepted_count, dialed_count, yield_count, notes_length;
   int64_t mono_us, wall_offset_us;

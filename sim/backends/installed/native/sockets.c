@@ -179,10 +179,13 @@ static int option_of(int fd, int name) {
   return value;
 }
 
+static struct sockaddr_un own_address;
+
 /* No setting of a server opens a real port. */
 HOOK int listen(int fd, int backlog) {
   if (option_of(fd, SO_DOMAIN) != AF_UNIX) return fail(EACCES);
   set_known(fd, ON_LISTENER);
+  getsockname(fd, &own_address, &(socklen_t){sizeof own_address});
   return REAL(listen)(fd, backlog);
 }
 
@@ -218,14 +221,17 @@ HOOK int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t length) {
     return REAL(connect)(fd, address, length);
   }
   if (to->sin_family != AF_INET) return fail(ENETUNREACH);
-  int local = socket(AF_UNIX, SOCK_STREAM | (is_blocking(fd, 0) ? 0 : SOCK_NONBLOCK), 0);
-  bool is_open = REAL(connect)(local, &shared->dial_address, sizeof shared->dial_address) == 0 && dup2(local, fd) == fd;
-  REAL(close)(local);
-  if (!is_open) return fail(ECONNREFUSED);
-  set_known(fd, ON_DIALED);
   uint32_t index = ntohl(to->sin_addr.s_addr) - FIRST_HOST;
   char target[sizeof *shared->hosts + 8];
   snprintf(target, sizeof target, "%s:%d", index < HOSTS_MAX ? shared->hosts[index] : inet_ntoa(to->sin_addr), ntohs(to->sin_port));
+  /* A server that is told its own address reaches itself directly, also before its machine exists. */
+  bool is_self = strcmp(target, getenv("CACHE_SIM_SELF") ?: "") == 0;
+  int local = socket(AF_UNIX, SOCK_STREAM | (is_blocking(fd, 0) ? 0 : SOCK_NONBLOCK), 0);
+  bool is_open = REAL(connect)(local, is_self ? &own_address : &shared->dial_address, sizeof own_address) == 0 && dup2(local, fd) == fd;
+  REAL(close)(local);
+  if (!is_open) return fail(ECONNREFUSED);
+  if (is_self) return wake_on(ON_LISTENER), 0;
+  set_known(fd, ON_DIALED);
   note(DIALED, FIRST_DIALED + shared->dialed_count++, target);
   return 0;
 }

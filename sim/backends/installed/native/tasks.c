@@ -50,6 +50,7 @@ static void await_turn(void) {
 static bool has_signal_to_handle(const sigset_t *blocked) {
   sigset_t pending;
   sigpending(&pending);
+  sigdelset(&pending, SIGVTALRM);
   for (int number = 1; number < NSIG; number++) {
     struct sigaction action;
     if (sigismember(&pending, number) != 1 || sigismember(blocked, number) || sigaction(number, NULL, &action) != 0) continue;
@@ -69,9 +70,10 @@ bool park(const void *object, uint64_t events, int64_t deadline_us) {
   self->state = is_past(deadline_us) ? RUNNABLE : WAITING;
   pass_turn();
   await_turn();
+  if (shared->is_freezing) freeze(self), await_turn();
   bool is_interrupted = self->is_signalled && has_signal_to_handle(&blocked);
   self->is_signalled = false;
-  clock_read_count = 0;
+  clock_read_count = unlock_count = spin_tick_count = 0;
   pthread_sigmask(SIG_SETMASK, &blocked, NULL);
   errno = error;
   return is_interrupted;
@@ -112,6 +114,8 @@ HOOK int sched_yield(void) {
   park(NULL, 0, 0);
   return 0;
 }
+
+HOOK int sched_getcpu(void) { return 0; }
 
 static Task *add_task(void) {
   Task *task = shared->tasks;
@@ -245,6 +249,11 @@ HOOK int kill(pid_t target, int number) {
 
 HOOK int pthread_kill(pthread_t thread, int number) {
   if (current() && number != 0) wake_signalled(self->pid);
+  /* In the fork of a template, glibc has the ids of the template's threads. */
+  if (current()) EACH_TASK(task) {
+    if (task->pid != self->pid || task->thread != thread || task->tid == 0) continue;
+    return REAL(syscall)(SYS_tgkill, task->pid, task->tid, number) == 0 ? 0 : errno;
+  }
   return REAL(pthread_kill)(thread, number);
 }
 

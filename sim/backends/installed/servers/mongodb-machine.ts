@@ -1,0 +1,19 @@
+/** MongoDB beside a user's services. */
+import type { Setup } from "../setup.ts";
+
+export interface MongodbSettings {
+  /** The name of a replica set with this one member. Transactions, change streams and retryable writes need one. */
+  readonly replicaSet?: string;
+  /** Server parameters, as `{ ttlMonitorSleepSecs: 1 }`. */
+  readonly config?: Readonly<Record<string, string | number>>;
+  readonly setup?: Setup;
+}
+
+export interface MongodbMachine {
+  readonly mongodb: MongodbSettings;
+}
+
+/** The `mongod` of this computer, in virtual time and without access control: `mongodb://db/app`, if that is the machine's name. */
+export function mongodb(settings: MongodbSettings = {}): MongodbMachine {
+  return { mongodb: settings };
+}

@@ -1,0 +1,105 @@
+/** As much of MySQL's protocol as it takes to run statements and to see where a client logs in. */
+import type { Connection } from "../server-process.ts";
+
+const HEADER_BYTES = 4;
+const PAYLOAD_BYTES_MAX = 0xff_ffff;
+const CAPABILITY = {
+  database: 0x8,
+  compression: 0x400_0020,
+  protocol41: 0x200,
+  secureConnection: 0x8000,
+  multiStatements: 0x3_0000,
+  plugin: 0x8_0000,
+};
+const UTF8MB4 = 45;
+/** Where the user's name begins in a login. */
+const USER_AT = 32;
+const [QUERY, ERROR] = ["\x03", 0xff];
+/** Selected after a script, to tell where its results end. */
+const END = "cache-sim: end of script";
+
+export const quoted = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
+export const createDatabase = (name: string): string => `create database if not exists ${quoted(name)}`;
+
+/** The payloads of all complete packets. */
+export function payloadsOf(bytes: Buffer): Buffer[] {
+  const payloads: Buffer[] = [];
+  for (let at = 0; at + HEADER_BYTES <= bytes.length;) {
+    const end = at + HEADER_BYTES + bytes.readUIntLE(at, 3);
+    if (end <= bytes.length) payloads.push(bytes.subarray(at + HEADER_BYTES, end));
+    at = end;
+  }
+  return payloads;
+}
+
+export function packetsOf(payload: Buffer, sequence = 0): Buffer {
+  const part = payload.subarray(0, PAYLOAD_BYTES_MAX);
+  const header = Buffer.of(part.length, part.length >> 8, part.length >> 16, sequence);
+  const rest =
+    part.length < PAYLOAD_BYTES_MAX ? [] : [packetsOf(payload.subarray(part.length), sequence + 1)];
+  return Buffer.concat([header, part, ...rest]);
+}
+
+export const queryOf = (sql: string): Buffer => packetsOf(Buffer.from(`${QUERY}${sql}`));
+/** Each command starts at 0. */
+export const sequenceOf = (packet: Buffer): number => packet[3] as number;
+export const afterFirstPacket = (bytes: Buffer): Buffer =>
+  bytes.subarray(HEADER_BYTES + bytes.readUIntLE(0, 3));
+
+/** The same greeting with a constant challenge for passwords, which stands in two parts after the server's version. */
+export function withFixedChallenge(greeting: Buffer): Buffer {
+  if (greeting[HEADER_BYTES] === ERROR) return greeting;
+  const at = greeting.indexOf(0, HEADER_BYTES) + 5;
+  return Buffer.from(greeting)
+    .fill("x", at, at + 8)
+    .fill("x", at + 27, at + 39);
+}
+
+export interface Login {
+  /** Empty if it names none. */
+  readonly database: string;
+  /** Neither compressed nor encrypted. */
+  readonly isPlain: boolean;
+  readonly withoutPassword: Buffer;
+}
+
+export function readLogin(login: Buffer): Login {
+  if (login.length <= USER_AT) return { database: "", isPlain: false, withoutPassword: login };
+  const has = (capability: number): boolean => (login.readUInt32LE(0) & capability) !== 0;
+  const passwordAt = login.indexOf(0, USER_AT) + 1;
+  const at = passwordAt + 1 + (login[passwordAt] ?? 0);
+  return {
+    database: has(CAPABILITY.database) ? login.toString("utf8", at, login.indexOf(0, at)) : "",
+    withoutPassword: Buffer.concat([login.subarray(0, passwordAt), Buffer.of(0), login.subarray(at)]),
+    isPlain: !has(CAPABILITY.compression),
+  };
+}
+
+/**
+ * Runs scripts in one session, which it then closes. Each may have several statements.
+ *
+ * @param mayWait lets time pass for the server; not during a run
+ * @returns the first error
+ */
+export function runScripts(
+  connection: Connection,
+  scripts: readonly string[],
+  mayWait: boolean,
+): string | null {
+  const greeting = connection.ask("", (bytes) => !mayWait || bytes.length > 0);
+  const plugin = greeting.subarray(greeting.lastIndexOf(0, -2) + 1);
+  const login = Buffer.concat([Buffer.alloc(USER_AT), Buffer.from("root\0\0"), plugin]);
+  login.writeUInt32LE(
+    CAPABILITY.protocol41 | CAPABILITY.secureConnection | CAPABILITY.plugin | CAPABILITY.multiStatements,
+  );
+  login[8] = UTF8MB4;
+  const errorIn = (bytes: Buffer) => payloadsOf(bytes).find(([type]) => type === ERROR);
+  const isOver = (bytes: Buffer) => !mayWait || bytes.includes(END) || errorIn(bytes) !== undefined;
+  let error = errorIn(connection.ask(packetsOf(login, 1), (bytes) => !mayWait || bytes.length > 0));
+  for (const script of scripts) {
+    const queries = [script, `select '${END}'`].map(queryOf);
+    error ??= errorIn(connection.ask(Buffer.concat(queries), isOver));
+  }
+  connection.close();
+  return error === undefined ? null : `error ${error.readUInt16LE(1)}: ${error.toString("utf8", 9)}`;
+}

@@ -1,0 +1,58 @@
+/**
+ * The beginning of a connection to MariaDB or MySQL. Any password and database will do. MariaDB seeds each session from the CPU's
+ * cycle counter, so its challenge is replaced, and `RAND()` is seeded again just before the first command.
+ */
+import type { ConnectionEnds, Translator } from "../installed-server.ts";
+import {
+  afterFirstPacket,
+  createDatabase,
+  packetsOf,
+  payloadsOf,
+  queryOf,
+  readLogin,
+  runScripts,
+  sequenceOf,
+  withFixedChallenge,
+} from "./mysql-client.ts";
+
+const SEED_SESSION = "set rand_seed1 = crc32(concat(connection_id(), now(6))), rand_seed2 = crc32(now(6))";
+const NOTHING: Buffer = Buffer.alloc(0);
+
+/** @param existing the database that need not be created */
+export function translateLogin(
+  { toServer, toClient, connect }: ConnectionEnds,
+  existing: string,
+): Translator {
+  let phase: "login" | "authentication" | "seeding" | "commands" = "login";
+  let held = NOTHING;
+
+  function logIn(payload: Buffer): Buffer {
+    const { database, isPlain, withoutPassword } = readLogin(payload);
+    // If this fails, the server tells the client that there is no such database.
+    if (database !== "" && database !== existing) runScripts(connect(), [createDatabase(database)], false);
+    phase = isPlain ? "authentication" : "commands";
+    return withoutPassword;
+  }
+
+  function fromClient(bytes: Buffer): void {
+    if (phase === "seeding" || phase === "commands") return toServer(bytes);
+    const all = Buffer.concat([held, bytes]);
+    const [payload] = payloadsOf(all);
+    held = payload === undefined ? all : NOTHING;
+    if (payload === undefined) return;
+    if (phase === "authentication" && sequenceOf(all) === 0) {
+      phase = "seeding";
+      return toServer(Buffer.concat([queryOf(SEED_SESSION), all]));
+    }
+    toServer(packetsOf(phase === "login" ? logIn(payload) : NOTHING, sequenceOf(all)));
+    fromClient(afterFirstPacket(all));
+  }
+
+  function fromServer(bytes: Buffer): void {
+    if (phase !== "seeding") return toClient(phase === "login" ? withFixedChallenge(bytes) : bytes);
+    phase = "commands";
+    toClient(afterFirstPacket(bytes));
+  }
+
+  return { fromClient, fromServer };
+}

@@ -1,0 +1,115 @@
+/** The MariaDB or MySQL of this computer. */
+import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { ShelfError } from "../../shelf-error.ts";
+import type { InstalledServer } from "../installed-server.ts";
+import { createDatabase, quoted, runScripts } from "./mysql-client.ts";
+import { translateLogin } from "./mysql-login.ts";
+import type { MysqlSettings } from "./mysql-machine.ts";
+
+/** Small files, few threads, and no I/O that the kernel completes later. A server ignores `loose` options that it lacks. */
+const OPTIONS = [
+  "--character-set-server=utf8mb4",
+  "--max-allowed-packet=1G",
+  "--innodb-buffer-pool-size=32M",
+  "--innodb-log-buffer-size=2M",
+  "--innodb-use-native-aio=0",
+  "--innodb-doublewrite=0",
+  "--innodb-purge-threads=1",
+  "--innodb-buffer-pool-load-at-startup=0",
+  "--innodb-buffer-pool-dump-at-shutdown=0",
+  "--key-buffer-size=1M",
+  "--performance-schema=0",
+  "--skip-log-bin",
+  "--loose-innodb-log-file-size=4M",
+  "--loose-innodb-log-file-mmap=0",
+  "--loose-aria-pagecache-buffer-size=2M",
+  "--loose-skip-ssl",
+  "--loose-auto-generate-certs=0",
+  "--loose-mysqlx=0",
+];
+
+/** @param file of the system, from which paths begin */
+export function mysqlServer(
+  file: string,
+  { schema = "", database = "app", config = {} }: MysqlSettings,
+): InstalledServer {
+  return {
+    software: {
+      name: "MariaDB or MySQL",
+      programs: ["mariadbd", "mysqld"],
+      folders: () => ["/usr/sbin", "/usr/libexec"],
+      packages: {
+        "apt-get": "mariadb-server-core mariadb-client-core",
+        dnf: "mariadb-server",
+        pacman: "mariadb",
+        conda: "mysql-server",
+      },
+    },
+    port: 3306,
+    readyLine: /: ready for connections/,
+    stopSignal: "SIGTERM",
+    bootMs: 5000,
+    isForked: true,
+    env: { CACHE_SIM_SPINS: "1" },
+    initialize({ program, data }) {
+      const installer = join(dirname(realpathSync(program)), "../bin/mariadb-install-db");
+      const common = ["--no-defaults", `--datadir=${data}`, ...OPTIONS];
+      return existsSync(installer)
+        ? [installer, ...common, "--skip-test-db", "--skip-name-resolve", "--force"]
+        : [program, ...common, "--initialize-insecure"];
+    },
+    args: ({ data, socket }) => [
+      "--no-defaults",
+      ...OPTIONS,
+      ...Object.entries(config).map(([name, value]) => `--${name}=${value}`),
+      `--datadir=${data}`,
+      `--tmpdir=${data}`,
+      `--socket=${socket}`,
+      "--pid-file=server.pid",
+      "--skip-networking",
+      "--skip-grant-tables",
+    ],
+    prepare(connect) {
+      const scripts = [
+        createDatabase(database),
+        `use ${quoted(database)}`,
+        ...splitAtDelimiters(readSql(file, schema)),
+      ];
+      const error = runScripts(connect(), scripts, true);
+      if (error !== null) throw new ShelfError(`schema: ${error}`);
+      return Promise.resolve([]);
+    },
+    translate: (ends) => translateLogin(ends, database),
+  };
+}
+
+function readSql(file: string, schema: string): string {
+  if (!/^(?:\S+|\.{1,2}\/.*)$/.test(schema)) return schema;
+  const path = resolve(dirname(file), schema);
+  if (!existsSync(path))
+    throw new ShelfError(`schema: there is no ${path}; paths start at the folder of this file`);
+  if (!path.endsWith(".sql"))
+    throw new ShelfError(`schema: ${schema} is no .sql file: run migrations with setup`);
+  try {
+    return new TextDecoder("utf8", { fatal: true }).decode(readFileSync(path));
+  } catch (error) {
+    throw new ShelfError(
+      `schema: cannot read ${schema} (${(error as Error).message}): it must be UTF-8, so dump with --hex-blob`,
+    );
+  }
+}
+
+/** `DELIMITER` is a command of the mysql client. The server splits at semicolons by itself. */
+function splitAtDelimiters(sql: string): string[] {
+  const parts = sql.split(/^[ \t]*delimiter[ \t]+(\W+?)[ \t\r]*$/im);
+  return parts
+    .flatMap((part, index) => {
+      const delimiter = parts[index - 1] ?? ";";
+      if (index % 2 === 1) return [];
+      return delimiter === ";"
+        ? [part]
+        : part.split(new RegExp(`${delimiter.replaceAll(/./g, "\\$&")}[ \t\r]*$`, "m"));
+    })
+    .filter((script) => script.trim() !== "");
+}
