@@ -75,6 +75,7 @@ export { cacheSystem } from "./cache/cache.ts";
 export { systems } from "./cache/index.ts";
 export type { Divergence } from "./trace/divergence.ts";
 export { createRecording } from "./trace/recording.ts";
+export type { Call as ProgramCall, SourceLine } from "./contract/call.ts";
 export type { Replay } from "./trace/replay.ts";
 export type { StateChange, States } from "./trace/state-recording.ts";
 export type { LoadedTrace } from "./trace/load-trace.ts";

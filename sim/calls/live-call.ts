@@ -1,6 +1,7 @@
 /** A call while its run goes on, and how it becomes plain data afterwards. */
 import type { Call, CallAnswer, CallFate, CallMessage, CallMoment, SourceLine } from "../contract/call.ts";
 import type { Secrets } from "../text/secrets.ts";
+import { shortened } from "../text/shortened.ts";
 import type { Request } from "./decoder.ts";
 
 /** On whose behalf code runs. */
@@ -61,8 +62,8 @@ export function finishCalls(live: readonly LiveCall[], secrets: Secrets): Call[]
       connection,
       kind,
       isHousekeeping,
-      request: shortened(request),
-      answer: answer && { status: answer.status, isError: answer.isError, ...shortened(answer) },
+      request: shown(request),
+      answer: answer && { status: answer.status, isError: answer.isError, ...shown(answer) },
       access,
       fate: fateOf(call),
       problem: end?.problem ?? null,
@@ -113,12 +114,10 @@ function sourcesOf(calls: readonly LiveCall[]): (call: LiveCall) => SourceLine |
   };
 }
 
-function shortened({ summary, headers, body = "" }: CallMessage): CallMessage {
-  const cut = (text: string, lengthMax: number): string =>
-    text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text;
+function shown({ summary, headers, body = "" }: CallMessage): CallMessage {
   return {
-    summary: cut(summary.replaceAll(/\s+/g, " ").trim(), SUMMARY_LENGTH_MAX),
+    summary: shortened(summary.replaceAll(/\s+/g, " ").trim(), SUMMARY_LENGTH_MAX),
     ...(headers !== undefined && { headers }),
-    ...(body !== "" && { body: cut(body, BODY_LENGTH_MAX) }),
+    ...(body !== "" && { body: shortened(body, BODY_LENGTH_MAX) }),
   };
 }

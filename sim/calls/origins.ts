@@ -155,7 +155,9 @@ export class Origins {
       const found = paired?.[at] ?? distinct.find((origin) => isSame(origin, call.origin)) ?? oldest;
       if (found === undefined || call.evidence === "certain" || found.order > call.sentAt.order) continue;
       const isWeaker = call.evidence === "stack" && (!found.isInLibrary || isSame(found, call.origin));
-      if (!isWeaker) call.origin = found;
+      // A part of an answer wakes the line that reads the stream, which need not be the one that has opened it.
+      const isReader = call.end === null && call.origin.stack.length > 0 && isSameScope(found, call.origin);
+      if (!isWeaker && !isReader) call.origin = found;
       call.evidence = "certain";
     }
   }

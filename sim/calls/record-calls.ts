@@ -55,7 +55,9 @@ export function recordCalls(kernel: Kernel, plan: Plan, secrets: Secrets, sink: 
       const socket = hiddenOf<object>(opened.session, "socket");
       const others = (recording.streams.get(socket) ?? []).filter(({ destroyed }) => !destroyed);
       recording.streams.set(socket, [...others, opened]);
-      recording.requests.set(opened, origins.here());
+      // A library may open the streams of all who have waited for its session.
+      const found = origins.here();
+      recording.requests.set(opened, found.evidence === "stack" ? { ...found, evidence: "certain" } : found);
     }
   }
 

@@ -2,6 +2,7 @@ import { relative } from "node:path";
 import type { SourceLine } from "../contract/call.ts";
 import { commandFolder } from "../nodejs/process/process-replacements.ts";
 import { placesByFile, writtenPosition } from "../nodejs/program/places.ts";
+import { originalPlaces } from "./source-maps.ts";
 
 /** Deep enough to get through an ORM and Node's streams. */
 const FRAMES_MAX = 48;
@@ -31,6 +32,7 @@ function framesAbove(callee: (...args: never[]) => unknown): readonly Frame[] {
 /** Reads the user's part of the stack, with the functions that await it. */
 export class UserStacks {
   private readonly lines = new Map<string, SourceLine>();
+  private readonly maps = new Map<string, ReturnType<typeof originalPlaces>>();
 
   /** Null unless code of the user is running, or has called what runs. */
   capture(
@@ -40,9 +42,12 @@ export class UserStacks {
     let isInLibrary = false;
     for (const frame of framesAbove(callee)) {
       const file = frame.getFileName() ?? "";
-      if (placesByFile.has(file) && !file.includes("/node_modules/")) {
+      const line =
+        placesByFile.has(file) && !file.includes("/node_modules/") ? this.lineOf(file, frame) : null;
+      // A bundle has its libraries in the same file.
+      if (line !== null && !line.file.includes("node_modules/")) {
         if (stack.length === 0 && frame.isAsync()) return null;
-        if (stack.push(this.lineOf(file, frame)) === USER_FRAMES_MAX) break;
+        if (stack.push(line) === USER_FRAMES_MAX) break;
       } else if (stack.length === 0 && file !== "" && file !== "node:internal/promise_hooks")
         isInLibrary = true;
     }
@@ -53,9 +58,11 @@ export class UserStacks {
     const key = `${file}:${frame.getLineNumber()}:${frame.getColumnNumber()}`;
     let found = this.lines.get(key);
     if (found === undefined) {
-      const [line, column] = writtenPosition(frame);
+      const placeOf = this.maps.get(file) ?? originalPlaces(file);
+      this.maps.set(file, placeOf);
+      const { file: original, line, column } = placeOf(...writtenPosition(frame));
       found = {
-        file: relative(commandFolder(), file),
+        file: relative(commandFolder(), original),
         line,
         column,
         function: frame.getFunctionName() || null,

@@ -4,7 +4,10 @@ import type { TraceEvent } from "../kernel/trace-sink.ts";
 import type { Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 import { run } from "../run/run.ts";
+import { CallRecording } from "../trace/call-recording.ts";
 import { createRecording } from "../trace/recording.ts";
+import { type CallStory, callStory } from "./calls/call-story.ts";
+import { asServed } from "./calls/served-steps.ts";
 import { causalPast, type StoryStep } from "./causal-past.ts";
 import { type Experiment, type ExperimentRunner, runExperiment } from "./experiment.ts";
 import { type PlanPart, necessaryParts } from "./necessary-parts.ts";
@@ -25,6 +28,8 @@ export interface FailureExplanation {
   readonly fingerprint: Fingerprint;
   /** The events that led to the violation, in time order. */
   readonly story: readonly StoryStep[];
+  /** For Node.js programs: the calls that match the violation. Reports show them in place of `story`. */
+  readonly callStory?: CallStory;
   readonly noReturn: NoReturn;
   /**
    * The event for which the decisive choice was made, or the first event at the moment at which the failure
@@ -73,11 +78,13 @@ export async function explain(
   const isAborted = (): boolean => signal?.aborted === true;
   const taken: TakenChoice[] = [];
   const { events, ...recording } = createRecording();
+  const callRecording = new CallRecording(events);
   const startedMs = performance.now();
   const outcome = await run(plan, {
     ...optionsFor(registry, plan),
     isAborted,
     trace: recording,
+    calls: callRecording,
     chooser: notingChoices(taken, () => events.length),
   });
   const limitMs = limitMsAfter(performance.now() - startedMs);
@@ -107,7 +114,7 @@ export async function explain(
   const necessary = parts.flatMap(({ part, index, isNecessary }) =>
     part === "operation" && isNecessary ? (plan.operations[index]?.id ?? []) : [],
   );
-  return {
+  const explanation: FailureExplanation = {
     plan,
     violation,
     fingerprint,
@@ -115,6 +122,28 @@ export async function explain(
     noReturn: found,
     jumpEvent: jumpEventOf(events, found),
     parts,
+  };
+  const { calls, hideSecrets } = callRecording.result;
+  if (hideSecrets === undefined) return explanation;
+  const shown = hideSecrets({
+    events,
+    calls,
+    violation,
+    story: explanation.story,
+    jumpEvent: explanation.jumpEvent,
+  });
+  if (calls.length === 0)
+    return {
+      ...explanation,
+      story: shown.story.map((step) => ({ ...step, reached: null })),
+      jumpEvent: shown.jumpEvent,
+    };
+  return {
+    ...explanation,
+    violation: shown.violation,
+    story: shown.story.map((step) => asServed(step, calls)),
+    callStory: callStory(shown, shown.violation),
+    jumpEvent: shown.jumpEvent && asServed(shown.jumpEvent, calls),
   };
 }
 

@@ -3,7 +3,8 @@ import { holdGuards, suspendGuards } from "../kernel/guards.ts";
 import type { TraceSink } from "../kernel/trace-sink.ts";
 import { NondeterminismError } from "../kernel/tripwire.ts";
 import type { CallSink } from "../contract/call.ts";
-import type { Invariant } from "../contract/invariant.ts";
+import type { Host } from "../contract/host.ts";
+import type { Invariant, RunRecord, Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { Snapshot, System } from "../contract/system.ts";
 import { collectBehaviour, collectRecord, collectStatistics } from "./collect.ts";
@@ -70,6 +71,22 @@ export function run(plan: Plan, options: RunOptions): Promise<Outcome> {
   });
 }
 
+/** Every report quotes violations. Only a run that has some looks for secrets. */
+function withoutSecrets(
+  violations: readonly Violation[],
+  { history }: RunRecord,
+  host: Host | undefined,
+): readonly Violation[] {
+  const secrets = violations.length === 0 ? undefined : host?.secrets?.();
+  if (secrets === undefined) return violations;
+  secrets.hideIn(history);
+  return violations.map((violation) => ({
+    ...secrets.hideIn(violation),
+    invariant: violation.invariant,
+    key: violation.key,
+  }));
+}
+
 async function runAlone(plan: Plan, options: RunOptions): Promise<Outcome> {
   const simulation = buildSimulation(plan, options);
   const quietPhases = await drivePhases(simulation, options.stopsUs ?? []);
@@ -80,7 +97,7 @@ async function runAlone(plan: Plan, options: RunOptions): Promise<Outcome> {
   return {
     plan,
     record,
-    violations: judge(record, options.invariants, simulation.card),
+    violations: withoutSecrets(judge(record, options.invariants, simulation.card), record, simulation.host),
     statistics: collectStatistics(simulation, record),
     behaviour: collectBehaviour(simulation),
     choices: simulation.planChooser.handSet(),

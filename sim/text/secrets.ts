@@ -37,6 +37,7 @@ const PREFIX_LENGTH = 6;
 export const isSecretName = (name: string): boolean => SECRET_NAME.test(name);
 
 export class Secrets {
+  // oxlint-disable-next-line no-restricted-properties -- It changes what reports show, and no run.
   private readonly areShown = process.env["CACHE_SIM_SHOW_SECRETS"] === "1";
   /** By prefix, the longest first. */
   private readonly known = new Map<string, string[]>();

@@ -72,7 +72,11 @@ function* readMessage(
     seen.head = true;
     return kind === "head" || statusCode === 304 ? 1 : 0;
   };
-  parser[HTTPParser.kOnBody] = (bytes) => message.body.add(bytes);
+  parser[HTTPParser.kOnBody] = (bytes, _start, length) => {
+    // The parser accepts a negative length, and would go back for ever.
+    if (!(length > 0)) throw new RangeError(`${length} is not a length`);
+    message.body.add(bytes);
+  };
   // The parser would go on with the next message, and has no way to pause.
   parser[HTTPParser.kOnMessageComplete] = () => {
     seen.end = true;

@@ -70,16 +70,17 @@ function* readMessage(input: Input): Reading<Message> {
     fields.take(op === OP.reply ? 16 : 8);
     return { ...ids, flags: 0, document: documentOf(fields) };
   }
-  let document: Document = {};
+  let body: Document = {};
+  const sequences: Document = {};
   while (fields.rest.length > (flags & FLAG.checksum ? 4 : 0)) {
-    if (fields.byte() === 0) document = { ...documentOf(fields), ...document };
+    if (fields.byte() === 0) body = documentOf(fields);
     else {
       const sequence = new Fields(fields.take(fields.rest.readInt32LE()).subarray(4));
-      const list: Document[] = (document[sequence.text()] = []);
+      const list: Document[] = (sequences[sequence.text()] = []);
       while (sequence.rest.length > 0) list.push(documentOf(sequence));
     }
   }
-  return { ...ids, flags, document };
+  return { ...ids, flags, document: { ...body, ...sequences } };
 }
 
 const documentOf = (fields: Fields): Document =>

@@ -1,4 +1,6 @@
 import { AbortedError, RunawayError } from "../../kernel/kernel.ts";
+import { tellCalls } from "../../report/calls/told-calls.ts";
+import { Secrets } from "../../text/secrets.ts";
 import { replayLine } from "../../report/text/command-line.ts";
 import { explainProgressText, renderExplanation } from "../../report/run/explain-report.ts";
 import { renderFailedReplay } from "../../report/run/replay-report.ts";
@@ -65,11 +67,19 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     const next = `${replayLine(word, flags)} shows the run`;
     throw new UsageError([visible(`${word}: nothing to explain, ${what}; ${next}`)]);
   }
-  if (flags.json) stdout.write(`${JSON.stringify(explanation, infinityAsText, 2)}\n`);
+  const { callStory } = explanation;
+  const shown =
+    callStory === undefined
+      ? explanation
+      : { ...explanation, plan: { ...plan, operations: new Secrets().hideIn(plan.operations) } };
+  if (flags.json)
+    stdout.write(
+      `${JSON.stringify({ ...shown, callStory: callStory && tellCalls(callStory) }, infinityAsText, 2)}\n`,
+    );
   else {
     const why = reasonOf(registry, plan, false)(explanation.violation);
     const tell = tellOf(optionsFor(registry, plan).system);
-    printLines(stdout, renderExplanation(explanation, why, tell, pageFor(stdout, process.env)));
+    printLines(stdout, renderExplanation(shown, why, tell, pageFor(stdout, process.env)));
   }
   if (flags.html === undefined) return EXIT.ok;
   const command = replayLine(word, flags);

@@ -19,7 +19,18 @@ export async function replayReal(
   flags: ReplayFlags,
   words: readonly string[],
 ): Promise<ExitCode> {
-  refuseWithReal(flags, ["until", "around", "state", "print", "step", "diff", "twice", "trace", "runLimit"]);
+  refuseWithReal(flags, [
+    "until",
+    "around",
+    "state",
+    "print",
+    "json",
+    "step",
+    "diff",
+    "twice",
+    "trace",
+    "runLimit",
+  ]);
   refuseWithReal(flags, ["inspect", "inspectPort", "breakAt"]);
   const { process } = context;
   const { source, other } = filesOf(words, flags);

@@ -1,5 +1,8 @@
 import { join } from "node:path";
 import { AbortedError } from "../../kernel/kernel.ts";
+import { renderCalls } from "../../report/calls/render-calls.ts";
+import { storyJson } from "../../report/calls/story-json.ts";
+import { withoutSecrets } from "../../trace/without-secrets.ts";
 import { replayLine } from "../../report/text/command-line.ts";
 import type { Page } from "../../report/text/page.ts";
 import { renderFailedReplay, renderReplay } from "../../report/run/replay-report.ts";
@@ -53,6 +56,7 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
   }
   requireReal(flags);
   const page = pageFor(stdout, env);
+  const notes = flags.json ? stderr : stdout;
   const { source, other } = filesOf(words, flags);
   if (flags.diff) return compareTraces(context, source, other ?? source, page);
   if (flags.step) requireTerminal(context.process);
@@ -90,7 +94,7 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
       printLines(stderr, ["interrupted before the run ended: there is no result"]);
       return interrupt.exitCode ?? EXIT.sigint;
     }
-    printLines(stdout, renderFailedReplay(plan, error, page));
+    printLines(notes, renderFailedReplay(plan, error, page));
     printTwice();
     return EXIT.violation;
   } finally {
@@ -98,18 +102,17 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
     interrupt.release();
   }
   const whyExpected = reasonOf(registry, plan, flags.strict);
-  const views = viewLines(replayed, flags, page);
-  if (flags.step) await stepThrough(context.process, replayed, whyExpected);
+  const shown = withoutSecrets(replayed);
+  const views = viewLines(shown, flags, page);
+  if (flags.json) stdout.write(`${storyJson(shown, whyExpected, flags.print === "calls")}\n`);
+  else if (flags.step) await stepThrough(context.process, shown, whyExpected);
   else if (flags.open && views === null) printLines(stdout, [runTitle(replayed, page)]);
   else
-    printLines(
-      stdout,
-      views ?? renderReplay(replayed, plainDigest, whyExpected, flags.log, page, flags.full),
-    );
+    printLines(stdout, views ?? renderReplay(shown, plainDigest, whyExpected, flags.log, page, flags.full));
   printTwice();
   if (written !== null) {
     const here = { code: packageVersion(), node: nodeVersion };
-    printLines(stdout, ["", ...renderTraceCheck({ name: source, trace: written }, replayed, here, page)]);
+    printLines(notes, ["", ...renderTraceCheck({ name: source, trace: written }, replayed, here, page)]);
   }
 
   const command = replayLine(source, flags);
@@ -139,7 +142,7 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
     : EXIT.violation;
 
   function printTwice(): void {
-    if (twice !== null) printLines(stdout, ["", ...renderTwice(twice, page)]);
+    if (twice !== null) printLines(notes, ["", ...renderTwice(twice, page)]);
   }
 }
 
@@ -188,7 +191,7 @@ function viewLines(replayed: Replay, flags: ReplayFlags, page: Page): string[] |
     ...(until === undefined ? [] : [renderUntil(replayed, until, page)]),
     ...(around === undefined ? [] : [renderAround(replayed, around, page)]),
     ...(state === undefined ? [] : [renderState(replayed, state.machine, state.event, page)]),
-    ...(print === undefined ? [] : [renderJournals(replayed, page)]),
+    ...(print === undefined ? [] : [(print === "calls" ? renderCalls : renderJournals)(replayed, page)]),
   ];
   return views.length === 0 ? null : [runTitle(replayed, page), ...views.flatMap((view) => ["", ...view])];
 }

@@ -11,7 +11,8 @@ export interface ReplayFlags extends SeedFlags {
   readonly until?: number;
   readonly around?: number;
   readonly state?: StatePlace;
-  readonly print?: "journal";
+  readonly print?: "journal" | "calls";
+  readonly json: boolean;
   readonly step: boolean;
   readonly inspect: boolean;
   readonly inspectPort?: number;
@@ -82,6 +83,19 @@ export interface ReplayFiles {
 export function filesOf(words: readonly string[], flags: ReplayFlags): ReplayFiles {
   const [source, other = null] = words;
   if (source === undefined) throw new UsageError(["give the plan, scenario or trace to replay"]);
+  const { diff, step, open, until, around, state, print } = flags;
+  const views = Object.entries({
+    diff,
+    step,
+    open,
+    until,
+    around,
+    state,
+    "print journal": print === "journal",
+  });
+  const view = views.find(([, value]) => value !== undefined && value !== false);
+  if (flags.json && view !== undefined)
+    throw new UsageError([`--json prints the violations and their calls: leave out --${view[0]}`]);
   if (flags.diff && other === null) {
     throw new UsageError(["--diff compares two traces: cache-sim replay --diff A.jsonl.gz B.jsonl.gz"]);
   }

@@ -23,6 +23,7 @@ import { requireInvariant } from "../require-invariant.ts";
 import { regressionFolder } from "../scenario-files.ts";
 import { writeExplainedPage } from "./explained-page.ts";
 import { shrunkFileName } from "./shrink-findings.ts";
+import { shrunkStory } from "./shrunk-story.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { withSystem } from "../user-policies.ts";
@@ -100,6 +101,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
   }
   const command = (name: string): string => page.style.command(commandLine(["npx", "cache-sim", name, file]));
   printLines(stdout, [
+    ...(await shrunkStory(shrinking, registry, page)),
     "",
     visible(`written to ${file}`),
     `  ${command("replay")}`,

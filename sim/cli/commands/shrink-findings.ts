@@ -1,6 +1,7 @@
 import { basename, join } from "node:path";
 import type { Plan } from "../../contract/plan.ts";
 import { commandLine } from "../../report/text/command-line.ts";
+import { plainPage } from "../../report/text/page.ts";
 import { counted } from "../../report/text/units.ts";
 import { visible } from "../../report/text/visible.ts";
 import type { Finding } from "../../campaign/findings.ts";
@@ -46,6 +47,9 @@ export async function shrinkFindings(
     } catch (error) {
       return [...lines, writeProblem(file, error)];
     }
+    const { shrunkStory } = await import("./shrunk-story.ts");
+    const story = await shrunkStory(shrinking, registry, plainPage);
+    if (story.length > 0) lines.push(...story, "");
   }
   const others = found.length - SHRUNK_MAX;
   if (others > 0) lines.push(`${counted(others, "more plan")} not shrunk: use \`cache-sim shrink\` for each`);

@@ -17,7 +17,8 @@ export const replayHelp: HelpText = {
   intro: `Runs one plan again and records every event. Prints the first violation with the
 operations that prove it and counts the others. Then come a summary of the plan,
 the hash of its trace, and the events around the violation. The same plan prints
-the same output on every computer.
+the same output on every computer. For Node.js programs it prints the requests
+and queries that match the violation, each with its source line.
 
 --until, --around, --state and --print show one part of the run instead.
 --open writes an HTML report, to --html or into reports/, and opens it.
@@ -99,9 +100,15 @@ export const replay = buildCommand<ReplayFlags, string[], CliContext>({
       },
       print: {
         kind: "enum",
-        values: ["journal"],
-        brief: "Print each machine's own audit log",
+        values: ["journal", "calls"],
+        brief: "Print audit logs, or all calls",
         optional: true,
+      },
+      json: {
+        kind: "boolean",
+        brief: "Print violations and their calls as JSON",
+        default: false,
+        withNegated: false,
       },
       step: {
         kind: "boolean",

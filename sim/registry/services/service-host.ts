@@ -149,7 +149,7 @@ export function createServiceHost(deployment: Deployment, plan: Plan, calls?: Ca
       if (client === null || !isAsked || !instances.has(machine)) return null;
       return { ...SILENT, perform: (request) => client.perform(request, machine) };
     },
-    endings: () => endings.all,
+    endings: () => (endings.all.length === 0 ? [] : secrets().hideIn(endings.all)),
     unreachable: () => (deadEnds === null ? [] : unreachableIn(deadEnds, machines)),
     contents: () => held,
     secrets,

@@ -2,6 +2,7 @@ import { recordedRun } from "../../check/formats/recorded-run.ts";
 import { type HistoryWriter, historyWriters } from "../../check/formats/write-history.ts";
 import type { Violation } from "../../contract/invariant.ts";
 import type { Replay } from "../../trace/replay.ts";
+import { withoutSecrets } from "../../trace/without-secrets.ts";
 import { type Writer, traceLines } from "../run/trace-lines.ts";
 import type { ExportKind } from "./kinds.ts";
 import { mermaidLines } from "./mermaid.ts";
@@ -18,13 +19,13 @@ export function exportLines(
 ): Iterable<string> {
   switch (kind) {
     case "perfetto":
-      return perfettoLines(replay);
+      return perfettoLines(withoutSecrets(replay));
     case "shiviz":
-      return shivizLines(replay);
+      return shivizLines(withoutSecrets(replay));
     case "mermaid":
-      return mermaidLines(replay, whyExpected);
+      return mermaidLines(withoutSecrets(replay), whyExpected);
     case "otlp":
-      return otlpLines(replay, writer);
+      return otlpLines(withoutSecrets(replay), writer);
     case "jsonl":
       return traceLines(replay, writer);
     case "history":

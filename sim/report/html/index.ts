@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from "node:util";
 import { gzipSync } from "node:zlib";
 import type { Replay } from "../../trace/replay.ts";
+import { withoutSecrets } from "../../trace/without-secrets.ts";
 import { pagePayload, type PageOptions } from "./page-payload.ts";
 import { pageScript, sourceHash } from "./page-script.ts";
 import { escapeHtml, skeleton } from "./skeleton.ts";
@@ -13,7 +15,17 @@ export { type PageOptions } from "./page-payload.ts";
  */
 export function htmlPage(replay: Replay, options: PageOptions): string {
   const { scenario, policy, seed } = replay.outcome.plan;
-  const payload = gzipSync(JSON.stringify(pagePayload(replay, options)), { level: 9 }).toString("base64");
+  const shown = withoutSecrets(replay);
+  const isExact = isDeepStrictEqual(shown.outcome.plan, replay.outcome.plan);
+  const facts = isExact
+    ? options.facts
+    : [
+        ...(options.facts ?? []),
+        ["plan", "secrets in its inputs are hidden: use the command to replay it"] as const,
+      ];
+  const payload = gzipSync(JSON.stringify(pagePayload(shown, { ...options, facts })), { level: 9 }).toString(
+    "base64",
+  );
   const script = pageScript("run");
   const policyText = [
     "default-src 'none'",

@@ -1,6 +1,7 @@
 import type { Tell } from "../../contract/system.ts";
 import type { FailureOdds } from "../../explain/no-return.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
+import { renderCallStory } from "../calls/render-calls.ts";
 import { renderViolation } from "./certificate.ts";
 import type { Page } from "../text/page.ts";
 import { partText } from "./part-text.ts";
@@ -25,13 +26,17 @@ export function renderExplanation(
   tell: Tell,
   page: Page,
 ): string[] {
-  const { violation } = explanation;
+  const { violation, callStory } = explanation;
   const { style } = page;
   return [
     ...renderViolation(violation, whyExpected, page),
     "",
-    style.strong("What led to it, times in ms, with the event that shows it (replay --log all):"),
-    ...storyLines(explanation, tell, page),
+    ...(callStory === undefined
+      ? [
+          style.strong("What led to it, times in ms, with the event that shows it (replay --log all):"),
+          ...storyLines(explanation, tell, page),
+        ]
+      : renderCallStory(callStory, page)),
     "",
     style.strong("When it was decided: how often it fails if all later choices are redrawn"),
     ...noReturnLines(explanation, tell, page),

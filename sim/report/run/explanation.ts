@@ -1,5 +1,8 @@
 import type { Tell } from "../../contract/system.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
+import type { CallStory } from "../../explain/calls/call-story.ts";
+import { lineText } from "../calls/call-text.ts";
+import { tellCalls } from "../calls/told-calls.ts";
 import { partText } from "./part-text.ts";
 import { tellDecision } from "./render-jump.ts";
 import { tellStory } from "./render-story.ts";
@@ -9,8 +12,8 @@ export interface Explanation {
   /** Which violation is explained. */
   readonly invariant: string;
   readonly key: string | null;
-  /** What led to it, in the order of time, each step with the event that shows it. */
-  readonly story: readonly { readonly text: string; readonly event: number }[];
+  /** What led to it, in the order of time, each step with the event or call that shows it. */
+  readonly story: readonly { readonly text: string; readonly event: number; readonly call?: number }[];
   /** How many less important steps the story leaves out. */
   readonly storyLeftOut: number;
   /**
@@ -38,6 +41,16 @@ export interface Explanation {
   readonly otherParts: number;
 }
 
+function callSteps(story: CallStory): Explanation["story"] {
+  return tellCalls(story).steps.map(({ machine, text, source, outcome, event, call }) => ({
+    text: [machine, text, source && `(${lineText(source)})`, outcome && `→ ${outcome}`]
+      .filter(Boolean)
+      .join(" "),
+    event: Math.max(0, event),
+    ...(call !== null && { call }),
+  }));
+}
+
 /** @param tell how the system under test words its own messages and journal entries */
 export function explanationOf(explained: FailureExplanation, tell: Tell): Explanation {
   const { plan, violation, noReturn, jumpEvent, parts } = explained;
@@ -49,6 +62,7 @@ export function explanationOf(explained: FailureExplanation, tell: Tell): Explan
     key: violation.key,
     story: steps.map(({ step, text }) => ({ text, event: step.event })),
     storyLeftOut: leftOut,
+    ...(explained.callStory !== undefined && { story: callSteps(explained.callStory), storyLeftOut: 0 }),
     odds: noReturn.odds.map(({ fromUs, runs, failures }) => ({
       fromUs: fromUs === Number.POSITIVE_INFINITY ? null : fromUs,
       runs,

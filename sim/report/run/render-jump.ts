@@ -1,6 +1,8 @@
+import type { Call } from "../../contract/call.ts";
+import type { FailureExplanation } from "../../explain/explain.ts";
 import type { Plan } from "../../contract/plan.ts";
 import type { Tell } from "../../contract/system.ts";
-import type { FailureOdds, Jump, NoReturn } from "../../explain/no-return.ts";
+import type { FailureOdds, Jump } from "../../explain/no-return.ts";
 import type { StoryStep } from "../../explain/causal-past.ts";
 import type { TakenChoice } from "../../explain/taken-choices.ts";
 import { tellStep } from "./render-story.ts";
@@ -12,11 +14,20 @@ const CHOICES_TOLD_MAX = 3;
 
 /** What decided that the run fails, in a sentence or two. */
 export function tellDecision(
-  { noReturn, jumpEvent, plan }: { noReturn: NoReturn; jumpEvent: StoryStep | null; plan: Plan },
+  {
+    noReturn,
+    jumpEvent,
+    plan,
+    callStory,
+  }: Pick<FailureExplanation, "noReturn" | "jumpEvent" | "plan" | "callStory">,
   tell: Tell,
 ): string {
   const { odds, jump } = noReturn;
-  if (jump !== null) return jumpText(jump, jumpEvent, plan, tell);
+  if (jump !== null)
+    return jumpText(
+      jump,
+      callStory === undefined ? atEvent(jumpEvent, plan, tell) : atCall(jump, callStory.calls),
+    );
   if (odds.length <= 1) return "The run takes no choices: its operations and faults alone decide it.";
   const shares = odds.map(shareOf);
   return Math.max(...shares) - Math.min(...shares) > 0.2
@@ -24,12 +35,24 @@ export function tellDecision(
     : "No single choice decides it: whatever is drawn, the odds stay about the same.";
 }
 
-function jumpText(
-  { atUs, before, after, choices, decisive }: Jump,
-  jumpEvent: StoryStep | null,
-  plan: Plan,
-  tell: Tell,
-): string {
+function atEvent(event: StoryStep | null, plan: Plan, tell: Tell): string {
+  if (event === null) return "";
+  const step = tellStep(event, plan, tell);
+  return `, #${event.event}${step === null ? "" : `: ${step}`}`;
+}
+
+/** The call of the story that was written to the link of the choice at its moment. */
+function atCall({ atUs, decisive }: Jump, calls: readonly Call[]): string {
+  const isOn = (from: string, to: string): boolean =>
+    decisive?.site.startsWith(`net/${from}>${to}/`) === true;
+  for (const { from, to, kind, sentAt, answeredAt } of calls) {
+    if (sentAt.timeUs === atUs && isOn(from, to)) return `, the request "${kind}"`;
+    if (answeredAt?.timeUs === atUs && isOn(to, from)) return `, the answer to "${kind}"`;
+  }
+  return "";
+}
+
+function jumpText({ atUs, before, after, choices, decisive }: Jump, where: string): string {
   const odds = `The odds go from ${percent(shareOf(before))} to ${percent(shareOf(after))} at ${instant(atUs)} ms`;
   if (decisive === null) {
     const shown = choices.slice(0, CHOICES_TOLD_MAX).map(({ identity }) => identity);
@@ -39,8 +62,6 @@ function jumpText(
   }
   const { identity, quantile } = decisive;
   const what = whatIsChosen(decisive);
-  const step = jumpEvent === null ? null : tellStep(jumpEvent, plan, tell);
-  const where = jumpEvent === null ? "" : `, #${jumpEvent.event}${step === null ? "" : `: ${step}`}`;
   return (
     `${odds}, with one choice: ${what}${where}. ` +
     `Here "${identity}" was ${Math.round(quantile * 1000) / 1000}; a plan may set it by hand, under choices.`

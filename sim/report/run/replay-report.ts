@@ -5,6 +5,7 @@ import type { RunStatistics } from "../../run/outcome.ts";
 import type { Violation } from "../../contract/invariant.ts";
 import type { Plan } from "../../contract/plan.ts";
 import type { Replay } from "../../trace/replay.ts";
+import { renderStoryOf } from "../calls/render-calls.ts";
 import { failuresFirst, renderViolation } from "./certificate.ts";
 import { alignedLines } from "../text/columns.ts";
 import { eventsAround, LOG_EVENTS_MAX, mostTelling, renderEvents } from "./event-log.ts";
@@ -53,7 +54,11 @@ export function renderReplay(
     violations.length === 0
       ? style.good("no violation")
       : style.strong(counted(violations.length, "violation")),
-    ...shown.flatMap((violation) => ["", ...renderViolation(violation, whyExpected(violation), page)]),
+    ...shown.flatMap((violation) => [
+      "",
+      ...renderViolation(violation, whyExpected(violation), page),
+      ...renderStoryOf(replay, violation, page),
+    ]),
     ...hiddenLines(ranked.slice(shown.length), isFull, page),
     ...(untested === null ? [] : ["", ...wrap(visible(untested.summary), page.width).map(style.notable)]),
     "",
@@ -67,7 +72,8 @@ export function renderReplay(
     ),
     ...handSetLines(outcome.choices, page),
     ...waitedLines(replay, page),
-    ...logLines(events, shown[0], plan.cluster.machines, log, page),
+    // For programs, the story of their calls takes the place of the events around the violation.
+    ...logLines(events, replay.calls.length > 0 ? undefined : shown[0], plan.cluster.machines, log, page),
   ];
 }
 

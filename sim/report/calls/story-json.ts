@@ -1,0 +1,39 @@
+import type { Violation } from "../../contract/invariant.ts";
+import { callStory } from "../../explain/calls/call-story.ts";
+import type { Replay } from "../../trace/replay.ts";
+import { failuresFirst } from "../run/certificate.ts";
+import { tellCalls } from "./told-calls.ts";
+
+/** A broken run may have thousands of violations. */
+const STORIES_MAX = 20;
+
+/** What `replay --json` prints. */
+export function storyJson(
+  replay: Replay,
+  whyExpected: (violation: Violation) => string | null,
+  hasAllCalls: boolean,
+): string {
+  const { outcome, traceHash, calls } = replay;
+  const { scenario, policy, seed } = outcome.plan;
+  const violations = failuresFirst(outcome.violations, whyExpected).map((violation, at) => ({
+    invariant: violation.invariant,
+    summary: violation.summary,
+    operations: violation.operations.map(({ id }) => id),
+    isExpected: whyExpected(violation) !== null,
+    callStory: calls.length > 0 && at < STORIES_MAX ? tellCalls(callStory(replay, violation)) : null,
+  }));
+  return JSON.stringify(
+    {
+      format: "cache-sim/story",
+      version: 1,
+      scenario,
+      policy,
+      seed,
+      traceHash,
+      violations,
+      ...(hasAllCalls && { calls }),
+    },
+    null,
+    2,
+  );
+}
