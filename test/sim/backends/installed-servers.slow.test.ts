@@ -50,6 +50,7 @@ describe("Redis", () => {
     time: `const db = connect();
       await db.set("key", "value", "ex", 5);
       return [await db.blpop("list", 4), await db.get("key"), await db.blpop("list", 1), await db.get("key"), (await db.time())[0]];`,
+    info: `const db = connect(); return (await db.info()) + (await db.client("LIST"));`,
     large: `const [db, value] = [connect(), "0123456789".repeat(200_000)];
       await db.set("key", value);
       return (await db.get("key")) === value;`,
@@ -57,6 +58,10 @@ describe("Redis", () => {
 
   test("expiry, blocking reads and TIME follow the virtual clock", async () => {
     expect(await outputOf(plain, { f: "time" })).toEqual([null, "value", null, null, "1767225605"]);
+  });
+
+  test("neither INFO nor the length of its reply tells of the real computer", async () => {
+    expect(await outputOf(plain, { f: "info" })).toMatch(/^os:0\r.*^used_memory_rss:0\r.* rbp=0 /ms);
   });
 
   test("a value may be larger than the buffer of a socket", async () => {

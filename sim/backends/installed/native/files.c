@@ -18,6 +18,7 @@ HOOK int sync_file_range(int fd, off64_t offset, off64_t length, unsigned flags)
 /* Linux does not know the process id that the server sees. */
 static const char *real_path(const char *path, char changed[PATH_MAX]) {
   char *rest;
+  if (path && strncmp(path, "/proc/", 6) == 0 && getenv("CACHE_SIM_EMPTY_PROC")) return "/dev/null";
   if (!path || strncmp(path, "/proc/", 6) != 0 || strtol(path + 6, &rest, 10) != getpid()) return path;
   snprintf(changed, PATH_MAX, "/proc/self%s", rest);
   return changed;
@@ -35,8 +36,6 @@ ALIAS(open64, open);
 
 HOOK FILE *fopen(const char *path, const char *mode) {
   char changed[PATH_MAX];
-  const char *hidden = getenv("CACHE_SIM_EMPTY_FILE");
-  if (hidden && path && strcmp(path, hidden) == 0) path = "/dev/null";
   return REAL(fopen)(real_path(path, changed), mode);
 }
 ALIAS(fopen64, fopen);

@@ -2,10 +2,12 @@
 import type { ConnectionEnds, Translator } from "../installed-server.ts";
 
 const REQUEST = /(?:^|\n)info[ \r\n]/i;
-/** The head of a bulk string or of a verbatim string that begins with a section. */
-const REPLY = /([$=])(\d+)\r\n(?=(?:txt:)?# [A-Z]\w+\r\n)/g;
+/** The head of a bulk string or of a verbatim string that begins with a section, or with a client. */
+const REPLY = /([$=])(\d+)\r\n(?=(?:txt:)?(?:# [A-Z]\w+\r\n|id=\d+ addr=))/g;
 const OF_THE_COMPUTER =
   /^(os|executable|(?:used_memory|total_system_memory|allocator|rss_overhead|mem_fragmentation|mem_overhead)\w*|\w+_cow_\w+|total_net_output_bytes|instantaneous_output_kbps):[^\r]*/gm;
+/** In `CLIENT LIST`, these give away the length of the real reply. */
+const OF_THE_REPLY = / (rbs|rbp|obl|tot-mem|tot-net-out)=\d+/g;
 /** A request may arrive in pieces. */
 const TAIL_LENGTH = 5;
 
@@ -22,7 +24,9 @@ export function hideComputer({ toServer, toClient }: ConnectionEnds): Translator
     },
     fromServer: (bytes) =>
       toClient(
-        hasAsked && bytes.includes("# ") ? Buffer.from(masked(bytes.toString("latin1")), "latin1") : bytes,
+        hasAsked && (bytes.includes("# ") || bytes.includes(" addr="))
+          ? Buffer.from(masked(bytes.toString("latin1")), "latin1")
+          : bytes,
       ),
   };
 }
@@ -33,7 +37,10 @@ function masked(text: string): string {
   for (const { 0: head, 1: type, 2: length, index } of text.matchAll(REPLY)) {
     const end = index + head.length + Number(length);
     if (index < done || end > text.length) continue;
-    const info = text.slice(index + head.length, end).replace(OF_THE_COMPUTER, "$1:0");
+    const info = text
+      .slice(index + head.length, end)
+      .replace(OF_THE_COMPUTER, "$1:0")
+      .replace(OF_THE_REPLY, " $1=0");
     result += `${text.slice(done, index)}${type}${info.length}\r\n${info}`;
     done = end;
   }

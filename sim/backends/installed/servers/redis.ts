@@ -32,8 +32,8 @@ export function redisServer(settings: RedisSettings): InstalledServer {
     port: PORT,
     readyLine: /ready to accept connections/i,
     stopSignal: "SIGTERM",
-    // Valkey takes its time from the CPU's counter, if this file says that the counter is steady.
-    env: { CACHE_SIM_EMPTY_FILE: "/proc/cpuinfo" },
+    // In /proc it finds its resident memory, and Valkey whether it can take its time from the CPU's counter.
+    env: { CACHE_SIM_EMPTY_PROC: "1" },
     args({ data, socket }, { isPreparing, primary }) {
       const reserved = Object.keys(config).find((name) => RESERVED.test(name));
       if (reserved !== undefined)
