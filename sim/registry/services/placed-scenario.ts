@@ -49,6 +49,7 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
       ...("among" in specShape && { among: names === undefined || names.length === 0 ? services : names }),
       ...(from !== undefined && { from: placed(from) }),
       ...(to !== undefined && { to: placed(to) }),
+      ...(kind === "power-loss" && outside.length > 0 && { spared: outside }),
       // As in a deployment: Docker waits for ten seconds, and a run is short.
       ...("grace" in specShape && { grace: spec.grace ?? GRACE_MS }),
       // Services are killed far more often than their hosts fail, and power cuts have faults of their own.

@@ -1,9 +1,11 @@
 import { z } from "zod";
-import { faultWindow, type FaultKind } from "./fault-kind.ts";
+import { faultWindow, type FaultKind, machineName } from "./fault-kind.ts";
 
 const faultSchema = z.strictObject({
   kind: z.literal("power-loss"),
   ...faultWindow,
+  /** Machines that are elsewhere, such as those of a payment provider. */
+  spared: z.array(machineName).optional(),
 });
 
 type PowerLoss = z.infer<typeof faultSchema>;
@@ -16,15 +18,21 @@ export const powerLoss = {
   faultSchema,
   machinesMin: 1,
   impairsNetwork: false,
-  draw: (_spec, { startMs, endMs }) => ({ kind: "power-loss", startMs, endMs }),
+  draw: ({ spared }, { startMs, endMs }) => ({
+    kind: "power-loss",
+    startMs,
+    endMs,
+    ...(spared && { spared: [...spared] }),
+  }),
   machines: () => [],
   forgets: (_fault, { machines, durability }) => (durability === "journal" ? [] : machines),
   outages: ({ startMs, endMs }, { machines }) => machines.map((machine) => ({ machine, startMs, endMs })),
   needsJournal: () => true,
-  start(world) {
-    for (const machine of world.machines) world.crash(machine, { keepsDisk: true });
+  start(world, { spared = [] }) {
+    for (const machine of world.machines)
+      if (!spared.includes(machine)) world.crash(machine, { keepsDisk: true });
   },
   stop(world) {
     for (const machine of world.machines) world.restart(machine);
   },
-} satisfies FaultKind<unknown, PowerLoss>;
+} satisfies FaultKind<{ readonly spared?: readonly string[] }, PowerLoss>;

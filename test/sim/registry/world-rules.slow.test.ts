@@ -25,11 +25,11 @@ fileOf(
 );
 const policy = fileOf(
   "log.sim.ts",
-  `import { defineSystem, program } from "cache-sim/node";
+  `import { defineSystem, http, program } from "cache-sim/node";
   import { connect } from "node:net";
   import { json } from "node:stream/consumers";
   export const system = defineSystem({
-    machines: { log: program("./log.mjs", { count: 3 }) },
+    machines: { log: program("./log.mjs", { count: 3 }), provider: http({ routes: {} }) },
     operations: { add: { run: ({ machine }) => json(connect(80, machine)) } },
   });`,
 );
@@ -86,6 +86,14 @@ test("clients keep their operations while all machines are down", async () => {
     "refused",
     "refused",
   ]);
+});
+
+test("a power loss spares external services", async () => {
+  const faults = (await drawn("power-loss")).faults
+    .slice(0, 1)
+    .map((fault) => ({ ...fault, startMs: 100, endMs: 200 }));
+  const { crashedAtUs } = await runWith({ faults });
+  expect(["log-1@1", "provider@1"].map((life) => crashedAtUs.has(life))).toEqual([true, false]);
 });
 
 test("clients reach both sides of most partitions", async () => {
