@@ -4,6 +4,7 @@
  */
 import type { CallFate, CallMoment } from "../contract/call.ts";
 import type { Secrets } from "../text/secrets.ts";
+import type { StepListener } from "../world/moments.ts";
 import {
   type Conversation,
   type Decoder,
@@ -15,12 +16,14 @@ import {
 import { Input } from "./input.ts";
 import type { Attribution, LiveCall } from "./live-call.ts";
 import { detect } from "./protocols/detect.ts";
+import { type Sender, stepName } from "./steps.ts";
 import { bytesText } from "./values.ts";
 
 /** What the connections of a run share. */
 export interface CallLog {
   readonly calls: LiveCall[];
   readonly secrets: Secrets;
+  readonly step?: StepListener | undefined;
   now(): CallMoment;
 }
 
@@ -46,6 +49,8 @@ export class Connection implements Conversation {
   /** The calls for whose answer the client waits. */
   readonly waiting = new Set<LiveCall>();
   readonly streams = new Map<number, LiveCall>();
+  /** Only if faults need the steps. */
+  readonly senders: Partial<Record<Side, Sender>> = {};
   private readonly log: CallLog;
   private readonly number: number;
   private readonly machines: Readonly<Record<Side, string>>;
@@ -134,6 +139,7 @@ export class Connection implements Conversation {
     if (request.stream !== undefined) this.streams.set(request.stream, call);
     const exchange = this.exchangeOf(call);
     exchange.extend(request);
+    this.noteSteps("client", call, false);
     return exchange;
   }
 
@@ -143,6 +149,17 @@ export class Connection implements Conversation {
       call.receivedAt = this.log.now();
       this.end(call, "delivered");
     });
+    this.noteSteps(from, call, false);
+  }
+
+  /** Reports that a message is being sent, and later that its beginning has arrived. */
+  private noteSteps(writer: Side, call: LiveCall, isAnswer: boolean): void {
+    const { step } = this.log;
+    if (step === undefined) return;
+    const name = this.secrets.hide(stepName(call.request, isAnswer));
+    const canRepeat = !isAnswer && call.request.protocol === "http" && !this.isEncrypted;
+    step(this.machines[writer], "sends", name, this.senders[writer]?.begin(canRepeat));
+    this.mark(writer, call, () => step(this.machines[otherThan(writer)], "receives", name));
   }
 
   private decode(side: Side): boolean {
@@ -189,6 +206,7 @@ export class Connection implements Conversation {
       answer: (answer, isPartial = false) => {
         // A server may answer before it has read the body.
         call.receivedAt ??= this.log.now();
+        if (call.answer === null) this.noteSteps("server", call, true);
         call.answer = answer;
         if (!isPartial) call.answeredAt = this.log.now();
         this.mark("server", call, () => isPartial || this.end(call, "answered"));

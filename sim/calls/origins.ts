@@ -24,6 +24,8 @@ const isSame = (a: Origin, b: Origin): boolean => isSameScope(a, b) && a.stack[0
 export interface OriginOptions {
   readonly kernel: Kernel;
   readonly operations: ReadonlySet<string>;
+  /** False if nobody needs the origins. */
+  readonly hasStacks: boolean;
   readonly nextOrder: () => number;
   /** Called before the context is used, to report what the program has read by now. */
   readonly catchUp: () => void;
@@ -52,6 +54,8 @@ export class Origins {
 
   constructor(options: OriginOptions) {
     this.options = options;
+    this.stop = () => {};
+    if (!options.hasStacks) return;
     const init = (promise: object): void => {
       if (runningInstance() !== null)
         this.ofPromise.set(promise, this.capture(init) ?? this.job ?? this.entry);
@@ -112,7 +116,7 @@ export class Origins {
 
   private capture(callee: (...args: never[]) => unknown): Origin | null {
     this.update();
-    const found = this.stacks.capture(callee);
+    const found = this.options.hasStacks ? this.stacks.capture(callee) : null;
     if (found === null) return null;
     const { operation, parent } = this.job ?? this.scope;
     const origin = { operation, parent, order: this.options.nextOrder(), ...found };

@@ -8,16 +8,28 @@ import { hiddenOf } from "../nodejs/internals.ts";
 import { setWiretap } from "../nodejs/net/wiretap.ts";
 import { replaceProperty } from "../nodejs/replacement.ts";
 import type { Secrets } from "../text/secrets.ts";
+import type { StepListener } from "../world/moments.ts";
 import { finishCalls } from "./live-call.ts";
 import { Origins } from "./origins.ts";
 import { type Recording, TappedSocket } from "./tapped-socket.ts";
 
-/** @returns ends the recording. Call it before the programs are ended. */
-export function recordCalls(kernel: Kernel, plan: Plan, secrets: Secrets, sink: CallSink): () => void {
+/**
+ * @param sink without it, calls are only decoded: finding their source lines costs most of the time
+ * @param step hears of each message as it is written and read
+ * @returns ends the recording. Call it before the programs are ended.
+ */
+export function recordCalls(
+  kernel: Kernel,
+  plan: Plan,
+  secrets: Secrets,
+  sink: CallSink | undefined,
+  step?: StepListener,
+): () => void {
   let order = 0;
   const origins = new Origins({
     kernel,
     operations: new Set(plan.operations.map(({ id }) => id)),
+    hasStacks: sink !== undefined,
     nextOrder: () => ++order,
     catchUp: () => recording.decrypting?.catchUp(),
   });
@@ -25,12 +37,13 @@ export function recordCalls(kernel: Kernel, plan: Plan, secrets: Secrets, sink: 
     calls: [],
     secrets,
     origins,
+    step,
     connections: new Map(),
     requests: new WeakMap(),
     streams: new WeakMap(),
     decrypting: null,
     lastRead: null,
-    now: () => ({ timeUs: kernel.nowUs, event: sink.eventCount() - 1, order: ++order }),
+    now: () => ({ timeUs: kernel.nowUs, event: (sink?.eventCount() ?? 0) - 1, order: ++order }),
   };
 
   // Node's constructor sets this property. A setter sees that, and is in no stack trace as a wrapper would be.
@@ -67,7 +80,7 @@ export function recordCalls(kernel: Kernel, plan: Plan, secrets: Secrets, sink: 
     setWiretap(null);
     onRequest.remove();
     origins.stop();
-    sink.recorded({
+    sink?.recorded({
       calls: finishCalls(recording.calls, secrets),
       hideSecrets: (data) => secrets.hideIn(data),
     });

@@ -9,6 +9,7 @@ import { type Attribute, type CallLog, Connection } from "./connection.ts";
 import type { Side } from "./decoder.ts";
 import type { Attribution } from "./live-call.ts";
 import type { Origins } from "./origins.ts";
+import { Sender } from "./steps.ts";
 
 export interface Recording extends CallLog {
   readonly origins: Origins;
@@ -75,6 +76,7 @@ export class TappedSocket implements SocketTap {
       () => this.opener,
     );
     recording.connections.set(socket, (this.connection = connection));
+    if (recording.step) connection.senders.client = new Sender(instance, socket);
     instance.atEnd(() => connection.close("crashed"));
   }
 
@@ -84,9 +86,12 @@ export class TappedSocket implements SocketTap {
     else this.connection?.close("refused", problem);
   }
 
-  accepted({ peer }: Socket): void {
+  accepted(socket: Socket): void {
+    const { peer } = socket;
     this.side = "server";
     if (peer) this.connection = this.recording.connections.get(peer);
+    if (this.connection && this.recording.step)
+      this.connection.senders.server = new Sender(this.instance, socket);
   }
 
   secured(tls: TlsStream): void {
@@ -101,6 +106,7 @@ export class TappedSocket implements SocketTap {
 
   wrote(bytes: Uint8Array): void {
     if (this.tls === null) withoutPool(() => this.decode(bytes));
+    this.connection?.senders[this.side]?.wrote(bytes);
   }
 
   reading(count: number): void {

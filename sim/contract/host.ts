@@ -2,11 +2,12 @@ import type { Kernel, KernelOptions } from "../kernel/kernel.ts";
 import type { Quiescence } from "../kernel/quiescence.ts";
 import type { Tripwire } from "../kernel/tripwire.ts";
 import type { Secrets } from "../text/secrets.ts";
-import type { MachineEnv } from "../world/machines/machine-env.ts";
+import type { JournalNote, MachineEnv } from "../world/machines/machine-env.ts";
 import type { CreateDisk } from "../world/disks/disk.ts";
 import type { CreateProcessor } from "../world/machines/processor.ts";
 import type { BuiltWorld } from "../world/world.ts";
 import type { BackendContents, ProgramEnding, Unreachable } from "./invariant.ts";
+import type { Call } from "./call.ts";
 import type { SystemNode } from "./system.ts";
 
 /**
@@ -44,6 +45,10 @@ export interface Host {
   contents?(): readonly BackendContents[];
   /** The secrets that its programs are given. */
   secrets?(): Secrets;
+  /** After the end, if invariants may read them. */
+  calls?(): readonly Call[] | undefined;
+  /** The name by which a fault can aim at this note, if any. */
+  stepOf?(note: JournalNote): string | undefined;
   /** Called when the run is over. Ends all programs that still run. */
   end(): void | Promise<void>;
 }

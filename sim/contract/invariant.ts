@@ -1,11 +1,13 @@
 import type { TimeSpan } from "../kernel/time-span.ts";
 import type { Gauge, LifeAccount } from "./accounts.ts";
 import type { AuditedLife } from "./audit-ledger.ts";
+import type { Call } from "./call.ts";
 import type { HealthLife } from "./health-ledger.ts";
 import type { History, Operation } from "./history.ts";
 import type { KnownMembers } from "./members.ts";
 import type { Plan } from "./plan.ts";
 import type { ProgramReports } from "./program-reports.ts";
+import type { Hit } from "./program-steps.ts";
 
 /** A key as one machine stored it when the run ended. */
 export interface ReplicaEntry {
@@ -134,6 +136,10 @@ export interface RunRecord extends Partial<ProgramReports> {
   /** Left out if the policy does not say. */
   readonly roundTrips?: RoundTrips | undefined;
   readonly rejections: readonly Rejection[];
+  /** Only for services with `recordsCalls`. */
+  readonly calls?: readonly Call[] | undefined;
+  /** Where aimed faults have hit. Left out if none has. */
+  readonly hits?: readonly Hit[];
   /** What machines contradicted each other about. Left out if nobody has compared them. */
   readonly contradictions?: readonly string[];
   /** In time order. Left out if the machines run no programs. */

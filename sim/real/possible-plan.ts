@@ -41,6 +41,7 @@ const ONE_DISK = "only the operating system can do that to a disk";
 
 /** Why there are no others. */
 const REASONS: Readonly<Record<string, string>> = {
+  aimed: "only simulated calls are decoded",
   duplicate: "connections hide it",
   reorder: "connections hide it",
   "clock-offset": ONE_CLOCK,

@@ -4,9 +4,12 @@ import { isPolicyFile } from "../contract/policy-file.ts";
 import type { System } from "../contract/system.ts";
 import type { FaultSpec } from "../plan/scenario/scenario-faults.ts";
 import type { Scenario } from "../plan/scenario/scenario.ts";
+import { faultKind } from "../world/faults/index.ts";
 
 /** The weight of a scenario that has no fault for the system. One with faults has 1. */
 const CALM_WEIGHT = 0.1;
+/** One scenario has all effects at all steps, where each of the others has a few kinds of faults. */
+const AIMED_WEIGHT = 10;
 
 /**
  * A small world may have one key, and clients that give up early. With more of them, so many operations stay open that
@@ -39,7 +42,11 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
     faults: possible.map((fault) => (fault.kind === "corrupt" ? { ...fault, kind: "loss" } : fault)),
     invariants: adaptedInvariants(scenario, invariantNames(system)),
     // The weights in the files say where bugs of the built-in system are found.
-    weight: possible.length > 0 ? 1 : CALM_WEIGHT,
+    weight: possible.some(({ kind }) => kind === "aimed")
+      ? AIMED_WEIGHT
+      : possible.length > 0
+        ? 1
+        : CALM_WEIGHT,
   };
 }
 
@@ -91,7 +98,8 @@ export function leftOutOf(scenario: Scenario, system: System): LeftOut {
   };
 }
 
-function isPossible({ kind }: FaultSpec, { hooks, processes = [] }: System): boolean {
+function isPossible({ kind }: FaultSpec, { hooks, machines, processes = [] }: System): boolean {
+  if (faultKind(kind)?.needsPrograms === true) return machines !== undefined;
   if (kind === "kill-process") return processes.length > 0;
   return kind !== "crash-point" || Object.keys(hooks?.crashpoints ?? {}).length > 0;
 }

@@ -10,6 +10,8 @@ import type { RunOptions } from "../run/run.ts";
 import { didYouMean, oneOf } from "../text/suggest.ts";
 import { parsePolicy, policyName, policyProblem, promisesOf } from "../contract/policy-text.ts";
 import { type PolicyCard, stepNamesOf, type System } from "../contract/system.ts";
+import { ANY_STEP } from "../world/faults/when.ts";
+import { STEP_VERBS } from "../world/moments.ts";
 import { adaptedScenario } from "./adapted-scenario.ts";
 import type { Job } from "./job.ts";
 import { placedScenario } from "./services/placed-scenario.ts";
@@ -89,12 +91,21 @@ export function planOf(
   const plan = drawPlan(placedScenario(adapted, found.system), {
     seed,
     policy,
-    system: found.system,
+    system: withNamedSteps(found.system, scenario, registry),
     invariants: invariantsOf(registry, found.system)
       .map(({ name }) => name)
       .filter((name) => !isInvariantFile(name)),
   });
   return { ...plan, invariants: [...new Set([...plan.invariants, ...invariantFiles])] };
+}
+
+/** Programs declare no steps, so they have those that the scenario names, unless the names are another system's. */
+function withNamedSteps(system: System, { faults }: Job["scenario"], { systems }: Registry): System {
+  if (system.machines === undefined) return system;
+  const others = new Set([ANY_STEP, ...Object.values(stepNamesOf(systems)).flat()]);
+  const named = new Set(faults.flatMap(({ when }) => STEP_VERBS.flatMap((verb) => when?.[verb] ?? [])));
+  const own = [...named].filter((name) => !others.has(name));
+  return { ...system, messages: own, states: own };
 }
 
 export function systemOf({ systems }: Registry, { system: wanted }: Pick<Plan, "system">): System {
@@ -138,7 +149,12 @@ export function invariantsOf({ invariants }: Registry, system: System): readonly
 export function namesFor(registry: Registry, policy: string): KnownNames {
   const { system } = findPolicy(registry.systems, policy) ?? {};
   const invariants = system === undefined ? registry.invariants : invariantsOf(registry, system);
-  return { ...namesOf(registry), invariants: invariants.map(({ name }) => name), hasAllInvariants: true };
+  const { steps: _, ...withoutSteps } = namesOf(registry);
+  return {
+    ...(system?.machines === undefined ? namesOf(registry) : withoutSteps),
+    invariants: invariants.map(({ name }) => name),
+    hasAllInvariants: true,
+  };
 }
 
 /** The names that files may use. */

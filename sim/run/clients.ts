@@ -1,5 +1,5 @@
 import { operationCause } from "../kernel/cause.ts";
-import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
+import { type Kernel, type Scheduled, WORLD_LANE } from "../kernel/kernel.ts";
 import type { Operation } from "../contract/history.ts";
 import type { Load } from "../contract/invariant.ts";
 import { hasRule, type Plan, type PlanOperation } from "../contract/plan.ts";
@@ -49,6 +49,8 @@ type Recorded = { -readonly [K in keyof Operation]: Operation[K] };
 export interface Clients {
   /** Schedules every operation of the plan. */
   start(): void;
+  /** The idle client whose operation is next calls it now. The final reads keep their times. */
+  hurry(): void;
   /**
    * Ends the open operations of a machine that has crashed. Their results are indeterminate if they may have
    * had an effect.
@@ -73,6 +75,8 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
   const finished: Recorded[] = [];
   /** By client. Each has at most one open operation. */
   const open: (OpenOperation | null)[] = plan.clients.map(() => null);
+  /** By client: the start of its next operation. */
+  const upcoming: Scheduled[] = [];
   const side = workload.clients?.(plan.operations, () => kernel.nowUs) ?? plainClientSide;
   const home = new Map(plan.clients.map((client) => [client.id, client.machine]));
 
@@ -202,8 +206,12 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
       const cause = operationCause(planned.id);
       const earliestUs =
         planned.afterMs === undefined ? 0 : kernel.nowUs + Math.round(planned.afterMs * 1000);
-      kernel.schedule(Math.max(dueUs(planned), earliestUs), cause.hash, WORLD_LANE, cause, () =>
-        callOrWait(planned),
+      upcoming[client] = kernel.schedule(
+        Math.max(dueUs(planned), earliestUs),
+        cause.hash,
+        WORLD_LANE,
+        cause,
+        () => callOrWait(planned),
       );
     }
     arm();
@@ -219,6 +227,12 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
           (byClient.get(id) ?? []).sort((a, b) => a.atMs - b.atMs),
         );
       });
+    },
+    hurry() {
+      const [next] = upcoming
+        .filter(({ due }) => due > kernel.nowUs && due < plan.phases.healMs * 1000)
+        .sort((a, b) => a.due - b.due);
+      if (next !== undefined) kernel.reschedule(next, kernel.nowUs);
     },
     machineCrashed(machine) {
       for (const operation of open) {

@@ -40,6 +40,8 @@ export function collectRecord(
     roundTrips: card?.roundTrips,
     rejections,
     contradictions,
+    ...(host?.calls !== undefined && { calls: host.calls() }),
+    ...(simulation.observed.hits.length > 0 && { hits: simulation.observed.hits }),
     ...simulation.observed.reports?.result(),
     ...(host?.endings !== undefined && { endings: host.endings() }),
     ...(host?.unreachable !== undefined && { unreachable: host.unreachable() }),

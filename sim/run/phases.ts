@@ -2,6 +2,8 @@
 import { MachineStopped } from "../world/machines/hooks.ts";
 import type { SettledMachine } from "../contract/invariant.ts";
 import { movesMachines } from "../contract/members.ts";
+import { needsSteps } from "../contract/program-steps.ts";
+import { aimFaults } from "./aim/aim-faults.ts";
 import { createOccasions } from "./occasions.ts";
 import { startOperator } from "./operator.ts";
 import { LOOKS_MS, QuietLooks } from "./quiet-looks.ts";
@@ -30,6 +32,7 @@ export async function drivePhases(simulation: Simulation, stopsUs: Iterable<numb
   try {
     const beginning = host?.begin(kernel, world);
     if (beginning !== undefined) await beginning;
+    if (simulation.system.machines !== undefined && needsSteps(plan)) aimFaults(simulation);
     world.start();
     if (host?.ready !== undefined) await host.ready();
     schedulePlan(simulation);

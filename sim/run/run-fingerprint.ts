@@ -107,6 +107,7 @@ function watchDisk(
 
 function watchHooks(hooks: MachineHooks, note: (kind: string, text: string) => void): MachineHooks {
   return {
+    ...hooks,
     maybe(detour) {
       const isTaken = hooks.maybe(detour);
       note("detour", isTaken ? `takes ${detour}` : `passes ${detour}`);

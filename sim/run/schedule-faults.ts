@@ -8,9 +8,9 @@ import type { BehaviourRecorder } from "./behaviour/behaviour.ts";
 import type { Occasions } from "./occasions.ts";
 
 /** What begins in the middle of an event comes before everything else that is due at that moment. */
-const NEXT = Number.MIN_SAFE_INTEGER;
+export const NEXT = Number.MIN_SAFE_INTEGER;
 
-/** Schedules every fault of the plan. */
+/** Schedules every fault of the plan, except those of `aim/`. */
 export function scheduleFaults(
   { faults }: Plan,
   kernel: Kernel,
@@ -18,7 +18,8 @@ export function scheduleFaults(
   behaviour: BehaviourRecorder,
   occasions: Occasions,
 ): void {
-  for (const fault of faults) scheduleFault(fault, kernel, world, behaviour, occasions);
+  for (const fault of faults)
+    if (fault.kind !== "aimed") scheduleFault(fault, kernel, world, behaviour, occasions);
 }
 
 function scheduleFault(

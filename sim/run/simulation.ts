@@ -18,6 +18,7 @@ import type { Host } from "../contract/host.ts";
 import type { Rejection } from "../contract/invariant.ts";
 import { hasRule, type Plan } from "../contract/plan.ts";
 import { policyName } from "../contract/policy-text.ts";
+import type { Hit } from "../contract/program-steps.ts";
 import type { PolicyCard, System, SystemNode } from "../contract/system.ts";
 import { stateName, type SystemNote } from "../contract/system-note.ts";
 import { strategicChooser } from "../plan/strategy.ts";
@@ -39,6 +40,7 @@ interface Observations {
   readonly rejections: Rejection[];
   readonly contradictions: string[];
   readonly behaviour: BehaviourRecorder;
+  readonly hits: Hit[];
   /** Null if the machines run no programs. */
   readonly reports: ReportCollector | null;
 }
@@ -118,6 +120,8 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
         const node = edge === "end" ? nodes.get(machine) : undefined;
         if (node !== undefined) accounts.look(machine, incarnation, node, kernel.nowUs);
         if (kernel.isTracing) kernel.trace("journal", machine, { type, operation, ...toObject(data) });
+        const step = world.moments.listener === null ? undefined : host?.stepOf?.(note);
+        if (step !== undefined) world.moments.note(machine, "reaches", step);
         if (note.becomes !== undefined) world.moments.note(machine, "reaches", stateName(note.becomes));
       },
       error(machine, error) {
@@ -206,6 +210,7 @@ function createObservations(host: Host | undefined): Observations {
     crashedAtUs: new Map(),
     rejections: [],
     contradictions: [],
+    hits: [],
     behaviour: createBehaviour(),
     reports: host === undefined ? null : new ReportCollector(),
   };

@@ -9,6 +9,7 @@ import { type AttemptCounts, type Attempts, AttemptsOver, createAttempts } from 
 import { earlierTimes } from "./earlier-times.ts";
 import { endEarly } from "./end-early.ts";
 import { milderChoices } from "./milder-choices.ts";
+import { pinTargets } from "./pin-targets.ts";
 import { pinTimes } from "./pin-times.ts";
 import { quickSearch } from "./quick-search.ts";
 import { removeFaults } from "./remove-faults.ts";
@@ -129,6 +130,7 @@ export async function shrink(
   });
   let ended: Shrunk["ended"] = "minimal";
   try {
+    await pinTargets(attempts, outcome);
     await pinTimes(attempts, outcome);
     await (isThorough ? search : quickSearch)(attempts, registry);
   } catch (error) {

@@ -18,6 +18,17 @@ export interface Step {
   readonly number: number;
 }
 
+/** A message that a program is about to write to a connection. */
+export interface Outgoing {
+  /** The connection breaks instead. */
+  lose(): void;
+  holdUntil(untilUs: number): void;
+  /** Returns a function that sends a copy on a new connection. Only for requests that need no session. */
+  readonly repeat?: (() => () => void) | undefined;
+}
+
+export type StepListener = (machine: string, verb: StepVerb, name: string, message?: Outgoing) => void;
+
 interface Waiting {
   readonly step: Step;
   readonly begin: () => boolean;
@@ -26,6 +37,8 @@ interface Waiting {
 
 /** Tells whoever waits for a step that it has just happened. */
 export class Moments {
+  /** Hears of all steps of programs. Null if no fault needs them. */
+  listener: StepListener | null = null;
   private readonly waiting = new Map<object, Waiting>();
 
   /** False if nobody waits, so that nobody needs to find out the kind of a message. */
@@ -45,7 +58,8 @@ export class Moments {
     this.waiting.delete(owner);
   }
 
-  note(machine: string, verb: StepVerb, name: string): void {
+  note(machine: string, verb: StepVerb, name: string, message?: Outgoing): void {
+    this.listener?.(machine, verb, name, message);
     for (const [owner, each] of this.waiting) {
       const { step, begin } = each;
       if ((step.machine ?? machine) !== machine || step.verb !== verb || !step.names.includes(name)) continue;

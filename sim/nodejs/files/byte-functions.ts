@@ -171,11 +171,13 @@ export function createByteFunctions(instance: ProgramInstance, files: OpenFiles,
     watch.skipTo(watch.now().monoMs + tookUs / 1000);
     endSync(result === "ok");
     if (result === "failed") throw fileError("EIO", "fsync");
+    instance.machine.hooks.reaches?.(`${entry.kind} sync`);
   }
 
   async function syncLater(fd: number): Promise<void> {
     const { disk } = instance.machine;
-    const endSync = disk.files.beginSync(files.entryOf(fd, "fsync"));
+    const entry = files.entryOf(fd, "fsync");
+    const endSync = disk.files.beginSync(entry);
     try {
       await disk.sync();
     } catch {
@@ -183,6 +185,7 @@ export function createByteFunctions(instance: ProgramInstance, files: OpenFiles,
       throw fileError("EIO", "fsync");
     }
     endSync(true);
+    instance.machine.hooks.reaches?.(`${entry.kind} sync`);
   }
 
   return { now: { ...own, fsync, fdatasync: fsync }, syncLater };

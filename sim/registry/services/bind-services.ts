@@ -69,6 +69,7 @@ async function bindServices(file: string): Promise<System> {
     clients: program,
     shelf,
     audit: services.audit,
+    recordsCalls: services.recordsCalls === true,
     variants: services.variants ?? {},
   };
   const namesOf = (list: readonly ServiceMachine[]): string[] => list.map(({ name }) => name);

@@ -1,10 +1,11 @@
 /** One run of a system of services: starts their programs, and those of the clients, and starts again what has ended. */
 import { inspect } from "node:util";
-import type { CallSink } from "../../contract/call.ts";
+import type { Call, CallSink } from "../../contract/call.ts";
 import type { Host } from "../../contract/host.ts";
 import { hasRule, type Plan } from "../../contract/plan.ts";
 import type { BackendContents } from "../../contract/invariant.ts";
 import { policyName } from "../../contract/policy-text.ts";
+import { needsSteps } from "../../contract/program-steps.ts";
 import type { SystemNode } from "../../contract/system.ts";
 import { OUTPUT_FOLDER, OUTPUT_VARIABLE } from "../../nodejs/assertions/antithesis.ts";
 import { type Kernel, WORLD_LANE } from "../../kernel/kernel.ts";
@@ -25,6 +26,7 @@ import { CLIENTS, type ServiceMachine, textsOf } from "./service-machines.ts";
 import type { ShelfMachine, ShelfRun } from "../../backends/shelf-machine.ts";
 import type { ServiceSystem } from "./service-system.ts";
 import { createEndings } from "./endings.ts";
+import { notedStep } from "./noted-steps.ts";
 import { unreachableIn } from "./unreachable.ts";
 import { createSupervisor, type Supervisor } from "./supervisor.ts";
 
@@ -38,11 +40,12 @@ export interface Deployment {
   readonly clients: Program;
   /** What comes from the shelf, by the name of its service. */
   readonly shelf: ReadonlyMap<string, ShelfMachine>;
+  readonly recordsCalls: boolean;
   readonly audit: string | undefined;
   readonly variants: NonNullable<ServiceSystem["variants"]>;
 }
 
-export function createServiceHost(deployment: Deployment, plan: Plan, calls?: CallSink): Host {
+export function createServiceHost(deployment: Deployment, plan: Plan, traced?: CallSink): Host {
   requireMachines(deployment, plan);
   const { file, machines, programs, clients: clientProgram, shelf, audit, variants } = deployment;
   const variant = variants[policyName(plan.policy).slice(file.length + 1)];
@@ -55,6 +58,17 @@ export function createServiceHost(deployment: Deployment, plan: Plan, calls?: Ca
   let supervisor: Supervisor | null = null;
   let held: readonly BackendContents[] = [];
   let deadEnds: DeadEnds | null = null;
+  let stepSecrets: Secrets | undefined;
+  let recorded: readonly Call[] | undefined;
+  const keeping: CallSink = {
+    ...traced,
+    eventCount: () => traced?.eventCount() ?? 0,
+    recorded(all) {
+      recorded = all.calls;
+      traced?.recorded(all);
+    },
+  };
+  const calls = deployment.recordsCalls ? keeping : traced;
   let endCalls: (() => void) | undefined;
   const secrets = (): Secrets => new Secrets([variant?.env, machines.map(({ settings }) => settings.env)]);
   const isTroubled = (): boolean => nowUs() < plan.phases.healMs * 1000;
@@ -120,9 +134,10 @@ export function createServiceHost(deployment: Deployment, plan: Plan, calls?: Ca
           group.map(({ name }) => name),
         );
       }
-      if (calls === undefined) return undefined;
+      if (calls === undefined && !needsSteps(plan)) return undefined;
+      const step = needsSteps(plan) ? world.moments.note.bind(world.moments) : undefined;
       return import("../../calls/record-calls.ts").then(({ recordCalls }) => {
-        endCalls = recordCalls(kernel, plan, secrets(), calls);
+        endCalls = recordCalls(kernel, plan, secrets(), calls, step);
       });
     },
     boot(env) {
@@ -153,6 +168,8 @@ export function createServiceHost(deployment: Deployment, plan: Plan, calls?: Ca
     unreachable: () => (deadEnds === null ? [] : unreachableIn(deadEnds, machines)),
     contents: () => held,
     secrets,
+    calls: () => recorded,
+    stepOf: (noted) => notedStep(noted, (stepSecrets ??= secrets())),
     end() {
       endCalls?.();
       held = [...fromShelf].flatMap(([machine, { contents }]) =>

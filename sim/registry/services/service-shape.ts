@@ -174,6 +174,7 @@ const systemSchema = z.looseObject({
     .record(hostName, machineSchema)
     .refine((machines) => Object.keys(machines).length > 0, "expected at least one machine"),
   operations: z.record(z.string(), z.looseObject({ run: aFunction })),
+  recordsCalls: z.boolean().optional(),
   clientsWait: z.boolean().optional(),
   survives: z.array(z.literal("disk-loss")).optional(),
   variants: z.record(z.string(), z.looseObject({ env: environment.optional() })).optional(),
@@ -241,7 +242,10 @@ function invariantFrom(name: string, check: ServiceInvariant): OwnInvariant {
   return {
     summary: name,
     check(run) {
-      const found = check({ assertions: [], facts: [], logs: [], ...run }) ?? [];
+      const whole = { assertions: [], facts: [], logs: [], ...run, calls: run.calls ?? [] };
+      if (run.calls === undefined)
+        Object.defineProperty(whole, "calls", { enumerable: false, get: refuseCalls });
+      const found = check(whole) ?? [];
       const list = typeof found === "string" ? [found] : found;
       if (!Array.isArray(list)) return found as readonly OwnViolation[];
       return list.map((each: string | OwnViolation): OwnViolation =>
@@ -249,6 +253,10 @@ function invariantFrom(name: string, check: ServiceInvariant): OwnInvariant {
       );
     },
   };
+}
+
+function refuseCalls(): never {
+  throw new Error("this run has no calls: add recordsCalls: true to the system, and leave out --real");
 }
 
 /** The operations that a sentence speaks of, such as `c1#7`. */

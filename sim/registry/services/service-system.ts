@@ -1,5 +1,6 @@
 /** What a user writes of the services that run in production: which machines there are, what clients do, what must never happen. */
 import type { Model } from "../../check/models/model.ts";
+import type { Call } from "../../contract/call.ts";
 import type { Data } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 import type { OwnInvariant, OwnViolation } from "../../contract/invariant-file.ts";
@@ -98,7 +99,7 @@ export interface ServiceOperation<Input = Data> {
 type Known<Input> = unknown extends Input ? any : Input;
 
 /** A finished run of services. */
-export type ServiceRun = RunRecord & ProgramReports;
+export type ServiceRun = RunRecord & ProgramReports & { readonly calls: readonly Call[] };
 
 /** Says what is wrong with a run: in a sentence, or with the operations that prove it. Nothing when all is well. */
 export type ServiceInvariant = (run: ServiceRun) => string | readonly (string | OwnViolation)[] | undefined;
@@ -133,6 +134,8 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
   readonly survives?: readonly "disk-loss"[];
   /** Whether clients wait while no machine of the first service is up. Otherwise their operations are refused. Default: true. */
   readonly clientsWait?: boolean;
+  /** Whether invariants get `calls`. It makes every run slower. */
+  readonly recordsCalls?: boolean;
 }
 
 /** Says what a system of services is made of. Returns it as it is: the types are what this is for. */

@@ -83,11 +83,14 @@ function stepsOf(call: Call, at: CallMoment): CallStep[] {
 
 function eventStep(event: TraceEvent): CallStep {
   const { index, timeUs, machine } = event;
-  const { startMs = 0, endMs = 0 } =
-    event.kind === "fault.start" ? (event.data as Record<string, number>) : {};
+  const {
+    startMs = 0,
+    endMs = 0,
+    lastsMs,
+  } = event.kind === "fault.start" ? (event.data as Record<string, number>) : {};
   const text =
     shortened(eventText(event, undefined).replace(LATER_FRAMES, "$1"), OUTPUT_LENGTH_MAX) +
-    (endMs > startMs ? `, for ${span(endMs - startMs)}` : "");
+    (endMs > startMs && lastsMs === undefined ? `, for ${span(endMs - startMs)}` : "");
   return {
     timeUs,
     event: index,

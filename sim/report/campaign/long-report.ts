@@ -9,6 +9,7 @@ import { renderExpectations } from "./expectations.ts";
 import { renderFindings, renderFindingsInShort } from "./findings.ts";
 import { renderRecoveries } from "./recovery.ts";
 import { campaignLegend, createCampaignTable } from "./table.ts";
+import { renderAimedSteps } from "./aimed-steps.ts";
 import { renderWarnings } from "./warnings.ts";
 
 export interface LongReportOptions {
@@ -50,6 +51,7 @@ export function renderLongReport(
       return table.row(row, { busyMs: timings.busyMs[index] ?? 0 }, own);
     }),
     ...(isFull ? details() : []),
+    ...renderAimedSteps(rows, isFull, page),
     ...renderWarnings(rows, page),
     ...renderExpectations(rows, campaign.shard === null, page),
     ...renderComparison(comparison, page),

@@ -28,7 +28,7 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
 /** Variants share their source, so an assertion needs to happen in only one of them. */
 function assertionWarnings(rows: readonly CampaignRow[]): string[] {
   const lists = rows.map(({ tally }) => tally.behaviour.features.map(([feature]) => feature));
-  if (lists.some((list) => list.length >= FEATURES_KEPT && list.some(isAssertionFeature))) {
+  if (lists.some((list) => isAssertionFeature(list[FEATURES_KEPT - 1] ?? ""))) {
     return [
       "Too many different assertions to tell which never happened: move what varies from messages to details",
     ];

@@ -146,15 +146,16 @@ function pageFault(
   machines: readonly string[],
   events: readonly TraceEvent[],
 ): PageFault {
-  const hit = faultKind(fault.kind)?.machines(fault) ?? [];
   const times = faultTimes(fault, events);
+  const hit = times?.hit === undefined ? (faultKind(fault.kind)?.machines(fault) ?? []) : [times.hit.machine];
   const startUs = fault.startMs * 1000;
   return {
     kind: fault.kind,
-    text: times === null ? `${faultText(fault)} (did not happen)` : faultText(fault),
+    text: times === null ? `${faultText(fault)} (did not happen)` : faultText(times?.hit ?? fault),
     label: faultLabel(fault),
     machines: hit.map((machine) => machines.indexOf(machine)).filter((place) => place >= 0),
-    ...(times ?? { startUs, endUs: startUs }),
+    startUs: times?.startUs ?? startUs,
+    endUs: times?.endUs ?? startUs,
   };
 }
 

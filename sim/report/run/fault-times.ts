@@ -1,9 +1,13 @@
 import type { TraceEvent } from "../../kernel/trace-sink.ts";
 import type { Fault } from "../../world/faults/index.ts";
 
+type Struck = Fault & { readonly machine: string };
+
 export interface FaultTimes {
   readonly startUs: number;
   readonly endUs: number;
+  /** An aimed fault with the step and the machine that it has hit. */
+  readonly hit?: Struck;
 }
 
 /**
@@ -12,12 +16,24 @@ export interface FaultTimes {
  */
 export function faultTimes(fault: Fault, events: readonly TraceEvent[]): FaultTimes | null {
   const endUs = fault.endMs * 1000;
-  if (fault.when === undefined) return { startUs: fault.startMs * 1000, endUs };
-  const text = JSON.stringify(fault);
+  if (!waitsForStep(fault)) return { startUs: fault.startMs * 1000, endUs };
+  const text = identityOf(fault);
   const eventOf = (kind: string): TraceEvent | undefined =>
-    events.find((event) => event.kind === kind && JSON.stringify(event.data) === text);
+    events.find((event) => event.kind === kind && identityOf(event.data as Fault) === text);
   const start = eventOf("fault.start");
   return start === undefined
     ? null
-    : { startUs: start.timeUs, endUs: eventOf("fault.stop")?.timeUs ?? endUs };
+    : {
+        startUs: start.timeUs,
+        endUs: eventOf("fault.stop")?.timeUs ?? endUs,
+        ...(fault.kind === "aimed" && { hit: start.data as Struck }),
+      };
+}
+
+export const waitsForStep = ({ kind, when }: Fault): boolean => when !== undefined || kind === "aimed";
+
+function identityOf(fault: Fault): string {
+  return JSON.stringify(
+    fault.kind === "aimed" ? [fault.effect, fault.startMs, fault.endMs, fault.lastsMs] : fault,
+  );
 }

@@ -3,6 +3,7 @@ import { changeOf, nameOf, membersAtFirst } from "../../contract/members.ts";
 import { CALLS, isQuiet, type Plan } from "../../contract/plan.ts";
 import { runName } from "../../contract/subject.ts";
 import type { Fault } from "../../world/faults/index.ts";
+import { type AimedFault, ANY, RARE } from "../../world/faults/aimed.ts";
 import { type Awaited, stepOf } from "../../world/faults/when.ts";
 import { bytesText } from "../../world/quantities/byte-quantity.ts";
 import type { LatencyModel } from "../../world/network/latency.ts";
@@ -124,6 +125,7 @@ export function changesText(changes: NonNullable<Plan["changes"]>): string[] {
 
 /** A fault in a few words, without its times and machines: "clock jump -250 ms", "slow × 4", "lossy link 5 %". */
 export function faultLabel({ kind, startMs: _start, endMs: _end, ...rest }: Fault): string {
+  if ("effect" in rest) return `aimed ${rest.effect}`;
   const values = Object.entries(rest).flatMap(([name, value]) => {
     if (typeof value === "number") return [quantityText(name, value)];
     return /^(shape|process|point)$/.test(name) ? [String(value)] : [];
@@ -143,6 +145,7 @@ function quantityText(name: string, value: number): string {
 export function faultText(fault: { readonly kind: string }): string {
   const { kind, startMs: _start, endMs: _end, when, ...rest } = fault as Fault & Record<string, unknown>;
   const condition = when === undefined ? "" : `${whenText(when)}, for ${exactSpan(when.lastsMs)}`;
+  if (kind === "aimed") return visible(aimedText(fault as AimedFault));
   if (kind === "partition") {
     return visible(partitionText(fault as Extract<Fault, { kind: "partition" }>) + condition);
   }
@@ -152,6 +155,26 @@ export function faultText(fault: { readonly kind: string }): string {
     return `${name} ${Array.isArray(value) ? names(value.map(itemText)) : String(value)}`;
   });
   return visibleAtMost([kind, ...fields].join(" "), 200) + visible(condition);
+}
+
+/** "crash (shop-2), up to 300 ms, when shop sends POST /charges". Only the trace knows the machine. */
+function aimedText({
+  effect,
+  target,
+  number,
+  lastsMs,
+  machine,
+}: AimedFault & { readonly machine?: string }): string {
+  const name = {
+    lose: "lost message",
+    delay: "late message",
+    overlap: "late message and early operation",
+    repeat: "repeated request",
+  }[effect as string];
+  const whose = machine === undefined || target.startsWith(`${machine} `) ? "" : ` (${machine})`;
+  const length = effect === "lose" ? "" : `, up to ${exactSpan(lastsMs)},`;
+  const step = target === ANY ? "at any step" : target === RARE ? "at a rare step" : `when ${target}`;
+  return `${name ?? effect}${whose}${length} ${step}${number === 1 || machine !== undefined ? "" : ` (occurrence ${number})`}`;
 }
 
 const HAS = { sends: "sent", receives: "received", reaches: "reached" } as const;

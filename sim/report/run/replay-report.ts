@@ -9,7 +9,7 @@ import { renderStoryOf } from "../calls/render-calls.ts";
 import { failuresFirst, renderViolation } from "./certificate.ts";
 import { alignedLines } from "../text/columns.ts";
 import { eventsAround, LOG_EVENTS_MAX, mostTelling, renderEvents } from "./event-log.ts";
-import { faultTimes } from "./fault-times.ts";
+import { faultTimes, waitsForStep } from "./fault-times.ts";
 import type { Page } from "../text/page.ts";
 import { renderPlan } from "./plan-summary.ts";
 import { count, counted, exactSpan } from "../text/units.ts";
@@ -101,7 +101,7 @@ function handSetLines({ appliedCount, notApplied }: HandSetChoices, { style, wid
 
 /** A plan lists the faults that wait for a step, whether that step comes or not. */
 function waitedLines({ outcome, events }: Replay, { style, width }: Page): string[] {
-  const waiting = outcome.plan.faults.filter(({ when }) => when !== undefined);
+  const waiting = outcome.plan.faults.filter(waitsForStep);
   const inVain = waiting.filter((fault) => faultTimes(fault, events) === null);
   if (inVain.length === 0) return [];
   const text = `${count(inVain.length)} of ${counted(waiting.length, "fault")} with a step did not happen:`;

@@ -128,6 +128,8 @@ export interface FaultKind<Spec, Fault extends FaultWindow> {
   needsJournal?(fields: Spec | Fault): boolean;
   /** Whether the fault affects only connections. Machines that send messages do not notice it. */
   readonly needsConnections?: boolean;
+  /** Whether it affects only Node.js programs. */
+  readonly needsPrograms?: boolean;
   /** What the fault does to a clock, if it affects one. */
   clockFault?(fault: Fault): ClockFault;
   /** True if its effect depends on its exact times. It then cannot wait for a step of the protocol. */

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { acceptOnly } from "./accept-only.ts";
+import { aimed } from "./aimed.ts";
 import { bitRot } from "./bit-rot.ts";
 import { clockDrift } from "./clock-drift.ts";
 import { clockJump, clockOffset } from "./clock-step.ts";
@@ -73,6 +74,7 @@ export const faultSchema = z.discriminatedUnion("kind", [
   idleTimeout.faultSchema,
   portProbe.faultSchema,
   jitter.faultSchema,
+  aimed.faultSchema,
 ]);
 
 export type Fault = z.infer<typeof faultSchema>;
@@ -119,6 +121,7 @@ export const faultKinds: readonly AnyFaultKind[] = [
   idleTimeout,
   portProbe,
   jitter,
+  aimed,
 ] as never;
 
 export function faultKind(kind: string): AnyFaultKind | undefined {

@@ -11,6 +11,8 @@ export interface MachineHooks {
   maybe(detour: string): boolean;
   /** Records that something rare has happened. */
   sometimes(probe: string): void;
+  /** A step that a fault can wait for, and that is no coverage mark. */
+  reaches?(step: string): void;
   /** Throws a {@link MachineStopped} if the machine crashes at this point. */
   crashpoint(point: string): void;
 }
@@ -118,6 +120,9 @@ export function createHookBoard(
           if (before === 0) reached.set(probe, kernel.nowUs);
           hits.set(probe, before + 1);
           moments.note(life.id, "reaches", probe);
+        },
+        reaches(step) {
+          if (life.isAlive) moments.note(life.id, "reaches", step);
         },
         crashpoint(point) {
           if (traps.size === 0 || !life.isAlive) return;

@@ -56,6 +56,8 @@ export class Flow {
   private readonly cutSite: Site;
   private readonly breakSite: Site;
   private isOver = false;
+  private isDoomed = false;
+  private heldUntilUs = 0;
   private sentCount = 0;
   private readonly arrivals: InOrder;
   private missing: Segment[] = [];
@@ -147,6 +149,11 @@ export class Flow {
     this.wire.send(this.there, { cause, ordinal, size: 0, arrive, lose: () => {} });
   }
 
+  hinder(untilUs: number | "lost"): void {
+    if (untilUs === "lost") this.isDoomed = true;
+    else this.heldUntilUs = Math.max(this.heldUntilUs, untilUs);
+  }
+
   stop(): void {
     this.isOver = true;
     this.missing = [];
@@ -158,9 +165,9 @@ export class Flow {
    * of the piece.
    */
   private isBrokenBy(bytes: Uint8Array, cause: Cause, ordinal: number): boolean {
-    const share = this.impairments.breaks(this.there.from.id, this.there.to.id);
+    const share = this.isDoomed ? 1 : this.impairments.breaks(this.there.from.id, this.there.to.id);
     if (share <= 0) return false;
-    const quantile = this.wire.kernel.chooser.quantile(this.breakSite, cause, ordinal);
+    const quantile = this.isDoomed ? 0 : this.wire.kernel.chooser.quantile(this.breakSite, cause, ordinal);
     if (quantile < 1 - share) return false;
     const left = Math.floor(((quantile - 1 + share) / share) * bytes.length);
     if (left > 0) this.dispatch(bytes.subarray(0, left), cause, ordinal);
@@ -177,6 +184,7 @@ export class Flow {
       cause,
       ordinal,
       size: typeof piece === "string" ? 0 : countOf(piece),
+      heldUntilUs: this.heldUntilUs,
       arrive: () => {
         this.land(segment);
         this.arrive(segment);

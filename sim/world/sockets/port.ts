@@ -55,6 +55,8 @@ export interface Socket {
   readonly waitingBytes: number;
   /** Whether there is data that the program has not read. */
   readonly hasUnread: boolean;
+  /** For faults: the next write breaks the connection, or what is written leaves no earlier than this time. */
+  hinder?(untilUs: number | "lost"): void;
   /** Starts reading. Earlier data is kept until then. */
   open(reader: SocketReader): void;
   /** Sends bytes. The caller must not change them afterwards. Does nothing if the connection is over. */

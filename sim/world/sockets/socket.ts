@@ -102,6 +102,10 @@ export class SimulatedSocket implements Socket, FlowEnd {
     this.pump();
   }
 
+  hinder(untilUs: number | "lost"): void {
+    this.out?.hinder(untilUs);
+  }
+
   pause(): void {
     this.inbox.pause();
   }

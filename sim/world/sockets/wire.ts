@@ -12,6 +12,8 @@ export interface Packet {
   /** Identifies its choices on the link within its cause. */
   readonly ordinal: number;
   readonly size: number;
+  /** It leaves no earlier. */
+  readonly heldUntilUs?: number;
   readonly arrive: () => void;
   readonly lose: () => void;
   /** Called when it is time to repeat it after a random loss. Without it, the packet is sent as before. */
@@ -86,7 +88,8 @@ export class Wire {
       return null;
     }
     const awayUs = this.journeys?.extraUs(link.from.id, link.to.id, chooser, cause) ?? 0;
-    const blockedUs = size === 0 ? 0 : Math.max(0, (link.from.blockedUntilUs ?? 0) - nowUs);
+    const blockedUs =
+      size === 0 ? 0 : Math.max(nowUs, link.from.blockedUntilUs ?? 0, packet.heldUntilUs ?? 0) - nowUs;
     const arrival = transit.depart(link, {
       quantile: luck.quantile,
       sample: link.settings.sample,

@@ -47,9 +47,11 @@ test("the main stories are there", () => {
   );
 });
 
+const cacheKinds = faultKinds.filter(({ needsPrograms }) => needsPrograms !== true);
+
 test.each([
-  ["everything.yaml", faultKinds.filter(({ needsConnections }) => needsConnections !== true)],
-  ["everything-connected.yaml", faultKinds],
+  ["everything.yaml", cacheKinds.filter(({ needsConnections }) => needsConnections !== true)],
+  ["everything-connected.yaml", cacheKinds],
 ])(
   "%s has every kind of fault that may happen there, and in one seed or another each does",
   (file, kinds) => {

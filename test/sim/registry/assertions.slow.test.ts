@@ -33,6 +33,8 @@ const system = fileOf(
   `import { defineSystem, program } from "cache-sim/node";
   export const system = defineSystem({
     machines: { app: program("./app.ts") },
+    recordsCalls: true,
+    invariants: { polite: ({ calls }) => calls.filter(({ kind }) => kind === "GET /rude").map(({ operation }) => operation + " was rude") },
     operations: {
       ask: { input: (draw) => draw.pick("side", ["heads", "tails"]), run: ({ input }) => fetch("http://app/" + input) },
     },
@@ -57,6 +59,10 @@ test("a failed assertion is reported once, with its line and details, and the pr
   ]);
   expect(violations[0]?.notes[0]).toContain('{"url":"/bad"}');
   expect(statistics.operations.ok).toBe(4);
+});
+
+test("invariants read calls", async () => {
+  expect((await ask("heads", "rude")).violations).toMatchObject([{ summary: "c1#2 was rude" }]);
 });
 
 test("facts and logs outlive their process", async () => {

@@ -16,6 +16,7 @@ import { indented, wrap } from "../../text/wrap.ts";
 import { renderComparison } from "../comparison.ts";
 import { renderFailures } from "../findings.ts";
 import { renderExpectations } from "../expectations.ts";
+import { renderAimedSteps } from "../aimed-steps.ts";
 import { renderWarnings } from "../warnings.ts";
 import { chooseExample, type Example, exampleOf, renderExample } from "./example.ts";
 import { plainWords } from "./plain-words.ts";
@@ -64,6 +65,7 @@ export function renderShortReport(options: ShortReportOptions, page: Page): stri
     ),
     ...(rows.length === 0 ? [] : ["", ...renderProblems(rows, findings, page)]),
     ...tooShortLines(rows, page),
+    ...renderAimedSteps(rows, false, page),
     ...renderWarnings(rows, page),
     ...renderExpectations(rows, campaign.shard === null, page),
     ...renderComparison(comparison, page),

@@ -1,0 +1,88 @@
+/** Follows the steps of programs, and carries out the faults that aim at them. */
+import { type Hit, HIT_FEATURE, watchFeature } from "../../contract/program-steps.ts";
+import { backgroundCause } from "../../kernel/cause.ts";
+import { WORLD_LANE } from "../../kernel/kernel.ts";
+import { type AimedFault, ANY, RARE } from "../../world/faults/aimed.ts";
+import { stepOf } from "../../world/faults/when.ts";
+import { NEXT } from "../schedule-faults.ts";
+import type { Simulation } from "../simulation.ts";
+import { type Blow, possibleEffects, strike } from "./effects.ts";
+import { createSight, type StepKind } from "./sight.ts";
+
+/** A name may contain a value that nobody has recognized, and a program may print anything. Neither may displace all other steps. */
+const KINDS_MAX = { sends: 200, reaches: 40 };
+
+export function aimFaults(simulation: Simulation): void {
+  const { plan, system, kernel, world, observed } = simulation;
+  const { behaviour, hits } = observed;
+  const kinds = new Map<string, StepKind>();
+  const room = { ...KINDS_MAX };
+  const aims = plan.faults.flatMap((fault, index) =>
+    fault.kind === "aimed" ? { fault, index, sees: createSight(fault, kinds) } : [],
+  );
+  const named = new Set(
+    aims.map(({ fault }) => fault.target).filter((name) => name !== ANY && name !== RARE),
+  );
+  const awaited = plan.faults.flatMap(({ when }) => (when && stepOf(when)) ?? []);
+  // No list of names can tell a misspelt one, so the campaign reports those that never came.
+  for (const name of [...named, ...awaited.flatMap(({ names }) => names)])
+    behaviour.happened(watchFeature("step", name, false));
+
+  world.moments.listener = (machine, verb, what, message) => {
+    const { nowUs } = kernel;
+    if (nowUs >= plan.phases.healMs * 1000) return;
+    if (awaited.some((step) => step.machine === machine && step.verb === verb && step.names.includes(what)))
+      behaviour.happened(watchFeature("step", what, true));
+    // Whatever a program does about a message shows in its next step.
+    if (verb === "receives" || aims.length === 0) return;
+    const name = `${machine.replace(/-\d+$/, "")} ${verb} ${what}`;
+    let kind = kinds.get(name);
+    if (kind === undefined) {
+      const effects = possibleEffects(system.machines?.services.includes(machine) === true, message);
+      if (effects.length === 0 || (room[verb]-- <= 0 && !named.has(name))) return;
+      kinds.set(name, (kind = { name, effects, timesUs: [] }));
+      behaviour.happened(`${HIT_FEATURE}/${name}`);
+    }
+    kind.timesUs.push(nowUs);
+    for (const { fault, index, sees } of aims) {
+      const [startUs, endUs] = [Math.round(fault.startMs * 1000), Math.round(fault.endMs * 1000)];
+      if (nowUs < startUs || nowUs >= endUs || !sees(kind, nowUs)) continue;
+      hits.push(hitOf(index, kind, startUs));
+      behaviour.happened(`${HIT_FEATURE}${fault.effect}/${name}`);
+      if (named.has(name)) behaviour.happened(watchFeature("step", name, true));
+      const untilUs = Math.min(endUs, nowUs + Math.round(fault.lastsMs * 1000));
+      carryOut(simulation, { ...fault, target: name }, { machine, message, untilUs });
+    }
+  };
+}
+
+function carryOut(simulation: Simulation, fault: AimedFault, blow: Blow): void {
+  const { kernel, observed } = simulation;
+  const { start, stop } = strike(simulation, fault.effect, blow);
+  const cause = backgroundCause(`fault/aimed/${fault.effect}/${fault.target}`);
+  const told = { ...fault, machine: blow.machine };
+  kernel.schedule(kernel.nowUs, NEXT, WORLD_LANE, cause, () => {
+    kernel.trace("fault.start", null, told);
+    observed.behaviour.faultStarted(fault.kind);
+    start?.();
+  });
+  kernel.schedule(
+    fault.effect === "lose" ? kernel.nowUs : blow.untilUs,
+    cause.hash,
+    WORLD_LANE,
+    cause,
+    () => {
+      kernel.trace("fault.stop", null, told);
+      observed.behaviour.faultStopped(fault.kind);
+      stop?.();
+    },
+  );
+}
+
+/** Half way from the step before, so that it is still hit when shrinking has moved it a little. */
+function hitOf(fault: number, { name, timesUs }: StepKind, fromUs: number): Hit {
+  const atUs = timesUs.at(-1) as number;
+  const first = timesUs.indexOf(atUs);
+  const startUs = Math.max(fromUs, Math.ceil(((timesUs[first - 1] ?? 0) + atUs) / 2));
+  return { fault, target: name, atUs, startUs, number: timesUs.length - first };
+}

@@ -1,0 +1,52 @@
+/**
+ * Decides which step an aimed fault hits. It learns from the run itself, so drawing a plan needs no earlier run, and a later fault
+ * also knows the steps with which the system recovers from an earlier one.
+ *
+ * `any` is one of the kinds of steps so far, each equally likely: a vote gets as many faults as all heartbeats together. `rare` is
+ * whichever step comes next that has hardly happened yet.
+ */
+import { type AimedFault, ANY, type Effect, RARE } from "../../world/faults/aimed.ts";
+
+export interface StepKind {
+  /** Such as `shop sends POST /charges`. */
+  readonly name: string;
+  readonly effects: readonly Effect[];
+  /** When it has happened, in order. */
+  readonly timesUs: number[];
+}
+
+const RARE_COUNT_MAX = 3;
+/**
+ * Some steps never come again, such as those of the start. After this share of its time, a fault gives up one that has not
+ * happened in the second half of the run so far.
+ */
+const PATIENCE = 0.3;
+
+/** @returns says for each step in the fault's time whether it is the one */
+export function createSight(
+  { target, effect, pick = 0, number, startMs, endMs }: AimedFault,
+  kinds: ReadonlyMap<string, StepKind>,
+): (kind: StepKind, nowUs: number) => boolean {
+  let left = number;
+  let chosen: StepKind | undefined;
+  let chosenUs = 0;
+
+  function isTarget(kind: StepKind, nowUs: number): boolean {
+    if (target === RARE) return kind.timesUs.length <= RARE_COUNT_MAX;
+    if (target !== ANY) return kind.name === target;
+    const isRecent = ({ timesUs }: StepKind): boolean => (timesUs.at(-1) as number) > nowUs / 2;
+    const isOpen =
+      chosen === undefined || (!isRecent(chosen) && nowUs - chosenUs > (endMs - startMs) * 1000 * PATIENCE);
+    // While new kinds keep coming, it is too early to choose.
+    if (isOpen && kind.timesUs.length > 1) {
+      const candidates = [...kinds.values()].filter(
+        (each) => each.effects.includes(effect) && (chosen === undefined || isRecent(each)),
+      );
+      chosen = candidates[pick % candidates.length];
+      chosenUs = nowUs;
+    }
+    return kind === chosen;
+  }
+
+  return (kind, nowUs) => kind.effects.includes(effect) && isTarget(kind, nowUs) && --left === 0;
+}

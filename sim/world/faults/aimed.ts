@@ -1,0 +1,91 @@
+import { z } from "zod";
+import { wholeMicros } from "../quantities/quantity-text.ts";
+import { type FaultKind, faultWindow, timeSpan } from "./fault-kind.ts";
+
+export const EFFECTS = [
+  "lose",
+  "delay",
+  "overlap",
+  "repeat",
+  "crash",
+  "power-cut",
+  "pause",
+  "isolate",
+] as const;
+export type Effect = (typeof EFFECTS)[number];
+
+/** Only a proxy that retries repeats a request. A system without one need not survive that. */
+const USUAL = EFFECTS.filter((effect) => effect !== "repeat");
+
+/** The targets that the run resolves: see `sim/run/aim/sight.ts`. */
+export const ANY = "any";
+export const RARE = "rare";
+
+const RARE_SHARE = 0.25;
+
+const effect = z.enum(EFFECTS);
+const target = z.string().min(1).max(1000);
+
+const faultSchema = z.strictObject({
+  kind: z.literal("aimed"),
+  ...faultWindow,
+  effect,
+  /** A kind of step as reports name it, `any` or `rare`. */
+  target,
+  /** Chooses the kind for `any`. */
+  pick: z.int().min(0).optional(),
+  /** Which occurrence of the target it hits, counted from `startMs`. */
+  number: z.int().min(1),
+  /** How long the effect lasts, until `endMs` at most. */
+  lastsMs: timeSpan.endMs,
+});
+
+export type AimedFault = z.infer<typeof faultSchema>;
+
+interface AimedSpec {
+  readonly effect: readonly Effect[];
+  readonly target?: string | undefined;
+}
+
+const refuseWhen = ({ when }: { readonly when?: unknown }) =>
+  when === undefined ? [] : [{ field: "when", message: "an aimed fault has its own trigger: use `target`" }];
+
+export const aimed = {
+  kind: "aimed",
+  summary:
+    "A fault hits one call, disk sync or log line of a Node.js program. Each kind of step that the run has shown is equally likely, however often it happens. Other systems do not notice it.",
+  specShape: {
+    effect: z
+      .union([effect, z.array(effect).min(1)])
+      .transform((given) => (Array.isArray(given) ? given : [given]))
+      .prefault(USUAL)
+      .describe("What happens to the message, or to its machine right after the step."),
+    target: target.optional().describe("A step as `run --full` lists it. Default: the seed chooses."),
+  },
+  faultSchema,
+  machinesMin: 1,
+  impairsNetwork: true,
+  needsPrograms: true,
+  checkSpec: refuseWhen,
+  checkFault: refuseWhen,
+  draw(spec, { draw, startMs, endMs }) {
+    const { target = draw.uniform("rare") < RARE_SHARE ? RARE : ANY } = spec;
+    const share = draw.uniform("length");
+    return {
+      kind: "aimed",
+      startMs,
+      endMs,
+      effect: draw.pick("effect", spec.effect),
+      target,
+      ...(target === ANY && { pick: draw.int("pick", 0, 9999) }),
+      number: target === RARE ? draw.int("number", 1, 4) : 1,
+      // Races need short effects, and timeouts long ones.
+      lastsMs: wholeMicros((endMs - startMs) * share * share),
+    };
+  },
+  machines: () => [],
+  forgets: () => [],
+  // Whom it hits is known only at the step, so `sim/run/aim` carries it out.
+  start() {},
+  stop() {},
+} satisfies FaultKind<AimedSpec, AimedFault>;
