@@ -101,8 +101,9 @@ function sourcesOf(calls: readonly LiveCall[]): (call: LiveCall) => SourceLine |
       .slice(0, depth + 1)
       .map(placeOf)
       .join();
-  for (const { origin, request } of calls) {
-    if (request.isHousekeeping === true || request.protocol === "tcp") continue;
+  for (const { origin, request, answer } of calls) {
+    // Without an answer, the line may be a guess.
+    if (request.isHousekeeping === true || answer === null) continue;
     for (const depth of origin.stack.keys()) {
       const path = pathOf(origin.stack, depth);
       kinds.set(path, (kinds.get(path) ?? new Set<string>()).add(request.kind));

@@ -42,15 +42,21 @@ export class Secrets {
   /** By prefix, the longest first. */
   private readonly known = new Map<string, string[]>();
 
-  /** @param data in which secrets are to be noted, such as environment variables */
-  constructor(data?: unknown) {
+  private readonly names: string;
+
+  /**
+   * @param data in which secrets are to be noted, such as environment variables
+   * @param names of machines and operations. They stay readable, also if a password is the same.
+   */
+  constructor(data?: unknown, names: readonly string[] = []) {
+    this.names = names.join("\n");
     this.hideIn(data);
   }
 
   /** Notes that a value is secret. Returns what to show in its place. */
   add(value: string): string {
     if (this.areShown) return value;
-    if (COMMON.test(value) || value.includes(HIDDEN)) return HIDDEN;
+    if (COMMON.test(value) || value.includes(HIDDEN) || this.names.includes(value)) return HIDDEN;
     const prefix = value.slice(0, PREFIX_LENGTH);
     const others = this.known.get(prefix) ?? [];
     if (!others.includes(value))

@@ -43,7 +43,7 @@ export function callStory({ calls: all, events }: RecordedRun, violation: Violat
   const isLocated = mishap !== undefined || violation.operations.length > 0;
   const patterns = findPatterns(calls, ({ request }) => relevance.namesIn(request.summary)).filter((each) => {
     if (mishap !== undefined) return each.calls.some((call) => near.includes(call));
-    return relevance.of(each.calls) > 0 || (!isLocated && each.weight === 1);
+    return relevance.of(each.calls) > 0 || (!isLocated && each.weight > 0.5);
   });
   const [best, ...others] = ranked(patterns, relevance);
   // A weak pattern must not take the place of the calls that the violation is about.
@@ -54,10 +54,10 @@ export function callStory({ calls: all, events }: RecordedRun, violation: Violat
   const chosen = calls.filter((call) => told.includes(call));
   return {
     pattern: isTold ? best : null,
-    alternatives: (isTold
-      ? others.filter(({ weight }) => weight >= best.weight)
-      : [best ?? [], others].flat()
-    ).slice(0, ALTERNATIVES_MAX),
+    alternatives: (isTold ? others.filter(({ weight }) => weight > 0.5) : [best ?? [], others].flat()).slice(
+      0,
+      ALTERNATIVES_MAX,
+    ),
     calls: chosen,
     events: eventsAround(chosen, mishap, events, relevance),
   };

@@ -175,6 +175,15 @@ function racesOf(write: Call, index: CallIndex): Pattern[] {
         index.effectOf(invalidation) < index.effectOf(write);
       // Filling a missing key loses no update.
       const isDoubleFill = read.answer?.status === "nil";
+      let weight = isSameTarget ? 0.4 : 0.3;
+      if (isLostUpdate && !isDoubleFill) weight = usesResult(write, read) ? 1 : 0.6;
+      // A stale copy loses no data, and a later write ends it.
+      else if (isStaleCopy)
+        weight = index
+          .writesTo(write.to, write.access.writes)
+          .some((call) => index.effectOf(call) > index.effectOf(write))
+          ? 0.6
+          : 0.8;
       const context = [sameRead, invalidation, index.commitOf(other), index.commitOf(write)].filter(
         (call) => call !== undefined,
       );
@@ -182,10 +191,21 @@ function racesOf(write: Call, index: CallIndex): Pattern[] {
         kind: "race",
         calls: [read, other, write],
         context,
-        weight: (isLostUpdate && !isDoubleFill) || isStaleCopy ? 1 : isSameTarget ? 0.4 : 0.3,
+        weight,
       };
     });
   });
+}
+
+/** Whether a write sets a field that was read, or has the number next to one that was read. A plain value has no fields. */
+function usesResult({ request }: Call, { answer }: Call): boolean {
+  const fields = [...(answer?.body ?? "").matchAll(/"(\w+)":"?(\d*)/g)];
+  const words = new Set(request.summary.split(/\bwhere\b/i)[0]?.match(/[\w#]+/g));
+  const isCountedOn = (number: string): boolean =>
+    number !== "" && [-1, 1].some((step) => words.has(String(Number(number) + step)));
+  return (
+    fields.length === 0 || fields.some(([, name = "", number = ""]) => words.has(name) || isCountedOn(number))
+  );
 }
 
 /** False if both select by the same column, with different values. */

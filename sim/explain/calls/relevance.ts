@@ -8,11 +8,11 @@ import type { Violation } from "../../contract/invariant.ts";
 const STOP_WORDS =
   /^(?:a|an|and|are|as|at|by|do|for|from|get|gets|in|into|is|it|its|no|not|nothing|of|ok|on|or|the|this|to|was|with)$/;
 
-/** `charged` and `/charges` give the same term. Names of JSON fields give none, since every row has them all. */
+/** `charged` and `/charges` give the same term. Labels of JSON fields and of results give none, since every row has them all. */
 function termsOf(text: string): Set<string> {
   const words =
     text
-      .replaceAll(/"\w+":/g, " ")
+      .replaceAll(/"\w+":|\bas \w+(?=,| from)/gi, " ")
       .replaceAll("%23", "#")
       .toLowerCase()
       .match(/[\p{L}\d_]+(?:[#.-][\p{L}\d_]+)*/gu) ?? [];
@@ -57,7 +57,7 @@ export class Relevance {
       const share = all.filter((each) => each === term).length / calls.length;
       // A small number often occurs by chance.
       sum +=
-        (/^\d{1,2}$/.test(term) ? 0.5 : 1) *
+        (/^\d{1,2}$/.test(term) ? 0.25 : 1) *
         Math.sqrt(share) *
         Math.log(1 + this.shared.size / (this.counts.get(term) ?? 1));
     }

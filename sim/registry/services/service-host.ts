@@ -70,7 +70,11 @@ export function createServiceHost(deployment: Deployment, plan: Plan, traced?: C
   };
   const calls = deployment.recordsCalls ? keeping : traced;
   let endCalls: (() => void) | undefined;
-  const secrets = (): Secrets => new Secrets([variant?.env, machines.map(({ settings }) => settings.env)]);
+  const secrets = (): Secrets =>
+    new Secrets(
+      [variant?.env, machines.map(({ settings }) => settings.env)],
+      [...plan.cluster.machines, ...plan.operations.map(({ id }) => id)],
+    );
   const isTroubled = (): boolean => nowUs() < plan.phases.healMs * 1000;
 
   let begun: { readonly kernel: Kernel; readonly world: BuiltWorld };

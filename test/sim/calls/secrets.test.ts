@@ -32,6 +32,11 @@ test.each([
   expect(new Secrets({ PGPASSWORD: "postgres" }).hide(text)).toBe(text);
 });
 
+test("a machine keeps its name if that is also a password", () => {
+  const data = { password: "orders-db", machine: "orders-db-1" };
+  expect(new Secrets(data, [data.machine]).hideIn(data)).toEqual({ ...data, password: HIDDEN });
+});
+
 test("CACHE_SIM_SHOW_SECRETS=1 shows them", () => {
   vi.stubEnv("CACHE_SIM_SHOW_SECRETS", "1");
   const data = { cookie: "a=b", text: "password=hunter2" };
