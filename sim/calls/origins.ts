@@ -158,6 +158,11 @@ export class Origins {
         ended.length === 1 || distinct.length === 1 ? distinct.toSorted((a, b) => a.order - b.order) : [];
       const found = paired?.[at] ?? distinct.find((origin) => isSame(origin, call.origin)) ?? oldest;
       if (found === undefined || call.evidence === "certain" || found.order > call.sentAt.order) continue;
+      // A broken connection also settles the promises of whoever has opened it, perhaps long ago.
+      const isOver = (found.parent?.answeredAt?.order ?? Infinity) < call.sentAt.order;
+      if (call.answer === null || call.end?.fate === "reset") {
+        if (call.origin.stack.length > 0 || isOver) continue;
+      }
       const isWeaker = call.evidence === "stack" && (!found.isInLibrary || isSame(found, call.origin));
       // A part of an answer wakes the line that reads the stream, which need not be the one that has opened it.
       const isReader = call.end === null && call.origin.stack.length > 0 && isSameScope(found, call.origin);

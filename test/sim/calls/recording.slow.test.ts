@@ -108,6 +108,12 @@ test.each(["queue", "streams"])(
   },
 );
 
+test("a call that is reset does not get the line that has opened its connection", async () => {
+  expect((await runSteps(["broken"])).calls.map(sourceText)).toEqual([
+    expect.stringContaining("socket.write("),
+  ]);
+});
+
 test("HTTP/2 has bodies, continued headers and cancelled streams", () => {
   expect(callsOf("streams").filter(({ protocol }) => protocol === "http2")).toMatchObject([
     { fate: "abandoned" },
