@@ -11,6 +11,7 @@ import type { Secrets } from "../text/secrets.ts";
 import type { StepListener } from "../world/moments.ts";
 import { finishCalls } from "./live-call.ts";
 import { Origins } from "./origins.ts";
+import { linesWithoutSecrets } from "./source-secrets.ts";
 import { type Recording, TappedSocket } from "./tapped-socket.ts";
 
 /**
@@ -80,9 +81,12 @@ export function recordCalls(
     setWiretap(null);
     onRequest.remove();
     origins.stop();
-    sink?.recorded({
-      calls: finishCalls(recording.calls, secrets),
-      hideSecrets: (data) => secrets.hideIn(data),
-    });
+    if (sink === undefined) return;
+    const calls = finishCalls(recording.calls, secrets);
+    const hideSecrets = <T>(data: T): T => secrets.hideIn(data);
+    // A secret that is written in the source may also be in a log.
+    const files = new Set(calls.flatMap(({ stack }) => stack.map(({ file }) => file)));
+    for (const file of files) linesWithoutSecrets(file, hideSecrets);
+    sink.recorded({ calls, hideSecrets });
   };
 }

@@ -1,7 +1,8 @@
 import { beforeAll, expect, test } from "vitest";
 import { createLayout } from "../../sim/report/page/layout.ts";
 import type { PagePayload } from "../../sim/report/page/payload.ts";
-import { type Arrow, createRunModel, type RunModel } from "../../sim/report/page/run-model.ts";
+import type { Arrow } from "../../sim/report/page/arrow.ts";
+import { createRunModel, type RunModel } from "../../sim/report/page/run-model.ts";
 import { type View, xOf } from "../../sim/report/page/view.ts";
 import { htmlPage } from "../../sim/report/html/index.ts";
 import { pagePayload } from "../../sim/report/html/page-payload.ts";

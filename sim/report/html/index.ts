@@ -15,6 +15,7 @@ export { type PageOptions } from "./page-payload.ts";
  */
 export function htmlPage(replay: Replay, options: PageOptions): string {
   const { scenario, policy, seed } = replay.outcome.plan;
+  const explanation = replay.hideSecrets?.(options.explanation) ?? options.explanation;
   const shown = withoutSecrets(replay);
   const isExact = isDeepStrictEqual(shown.outcome.plan, replay.outcome.plan);
   const facts = isExact
@@ -23,9 +24,9 @@ export function htmlPage(replay: Replay, options: PageOptions): string {
         ...(options.facts ?? []),
         ["plan", "secrets in its inputs are hidden: use the command to replay it"] as const,
       ];
-  const payload = gzipSync(JSON.stringify(pagePayload(shown, { ...options, facts })), { level: 9 }).toString(
-    "base64",
-  );
+  const payload = gzipSync(JSON.stringify(pagePayload(shown, { ...options, facts, explanation })), {
+    level: 9,
+  }).toString("base64");
   const script = pageScript("run");
   const policyText = [
     "default-src 'none'",

@@ -21,6 +21,7 @@ import { faultTimes } from "../run/fault-times.ts";
 import { changesText, faultLabel, faultText } from "../run/plan-summary.ts";
 import type { Writer } from "../run/trace-lines.ts";
 import { count, span } from "../text/units.ts";
+import { pagePrograms, pageStory } from "./calls/page-calls.ts";
 import { eventColumns } from "./event-columns.ts";
 import { keyHistories } from "./key-histories.ts";
 import { pageAbsences, pageChanges } from "./page-members.ts";
@@ -52,6 +53,8 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   const placeOf = new Map(record.history.map(({ id }, place) => [id, place]));
   const places = (operations: readonly Operation[]): number[] =>
     operations.map(({ id }) => placeOf.get(id)).filter((place) => place !== undefined);
+  const programs = pagePrograms(replay);
+  const hasKeys = programs === null || record.isKeyed !== false;
   return {
     format: PAGE_FORMAT,
     version: PAGE_VERSION,
@@ -67,26 +70,39 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
     healUs: plan.phases.healMs * 1000,
     endUs: record.endUs,
     faults: plan.faults.map((fault) => pageFault(fault, machines, events)),
-    operations: pageOperations(record.history, clients, events),
+    operations: pageOperations(
+      hasKeys ? record.history : record.history.map((each) => ({ ...each, key: "" })),
+      clients,
+      events,
+    ),
     changes,
     absences: pageAbsences(plan, changes, record.endUs),
-    events: eventColumns(events, machines),
+    events: eventColumns(hasKeys ? events : events.map(withoutKey), machines),
     violations: shown.map((violation) => ({
       invariant: violation.invariant,
-      key: violation.key,
+      key: hasKeys ? violation.key : null,
       summary: violation.summary,
       notes: violation.notes,
       operations: places(violation.operations),
       event: violationEvent(events, violation),
       expected: options.whyExpected(violation),
+      story: pageStory(replay, violation, shown),
     })),
     violationCount: violations.length,
     brokenCount: violations.filter((violation) => options.whyExpected(violation) === null).length,
-    keys: keyHistories(outcome, places),
+    programs,
+    keys: hasKeys ? keyHistories(outcome, places) : [],
     states: statePatches(machines, states),
     explanation:
       options.explanation === undefined ? null : pageExplanation(options.explanation, plan, shown, placeOf),
   };
+}
+
+/** Every operation has a key, even if the system has no use for it. */
+function withoutKey(event: TraceEvent): TraceEvent {
+  if (event.kind !== "client.call") return event;
+  const { key: _, ...data } = event.data as Readonly<Record<string, unknown>>;
+  return { ...event, data };
 }
 
 /** Converts the indices of the plan's lists to those of the page. */
@@ -109,7 +125,7 @@ function pageExplanation(
 }
 
 function facts(
-  { outcome, events }: Replay,
+  { outcome, events, calls }: Replay,
   { writer, isReal = false }: PageOptions,
 ): (readonly [string, string])[] {
   const { statistics, plan, violations } = outcome;
@@ -124,6 +140,7 @@ function facts(
     ...(network.sent === 0
       ? []
       : [["messages", `${count(network.sent)} sent, ${count(network.delivered)} delivered`] as const]),
+    ...(calls.length === 0 ? [] : [["calls", count(calls.length)] as const]),
     ["faults", count(plan.faults.length)],
     ...membersFacts(plan),
     ["violations", count(violations.length)],

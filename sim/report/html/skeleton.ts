@@ -48,6 +48,17 @@ export function skeleton({ title, contentPolicy, script, style, payload }: Skele
     <dl id="facts"></dl>
   </section>
   <section id="violations" aria-label="Violations"></section>
+  <section id="calls" class="card calls" aria-labelledby="calls-title" hidden>
+    <div><h2 id="calls-title">What happened</h2><div id="call-story"></div></div>
+    <div id="call" role="region" aria-label="Selected call" tabindex="0"><p class="quiet">Select a call to see the code that made it.</p></div>
+    <div>
+      <div class="bar"><h2>Waterfall</h2><div class="tools">
+        <label>Calls of <select id="waterfall-group"></select></label>
+        <label><input id="housekeeping" type="checkbox"> Logins and pings</label>
+      </div></div>
+      <div id="waterfall"></div>
+    </div>
+  </section>
   <section id="explanation" class="card" aria-labelledby="explanation-title" hidden>
     <h2 id="explanation-title">Why it fails</h2>
     <div id="explanation-body"></div>

@@ -1,3 +1,4 @@
+import { callsStyle } from "./calls/calls-style.ts";
 import { tableStyle } from "./table-style.ts";
 
 /** Colours are named by their meaning. The diagram uses the same names. */
@@ -81,9 +82,9 @@ ul.notes{padding-left:18px;color:var(--soft);font-size:13.5px}
 .legend li{display:inline-flex;gap:7px;align-items:center}
 .legend svg{flex:none}
 #detail{border:1px solid var(--line);border-radius:8px;padding:12px 14px;overflow:auto;height:0;min-height:max(100%,460px);font-size:13.5px}
-#detail h3{margin:14px 0 4px}
-#detail .what{font-size:15px;font-weight:600;overflow-wrap:anywhere}
-#detail pre{margin:4px 0;padding:8px 10px;background:var(--raised);border-radius:6px;overflow-x:auto;white-space:pre-wrap;overflow-wrap:anywhere}
+#detail h3{overflow-wrap:anywhere;margin:14px 0 4px}
+#call .what,#detail .what{font-size:15px;font-weight:600;overflow-wrap:anywhere}
+#call pre,#detail pre{margin:4px 0;padding:8px 10px;background:var(--raised);border-radius:6px;overflow-x:auto;white-space:pre-wrap;overflow-wrap:anywhere}
 .chain{list-style:none;display:grid;grid-template-columns:minmax(0,1fr);gap:2px}
 .chain button{display:flex;gap:8px;width:100%;text-align:left;background:none;border-color:transparent;padding:2px 6px;min-height:24px;font-size:12.5px;font-family:ui-monospace,SFMono-Regular,Menlo,Consolas,monospace}
 .chain button:hover{background:var(--raised)}
@@ -133,6 +134,7 @@ input[type=search]{width:100%}.tools label{flex:1 1 40%}.tools select{flex:1;min
 #table tr{display:flex;flex-wrap:wrap;gap:0 12px}#table td{flex:none;max-width:100%}#table td.text{flex:1 0 100%}
 #table td::before{content:none}#table td[data-title]:not(:empty)::before{content:attr(data-title);flex:none}
 }
+${callsStyle}
 @media (prefers-reduced-motion:no-preference){button,select,input{transition:border-color .12s}}
 @media print{#theme,.tools,#overview,#keys-help{display:none}}
 `;

@@ -1,3 +1,6 @@
+import { createCallsView } from "./calls/calls-view.ts";
+import type { PageStory } from "./calls/payload.ts";
+import type { Select, Target } from "./calls/rows.ts";
 import { showDetail } from "./detail.ts";
 import { byId, copyAndSay, element, onClick } from "./dom.ts";
 import { showExplanation } from "./explanation-view.ts";
@@ -6,7 +9,17 @@ import { showLegend } from "./legend.ts";
 import { createOrderView } from "./order-view.ts";
 import type { PageOperation, PageViolation } from "./payload.ts";
 import type { RunModel } from "./run-model.ts";
-import { chainTo, EVERYTHING, type Filter, maskOf, NOTHING, search, type Selection } from "./selection.ts";
+import {
+  chainTo,
+  EVERYTHING,
+  type Filter,
+  maskOf,
+  nextStep,
+  NOTHING,
+  search,
+  searchCalls,
+  type Selection,
+} from "./selection.ts";
 import { createStateHistory } from "./states.ts";
 import { createTableView } from "./table-view.ts";
 import { bindTheme } from "./theme.ts";
@@ -25,9 +38,10 @@ export function startApplication(model: RunModel): void {
   const isFiltered = (): boolean => filter.machine !== null || filter.key !== null || filter.kind !== null;
   const timeline = createTimeline(
     model,
-    () => ({ selection, mask, isFiltered: isFiltered() }),
-    (event) => select(event),
+    () => ({ selection, mask, filter, isFiltered: isFiltered() }),
+    selectTarget,
   );
+  const calls = payload.programs && createCallsView(model, payload.programs, selectTarget);
   const table = createTableView(model, (event) => select(event));
   const orders = createOrderView(model, (operation) => selectOperation(operation));
 
@@ -46,10 +60,35 @@ export function startApplication(model: RunModel): void {
     if (event < 0 || event >= model.count) return;
     const own = payload.operations.findIndex(({ id }) => id === model.activity(event));
     const chosen = lit ?? (selection.lit.size > 1 ? selection.lit : new Set(own < 0 ? [] : [own]));
-    selection = { event, chain: chainTo(model, event), lit: chosen };
+    show({ ...selection, event, call: null, chain: chainTo(model, event), lit: chosen });
+    timeline.reveal(model.timeUs[event] ?? 0, model.machine[event] ?? -1);
+  }
+
+  function selectTarget(target: Target): void {
+    const call = payload.programs?.calls[target.call ?? -1];
+    if (call === undefined) return select(target.event);
+    show({ ...selection, event: call.sentAt.event, call: call.id, chain: [] });
+    timeline.reveal(call.sentAt.timeUs, call.from);
+  }
+
+  function show(next: Selection): void {
+    selection = next;
     showDetail(model, states, selection, (other) => select(other));
-    timeline.reveal(event);
-    table.show(shown, event);
+    calls?.show(selection);
+    table.show(shown, selection.event);
+  }
+
+  /** Its calls from the first to the last. A fault may have begun long before them. */
+  function lookAtStory({ steps, call }: PageStory): void {
+    const timesUs = steps.flatMap((step) => {
+      const { sentAt, answeredAt, endedAt } = payload.programs?.calls[step.call ?? -1] ?? {};
+      return step.machine === null
+        ? []
+        : [step, sentAt, answeredAt, endedAt].flatMap((at) => at?.timeUs ?? []);
+    });
+    selectTarget({ call, event: steps.at(-1)?.event ?? -1 });
+    const [from, to] = [Math.min(...timesUs), Math.max(...timesUs)];
+    if (to > from) timeline.show(from - (to - from) * 0.12, to + (to - from) * 0.25);
   }
 
   function selectOperation(operation: PageOperation, lit?: ReadonlySet<number>): void {
@@ -59,7 +98,9 @@ export function startApplication(model: RunModel): void {
 
   /** The operations of the certificate from the first to the last, with a little around them. */
   function lookAt(violation: PageViolation): void {
-    const { operations, event, key } = violation;
+    const { operations, event, key, story } = violation;
+    selection = { ...selection, story, lit: new Set(operations) };
+    calls?.tell(story);
     violations.show(violation);
     const proof = operations.map((place) => payload.operations[place]).filter((found) => found !== undefined);
     const from = Math.min(...proof.map(({ callUs }) => callUs));
@@ -67,6 +108,7 @@ export function startApplication(model: RunModel): void {
     if (proof.length > 0) timeline.show(from - (to - from) * 0.12, to + (to - from) * 0.12);
     if (event !== null) select(event, new Set(operations));
     if (key !== null) orders.show(key);
+    if (story !== null) lookAtStory(story);
   }
 
   function setFilter(next: Filter): void {
@@ -87,7 +129,8 @@ export function startApplication(model: RunModel): void {
   bindSearch(
     model,
     () => mask,
-    (event) => select(event),
+    () => filter,
+    selectTarget,
   );
   onClick(byId("zoom-in", HTMLElement), () => timeline.zoom(2));
   onClick(byId("zoom-out", HTMLElement), () => timeline.zoom(0.5));
@@ -96,6 +139,13 @@ export function startApplication(model: RunModel): void {
     model,
     timeline,
     select,
+    tell(by) {
+      const steps =
+        selection.story?.steps ??
+        (payload.explanation?.story ?? []).map(({ event }) => ({ event, call: null }));
+      const next = nextStep(steps, selection, by);
+      if (next !== undefined) selectTarget(next);
+    },
     selected: () => selection.event,
     mask: () => mask,
     copyLine: () => byId("copy", HTMLElement).click(),
@@ -162,9 +212,14 @@ function bindFilters({ payload }: RunModel, current: () => Filter, set: (filter:
     "all",
     payload.events.keyNames.map((key) => [key, key]),
   );
+  if (payload.events.keyNames.length === 0) keys.closest("label")?.remove();
   keys.addEventListener("change", () => set({ ...current(), key: keys.value === "" ? null : keys.value }));
   const groups = [...new Set(payload.events.kinds.map((kind) => kind.split(".")[0] ?? kind))].sort();
-  const kinds = [...groups, ...payload.events.kinds.filter((kind) => kind.includes(".")).toSorted()];
+  const kinds = [
+    ...(payload.programs === null ? [] : ["call"]),
+    ...groups,
+    ...payload.events.kinds.filter((kind) => kind.includes(".")).toSorted(),
+  ];
   const kind = fill(
     "filter-kind",
     "all",
@@ -173,15 +228,21 @@ function bindFilters({ payload }: RunModel, current: () => Filter, set: (filter:
   kind.addEventListener("change", () => set({ ...current(), kind: kind.value === "" ? null : kind.value }));
 }
 
-function bindSearch(model: RunModel, mask: () => Uint8Array, select: (event: number) => void): void {
+function bindSearch(model: RunModel, mask: () => Uint8Array, filter: () => Filter, select: Select): void {
   const input = byId("search", HTMLInputElement);
   const found = byId("found", HTMLElement);
-  let matches: number[] = [];
+  let matches: Target[] = [];
   let place = -1;
   let searched: Uint8Array | null = null;
   const look = (): void => {
     searched = mask();
-    matches = input.value === "" ? [] : search(model, searched, input.value);
+    matches =
+      input.value === ""
+        ? []
+        : [
+            ...search(model, searched, input.value).map((event) => ({ event, call: null })),
+            ...searchCalls(model, filter(), input.value),
+          ].sort((a, b) => a.event - b.event);
     place = -1;
     found.textContent = input.value === "" ? "" : matches.length === 0 ? "nothing found" : "";
   };
@@ -190,9 +251,9 @@ function bindSearch(model: RunModel, mask: () => Uint8Array, select: (event: num
     if (input.value !== "" && searched !== mask()) look();
     if (matches.length === 0) return;
     place = place < 0 && step < 0 ? matches.length - 1 : (place + step + matches.length) % matches.length;
-    const event = matches[place];
+    const match = matches[place];
     found.textContent = `${place + 1} of ${matches.length} found; Enter goes to the next, Shift + Enter back`;
-    if (event !== undefined) select(event);
+    if (match !== undefined) select(match);
   };
   input.addEventListener("input", () => {
     look();

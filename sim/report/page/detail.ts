@@ -1,3 +1,4 @@
+import { callDetail, debugCommand } from "./calls/call-detail.ts";
 import { byId, element, milliseconds, onClick } from "./dom.ts";
 import { dataText, type RunModel } from "./run-model.ts";
 import type { Selection } from "./selection.ts";
@@ -15,6 +16,12 @@ export function showDetail(
 ): void {
   const detail = byId("detail", HTMLElement);
   const { event, chain } = selection;
+  const { programs } = model.payload;
+  const call = programs?.calls[selection.call ?? -1];
+  if (call !== undefined) {
+    detail.replaceChildren(...callDetail(model.payload, call));
+    return;
+  }
   if (event < 0) {
     detail.replaceChildren(
       element(
@@ -44,7 +51,8 @@ export function showDetail(
     element("h3", {}, "Payload"),
     element("pre", { id: "detail-payload" }, JSON.stringify(model.data(event), null, 2)),
     ...causes(model, chain, event, select),
-    ...(machine < 0 ? [] : stateParts(model, states, machine, event)),
+    ...(programs === null ? [] : [debugCommand(model.payload, event)]),
+    ...(machine < 0 || programs !== null ? [] : stateParts(model, states, machine, event)),
   );
 }
 

@@ -1,5 +1,6 @@
 import type { Context, Scene } from "./draw.ts";
-import type { Arrow } from "./run-model.ts";
+import type { Arrow } from "./arrow.ts";
+import { isCallShown } from "./selection.ts";
 import { xOf } from "./view.ts";
 
 /** Stroking a path takes more than twice as long when it has twice as many lines. */
@@ -16,15 +17,35 @@ export function drawArrows(context: Context, scene: Scene): number {
   context.strokeStyle = colours.message;
   context.fillStyle = colours.message;
   context.globalAlpha = shown.length > LINES_MAX / 2 ? 0.55 : 0.9;
-  strokeEach(context, shown, (arrow) => {
-    context.moveTo(xOf(view, arrow.startUs), scene.layout.machineY(arrow.from));
-    context.lineTo(xOf(view, arrow.endUs), scene.layout.machineY(arrow.to));
-  });
+  if (scene.selection.story !== null) context.globalAlpha /= 2;
+  drawLines(context, scene, shown);
   if (hasHeads) drawHeads(context, scene, shown);
   context.globalAlpha = 1;
   const broken = thinned(lost, scene, 1);
   drawLost(context, scene, broken);
   return shown.length + broken.length;
+}
+
+/** Draws all of a few arrows, in the context's colour unless they are lost. */
+export function drawPlainArrows(context: Context, scene: Scene, arrows: readonly Arrow[]): void {
+  drawLines(
+    context,
+    scene,
+    arrows.filter(({ fate }) => fate !== "lost"),
+  );
+  drawHeads(context, scene, arrows);
+  drawLost(
+    context,
+    scene,
+    arrows.filter(({ fate }) => fate === "lost"),
+  );
+}
+
+function drawLines(context: Context, { view, layout }: Scene, arrows: readonly Arrow[]): void {
+  strokeEach(context, arrows, (arrow) => {
+    context.moveTo(xOf(view, arrow.startUs), layout.machineY(arrow.from));
+    context.lineTo(xOf(view, arrow.endUs), layout.machineY(arrow.to));
+  });
 }
 
 /** The messages of which something can be seen, in the order in which they were sent. */
@@ -33,6 +54,7 @@ function seenArrows({
   layout,
   view,
   mask,
+  filter,
   top,
   bottom,
 }: Scene): Record<"delivered" | "lost", Arrow[]> {
@@ -41,7 +63,9 @@ function seenArrows({
   for (const arrow of model.arrows) {
     if (arrow.startUs > view.toUs) break;
     if (arrow.endUs < view.fromUs || arrow.from < 0 || arrow.to < 0) continue;
-    if (mask[arrow.send] === 0 && mask[arrow.end] === 0) continue;
+    const { call, send, end } = arrow;
+    if (call === undefined ? mask[send] === 0 && mask[end] === 0 : !isCallShown(model, filter, call))
+      continue;
     const [y1, y2] = [layout.machineY(arrow.from), layout.machineY(arrow.to)];
     if (Math.max(y1, y2) < top || Math.min(y1, y2) > bottom) continue;
     (arrow.fate === "lost" ? lost : delivered).push(arrow);
@@ -118,7 +142,7 @@ function head(context: Context, x1: number, y1: number, x2: number, y2: number):
 /** What led to the selected event, as one line through space and time, and the event itself. */
 export function drawChain(context: Context, { model, layout, view, colours, selection }: Scene): void {
   const { chain, event } = selection;
-  if (event < 0) return;
+  if (event < 0 || selection.call !== null) return;
   const place = (at: number): [number, number] => {
     const machine = model.machine[at] ?? -1;
     return [

@@ -1,3 +1,5 @@
+import { drawCalls } from "./calls/draw-calls.ts";
+import type { Target } from "./calls/rows.ts";
 import { drawArrows, drawChain } from "./draw-arrows.ts";
 import { drawBands, drawBandWords, drawFaults, drawMarks } from "./draw-bands.ts";
 import { drawOperations } from "./draw-bars.ts";
@@ -7,7 +9,7 @@ import type { Layout } from "./layout.ts";
 import { MACHINE_ROW, NAME_CHARACTER, NAME_LINE, RULER } from "./layout.ts";
 import type { Colours } from "./palette.ts";
 import { countUpTo, type RunModel } from "./run-model.ts";
-import type { Selection } from "./selection.ts";
+import { type Filter, isCallShown, type Selection } from "./selection.ts";
 import { momentText, rulerStepUs, usAt, type View, xOf } from "./view.ts";
 
 /** Everything that a drawing depends on. */
@@ -18,6 +20,7 @@ export interface Scene {
   readonly colours: Colours;
   readonly selection: Selection;
   readonly mask: Uint8Array;
+  readonly filter: Filter;
   readonly isFiltered: boolean;
   /** What of the height can be seen. */
   readonly top: number;
@@ -51,7 +54,8 @@ export function drawScene(context: Context, scene: Scene): number {
   drawBandWords(context, scene);
   shapes += drawMarks(context, scene);
   drawChain(context, scene);
-  drawStory(context, scene);
+  if (scene.model.payload.programs === null) drawStory(context, scene);
+  else drawCalls(context, scene);
   context.restore();
   drawNames(context, scene);
   drawOdds(context, scene);
@@ -167,10 +171,14 @@ function drawEvents(context: Context, { model, layout, view, colours, mask, top,
   return shapes;
 }
 
-/** The event whose mark is nearest to a point, or whose message passes there; -1 for none. */
-export function eventNear({ model, layout, view, mask }: Scene, x: number, y: number): number {
+/** The event whose mark is nearest to a point, or the message or call that passes there. */
+export function targetNear(
+  { model, layout, view, mask, filter }: Scene,
+  x: number,
+  y: number,
+): Target | null {
   const reach = 9;
-  let best = -1;
+  let best: Target | null = null;
   let bestDistance = reach;
   const first = countUpTo(model.timeUs, usAt(view, x - reach) - 1);
   const last = countUpTo(model.timeUs, usAt(view, x + reach));
@@ -178,12 +186,17 @@ export function eventNear({ model, layout, view, mask }: Scene, x: number, y: nu
     const machine = model.machine[event] ?? -1;
     if (machine < 0 || mask[event] === 0) continue;
     const away = Math.hypot(xOf(view, model.timeUs[event] ?? 0) - x, layout.machineY(machine) - y);
-    if (away < bestDistance) [best, bestDistance] = [event, away];
+    if (away < bestDistance) [best, bestDistance] = [{ event, call: null }, away];
   }
-  if (best >= 0) return best;
+  if (best !== null) return best;
   for (const arrow of model.arrows) {
     if (arrow.startUs > view.toUs) break;
-    if (arrow.endUs < view.fromUs || mask[arrow.send] === 0) continue;
+    const { call = null } = arrow;
+    if (
+      arrow.endUs < view.fromUs ||
+      (call === null ? mask[arrow.send] === 0 : !isCallShown(model, filter, call))
+    )
+      continue;
     const [x1, x2] = [xOf(view, arrow.startUs), xOf(view, arrow.endUs)];
     const [y1, y2] = [layout.machineY(arrow.from), layout.machineY(arrow.to)];
     const share = Math.max(
@@ -191,7 +204,7 @@ export function eventNear({ model, layout, view, mask }: Scene, x: number, y: nu
       Math.min(1, ((x - x1) * (x2 - x1) + (y - y1) * (y2 - y1)) / ((x2 - x1) ** 2 + (y2 - y1) ** 2 || 1)),
     );
     const away = Math.hypot(x1 + share * (x2 - x1) - x, y1 + share * (y2 - y1) - y);
-    if (away < Math.min(5, bestDistance)) [best, bestDistance] = [arrow.end, away];
+    if (away < Math.min(5, bestDistance)) [best, bestDistance] = [{ event: arrow.end, call }, away];
   }
   return best;
 }

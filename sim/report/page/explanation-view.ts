@@ -12,7 +12,10 @@ export function showExplanation(model: RunModel, select: (event: number) => void
     byId("scroller", HTMLElement).scrollIntoView({ block: "nearest" });
   };
   byId("explanation-body", HTMLElement).replaceChildren(
-    element("div", {}, element("h3", {}, "What led to it"), storyList(model, explanation, go)),
+    // The story of programs has its own section.
+    ...(model.payload.programs === null
+      ? [element("div", {}, element("h3", {}, "What led to it"), storyList(model, explanation, go))]
+      : []),
     element(
       "div",
       {},

@@ -8,6 +8,8 @@ export interface Keyboard {
   readonly select: (event: number) => void;
   readonly selected: () => number;
   readonly mask: () => Uint8Array;
+  /** Goes to the next or previous step of the story. */
+  readonly tell: (by: 1 | -1) => void;
   readonly violation: () => void;
   readonly copyLine: () => void;
   readonly copyPlan: () => void;
@@ -64,12 +66,12 @@ const BINDINGS: readonly Binding[] = [
     act: ({ model, select, selected }) => select(model.cause[selected()] ?? -1),
   },
   { keys: ["v"], shown: "v", what: "the violation", act: ({ violation }) => violation() },
-  { keys: ["s"], shown: "s", what: "next step of the story", act: (keyboard) => tell(keyboard, 1) },
+  { keys: ["s"], shown: "s", what: "next step of the story", act: ({ tell }) => tell(1) },
   {
     keys: ["S"],
     shown: "Shift s",
     what: "previous step of the story",
-    act: (keyboard) => tell(keyboard, -1),
+    act: ({ tell }) => tell(-1),
   },
   { keys: ["y"], shown: "y", what: "copy the replay line", act: ({ copyLine }) => copyLine() },
   { keys: ["Y"], shown: "Shift y", what: "copy the plan", act: ({ copyPlan }) => copyPlan() },
@@ -98,15 +100,17 @@ const MOUSE = [
 /** Keys work in the diagram; from anywhere else they are left to the browser. */
 export function bindKeys(keyboard: Keyboard): void {
   const diagram = byId("diagram", HTMLElement);
+  const hasKeys = keyboard.model.payload.events.keyNames.length > 0;
+  const bindings = BINDINGS.filter(({ keys }) => hasKeys || keys[0]?.toLowerCase() !== "k");
   diagram.addEventListener("keydown", (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
-    const binding = BINDINGS.find(({ keys }) => keys.includes(event.key));
+    const binding = bindings.find(({ keys }) => keys.includes(event.key));
     if (binding === undefined) return;
     event.preventDefault();
     binding.act(keyboard);
   });
   byId("key-list", HTMLElement).replaceChildren(
-    ...[...BINDINGS.map(({ shown, what }) => [shown, what] as const), ...MOUSE].map(([shown, what]) =>
+    ...[...bindings.map(({ shown, what }) => [shown, what] as const), ...MOUSE].map(([shown, what]) =>
       element("div", {}, element("dt", {}, element("kbd", {}, shown)), element("dd", {}, what)),
     ),
   );
@@ -128,13 +132,6 @@ function step(
     select(event);
     return;
   }
-}
-
-function tell({ model, selected, select }: Keyboard, by: 1 | -1): void {
-  const events = (model.payload.explanation?.story ?? []).map(({ event }) => event);
-  const next =
-    by > 0 ? events.find((event) => event > selected()) : events.findLast((event) => event < selected());
-  if (next !== undefined) select(next);
 }
 
 function sameMachine({ model, selected }: Keyboard): (event: number) => boolean {

@@ -32,8 +32,8 @@ export function showLegend({ payload, marks }: RunModel): void {
       }),
       "indeterminate: may have happened",
     ],
-    [arrow, "message"],
-    [cross, "lost message"],
+    [arrow, payload.programs === null ? "message" : "request or answer"],
+    [cross, payload.programs === null ? "lost message" : "never read"],
     [box({ fill: "var(--fault)" }), "fault"],
     [box({ fill: "var(--down)" }), "machine down"],
     ...(changes.length + absences.length === 0

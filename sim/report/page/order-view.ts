@@ -17,6 +17,10 @@ export function createOrderView(
 ): { show(key: string): void } {
   const choice = byId("order-key", HTMLSelectElement);
   const { keys, violations, operations } = model.payload;
+  if (model.payload.programs !== null && keys.every(({ verdict }) => verdict === "none")) {
+    choice.closest("section")?.remove();
+    return { show() {} };
+  }
   choice.replaceChildren(...keys.map(({ key }) => element("option", { value: key }, key)));
   choice.addEventListener("change", () => draw(choice.value));
   const room = byId("order", HTMLElement);

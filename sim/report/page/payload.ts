@@ -1,3 +1,5 @@
+import type { PagePrograms, PageStory } from "./calls/payload.ts";
+
 /**
  * What a page knows of its run: written by `sim/report/html`, read in the browser. JSON, packed with gzip and written
  * in base64. All times are microseconds of virtual time. Machines, clients and operations are named by their places
@@ -37,6 +39,7 @@ export interface PagePayload {
   readonly keys: readonly KeyHistory[];
   readonly states: PageStates;
   readonly explanation: PageExplanation | null;
+  readonly programs: PagePrograms | null;
 }
 
 export interface PageFault {
@@ -122,6 +125,7 @@ export interface PageViolation {
   readonly event: number | null;
   /** Why it is none to fail for; null when it is one. */
   readonly expected: string | null;
+  readonly story: PageStory | null;
 }
 
 /** One key's operations, and in which order they may have happened. */

@@ -1,3 +1,5 @@
+import type { Arrow } from "./arrow.ts";
+import { callArrows } from "./calls/call-arrows.ts";
 import type { PageOperation, PagePayload } from "./payload.ts";
 import { programText } from "./program-text.ts";
 
@@ -13,6 +15,8 @@ export interface RunModel {
   readonly arrows: readonly Arrow[];
   /** Events that happen to a machine in a moment: of its disk and its processes, of the operator, and detours. */
   readonly marks: readonly number[];
+  /** Events in which programs print, assert or end. */
+  readonly logs: readonly number[];
   /** Stretches in which a machine was down. */
   readonly outages: readonly Downtime[];
   readonly operationOf: ReadonlyMap<string, PageOperation>;
@@ -22,17 +26,6 @@ export interface RunModel {
   data(event: number): Readonly<Record<string, unknown>>;
   /** One event in words. */
   text(event: number): string;
-}
-
-/** A message, from its send to where it arrived or was lost. */
-export interface Arrow {
-  readonly send: number;
-  readonly end: number;
-  readonly from: number;
-  readonly to: number;
-  readonly startUs: number;
-  readonly endUs: number;
-  readonly fate: "delivered" | "lost" | "under way";
 }
 
 export interface Downtime {
@@ -79,7 +72,10 @@ export function createRunModel(payload: PagePayload): RunModel {
   return {
     ...model,
     marks: [...told.keys()].filter((event) => MARKS.test(kind(event))),
-    arrows: arrowsOf(model),
+    logs: payload.programs === null ? [] : [...timeUs.keys()].filter((event) => kind(event) === "journal"),
+    arrows: [...arrowsOf(model), ...(payload.programs?.calls ?? []).flatMap(callArrows)].sort(
+      (a, b) => a.startUs - b.startUs,
+    ),
     outages: outagesOf(model),
     text: (event) => told.get(event) ?? textOf(kind(event), data(event)),
   };

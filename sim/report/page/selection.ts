@@ -1,21 +1,38 @@
+import type { PageStory } from "./calls/payload.ts";
+import { frameText } from "./calls/call-detail.ts";
+import { nameOfTarget, type Target } from "./calls/rows.ts";
 import type { RunModel } from "./run-model.ts";
 
 /** What a reader has chosen to see. */
 export interface Selection {
   /** -1 for none. */
   readonly event: number;
+  /** If set, this is what is selected, and `event` is the last one before it. */
+  readonly call: number | null;
+  /** That of the chosen violation. */
+  readonly story: PageStory | null;
   /** What led to it, from the first cause to the event itself. */
   readonly chain: readonly number[];
   /** Places of the operations that are lit: those of a certificate, or that of the event. */
   readonly lit: ReadonlySet<number>;
 }
 
-export const NOTHING: Selection = { event: -1, chain: [], lit: new Set() };
+export const NOTHING: Selection = { event: -1, call: null, story: null, chain: [], lit: new Set() };
 
 export function chainTo({ cause }: RunModel, event: number): number[] {
   const chain: number[] = [];
   for (let at = event; at >= 0; at = cause[at] ?? -1) chain.push(at);
   return chain.reverse();
+}
+
+/** The step of a story after or before what is selected. A call with several steps is visited once. */
+export function nextStep(steps: readonly Target[], now: Target, by: 1 | -1): Target | undefined {
+  const names = [...new Set(steps.map(nameOfTarget))];
+  const at = names.indexOf(nameOfTarget(now));
+  if (at >= 0) return steps.find((step) => nameOfTarget(step) === names[at + by]);
+  return by > 0
+    ? steps.find(({ event }) => event > now.event)
+    : steps.findLast(({ event }) => event < now.event);
 }
 
 /** What is shown of the events; null is everything. */
@@ -38,6 +55,26 @@ export function maskOf(model: RunModel, { machine, key, kind }: Filter): Uint8Ar
     mask[event] = isShown ? 1 : 0;
   }
   return mask;
+}
+
+/** Whether a call is shown. Calls are of the kind `call`, and have the key of their operation. */
+export function isCallShown(model: RunModel, { machine, key, kind }: Filter, id: number): boolean {
+  const { from, to, group = "" } = model.payload.programs?.calls[id] ?? {};
+  return (
+    (machine === null || machine === from || machine === to) &&
+    (key === null || model.operationOf.get(group)?.key === key) &&
+    (kind === null || kind === "call")
+  );
+}
+
+export function searchCalls(model: RunModel, filter: Filter, words: string): Target[] {
+  if (/^#\d+$/.test(words)) return [];
+  return (model.payload.programs?.calls ?? [])
+    .filter(({ text, request, answer, source }) =>
+      [text, request, answer, frameText(source)].join(" ").toLowerCase().includes(words.toLowerCase()),
+    )
+    .filter(({ id }) => isCallShown(model, filter, id))
+    .map(({ id, sentAt }) => ({ call: id, event: sentAt.event }));
 }
 
 /** Events whose number, text, operation or key is what is looked for. */

@@ -1,10 +1,11 @@
+import type { Select } from "./calls/rows.ts";
 import { byId } from "./dom.ts";
-import { drawScene, eventNear, type Scene } from "./draw.ts";
+import { drawScene, type Scene, targetNear } from "./draw.ts";
 import { CLIENT_ROW, createLayout, type Layout } from "./layout.ts";
 import { countBins, drawOverview } from "./overview.ts";
 import { type Colours, readColours } from "./palette.ts";
 import type { RunModel } from "./run-model.ts";
-import type { Selection } from "./selection.ts";
+import type { Filter, Selection } from "./selection.ts";
 import { panned, showing, usAt, type View, xOf, zoomed } from "./view.ts";
 
 /** The diagram: draws itself when something changes, and says what was clicked. */
@@ -15,22 +16,19 @@ export interface Timeline {
   zoom(factor: number): void;
   pan(share: number): void;
   show(fromUs: number, toUs: number): void;
-  /** Moves and zooms as little as it takes to see an event. */
-  reveal(event: number): void;
+  /** Moves and zooms as little as it takes to see a machine at a time. */
+  reveal(us: number, machine: number): void;
   readonly view: View;
 }
 
 export interface TimelineState {
   readonly selection: Selection;
   readonly mask: Uint8Array;
+  readonly filter: Filter;
   readonly isFiltered: boolean;
 }
 
-export function createTimeline(
-  model: RunModel,
-  state: () => TimelineState,
-  onSelect: (event: number) => void,
-): Timeline {
+export function createTimeline(model: RunModel, state: () => TimelineState, onSelect: Select): Timeline {
   const canvas = byId("diagram", HTMLCanvasElement);
   const overview = byId("overview", HTMLCanvasElement);
   const scroller = byId("scroller", HTMLElement);
@@ -74,8 +72,8 @@ export function createTimeline(
   }
 
   function select(x: number, y: number): void {
-    const event = eventNear(scene(), x, y);
-    if (event >= 0) onSelect(event);
+    const near = targetNear(scene(), x, y);
+    if (near !== null) onSelect(near);
     else {
       const operation = model.payload.operations.findIndex(({ client, callUs, returnUs }) => {
         const inTime =
@@ -85,7 +83,7 @@ export function createTimeline(
       });
       const found = model.payload.operations[operation];
       const target = found?.returnEvent ?? found?.callEvent ?? null;
-      if (target !== null) onSelect(target);
+      if (target !== null) onSelect({ event: target, call: null });
     }
   }
 
@@ -154,14 +152,12 @@ export function createTimeline(
     zoom: (factor) => look(zoomed(view, factor, (view.left + view.right) / 2, endUs)),
     pan: (share) => look(panned(view, share * (view.right - view.left), endUs)),
     show: (fromUs, toUs) => look(showing(view, fromUs, toUs, endUs)),
-    reveal(event) {
-      const us = model.timeUs[event] ?? 0;
+    reveal(us, machine) {
       const air = (view.toUs - view.fromUs) * 0.08;
       const isSeen = us > usAt(view, view.left) + air && us < usAt(view, view.right) - air;
       const half = (view.toUs - view.fromUs) / 2;
       if (isSeen) redraw();
       else look(showing(view, us - half, us + half, endUs));
-      const machine = model.machine[event] ?? -1;
       const y = machine < 0 ? 0 : layout.machineY(machine);
       if (y < scroller.scrollTop + 40 || y > scroller.scrollTop + scroller.clientHeight - 20) {
         scroller.scrollTop = y - scroller.clientHeight / 2;

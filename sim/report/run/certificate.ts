@@ -81,7 +81,7 @@ export function requestText(request: {
   if (kind === "call") {
     const transaction = transactionText(input);
     if (transaction !== null) return visibleAtMost(`${f ?? kind}: ${transaction}`, TRANSACTION_LENGTH_MAX);
-    return `${visible(f ?? kind)} ${visibleAtMost(key, KEY_LENGTH_MAX)}${dataText(" ", input)}`;
+    return `${visible(f ?? kind)} ${visibleAtMost(key, KEY_LENGTH_MAX)}`.trimEnd() + dataText(" ", input);
   }
   const ttl = typeof ttlMs === "number" ? `, ttl ${exactSpan(ttlMs)}` : "";
   const isWritten = kind !== "get" && typeof value === "string";

@@ -1,0 +1,81 @@
+import { copyButton, element, milliseconds, onClick } from "../dom.ts";
+import type { PagePayload } from "../payload.ts";
+import { LINES_AROUND, type PageCall, type PageFrame } from "./payload.ts";
+
+export const frameText = (frame: PageFrame | null): string =>
+  frame === null ? "" : `${frame.file.split(/[\\/]/).at(-1)}:${frame.line}`;
+
+/** One call: the code that made it, and what was said. */
+export function callDetail(payload: PagePayload, call: PageCall): Node[] {
+  const { from, to, protocol, group, sentAt, answer } = call;
+  const route = `${payload.machines[from]} → ${payload.machines[to] ?? "?"}`;
+  return [
+    element(
+      "p",
+      { class: "quiet mono" },
+      [`${milliseconds(sentAt.timeUs)} ms`, route, protocol, group].join(" · "),
+    ),
+    element("p", { class: "what" }, call.text),
+    element("p", { class: `outcome ${call.result}` }, call.outcome),
+    ...sourceView(payload, call),
+    debugCommand(payload, eventBefore(payload, call)),
+    element("h3", {}, "Request"),
+    element("pre", {}, call.request),
+    ...(answer === null ? [] : [element("h3", {}, "Answer"), element("pre", {}, answer)]),
+  ];
+}
+
+/** The line of a call runs before its connection is made, so the last event before its bytes may be too late. */
+function eventBefore({ programs, operations }: PagePayload, { id, group }: PageCall): number {
+  const earlier = programs?.calls.findLast(
+    (each) => each.id < id && each.group === group && !each.isHousekeeping,
+  );
+  return Math.max(0, earlier?.sentAt.event ?? operations.find((each) => each.id === group)?.callEvent ?? 0);
+}
+
+export function debugCommand({ command }: PagePayload, event: number): Node {
+  const flag = `--break-at ${event}`;
+  return element(
+    "div",
+    { class: "row" },
+    copyButton(`Copy the replay line with ${flag}`, () => `${command} ${flag}`),
+  );
+}
+
+/** The stack, and the source around the chosen frame. */
+function sourceView({ programs }: PagePayload, { stack, source }: PageCall): Node[] {
+  if (source === null) return [element("p", { class: "quiet" }, "No line of your code made this call.")];
+  const [title, code] = [element("h3"), element("div", { class: "source mono" })];
+  const frames = stack.map((frame) => {
+    const button = element(
+      "button",
+      { type: "button" },
+      `${frame.function ?? ""} ${frameText(frame)}`.trim(),
+    );
+    onClick(button, () => show(frame));
+    return { frame, button };
+  });
+  function show({ file, line }: PageFrame): void {
+    for (const { frame, button } of frames)
+      button.setAttribute("aria-pressed", String(frame.file === file && frame.line === line));
+    title.textContent = `${file}:${line}`;
+    const lines = Object.entries(programs?.sources[file] ?? {})
+      .filter(([number]) => Math.abs(Number(number) - line) <= LINES_AROUND)
+      .map(([number, text]) =>
+        element(
+          "div",
+          Number(number) === line ? { class: "here" } : {},
+          element("span", {}, number),
+          element("code", {}, text),
+        ),
+      );
+    code.replaceChildren(...(lines.length > 0 ? lines : ["This file could not be read."]));
+  }
+  show(source);
+  const choice = element(
+    "div",
+    { class: "row frames", role: "group", "aria-label": "Stack" },
+    ...frames.map(({ button }) => button),
+  );
+  return [title, code, ...(frames.length > 1 ? [choice] : [])];
+}

@@ -1,0 +1,26 @@
+import { element, onClick } from "../dom.ts";
+
+/** A call, or else an event. */
+export interface Target {
+  readonly call: number | null;
+  readonly event: number;
+}
+
+export type Select = (target: Target) => void;
+
+export const nameOfTarget = ({ call, event }: Target): string =>
+  call === null ? `event ${event}` : `call ${call}`;
+
+/** A row that selects its target. All rows of the selected target are marked. */
+export function rowButton(target: Target, select: Select, ...cells: readonly Node[]): HTMLElement {
+  const button = element(
+    "button",
+    { type: "button", class: "line", "data-target": nameOfTarget(target) },
+    ...cells,
+  );
+  onClick(button, () => select(target));
+  return button;
+}
+
+export const cell = (name: string, ...children: readonly (Node | string)[]): HTMLElement =>
+  element("span", { class: name }, ...children);

@@ -1,0 +1,137 @@
+/** The calls of one operation on a common time axis, with what the programs logged in between. */
+import { byId, element, milliseconds, onClick } from "../dom.ts";
+import type { RunModel } from "../run-model.ts";
+import { frameText } from "./call-detail.ts";
+import type { PageCall } from "./payload.ts";
+import { cell, nameOfTarget, rowButton, type Select, type Target } from "./rows.ts";
+
+/** Background work may make thousands of calls. */
+const ROWS_MAX = 30;
+const DEPTH_MAX = 6;
+
+interface Row extends Target {
+  readonly timeUs: number;
+}
+
+export function createWaterfall(
+  model: RunModel,
+  calls: readonly PageCall[],
+  select: Select,
+): { reveal(target: Target): void } {
+  const choice = byId("waterfall-group", HTMLSelectElement);
+  const housekeeping = byId("housekeeping", HTMLInputElement);
+  const groups = new Set(calls.map(({ group }) => group));
+  for (const group of groups)
+    choice.append(
+      element("option", { value: group }, `${group} ${model.operationOf.get(group)?.request ?? ""}`),
+    );
+  const logs = groupedLogs(model, calls);
+  let shown: readonly Row[] = [];
+
+  function rowsNow(selected?: PageCall): Row[] {
+    const own = calls.filter(({ group }) => group === choice.value);
+    const rows = own
+      .filter(
+        (call) => housekeeping.checked || !call.isHousekeeping || call.result !== "ok" || call === selected,
+      )
+      .map(({ id, sentAt }): Row => ({ ...sentAt, call: id }));
+    return [...logs.filter((log) => log.groups.has(choice.value)), ...rows].sort((a, b) => a.event - b.event);
+  }
+
+  function draw(rows: readonly Row[], first: number): void {
+    shown = rows.slice(first, first + ROWS_MAX);
+    const more = (count: number, word: string, next: number): Node[] => {
+      const button = element("button", { type: "button" }, `${count} ${word}`);
+      onClick(button, () => draw(rows, next));
+      return count > 0 ? [button] : [];
+    };
+    byId("waterfall", HTMLElement).replaceChildren(
+      ...more(first, "earlier", Math.max(0, first - ROWS_MAX)),
+      ...(shown.length === 0
+        ? [element("p", { class: "quiet" }, "No calls.")]
+        : chart(model, calls, shown, select)),
+      ...more(rows.length - first - ROWS_MAX, "later", first + ROWS_MAX),
+    );
+  }
+
+  for (const input of [choice, housekeeping]) input.addEventListener("change", () => draw(rowsNow(), 0));
+  draw(rowsNow(), 0);
+  return {
+    reveal(target) {
+      const isTarget = (row: Row): boolean => nameOfTarget(row) === nameOfTarget(target);
+      const call = calls[target.call ?? -1];
+      const [group = call?.group ?? model.activity(target.event)] = logs.find(isTarget)?.groups ?? [];
+      if (shown.some(isTarget) || !groups.has(group)) return;
+      choice.value = group;
+      const rows = rowsNow(call);
+      draw(rows, Math.max(0, Math.min(rows.findIndex(isTarget) - ROWS_MAX / 2, rows.length - ROWS_MAX)));
+    },
+  };
+}
+
+/**
+ * A log belongs to the calls that its machine handled at that instant. Its activity only decides if there are none or several:
+ * after a wait for a lock or a pool, that is the activity of whoever released it.
+ */
+function groupedLogs(
+  model: RunModel,
+  calls: readonly PageCall[],
+): (Row & { readonly groups: ReadonlySet<string> })[] {
+  const instantOf = (event: number): string => `${model.machine[event]} ${model.timeUs[event]}`;
+  const handled = new Map(model.logs.map((event) => [instantOf(event), new Set<string>()]));
+  for (const { group, from, to, sentAt, receivedAt, answeredAt, endedAt } of calls) {
+    for (const at of [sentAt, endedAt]) handled.get(`${from} ${at?.timeUs}`)?.add(group);
+    for (const at of [receivedAt, answeredAt]) handled.get(`${to} ${at?.timeUs}`)?.add(group);
+  }
+  return model.logs.map((event) => {
+    const [activity, near = new Set<string>()] = [model.activity(event), handled.get(instantOf(event))];
+    const groups = near.size === 0 || near.has(activity) ? new Set([activity]) : near;
+    return { event, call: null, timeUs: model.timeUs[event] ?? 0, groups };
+  });
+}
+
+function chart(model: RunModel, calls: readonly PageCall[], rows: readonly Row[], select: Select): Node[] {
+  const { machines } = model.payload;
+  const timesUs = rows.flatMap(({ call, timeUs }) => {
+    const { receivedAt, answeredAt, endedAt } = calls[call ?? -1] ?? {};
+    return [receivedAt, answeredAt, endedAt, null].map((at) => at?.timeUs ?? timeUs);
+  });
+  const [fromUs, toUs] = [Math.min(...timesUs), Math.max(...timesUs)];
+  const percent = (us: number): string => `${(100 * us) / Math.max(1, toUs - fromUs)}%`;
+  function bar(name: string, startUs: number, endUs = startUs): Node {
+    const made = cell(name);
+    Object.assign(made.style, { left: percent(startUs - fromUs), width: percent(endUs - startUs) });
+    return made;
+  }
+  const items = rows.map((row) => {
+    const call = calls[row.call ?? -1];
+    if (call === undefined) {
+      return rowButton(
+        row,
+        select,
+        cell("who", machines[model.machine[row.event] ?? -1] ?? ""),
+        cell("said log", model.text(row.event)),
+        cell("where"),
+        cell("track", bar("note", row.timeUs)),
+      );
+    }
+    const { result, receivedAt, answeredAt, endedAt } = call;
+    const said = cell("said", call.text, cell(`outcome ${result}`, call.outcome));
+    said.style.paddingLeft = `${Math.min(call.depth, DEPTH_MAX) * 14}px`;
+    const waitedUs = endedAt?.timeUs ?? (result === "ok" ? receivedAt?.timeUs : toUs);
+    const work = receivedAt === null ? [] : [bar("work", receivedAt.timeUs, answeredAt?.timeUs)];
+    return rowButton(
+      row,
+      select,
+      cell("who", machines[call.from] ?? ""),
+      said,
+      cell("where", frameText(call.source)),
+      cell("track", bar(`wait ${result}`, row.timeUs, waitedUs), ...work),
+    );
+  });
+  const axis = `${milliseconds(fromUs)} to ${milliseconds(toUs)} ms. Thick bar: the caller waits. Thin bar: the receiver works.`;
+  return [
+    element("p", { class: "quiet" }, axis),
+    element("ol", {}, ...items.map((item) => element("li", {}, item))),
+  ];
+}
