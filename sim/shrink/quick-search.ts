@@ -12,7 +12,7 @@ import { endEarly, endedAt } from "./end-early.ts";
 import { type Choice, choicesOf, withChoices } from "./milder-choices.ts";
 import { keepLikely } from "./minimize.ts";
 import { removeFaults, withFaults } from "./remove-faults.ts";
-import { removeMachines } from "./remove-machines.ts";
+import { removeIdleClients } from "./remove-machines.ts";
 import { withOperations } from "./remove-operations.ts";
 import { simplifyWorld } from "./simplify-world.ts";
 import { usualSettings } from "./usual-settings.ts";
@@ -44,9 +44,9 @@ export async function quickSearch(attempts: Attempts, registry: Registry): Promi
         ),
       );
     }
-    await keepHarshChoices(attempts, registry);
+    if (attempts.plan.otherChoices === "mildest") await keepHarshChoices(attempts, registry);
   }
-  await removeMachines(attempts);
+  await removeIdleClients(attempts);
 }
 
 function partCount({ operations, faults, changes = [], choices = {} }: Plan): number {
@@ -175,6 +175,9 @@ async function keepNearFaults(attempts: Attempts): Promise<void> {
   );
 }
 
+/** If the failure needs others, finding them takes hundreds of runs. The plan may then keep its seed. */
+const CHOICES_MAX = 32;
+
 /** Makes all choices the mildest but those that the failure needs: probably the harshest of the certificate's operations. */
 async function keepHarshChoices(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan, violation } = attempts;
@@ -191,8 +194,8 @@ async function keepHarshChoices(attempts: Attempts, registry: Registry): Promise
         choices.filter((each) => kept.has(each)),
       ),
     );
-  // With all of them the run differs only if something makes choices without stable identities.
-  if (plan.otherChoices === "mildest" || (await keep(new Set(choices)))) await keepLikely(ranked, keep);
+  const likely = plan.otherChoices === "mildest" ? ranked : ranked.slice(0, CHOICES_MAX);
+  if (plan.otherChoices === "mildest" || (await keep(new Set(likely)))) await keepLikely(likely, keep);
 }
 
 const GAPS_MS = [10, 100, 300, 1000, 3000] as const;

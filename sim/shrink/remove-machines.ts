@@ -2,13 +2,17 @@ import type { Plan } from "../contract/plan.ts";
 import { type AnyFaultKind, type Fault, faultKind } from "../world/faults/index.ts";
 import type { Attempts } from "./attempts.ts";
 
-/** Removes clients that do nothing, machines, and copies of each key. */
-export async function removeMachines(attempts: Attempts): Promise<void> {
+export async function removeIdleClients(attempts: Attempts): Promise<void> {
   const acting = new Set(attempts.plan.operations.map(({ client }) => client));
   await attempts.attempt({
     ...attempts.plan,
     clients: attempts.plan.clients.filter(({ id }) => acting.has(id)),
   });
+}
+
+/** Removes clients that do nothing, machines, and copies of each key. */
+export async function removeMachines(attempts: Attempts): Promise<void> {
+  await removeIdleClients(attempts);
   for (const machine of attempts.plan.cluster.machines.toReversed()) {
     const plan = withoutMachine(attempts.plan, machine);
     if (plan !== null) await attempts.attempt(plan);
