@@ -35,6 +35,13 @@ faults:
 budget: { forgetting: 1, catchUp: 3s }
 
 thresholds:
-  { keysAtStart: 600, recordsPerEvent: 500, recordsPerStep: 32, keysPerFetch: 32, rangesPerComparison: 8 }
+  {
+    keysAtStart: 600,
+    recordsPerEvent: 500,
+    bytesPerEvent: 16000,
+    recordsPerStep: 32,
+    keysPerFetch: 32,
+    rangesPerComparison: 8,
+  }
 
 phases: { safety: 8s, settle: 6s, audit: 3s }

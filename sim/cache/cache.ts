@@ -36,11 +36,14 @@ import { cacheWorkload } from "./workload/index.ts";
 import { isJoining } from "./adapter/incarnation.ts";
 import { boot } from "./adapter/boot.ts";
 import { exchangeOf, watchMemory } from "./adapter/memory.ts";
+import { keyAmongFlushes } from "./adapter/flushed-operations.ts";
 
 const PROTOCOLS = {
   redis: "Clients have connections to the server for clients of Redis on their machine.",
   many: "Clients ask for several keys of a namespace in one call.",
   groups: "Clients delete keys by clearing their namespaces.",
+  flushes:
+    "Clients delete the first key by flushing the cluster. The others are in a namespace, and must stay.",
 };
 
 export const cacheSystem: System = createCacheSystem(policies);
@@ -97,6 +100,7 @@ export function createCacheSystem(
       if (!policyOf(plan, choice).hasFixedOwners) return null;
       const { replication } = plan.cluster;
       const placement = createPlacement({ nodes: membersAtLast(plan), replication, zones: zonesOf(plan) });
+      if (plan.protocol === "flushes") return placement.ownersOf(keyAmongFlushes(key));
       return placement.ownersOf(plan.protocol === "many" ? prefixOf(PART, "") + key : key);
     },
     withPolicy(file, module) {

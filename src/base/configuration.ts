@@ -13,7 +13,7 @@ export interface Member {
 }
 
 export interface Configuration {
-  /** Counted from 1. */
+  /** Counted from 1. A flush skips some. */
   readonly epoch: number;
   /** In the order of their ids. */
   readonly members: readonly Member[];
@@ -43,6 +43,31 @@ export function jointOf({ epoch, members }: Configuration, next: readonly Member
 /** The second half: the new members alone. It depends on nothing else, so there are no two of one epoch. */
 export function finalOf({ epoch, members }: Configuration): Configuration {
   return { epoch: epoch + 1, members, previous: null };
+}
+
+/**
+ * A flush is a change to the same members that takes so many epochs in place of two. The number is odd, so no series of other changes
+ * looks like one flush. It is part of messages and logs: see `docs/decisions/0032-flush.md`.
+ */
+export const FLUSH_EPOCHS = 1001;
+
+/** The first half of a flush. */
+export function flushOf({ epoch, members }: Configuration): Configuration {
+  return { epoch: epoch + FLUSH_EPOCHS - 1, members, previous: members };
+}
+
+/** The epochs of all changes that began after the one configuration, up to the other one. */
+export function epochsBetween(from: Configuration, to: Configuration): number {
+  return to.epoch + (to.previous === null ? 0 : 1) - from.epoch - (from.previous === null ? 0 : 1);
+}
+
+/** Whether `next` is the first half of the change or flush that follows these members, who were alone in that epoch. */
+export function beginsAfter({ epoch, members }: Configuration, next: Configuration): boolean {
+  if (next.previous === null || !haveSameMembers(next.previous, members)) return false;
+  return (
+    next.epoch === epoch + 1 ||
+    (next.epoch === epoch + FLUSH_EPOCHS - 1 && haveSameMembers(next.members, members))
+  );
 }
 
 /** Every node that has a part in it, each once. */

@@ -27,8 +27,8 @@ export interface Hooks {
   readonly holds?: ((what: string, count: () => number) => void) | undefined;
   /** Told how to free what outlives a node in its process if nobody stops it, as when a simulated machine crashes. */
   readonly whenCutOff?: ((free: () => void) => void) | undefined;
-  /** Told how many records the node has just read or written. Virtual time does not show how long that takes. */
-  readonly onWork?: ((records: number) => void) | undefined;
+  /** Told how many records the node has just read or written, and how many bytes it has hashed. Virtual time does not show how long that takes. */
+  readonly onWork?: ((records: number, hashedBytes: number) => void) | undefined;
   readonly witness?: Witness | undefined;
   /** Sizes to use in place of the usual ones. */
   readonly sizes?: Partial<Sizes> | undefined;

@@ -14,6 +14,11 @@ export function prefixOf(name: string, generation: string): string {
   return RESERVED + name + (generation === "" ? "" : GENERATION + generation) + RESERVED;
 }
 
+/** Whether a flush deletes the key: it is in no namespace, and is no lock or generation. */
+export function isFlushable(full: string): boolean {
+  return !full.startsWith(RESERVED);
+}
+
 /** The key whose versions are the generations of a namespace. */
 export function generationKeyOf(name: string): string {
   return RESERVED + name + GENERATION;

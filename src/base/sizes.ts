@@ -5,7 +5,7 @@
 export const SIZES = {
   versionsPerPull: 256,
   charactersPerPage: 65_536,
-  rangesPerComparison: 16,
+  rangesPerComparison: 32,
   keysPerRange: 32,
   keysPerFetch: 256,
   recordsPerSettling: 256,
@@ -42,7 +42,8 @@ export const SIZES = {
   bytesPerKeyPage: 262_144,
   locksSeen: 1024,
   journalBytesPerRead: 262_144,
-  journalBytesPerPart: 262_144,
+  /** A write takes about ten turns of the event loop, and during a compaction each of them encodes one part. */
+  journalBytesPerPart: 65_536,
   snapshotBytesPerPart: 65_536,
   /** Room is short when less than so many percent of it are left. */
   shortPercent: 50,

@@ -68,12 +68,14 @@ export interface ClusterCache extends Cache {
   readonly endpoint: Endpoint;
   /**
    * Hands over to the others what this node holds, then stops it. Nothing that was acknowledged is lost.
-   * @param options.limitMs after so long it is stopped all the same, 10 s by default
+   * @param options.limitMs after so long it is stopped all the same, by default 10 s and 1 s for every 5,000 records
    */
   leave(options?: { readonly limitMs?: number | undefined }): Promise<void>;
 }
 
 const LEAVE_MS = 10_000;
+/** Records, on a slow machine. */
+const HANDED_OVER_PER_SECOND = 5000;
 
 interface Running {
   readonly cache: Cache;
@@ -228,7 +230,9 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
       ...cache,
       endpoint: listener.endpoint,
       stop,
-      async leave({ limitMs = LEAVE_MS } = {}) {
+      async leave({
+        limitMs = LEAVE_MS + 1000 * Math.floor(node.state.deref().records.size / HANDED_OVER_PER_SECOND),
+      } = {}) {
         if (!Number.isInteger(limitMs)) throw invalid("limitMs", describe(limitMs), "whole milliseconds");
         await leave(maintenance, limitMs);
         await stop();

@@ -13,7 +13,7 @@ import { recordsOf } from "../base/state.ts";
  */
 export function attachLog(
   log: RecordLog,
-  { self, state, catchUp, incarnations, membership }: Knowledge,
+  { self, state, catchUp, incarnations, membership, steps }: Knowledge,
   rpc: Pick<Rpc, "incarnation">,
   promises: PromiseLog,
   votes: VoteLog,
@@ -34,7 +34,7 @@ export function attachLog(
     liveBytes: () => recordsOf(state).heapBytes,
     isVote: votes.has,
     epoch: () => membership.epoch,
-    mayHold: (key) => membership.mayHold(key),
+    mayHold: (key, sinceEpoch) => membership.mayHold(key) && !membership.isFlushed(key, sinceEpoch),
     onFailure(error) {
       state.swap((current) => countDisk(current, "failures"));
       emit({ type: "cache.disk.error", operation: null, error: String(error) });
@@ -44,6 +44,7 @@ export function attachLog(
       emit({ type: "cache.disk.rewritten", operation: null, bytes });
     },
   });
+  membership.onFlush(() => steps.later(() => recordsOf(state).hasHidden || log.shrink?.() === false));
   const stopWatching = state.watch(({ from, to }) => {
     if (from.catchUp.isDone !== to.catchUp.isDone) log.keepLife(() => {});
   });

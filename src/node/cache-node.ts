@@ -9,6 +9,7 @@ import type { Subscriptions } from "../base/observe/subscriptions.ts";
 import type { PolicyCard, PolicyPromise } from "../policies/policy.ts";
 import type { Hints } from "../replication/quorum/hints.ts";
 import type { OperationHost } from "../operations/host.ts";
+import type { Flusher } from "./flush.ts";
 import type { DropAll } from "./drop-all.ts";
 
 export type ReplacedListener = (held: CacheRecord, next: CacheRecord) => void;
@@ -35,4 +36,5 @@ export interface CacheNode extends OperationHost {
   /** Interrupts all operations, stops background work, and is deaf from then on. */
   readonly stop: () => Promise<void>;
   readonly dropAll: DropAll;
+  readonly flusher: Flusher | null;
 }

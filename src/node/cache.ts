@@ -50,6 +50,7 @@ import type { EventFilters, EventListener } from "../base/observe/subscriptions.
 import { createReplica, REPLICA } from "./replica.ts";
 import { DROP_ALL } from "./drop-all.ts";
 import { freeEndedGenerations } from "../operations/ended-generations.ts";
+import { FLUSH } from "./flush.ts";
 
 /** The default time limit of `changeMembers`: a minute. */
 const CHANGE_DEADLINE_MS = 60_000;
@@ -216,7 +217,11 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
   });
   const listing = createKeyListing(node, generations, timing.deadlineMs);
   freeEndedGenerations(node, generations, timing);
-  const internal = { [DROP_ALL]: node.dropAll, [REPLICA]: () => createReplica(node, keyed) };
+  const internal = {
+    [DROP_ALL]: node.dropAll,
+    [FLUSH]: node.flusher,
+    [REPLICA]: () => createReplica(node, keyed),
+  };
   const keyed: KeyedParts = {
     client,
     values: node.values,

@@ -2,7 +2,7 @@ import { isBarrier } from "../replication/repair/barrier.ts";
 import { answerPull } from "../replication/repair/pull.ts";
 import { answerSettle } from "../replication/repair/answer-settle.ts";
 import type { RepairHost } from "../replication/repair/repair.ts";
-import { answerFetch, answerTree } from "../replication/repair/tree-session.ts";
+import { createPacedAnswers } from "../replication/repair/paced-answers.ts";
 import type { Incarnations } from "../replication/membership/incarnations.ts";
 import type { Membership } from "../replication/membership/membership.ts";
 import type { NearCopies } from "../replication/near/near-copies.ts";
@@ -58,6 +58,7 @@ export function createAnswers(options: AnswersOptions): Answer {
   const { self, incarnation, incarnations, membership, hasFixedOwners } = options;
   const { policy, loadTurns, onBarrier, questions, repair, watches, near, onForget } = options;
   const { answerOnMembers, isRetired } = options;
+  const answerPaced = createPacedAnswers(repair);
 
   function isOwnedHere(key: string): boolean {
     return membership.ownersOf(key).includes(self);
@@ -82,9 +83,9 @@ export function createAnswers(options: AnswersOptions): Answer {
         return { type: "pong", incarnation, request: number, requester, known: incarnations.restarted };
       }
       case "tree":
-        return answerTree(repair, from, request);
+
       case "fetch":
-        return answerFetch(repair, request);
+        return answerPaced(from, request);
       case "pull":
         return answerPull(repair, from, request);
       case "settle":

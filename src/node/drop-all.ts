@@ -1,6 +1,6 @@
 /**
  * Empties a large node that has no peers, in O(1). It needs no tombstones: once nothing is under way, no older record can arrive.
- * Among peers it could, so there each key must be deleted.
+ * Among peers it could, so they agree on a flush (`flush.ts`).
  */
 import { ms } from "@phyxius/clock";
 import { IndeterminateError } from "../base/errors.ts";

@@ -78,6 +78,7 @@ export function createKnowledge(
     graceMs: hasFixedOwners ? null : timing.graceMs,
     eviction,
     heapBytesMax,
+    heapBytesPerKey: policy.heapBytesPerKey,
     freeAfterMs: FREE_AFTER_MS + clockSkewMs,
     onChange(changes, before, after) {
       trees.note(changes, before, after);

@@ -97,6 +97,7 @@ export function createMessaging(messaging: MessagingOptions): Messaging {
     membership,
     slotsMax: sizeOf(hooks, "callSlots"),
     witness: hooks.witness,
+    onWork: hooks.onWork,
     onBehind: createConfigurationSync(clock, membership, () => rpc),
     answer:
       writeAhead === null

@@ -42,6 +42,8 @@ import { dropAll } from "./drop-all.ts";
 import { chained } from "../base/iterables.ts";
 import { VALUES } from "../base/records/record-map.ts";
 import { FOREVER_MS } from "../storage/ttl/forever.ts";
+import { Flusher } from "./flush.ts";
+import { isFlushable } from "../base/key-names.ts";
 
 /** What an earlier life left on disk, and the log in which this one goes on. */
 export interface RecoveredNode extends Recovered {
@@ -213,6 +215,7 @@ export function createNode(
   const hints = parts.createHints(limits.hintsMax);
   const promises = createPromiseLog(log, recovered?.promised);
   const votes = log === null ? null : createVoteLog(log, clock, () => recordsOf(state), hooks);
+  const watchChanges = parts.createChangeWatchdog(operations, reconfiguration);
   const kit = createKit({
     cache: options,
     resolved,
@@ -228,12 +231,19 @@ export function createNode(
     emit,
     hasFixedOwners: policy.hasFixedOwners,
     endsWithOperations: policy.endsWithOperations === true,
-    tendMembers: parts.createChangeWatchdog(operations, reconfiguration),
+    tendMembers() {
+      watchChanges();
+      flusher?.tend();
+    },
     nearHits: () => near?.report().hits ?? 0,
   });
   const policyNode = parts.createPolicyNode(policy, kit);
   const loadTurns = parts.createLoadTurns(kit, operations);
   const questions = parts.createQuestions(kit, operations, limits);
+  const flusher: Flusher | null =
+    policy.supportsFlush === true
+      ? new Flusher(kit, { counts: knowledge.counts, steps, operations, questions, reconfiguration })
+      : null;
   const followChanges = createFollowing({
     clock,
     membership,
@@ -286,6 +296,12 @@ export function createNode(
 
   hooks.witness?.meet(inspect({ state, knowledge, rpc, near, isRetired: () => isRetired }));
   membership.onMove(() => near?.dropAll());
+  membership.onFlush(() => {
+    store.noteFlush(knowledge.counts.unflushable());
+    hints.keepFor((_owner, key) => !isFlushable(key));
+    watches.forgetAll();
+    changes.noteAll();
+  });
   membership.onDropped((records) => {
     for (const { key } of records) watches.forget(key);
   });
@@ -322,6 +338,7 @@ export function createNode(
     values,
     subscriptions,
     steps,
+    flusher,
     async dropAll(namespaces) {
       if (log !== null && log.startOver === undefined) return false;
       const isIdle = (): boolean => kit.underWay.oldestMs() === Infinity && [...underWay()].length === 0;

@@ -138,6 +138,7 @@ export async function openNode(
       retryMsMax: timing.retryMsMax * MENDING_FACTOR,
       random: resolved.random,
       slackBytes: limits.logSlackBytes,
+      onWork: options.hooks?.onWork,
     },
     ownLife,
     records,

@@ -46,7 +46,7 @@ export interface Flight {
   /** Newer when the cache was looked at again before the load. */
   met: Met;
   end: Promise<FlightEnd>;
-  /** This node has written the key since it began. */
+  /** This node has written the key since it began, or a flush has deleted it. */
   readonly isOutdated: () => boolean;
   /** Infinity until the loader is called. */
   startMonoMs: number;
@@ -96,6 +96,7 @@ export function createFlights(
     const operation = client.begin("load", key, operationMs);
     operation.waitsForGone = false;
     operation.forgotten = forgotten;
+    operation.loadedIn = node.membership.epoch;
     const { id } = operation;
     emit({ type: "cache.load.started", operation: id, key });
     // As they were before the source was asked: what is deleted meanwhile may be what the source still says.

@@ -139,11 +139,12 @@ export function createLoading(
     ) {
       return flight;
     }
+    const { epoch } = node.membership;
     const next: Flight = {
       number: ++lastFlight,
       met,
       end: NO_END,
-      isOutdated: () => interest.writes !== writes,
+      isOutdated: () => interest.writes !== writes || node.membership.isFlushed(request.key, epoch),
       startMonoMs: Number.POSITIVE_INFINITY,
       overMonoMs: Number.POSITIVE_INFINITY,
       tags: request.tags,

@@ -178,7 +178,23 @@ export function createOperations(options: OperationsOptions): Operations {
     aside: (timeoutMs, work) => runEffect(work, { clock: inBackground(clock), context: root, timeoutMs }),
     gather(host, operation, callOptions) {
       const quorumCall = new QuorumCall(host, callOptions);
+      const { key, loadedIn, context } = operation;
+      const readIn = loadedIn ?? operation.gather?.epoch;
       operation.gather = quorumCall;
+      // What an operation has read or sent before a flush would come back if it was stored afterwards.
+      if (loadedIn !== undefined || callOptions.outlivesFlush !== true) {
+        if (readIn !== undefined && host.membership.isFlushed(key, readIn)) {
+          quorumCall.endByFlush(context);
+          return quorumCall;
+        }
+        const { request } = callOptions;
+        if (
+          loadedIn !== undefined ||
+          operation.mayHaveHappened ||
+          ("record" in request && request.record !== null)
+        )
+          quorumCall.endsWithFlush = context;
+      }
       // Owners that do not know the new configuration yet keep silent, and must be asked again soon.
       const retrySoon = (): void => operation.retries?.startAnew();
       quorumCall.whenMoved = retrySoon;

@@ -84,6 +84,7 @@ export const abd: Policy = {
   honoursDeadlines: true,
   hasFixedOwners: true,
   endsWithOperations: true,
+  supportsFlush: true,
   acknowledgedBy: majorityOf,
   create: createAbd,
 };

@@ -104,6 +104,9 @@ export const asyncPrimary: Policy = {
   honoursDeadlines: true,
   hasFixedOwners: true,
   endsWithOperations: true,
+  supportsFlush: true,
+  // Who leads it. Up to as many entries again are of keys that are gone.
+  heapBytesPerKey: 512,
   // The primary alone, and whoever that is, it is one of the owners: all of them back a near copy.
   acknowledgedBy: () => 1,
   create: createAsyncPrimary,

@@ -89,6 +89,7 @@ export const paxos: Policy = {
   honoursDeadlines: true,
   hasFixedOwners: true,
   endsWithOperations: true,
+  supportsFlush: true,
   acknowledgedBy: majorityOf,
   create: (kit) => createPaxos(kit, PAXOS_PARTS),
 };

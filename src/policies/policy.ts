@@ -122,6 +122,13 @@ export interface PolicyCard {
    */
   readonly endsWithOperations?: boolean | undefined;
   /**
+   * True if its nodes store nothing after a flush that they read before it. `gather` and hints see to that by themselves; other work asks
+   * `Membership.isFlushed`. Otherwise `FLUSHALL` deletes each key.
+   */
+  readonly supportsFlush?: boolean | undefined;
+  /** What the policy keeps of each key besides its record. It counts towards the store's share of the heap. Default: 0. */
+  readonly heapBytesPerKey?: number | undefined;
+  /**
    * At least this many of a key's N fixed owners store a write when it is acknowledged. Near copies need this
    * number. A policy without versions or fixed owners has none.
    */

@@ -100,11 +100,12 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
       needed: write,
       request: { type: "store", incarnation, request: rpc.nextRequest(), record },
       lingers: true,
+      outlivesFlush: record.version.revision === undefined,
     });
     const end = await quorumCall.ended;
     report(operation, quorumCall);
     if (end === "refused") throw refusal(operation, quorumCall);
-    lateAnswers.add(quorumCall, hintsFor(operation, record), operation.startedMonoMs);
+    lateAnswers.add(quorumCall, hintsFor(operation, record, quorumCall.epoch), operation.startedMonoMs);
     return quorumCall;
   }
 
@@ -136,10 +137,11 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     return true;
   }
 
-  function hintsFor(operation: Operation, record: CacheRecord): LateListener {
+  function hintsFor(operation: Operation, record: CacheRecord, epoch: number): LateListener {
     return {
       onLate() {},
       onSilent(owners) {
+        if (kit.membership.isFlushed(record.key, epoch)) return;
         // Members may have changed since they were asked.
         const present = kit.placement.ownersOf(record.key);
         for (const owner of owners) {
@@ -161,7 +163,11 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     const record = newestRecord(quorumCall.replies);
     // Before this node is brought up to it.
     const held = store.get(operation.key)?.version ?? null;
-    lateAnswers.add(quorumCall, new ReadRepair(quorumCall, record, repair), operation.startedMonoMs);
+    lateAnswers.add(
+      quorumCall,
+      new ReadRepair(quorumCall, record, repairAfter(quorumCall)),
+      operation.startedMonoMs,
+    );
     if (record === null) {
       operation.forgotten = forgottenBy(quorumCall);
       return null;
@@ -204,9 +210,12 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     return ttl.isServable(record, ttl.nowMs());
   }
 
-  function repair(owner: string, record: CacheRecord): void {
-    hooks.sometimes("read-repaired");
-    handOver(owner, record);
+  function repairAfter({ epoch }: QuorumCall): (owner: string, record: CacheRecord) => void {
+    return (owner, record) => {
+      if (kit.membership.isFlushed(record.key, epoch)) return;
+      hooks.sometimes("read-repaired");
+      handOver(owner, record);
+    };
   }
 
   function report({ id, key }: Operation, { targets, replies }: QuorumCall): void {

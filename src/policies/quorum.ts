@@ -120,6 +120,7 @@ export const quorum: Policy = {
   honoursDeadlines: true,
   hasFixedOwners: true,
   endsWithOperations: true,
+  supportsFlush: true,
   acknowledgedBy: (replication, { write = majorityOf(replication) }) => write,
   create: createQuorum,
 };

@@ -56,6 +56,8 @@ export interface KeyCounts {
   prefixes(): string[];
   /** The keys of locks and generations, if they are few, and a large store has no other values outside these namespaces. */
   keysBesides(namespaces: readonly (string | undefined)[]): readonly string[] | null;
+  /** The keys that a flush leaves in a large store, if they are few. */
+  unflushable(): readonly string[] | null;
   /** Calls back once, when a large store holds a value of any namespace. */
   onFirstNamespace(told: () => void): void;
   readonly note: NoteChanges;
@@ -94,6 +96,10 @@ export function createKeyCounts(state: Atom<CacheState>, membership: Membership,
         ? [...reserved]
         : null;
     },
+    unflushable() {
+      const keys = state.deref().records.size > steps.recordsMax ? index.peek()?.unflushable : null;
+      return keys ? [...keys] : null;
+    },
     onFirstNamespace(told) {
       onNamespace = told;
       if (hasNamespace) told();
@@ -116,6 +122,8 @@ class Tallies implements Sums {
   readonly byPrefix = new Map<string, KeyTally>();
   /** The keys without a prefix; null once they were too many. */
   reserved: Set<string> | null = new Set();
+  /** The same with the keys of namespaces. */
+  unflushable: Set<string> | null = new Set();
   private readonly membership: Ownership;
   private readonly reservedMax: number;
   private readonly onNamespace: () => void;
@@ -138,11 +146,17 @@ class Tallies implements Sums {
     if (after !== undefined) this.add(after, hash, 1);
   }
 
+  private noted(keys: Set<string> | null, key: string, sign: 1 | -1): Set<string> | null {
+    if (sign < 0) keys?.delete(key);
+    else if (keys?.add(key).size === this.reservedMax) return null;
+    return keys;
+  }
+
   private add({ key, value, expireAtMs }: CacheRecord, hash: number, sign: 1 | -1): void {
     const prefix = prefixIn(key);
+    if (prefix !== "") this.unflushable = this.noted(this.unflushable, key, sign);
     if (prefix === null) {
-      if (sign < 0) this.reserved?.delete(key);
-      else if (this.reserved?.add(key).size === this.reservedMax) this.reserved = null;
+      this.reserved = this.noted(this.reserved, key, sign);
       return;
     }
     if (!isValue(value)) return;

@@ -32,6 +32,8 @@ export interface Operation {
   remainingMs: number | null;
   /** Of a get that met nothing, and of the load that follows: up to which counter the key is forgotten (`Revisions`). */
   forgotten: number;
+  /** Of a load: the epoch in which its loader was called. */
+  loadedIn?: number;
   /** What it waits for at the moment, or waited for last. */
   gather: QuorumCall | null;
   /** Sends again what got no answer; runs from the first wait to the end of the operation. */
@@ -55,7 +57,12 @@ export function explainEnd(operation: Omit<Operation, "context">, error: unknown
   const answers = gather?.answers() ?? null;
   const isGivenUp = isTimeout && error.timeoutMs === 0 && !waitsForGone;
   const limit = isGivenUp ? "since too many replicas are gone" : `within ${deadlineMs} ms`;
-  const when = isTimeout ? limit : "before the cache was stopped";
+  const when =
+    gather?.isFlushed === true
+      ? "before all keys were flushed"
+      : isTimeout
+        ? limit
+        : "before the cache was stopped";
   const who =
     answers === null
       ? ""

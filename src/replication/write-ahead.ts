@@ -79,6 +79,8 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
   const ahead = new Map<string, { readonly record: CacheRecord; readonly batch: Batch }>();
   hooks.holds?.("records on their way to the disk", () => ahead.size);
   const writing = new Set<Batch>();
+  /** The log is known to have this epoch, or a later one. */
+  let keptEpoch = membership.epoch;
 
   // What is on its way goes with what is held, also if the node owns the key again before the disk is done.
   membership.onLeave((next) => {
@@ -151,6 +153,22 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
     }
   }
 
+  /** Answers by what it returns if the log has the present epoch already, and otherwise by `send`. */
+  function afterFlush(
+    respond: () => ReplyMessage | null,
+    send: (message: ReplyMessage | null) => void,
+  ): ReplyMessage | null {
+    const { epoch } = membership;
+    let isLate = false;
+    log.keepLife((end) => {
+      if (end !== "kept") return;
+      keptEpoch = epoch;
+      if (isLate && membership.epoch === epoch) send(respond());
+    });
+    isLate = true;
+    return keptEpoch === epoch ? respond() : null;
+  }
+
   function refusal({ request, incarnation: requester, record }: StoreRequest): ReplyMessage | null {
     if (!catchUp.mayVote(record.key)) return null;
     return {
@@ -199,8 +217,11 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
           });
           return null;
         case "read":
-        case "erase":
         case "policy":
+          if (!membership.isFlushed(request.key, keptEpoch)) return answer(from, request);
+          // Until the log has the flush, a crash would bring back what this answer says is gone.
+          return afterFlush(() => answer(from, request), send);
+        case "erase":
         case "ping":
         case "tree":
         case "fetch":

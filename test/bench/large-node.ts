@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
 
-const START_MS_MAX = 300_000;
+const START_MS_MAX = 600_000;
 const TURN_WATCH = new URL("longest-turn.js", import.meta.url).href;
 
 export class LargeNode {

@@ -1,7 +1,7 @@
 /** Loaded into a server: tells the parent the CPU time of long turns of the event loop, garbage collection included. */
 import { cpuReader } from "./turns.ts";
 
-const EVERY_MS = 2;
+const EVERY_MS = 5;
 const LONG_MS = 5;
 
 const readCpuMs = cpuReader();

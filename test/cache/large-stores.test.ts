@@ -10,6 +10,10 @@ import { dropAllOf } from "../../src/node/drop-all.ts";
 import { createStore } from "../../src/storage/store/store.ts";
 import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
 import { type Cluster, createCluster, type ManualOptions } from "./cluster.ts";
+import { ReplayedRecords } from "../../src/storage/wal/replayed-records.ts";
+import { signOf } from "../../src/storage/wal/vote-log.ts";
+import { mix32 } from "../../src/base/hash.ts";
+import { createHints } from "../../src/replication/quorum/hints.ts";
 
 /** With such short steps, a few hundred keys are a large store. */
 const sizes = { recordsPerStep: 16 };
@@ -144,3 +148,42 @@ test.each(["refuse", "lru"] as const)(
     expect([store.isFull(), recordsOf(state).heapBytes]).toEqual([false, 0]);
   },
 );
+
+test("a long log in any order gives the newest record of each key, with its vote", () => {
+  const replayed = new ReplayedRecords();
+  const expected = new Map<string, readonly [counter: number, isVoted: boolean]>();
+  for (let index = 0; index < 18_000; index++) {
+    const [key, counter, isVoted] = [`key:${index % 6000}`, 1 + (mix32(index) % 3), index % 7 < 4];
+    const record = {
+      key,
+      version: { counter, node: "n1", incarnation: 1 },
+      value: "1",
+      expireAtMs: 1,
+      operation: 1,
+    };
+    replayed.add(record, true);
+    if (index % 5000 === 0) replayed.all();
+    if (isVoted) replayed.vote(signOf(record));
+    if (counter >= (expected.get(key)?.[0] ?? 0)) expected.set(key, [counter, isVoted]);
+  }
+  const records = replayed.all();
+  const found = [...records.values()].map((record) => [
+    record.key,
+    [record.version.counter, records.isVoted(record)],
+  ]);
+  expect(Object.fromEntries(found)).toEqual(Object.fromEntries(expected));
+});
+
+test("hints stay within their share of the heap, and give it back", () => {
+  const hints = createHints(1000, 5000);
+  const rest = {
+    version: { counter: 1, node: "n1", incarnation: 1 },
+    value: "v".repeat(1000),
+    expireAtMs: 1,
+    operation: 1,
+  };
+  const addAll = (): number => KEYS.filter((key) => hints.add("n2", { key, ...rest }, 0)).length;
+  expect(addAll()).toBe(4);
+  hints.dropOlder(1);
+  expect([hints.size, addAll()]).toEqual([0, 4]);
+});

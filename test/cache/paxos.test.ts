@@ -146,7 +146,7 @@ test("an attempt that may still win is buried before the client hears that there
     hooks: NO_HOOKS,
     ttl: createAbsoluteTtlClock(clock),
     incarnations: { restarted: [] },
-    membership: { onMove() {} },
+    membership: { onMove() {}, isFlushed: () => false },
     store: { get() {} },
   };
   const register = createRegister(

@@ -14,6 +14,7 @@ test("what a primary writes since it leads again stays on its way when it hears 
     hooks: { sometimes() {} },
     underWay: { include() {} },
     onStop() {},
+    membership: { onFlush() {} },
     rpc: {
       nextRequest: () => 1,
       encode: () => null,

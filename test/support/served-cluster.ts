@@ -1,4 +1,4 @@
-import { type Cache, createCache, createInMemoryNetwork, type Limits } from "../../src/index.ts";
+import { type Cache, createCache, createInMemoryNetwork, type CacheSetup } from "../../src/index.ts";
 import {
   type CacheServer,
   createNodeSockets,
@@ -18,12 +18,15 @@ export interface ServedCluster {
 
 export async function serveCluster(
   count: number,
-  options: Omit<ServerOptions, "cache" | "sockets" | "port"> & { readonly limits?: Partial<Limits> } = {},
+  options: Omit<ServerOptions, "cache" | "sockets" | "port"> &
+    Pick<CacheSetup, "limits" | "hooks" | "timing"> = {},
 ): Promise<ServedCluster> {
-  const { limits, ...serverOptions } = options;
+  const { limits, hooks, timing, ...serverOptions } = options;
   const nodes = Array.from({ length: count }, (_, index) => `n${index + 1}`);
   const network = createInMemoryNetwork({ nodes });
-  const caches = nodes.map((node) => createCache({ transport: network.join(node), policy: "paxos", limits }));
+  const caches = nodes.map((node) =>
+    createCache({ transport: network.join(node), policy: "paxos", limits, hooks, timing }),
+  );
   const sockets = createNodeSockets();
   const servers = await Promise.all(
     caches.map((cache) => startServer({ ...serverOptions, cache, sockets, port: 0 })),

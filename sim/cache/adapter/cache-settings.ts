@@ -107,6 +107,8 @@ const LARGE_STORE = {
   keysAtStart:
     "Keys that the first members hold when the run begins, besides those of the clients. It implies toldNew.",
   recordsPerEvent: "Records that a node may read or write at one instant. More break the invariant bounds.",
+  bytesPerEvent:
+    "Bytes of keys, frames and log entries that a node may hash at one instant. More break the invariant bounds.",
 };
 
 /** Parameters of policies. Those that a plan names itself count more, and policies without them ignore them. */

@@ -1,6 +1,6 @@
 /**
  * Finds work that grows with the store. Virtual time stands still while a node computes, so a step that would block a real process for
- * seconds delays nobody here. Instead a run can start with many keys, and bound how many records a node touches at one instant.
+ * seconds delays nobody here. Instead a run can start with many keys, and bound what a node touches and hashes at one instant.
  */
 import { prefixOf } from "../../../src/base/key-names.ts";
 import type { CacheOptions, Policy, PolicyKit } from "../../../src/index.ts";
@@ -12,21 +12,24 @@ import type { Incarnation } from "./incarnation.ts";
 const EXPIRING_EVERY = 3;
 const YEAR_MS = 31_536_000_000;
 
-/** Changes nothing unless the plan has the threshold `keysAtStart` or `recordsPerEvent`. */
+/** Changes nothing unless the plan has the threshold `keysAtStart`, `recordsPerEvent` or `bytesPerEvent`. */
 export function withLargeStore(
   { machine, plan }: Incarnation,
   options: CacheOptions,
   contents: Contents,
 ): { readonly options: CacheOptions; readonly contents: Contents } {
-  const { keysAtStart = 0, recordsPerEvent = Infinity } = plan.thresholds ?? {};
-  if (keysAtStart === 0 && recordsPerEvent === Infinity) return { options, contents };
-  const work = { atUs: 0, records: 0, peak: 0, isPaused: false };
+  const { keysAtStart = 0, recordsPerEvent = Infinity, bytesPerEvent = Infinity } = plan.thresholds ?? {};
+  if (keysAtStart === 0 && recordsPerEvent === Infinity && bytesPerEvent === Infinity)
+    return { options, contents };
+  const work = { atUs: 0, records: 0, peak: 0, bytes: 0, peakBytes: 0, isPaused: false };
 
-  function onWork(records: number): void {
+  function onWork(records: number, bytes = 0): void {
     if (work.isPaused) return;
     const atUs = machine.trueUs();
     work.records = records + (atUs === work.atUs ? work.records : 0);
+    work.bytes = bytes + (atUs === work.atUs ? work.bytes : 0);
     work.atUs = atUs;
+    work.peakBytes = Math.max(work.peakBytes, work.bytes);
     work.peak = Math.max(work.peak, work.records);
   }
 
@@ -62,6 +65,7 @@ export function withLargeStore(
       gauges: (cache) => [
         ...gauges(cache),
         { name: "records touched in one event", level: work.peak, max: recordsPerEvent },
+        { name: "bytes hashed in one event", level: work.peakBytes, max: bytesPerEvent },
       ],
     },
   };

@@ -17,6 +17,7 @@ import { serve } from "./redis-operations.ts";
 import { sharedInRun } from "./shared-in-run.ts";
 import { findsAll, hasApiOperations, isCalmAt, promisesNearCopies, usesNearCopies } from "./uses.ts";
 import type { CacheRequest } from "../workload/cache-request.ts";
+import { createFlushingPerformer } from "./flushed-operations.ts";
 
 /** The machines whose programs answer questions. One that has not read its disk yet loses them. */
 const startedOf = sharedInRun(() => new Set<string>());
@@ -52,6 +53,10 @@ export function createPerformers(
     if (plan.protocol === "groups") {
       const performGrouped = createGroupedPerformer(cache, clock, hasNear);
       return (request) => performGrouped(request as CacheRequest);
+    }
+    if (plan.protocol === "flushes") {
+      const performFlushing = createFlushingPerformer(cache, clock, hasNear);
+      return (request) => performFlushing(request as CacheRequest);
     }
     if (plan.protocol !== "many") {
       return (request) => perform(cache, clock, request as CacheRequest, hasNear);

@@ -29,7 +29,12 @@ export const cachePrograms: Programs = {
     if (!SERVED.includes(name)) return `the server has no policy "${name}": it has ${SERVED.join(", ")}`;
     return cluster.release === undefined ? null : "only the present release has a server for this";
   },
-  limits: ({ protocol }) => (protocol === "many" ? ["several keys in one call"] : []),
+  limits: ({ protocol }) =>
+    protocol === "many"
+      ? ["several keys in one call"]
+      : protocol === "flushes"
+        ? ["flushes in place of deletions"]
+        : [],
   simulated: (plan) => ({
     ...plan,
     protocol: "redis",

@@ -12,9 +12,14 @@ export function hasApiOperations({ operations }: Plan): boolean {
   return operations.some(({ f }) => isApiOperation(f));
 }
 
+/** Whether nodes stay in their first configuration. */
+export function hasOneEpoch({ changes, protocol }: Pick<Plan, "changes" | "protocol">): boolean {
+  return changes === undefined && protocol !== "flushes";
+}
+
 /** Whether the cache counts more operations than clients ask for. */
 export function countsOthers(plan: Plan): boolean {
-  return plan.protocol === "many" || plan.protocol === "groups" || hasApiOperations(plan);
+  return (plan.protocol !== undefined && plan.protocol !== "redis") || hasApiOperations(plan);
 }
 
 export function usesNearCopies({ operations }: Plan, { acknowledgedBy }: Policy): boolean {

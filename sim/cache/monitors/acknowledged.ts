@@ -6,6 +6,7 @@ import type { Plan } from "../../contract/plan.ts";
 import type { MachineEnv } from "../../world/machines/machine-env.ts";
 import { evicts, parametersOf, refuses } from "../adapter/cache-settings.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
+import { hasOneEpoch } from "../adapter/uses.ts";
 
 /** The incarnations of all nodes, with what they hold or held. */
 const livesIn = sharedInRun((): Pick<PolicyKit, "state">[] => []);
@@ -23,7 +24,7 @@ export function countingHolders(
   const { replication } = plan.cluster;
   const needed = policy.acknowledgedBy?.(replication, parametersOf(plan, policy.parameters) ?? {}) ?? 0;
   // Owners change, or forget what they have stored. Those of other releases do not tell what they hold.
-  const isStored = plan.changes === undefined && !evicts(plan) && !refuses(plan);
+  const isStored = hasOneEpoch(plan) && !evicts(plan) && !refuses(plan);
   if (needed === 0 || !isStored || plan.releases !== undefined) return policy;
   const lives = livesIn(plan, machine);
   // Clients may have clusters of their own, with nodes of the same names.

@@ -43,7 +43,7 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
       const come = members.filter((id) => !previous.includes(id));
       const gone = previous.filter((id) => !members.includes(id));
       if (come.length + gone.length === 0) {
-        tell(`the members have agreed in epoch ${epoch} to change nothing`);
+        if (plan.protocol !== "flushes") tell(`the members have agreed in epoch ${epoch} to change nothing`);
         return;
       }
       if (!isByOperators) return;

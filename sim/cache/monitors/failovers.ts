@@ -5,6 +5,7 @@ import { epochOf } from "../../../src/policies/primary/epochs.ts";
 import type { Plan } from "../../contract/plan.ts";
 import type { MachineEnv } from "../../world/machines/machine-env.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
+import { hasOneEpoch } from "../adapter/uses.ts";
 
 interface Takeover {
   readonly node: string;
@@ -37,7 +38,7 @@ export function watchFailovers(
   const { takeovers, states } = sharedBy(plan, { id, incarnation });
   const told = new Set<string>();
   // What is on its way to a disk is held later. And whoever was no owner before has nobody's word.
-  const isSimple = plan.changes === undefined && plan.cluster.durability !== "journal";
+  const isSimple = hasOneEpoch(plan) && plan.cluster.durability !== "journal";
   let isHandedOver = false;
   states.set(id, stateOf);
 
@@ -73,13 +74,13 @@ export function watchFailovers(
       const before = takeovers.get(place);
       takeovers.set(place, { node: id, base: held });
       // The epochs of an owner depend on who the others are.
-      if (before !== undefined && before.node !== id && plan.changes === undefined) {
+      if (before !== undefined && before.node !== id && hasOneEpoch(plan)) {
         return `${before.node} and ${id} both took "${key}" over in epoch ${epoch}`;
       }
       return isHandedOver && isSimple ? missedBy(held, key, epoch) : null;
     }
     const takeover = takeovers.get(place);
-    if (takeover !== undefined && takeover.node !== event.nodeId && plan.changes === undefined) {
+    if (takeover !== undefined && takeover.node !== event.nodeId && hasOneEpoch(plan)) {
       return `${id} said that ${event.nodeId} had taken "${key}" over in epoch ${epoch}, and that was ${takeover.node}`;
     }
     if (takeover?.node !== event.nodeId || held === null) return null;

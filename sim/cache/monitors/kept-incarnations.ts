@@ -85,6 +85,7 @@ export function watchKeptIncarnations(
       return {
         write: (records, done) => log.write(records, done),
         writeVotes: (votes) => log.writeVotes(votes),
+        shrink: () => log.shrink?.() ?? true,
         close: () => log.close(),
         follow(owner) {
           lifeNow = owner.life;

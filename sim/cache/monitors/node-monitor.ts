@@ -95,7 +95,7 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
   const view = viewOf(plan, machine);
   const begunUs = machine.trueUs();
   const { self, end } = enterView(view, machine, plan, isKept, backing);
-  const order = createWriteOrder(view, options);
+  const order = createWriteOrder(view, options, plan.protocol === "flushes");
   // Nobody tells it how long values are.
   const refusals = refusesLonger(plan)
     ? null

@@ -34,7 +34,10 @@ export function bringingUp(policy: Policy, tell: Tell): Policy {
 }
 
 export function watchOwners(
-  kit: Pick<PolicyKit, "self" | "placement" | "gather" | "handOver" | "hints" | "rpc" | "clock" | "timing">,
+  kit: Pick<
+    PolicyKit,
+    "self" | "membership" | "placement" | "gather" | "handOver" | "hints" | "rpc" | "clock" | "timing"
+  >,
   tell: Tell,
 ): Pick<PolicyKit, "gather" | "handOver" | "hints" | "rpc"> {
   const { self, placement, hints, clock, timing } = kit;
@@ -65,9 +68,9 @@ export function watchOwners(
   }
 
   /** Whoever has told of something older than another owner was given the newest. */
-  function lookAtRead({ answers }: Question): void {
+  function lookAtRead({ call, answers }: Question): void {
     const newest = newestRecord([...answers.values()]);
-    if (newest === null) return;
+    if (newest === null || kit.membership.isFlushed(newest.key, call.epoch)) return;
     for (const [owner, reply] of answers) {
       if (reply.type !== "read-reply") continue;
       const held = reply.record?.version ?? null;
@@ -81,6 +84,7 @@ export function watchOwners(
   function lookAtWrite({ call, answers }: Question): void {
     if (call.request.type !== "store") return;
     const { record } = call.request;
+    if (kit.membership.isFlushed(record.key, call.epoch)) return;
     const owners = placement.ownersOf(record.key);
     for (const owner of call.targets) {
       if (owner === self || answers.has(owner) || !owners.includes(owner) || has(kept, owner, record))

@@ -4,6 +4,7 @@ import type { Found, Policy } from "../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { Plan } from "../../contract/plan.ts";
 import { evicts } from "../adapter/cache-settings.ts";
+import { hasOneEpoch } from "../adapter/uses.ts";
 
 /** The policies whose nodes read what they hold themselves too. Elsewhere a read may be the business of a primary. */
 const READS_ITSELF: ReadonlySet<string> = new Set(["abd", "quorum", "paxos"]);
@@ -11,11 +12,11 @@ const READS_ITSELF: ReadonlySet<string> = new Set(["abd", "quorum", "paxos"]);
 /** The same policy, which reports nodes that name the wrong place. */
 export function tellingSources(
   policy: Policy,
-  plan: Pick<Plan, "changes" | "thresholds">,
+  plan: Pick<Plan, "changes" | "protocol" | "thresholds">,
   tell: (contradiction: string) => void,
 ): Policy {
   /** Whether a value may come and go again while it is read. */
-  const mayLeave = plan.changes !== undefined || evicts(plan);
+  const mayLeave = !hasOneEpoch(plan) || evicts(plan);
   return {
     ...policy,
     create(kit) {

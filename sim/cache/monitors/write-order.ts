@@ -2,6 +2,7 @@ import { type CacheRecord, isLive } from "../../../src/base/record.ts";
 import { compareVersions, formatVersion } from "../../../src/base/version.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { authorOf, usedTwice } from "./versions.ts";
+import { isFlushable } from "../../../src/base/key-names.ts";
 
 /** What an operation did that has succeeded: a set and a delete replace what was there, and a touch keeps it. */
 export type Change = "write" | "touch";
@@ -30,11 +31,17 @@ export interface Times {
   readonly nowMs: () => number;
 }
 
-export function createWriteOrder(view: ClusterView, { isRelative, nowMs }: Times): WriteOrder {
+export function createWriteOrder(
+  view: ClusterView,
+  { isRelative, nowMs }: Times,
+  hasFlushes = false,
+): WriteOrder {
   /** What had been confirmed when the operation began, and what it has written last. */
   const underWay = new Map<string, { readonly before: CacheRecord | undefined; written?: CacheRecord }>();
 
   function lostToLoad(key: string): string | null {
+    // A flush leaves no record that would explain it.
+    if (hasFlushes && isFlushable(key)) return null;
     const written = view.acknowledged.get(key);
     const newest = view.confirmed.get(key)?.record;
     // Nobody has written what a load follows that has found nothing.

@@ -39,7 +39,7 @@ export interface RecordPage {
 /** What a map shares with all that were derived from it. */
 interface Lineage {
   packer: Packer | null;
-  onWork: ((records: number) => void) | undefined;
+  onWork: ((records: number, keyCharacters: number) => void) | undefined;
 }
 
 /** Records that are gone for readers, and wait for `sweep`. */
@@ -123,13 +123,22 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     return this.#root.valueEndMs;
   }
 
+  get packer(): Packer {
+    return (this.#lineage.packer ??= new Packer());
+  }
+
   get hasHidden(): boolean {
     return this.#hidden !== null;
   }
 
   /** Tells from now on how many records are looked up or walked over, in this map and all that are derived from it. */
-  meter(onWork: ((records: number) => void) | undefined): void {
+  meter(onWork: Lineage["onWork"]): void {
     this.#lineage.onWork = onWork;
+  }
+
+  /** No records, with the same meter. */
+  emptied(): RecordMap {
+    return new RecordMap({ packer: null, onWork: this.#lineage.onWork });
   }
 
   /** The same records for an observer, whose reads are not metered. */
@@ -146,8 +155,9 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   /**
    * In the place of whatever the key has.
    * @param isSpent nobody will read this map again, nor any that it stems from, which saves copying
+   * @param packed the same record as `packer` has packed it
    */
-  put(record: CacheRecord, isSpent = false): this {
+  put(record: CacheRecord, isSpent = false, packed?: Entry): this {
     const { key, version } = record;
     const before = this.#find(key);
     const hash = this.#hash;
@@ -155,7 +165,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     let mark = this.#markOf(key);
     if ((mark & VOTED) !== 0 && (isHidden || compareVersions((before as CacheRecord).version, version) !== 0))
       mark -= VOTED;
-    const entry = this.size < PACKED_FROM ? record : (this.#lineage.packer ??= new Packer()).pack(record);
+    const entry = packed ?? (this.size < PACKED_FROM ? record : this.packer.pack(record));
     const next = this.#with(changed(this.#root, hash, this.#place, entry, mark, isSpent));
     if (before !== undefined) next.#count(before, -1);
     next.#count(record, 1);
@@ -269,6 +279,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     const { from = 0, to = HASH_MAX, valueEndMs = Infinity, tombstoneEndMs = Infinity } = selection;
     const records: CacheRecord[] = [];
     let count = 0;
+    let characters = 0;
     let last = -1;
     const isLast = walk(this.#root, { from, to, valueEndMs, tombstoneEndMs }, (entry, hash) => {
       const isFull = count >= countMax && hash !== last;
@@ -276,10 +287,11 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
       if (isFull) return false;
       count++;
       const key = keyOf(entry);
+      characters += key.length;
       if (this.#isHidden(key, hash) === wantsHidden) records.push(this.#unpack(entry, key));
       return true;
     });
-    this.#lineage.onWork?.(count);
+    this.#lineage.onWork?.(count, characters);
     return { records, next: isLast ? null : last };
   }
 
@@ -291,7 +303,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   }
 
   #locate(key: string, hash: number): void {
-    this.#lineage.onWork?.(1);
+    this.#lineage.onWork?.(1, key.length);
     this.#key = key;
     this.#hash = hash;
     this.#cells = cellsAt(this.#root, hash);

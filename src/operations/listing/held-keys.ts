@@ -21,6 +21,8 @@ export type HashedKey = readonly [hash: number, key: string];
 
 /** How many records are looked at together: each may take a question for the generation of a tag. */
 const TOGETHER = 64;
+/** Whoever counts must hear something within its deadline. */
+const SUBTRACT_MS_MAX = 200;
 
 export class HeldKeys {
   /** What the keys of the present generation begin with. */
@@ -90,29 +92,34 @@ export class HeldKeys {
     return { keys, next };
   }
 
-  /** Null while a large store is counted anew. */
+  /** Null while a large store is counted anew, or frees a mass of expired values. */
   async tally(): Promise<KeyTally | null> {
     const { counts, state, hooks, membership } = this.node;
     const records = recordsOf(state);
     if (records.size > sizeOf(hooks, "recordsPerStep")) {
       const tally = counts.of(this.prefix);
-      if (tally !== null && tally.groups.size > 0) await this.subtractExpired(tally, records);
-      return tally;
+      if (tally === null || tally.groups.size === 0) return tally;
+      return (await this.subtractExpired(tally, records)) ? tally : null;
     }
     const tally = new KeyTally();
     for (const [hash, key] of await this.all()) tally.add(membership, this.prefix + key, hash, 1);
     return tally;
   }
 
-  /** These are few, since the store frees them within seconds. */
-  private async subtractExpired(tally: KeyTally, records: RecordMap): Promise<void> {
-    const { ttl, clock, membership } = this.node;
+  /** These are mostly few, since the store frees them within seconds. False if they are too many. */
+  private async subtractExpired(tally: KeyTally, records: RecordMap): Promise<boolean> {
+    const { ttl, clock, membership, store, steps } = this.node;
+    if (store.freeExpired(steps.recordsMax)) return false;
+    const untilMs = clock.now().monoMs + SUBTRACT_MS_MAX;
     const valueEndMs = -ttl.remainingMs({ expireAtMs: 0 });
     for (const { key, value } of records.values({ ...VALUES, valueEndMs })) {
       if (prefixIn(key) === this.prefix && isValue(value)) tally.add(membership, key, hashText(key), -1);
       const turn = clock.giveWay?.() ?? null;
-      if (turn !== null) await turn;
+      if (turn === null) continue;
+      await turn;
+      if (clock.now().monoMs > untilMs) return false;
     }
+    return true;
   }
 
   private async find(

@@ -148,8 +148,9 @@ export function createRegister(
       const endOf = keepsEnd && ttl.isRestated && record !== null ? record.version : null;
       const backMs = ttl.setBackMs();
       if (await proposer.accept(operation, proposed, undefined, endOf)) {
+        const isFlushed = membership.isFlushed(key, operation.gather?.epoch ?? 0);
         // If the clock was set back meanwhile, the record ends earlier than it says here.
-        if (!isShortOfRoom(operation) && ttl.setBackMs() === backMs) own.put(proposed);
+        if (!isFlushed && !isShortOfRoom(operation) && ttl.setBackMs() === backMs) own.put(proposed);
         hooks.crashpoint("before-acknowledge");
         return result;
       }

@@ -69,6 +69,7 @@ export function createAsking(kit: PolicyKit): AskPrimary {
       const quorumCall = kit.gather(operation, {
         targets: [primary],
         needed: 1,
+        outlivesFlush: true,
         request: {
           type: "policy",
           incarnation,

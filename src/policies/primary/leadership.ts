@@ -22,6 +22,7 @@ import { createRights, leadersAmong } from "./rights.ts";
 import { Takeover, type TakeoverEnd } from "./takeover.ts";
 import { createTicker } from "./ticker.ts";
 import { keyText } from "../../base/key-names.ts";
+import { createConfiguredPlacement } from "../../replication/membership/placement.ts";
 
 export interface Leadership {
   /** Null when this node does not lead the key. */
@@ -61,12 +62,20 @@ export interface LeadershipHost {
   readonly onDeposed: (key: string, epoch: number, leader: string, writesLost: number) => void;
 }
 
+/** A change of members is applied to each key when that is used next, since there may be millions. */
+interface Move {
+  readonly isFirstOwner: (key: string) => boolean;
+  next: Move | null;
+}
+
 interface KeyState {
   /** The highest epoch heard of, other than in the record that is held. */
   heard: number;
   lead: Lead | null;
   retired: Lead | null;
   takeover: Takeover | null;
+  /** The last move that was applied to it. */
+  move: Move;
 }
 
 export function createLeadership(host: LeadershipHost): Leadership {
@@ -75,9 +84,10 @@ export function createLeadership(host: LeadershipHost): Leadership {
   const rights = createRights(kit);
   const keys = new Map<string, KeyState>();
   const takeovers = new Set<Takeover>();
+  let lastMove: Move = { isFirstOwner: () => true, next: null };
   hooks.holds?.(
     "keys that are being taken over",
-    () => [...keys.values()].filter(({ takeover }) => takeover !== null).length,
+    () => [...keys.values()].filter(({ takeover, move }) => takeover !== null && move === lastMove).length,
   );
   kit.underWay.include(() => oldestOf(takeovers, ({ sinceMs }) => sinceMs));
   const ticker = createTicker(clock, timing.retryMs, () => {
@@ -96,11 +106,22 @@ export function createLeadership(host: LeadershipHost): Leadership {
   const waitingMax = sizeOf(hooks, "requestsWaiting");
   kit.onStop(() => ticker.stop());
 
+  function known(key: string): KeyState | undefined {
+    const state = keys.get(key);
+    if (state === undefined) return undefined;
+    while (state.move.next !== null) {
+      state.move = state.move.next;
+      state.takeover = null;
+      if (state.lead !== null && !state.move.isFirstOwner(key)) state.lead = null;
+    }
+    return state;
+  }
+
   function stateOf(key: string): KeyState {
-    let state = keys.get(key);
+    let state = known(key);
     if (state === undefined) {
       if (keys.size >= clearAt) clearAway();
-      keys.set(key, (state = { heard: 0, lead: null, retired: null, takeover: null }));
+      keys.set(key, (state = { heard: 0, lead: null, retired: null, takeover: null, move: lastMove }));
     }
     return state;
   }
@@ -109,7 +130,8 @@ export function createLeadership(host: LeadershipHost): Leadership {
   function clearAway(): void {
     // Not by the store, for which that would be a use of each of them.
     const { records } = kit.state.deref();
-    for (const [key, { heard, lead, takeover }] of keys) {
+    for (const key of keys.keys()) {
+      const { heard, lead, takeover } = known(key) as KeyState;
       if (takeover !== null || lead?.isWriting === true || records.has(key)) continue;
       keys.delete(key);
       counterFloor = Math.max(counterFloor, lead?.counter ?? 0, counterAt(heard));
@@ -145,7 +167,7 @@ export function createLeadership(host: LeadershipHost): Leadership {
   }
 
   function leadOf(key: string): Lead | null {
-    const state = keys.get(key);
+    const state = known(key);
     if (state !== undefined && state.lead !== null) retireIfBehind(state, epochHeard(key));
     if (state !== undefined && (state.lead !== null || state.heard > 0)) return state.lead;
     const floor = floorOf(key);
@@ -190,7 +212,7 @@ export function createLeadership(host: LeadershipHost): Leadership {
     else if (newest === null || !isNews(newest)) begun(takeover, floor, isHandedOver, over);
     else {
       kit.keep(newest, (end) => {
-        if (state.takeover !== takeover) return;
+        if (known(key)?.takeover !== takeover) return;
         if (end === "kept") begun(takeover, floor, isHandedOver, over);
         else state.takeover = null;
       });
@@ -244,7 +266,7 @@ export function createLeadership(host: LeadershipHost): Leadership {
       return true;
     },
     settle(key, epoch, leader, base) {
-      const state = keys.get(key);
+      const state = known(key);
       if (state === undefined) return;
       retireIfBehind(state, epoch);
       const { retired } = state;
@@ -256,10 +278,12 @@ export function createLeadership(host: LeadershipHost): Leadership {
       // Those who wait were asked in an older configuration, and will be asked again.
       for (const takeover of takeovers) takeover.cancel();
       takeovers.clear();
-      for (const [key, state] of keys) {
-        state.takeover = null;
-        if (leadersAmong(membership.quorumsOf(key))[0] !== self) state.lead = null;
-      }
+      const placement = createConfiguredPlacement(membership.configuration, membership.replication, 1);
+      lastMove.next = {
+        isFirstOwner: (key) => leadersAmong(placement.quorumsOf(key))[0] === self,
+        next: null,
+      };
+      lastMove = lastMove.next;
     },
   };
 }

@@ -12,7 +12,7 @@
  * Everybody else asks, and so does it once it has heard of another leader (see `Leadership`). A node that enters a
  * configuration without the word of every member before says so: what these had acknowledged last may be lost.
  */
-import { type Configuration, includes, type Owners } from "../../base/configuration.ts";
+import { type Configuration, includes, type Owners, beginsAfter, finalOf } from "../../base/configuration.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 
 export interface Rights {
@@ -35,14 +35,16 @@ export function createRights({ self, catchUp, membership, handover, hooks }: Pol
   function leave(next: Configuration): void {
     const { epoch, previous } = membership.configuration;
     const isJoint = next.previous !== null;
-    if (isJoint && next.epoch === epoch + 1) return;
+    if (previous === null && beginsAfter(membership.configuration, next)) return;
     if (!includes(isJoint ? next.previous : next.members, self)) {
       // If it is to be a member, it has yet to take over what there is.
       isWhole = false;
       return;
     }
     // The next change may have begun before this node heard of the end of this one.
-    const isCompleted = previous !== null && next.epoch === epoch + (isJoint ? 2 : 1);
+    const isCompleted =
+      previous !== null &&
+      (isJoint ? beginsAfter(finalOf(membership.configuration), next) : next.epoch === epoch + 1);
     const hasAll = isCompleted && handover.missing().length === 0;
     isWhole = hasAll && catchUp.isFirst();
     if (!hasAll) hooks.sometimes("took-over-part");

@@ -174,13 +174,14 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     const needsValue = kind === "touch" || (kind === "swap" && asked.expected !== null);
     const waiting: Writing["waiting"] = [];
     writing.set(key, { needsValue, waiting });
+    const { epoch } = membership;
     kit.keep(ordered, (end) => {
       writing.delete(key);
       lead.isWriting = false;
       if (end === "kept") {
         hooks.crashpoint("after-own-store");
         // Whoever leads now may have asked what this node holds before it held this.
-        if (leadership.leadOf(key) !== lead) tell({ outcome: "unknown" });
+        if (leadership.leadOf(key) !== lead || membership.isFlushed(key, epoch)) tell({ outcome: "unknown" });
         else {
           const others = membership.ownersOf(key).filter((owner) => owner !== self);
           stream.push(others, ordered, lead.base, operationId(from, request.incarnation, record.operation));

@@ -15,6 +15,9 @@ import type { ReplyMessage } from "../../base/messages.ts";
 import { epochOf } from "./epochs.ts";
 import { type Following, readFollowing } from "./messages.ts";
 import { createTicker } from "./ticker.ts";
+import { isFlushable } from "../../base/key-names.ts";
+import { heapBytesOf } from "../../base/records/record-bytes.ts";
+import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
 
 export interface WriteStream {
   /** @param operation id of the operation that wrote it, for the audit log */
@@ -39,6 +42,7 @@ export function createWriteStream({ kit, onRefused }: WriteStreamHost): WriteStr
   const burst = sizeOf(hooks, "writesPerRound");
   const roundsMax = Math.max(1, Math.floor(timing.repairMs / timing.retryMs));
   let round = 0;
+  let bytes = 0;
   const ticker = createTicker(kit.clock, timing.retryMs, () => {
     round++;
     let left = burst;
@@ -57,7 +61,9 @@ export function createWriteStream({ kit, onRefused }: WriteStreamHost): WriteStr
 
   function forget(write: StreamedWrite): void {
     rpc.forget(write.request);
-    if (writes.get(write.record.key) === write) writes.delete(write.record.key);
+    if (writes.get(write.record.key) !== write) return;
+    writes.delete(write.record.key);
+    bytes -= heapBytesOf(write.record);
   }
 
   function replied(write: StreamedWrite, from: string, following: Following): void {
@@ -74,15 +80,19 @@ export function createWriteStream({ kit, onRefused }: WriteStreamHost): WriteStr
     if (following.outcome === "refuses" || write.silent.size === 0) forget(write);
   }
 
+  kit.membership.onFlush(() => {
+    for (const [key, write] of writes) if (isFlushable(key)) forget(write);
+  });
+
   const stream: WriteStream = {
     push(to, record, base, operation) {
       if (to.length === 0) return;
       const before = writes.get(record.key);
       if (before !== undefined) forget(before);
-      const [oldest] = writes.size >= keysMax ? writes.values() : [];
-      if (oldest !== undefined) {
+      bytes += heapBytesOf(record);
+      while (writes.size > 0 && (writes.size >= keysMax || bytes > COPIES_HEAP_BYTES)) {
         hooks.sometimes("stream-overflow");
-        forget(oldest);
+        forget(writes.values().next().value as StreamedWrite);
       }
       const write = new StreamedWrite(kit, record, { to, base, operation, onReply: replied });
       write.dueRound = round + 1;

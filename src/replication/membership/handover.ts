@@ -44,6 +44,10 @@ export interface HandoverWatch {
   hasTakenOver(): boolean;
   /** Of how many new members it must be known that they have taken over, as things are. */
   readonly takersNeeded: () => number;
+  /** How many members must refuse an earlier epoch, so that no read or write can end in it. */
+  readonly fencesNeeded: () => number;
+  /** The same without leaving out those who are suspected to be gone. */
+  readonly fencesWanted: () => number;
   /** Old members from which this node, a new member, has yet to pull; empty while no change is under way. */
   missing(): readonly string[];
 }
@@ -86,6 +90,12 @@ export function createHandover(
     return nodes.filter((id) => known.get(id)?.isSuspected === true).length;
   }
 
+  /** Among so many members are `needed` owners of every key. */
+  function membersFor(needed: number): number {
+    const members = membership.configuration.members.map(({ id }) => id);
+    return members.length - spareOf(needed, suspectsAmong(members));
+  }
+
   function canSpare(members: readonly string[]): boolean {
     return members.length <= spareOf(givers, suspectsAmong(members));
   }
@@ -111,9 +121,8 @@ export function createHandover(
       const left = missingWith(isBestEffort);
       return canSpare(left);
     },
-    takersNeeded() {
-      const members = membership.configuration.members.map(({ id }) => id);
-      return members.length - spareOf(takers, suspectsAmong(members));
-    },
+    takersNeeded: () => membersFor(takers),
+    fencesNeeded: () => membersFor(Math.max(givers, takers)),
+    fencesWanted: () => membership.configuration.members.length - replication + Math.max(givers, takers),
   };
 }

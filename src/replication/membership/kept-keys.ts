@@ -4,13 +4,16 @@
  *
  * A node that has missed whole changes cannot know what it owned in between, and keeps nothing. No confirmed write is lost by that:
  * a change is complete only when enough new owners have taken everything over, and this node was not among them.
+ *
+ * A flush changes no owners, and ends the keys that it deletes.
  */
-import { type KeptKeys, includes } from "../../base/configuration.ts";
+import { type KeptKeys, includes, epochsBetween, FLUSH_EPOCHS } from "../../base/configuration.ts";
 import { createOwnerSets } from "./placement.ts";
+import { isFlushable } from "../../base/key-names.ts";
 
 /** @param hasFixedOwners false for a policy in which any node may hold any key */
 export function createKeptKeys(replication: number, hasFixedOwners: boolean): KeptKeys {
-  return (self, from, to) => {
+  const keptKeys: KeptKeys = (self, from, to) => {
     // The first and the last configuration on the way in which no change is under way.
     const first = {
       epoch: from.epoch + (from.previous === null ? 0 : 1),
@@ -23,6 +26,10 @@ export function createKeptKeys(replication: number, hasFixedOwners: boolean): Ke
       previous: null,
     };
     if (!hasFixedOwners || last.epoch <= from.epoch) return null;
+    if (epochsBetween(from, to) === FLUSH_EPOCHS) {
+      const isOwned = keptKeys(self, from, first);
+      return (key) => !isFlushable(key) && isOwned?.(key) !== false;
+    }
     if (last.epoch > first.epoch + 2) return () => false;
     const between = last.epoch === first.epoch ? [last] : [first, last];
     // It owns every key.
@@ -30,4 +37,5 @@ export function createKeptKeys(replication: number, hasFixedOwners: boolean): Ke
     const placements = between.map((each) => createOwnerSets(each, replication));
     return (key) => placements.every((ownersOf) => ownersOf(key).includes(self));
   };
+  return keptKeys;
 }

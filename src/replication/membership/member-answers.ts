@@ -2,7 +2,7 @@
 import type { Atom } from "@phyxius/atom";
 import { voteOn } from "./agreement.ts";
 import type { CatchUpWatch } from "../quorum/catch-up.ts";
-import { haveSameMembers, includes } from "../../base/configuration.ts";
+import { beginsAfter, includes } from "../../base/configuration.ts";
 import type { HandoverWatch } from "./handover.ts";
 import type { Incarnations } from "./incarnations.ts";
 import type { Membership } from "./membership.ts";
@@ -36,14 +36,11 @@ export function createMemberAnswers(
   }
 
   function vote(request: VoteRequest): MembershipReply | null {
-    const { ballot, configuration, epoch } = request;
+    const { ballot, configuration } = request;
     const { members, previous } = membership.configuration;
     // What follows a joint configuration is not a matter of votes, and of a stable one its members decide.
     if (previous !== null || !includes(members, self) || !catchUp.mayVoteOnMembers()) return null;
-    if (configuration !== null) {
-      const { previous: base } = configuration;
-      if (configuration.epoch !== epoch + 1 || base === null || !haveSameMembers(base, members)) return null;
-    }
+    if (configuration !== null && !beginsAfter(membership.configuration, configuration)) return null;
     const before = state.deref().membership.votes;
     const { isGranted, votes } = voteOn(before, ballot, configuration);
     if (votes !== before)

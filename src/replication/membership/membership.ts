@@ -8,12 +8,15 @@ import {
   type KeptKeys,
   nodesOf,
   type Owners,
+  epochsBetween,
+  FLUSH_EPOCHS,
 } from "../../base/configuration.ts";
 import { createKeptKeys } from "./kept-keys.ts";
 import { createConfiguredPlacement, type Placement, createOwnerSets } from "./placement.ts";
 import { NO_VOTES } from "../../base/votes.ts";
 import { type CacheState, recordsOf } from "../../base/state.ts";
 import type { Steps } from "../../base/steps.ts";
+import { isFlushable } from "../../base/key-names.ts";
 
 /**
  * The configuration in which this node is, and the placement that follows from it.
@@ -35,6 +38,10 @@ export interface Membership extends Placement {
   readonly others: readonly string[];
   /** Which keys this node keeps when it moves on to that configuration; null if it keeps all. */
   keptIn(next: Configuration): ReturnType<KeptKeys>;
+  /** Whether a flush has deleted the key after that epoch. What was read or sent until then must not be stored any more. */
+  isFlushed(key: string, sinceEpoch: number): boolean;
+  /** Tells of a move across a flush, before `onLeave`. */
+  onFlush(told: () => void): void;
   /** Moves on to a configuration that was decided. False when it is no newer. */
   adopt(configuration: Configuration): boolean;
   /**
@@ -75,6 +82,9 @@ class MovingMembership implements Membership {
   epoch: number;
   others: readonly string[];
   commonOwners: readonly string[] | null;
+  /** The epoch in which this incarnation learned of a flush last. */
+  private flushedIn = 0;
+  private readonly toldOfFlush: (() => void)[] = [];
   private ownerSets: Membership["ownerSetOf"] | null = null;
   private placement: Placement;
   private readonly ownersKnown: number;
@@ -120,6 +130,10 @@ class MovingMembership implements Membership {
   adopt(configuration: Configuration): boolean {
     if (configuration.epoch <= this.epoch) return false;
     const { state, replication } = this.options;
+    if (epochsBetween(this.configuration, configuration) >= FLUSH_EPOCHS) {
+      this.flushedIn = configuration.epoch;
+      for (const told of this.toldOfFlush) told();
+    }
     for (const told of this.toldBefore) told(configuration);
     const isKept = this.keptIn(configuration);
     this.configuration = configuration;
@@ -140,6 +154,14 @@ class MovingMembership implements Membership {
     if (records.hasHidden && !before.hasHidden) this.options.steps.run(() => this.sweep());
     for (const told of this.told) told(configuration);
     return true;
+  }
+
+  isFlushed(key: string, sinceEpoch: number): boolean {
+    return sinceEpoch < this.flushedIn && isFlushable(key);
+  }
+
+  onFlush(told: () => void): void {
+    this.toldOfFlush.push(told);
   }
 
   renew(): void {

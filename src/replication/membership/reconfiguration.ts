@@ -18,6 +18,9 @@ import {
   jointOf,
   type Member,
   nodesOf,
+  epochsBetween,
+  FLUSH_EPOCHS,
+  flushOf,
 } from "../../base/configuration.ts";
 import { Backoff } from "../../base/backoff.ts";
 import { ConflictingChangeError } from "../../base/errors.ts";
@@ -36,10 +39,19 @@ export interface Reconfiguration {
    * @throws ConflictingChangeError
    */
   change(context: RunContext, change: PlannedChange): Promise<Configuration>;
+  /** Resolves to true when no operation can find the flushed keys any more. `finish` does the rest. */
+  flush(context: RunContext, steps: FlushSteps): Promise<boolean>;
   /** Completes what somebody else has begun. */
   finish(context: RunContext): Promise<void>;
   /** Whether something was begun that is not complete. */
   isPending(): boolean;
+}
+
+export interface FlushSteps {
+  /** Asked before each attempt. False gives up. */
+  readonly prepare: () => Promise<boolean>;
+  /** From now on the flush may happen, whatever becomes of this node. */
+  readonly onProposed: () => void;
 }
 
 export interface PlannedChange {
@@ -118,12 +130,14 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
   /**
    * Returns when this node is in a newer configuration: this one, or another that was decided instead.
    * @param isNew nobody has voted for it yet, so it can still wait
+   * @param onProposed called before votes for `own` are asked for
    */
   async function agree(
     context: RunContext,
     { epoch, members }: Configuration,
     own: Configuration,
     isNew = false,
+    onProposed?: () => void,
   ) {
     const voters = members.map(({ id }) => id);
     const majority = (): number => majorityOf(voters.length);
@@ -141,6 +155,7 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
           if (membership.epoch !== epoch) return;
         }
         mayWait = false;
+        if (configuration === own) onProposed?.();
         const put = await ask(context, voters, majority, { ...head(), ...request, configuration });
         if (put.end === "complete") {
           hooks.crashpoint("after-decision");
@@ -280,6 +295,35 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
     return membership.configuration;
   }
 
+  async function flush(context: RunContext, { prepare, onProposed }: FlushSteps): Promise<boolean> {
+    // A flush that this node only hears of may be older than the call. One that follows its own proposal is not.
+    const proposed: { in: Configuration | null } = { in: null };
+    while (proposed.in === null || epochsBetween(proposed.in, membership.configuration) < FLUSH_EPOCHS) {
+      const current = membership.configuration;
+      if (current.previous !== null) {
+        await complete(context, current);
+        continue;
+      }
+      await untilWhole(context, current.epoch);
+      if (!(await prepare())) return false;
+      await agree(context, current, flushOf(current), true, () => {
+        proposed.in = current;
+        onProposed();
+      });
+    }
+    let needed = 0;
+    await inform(
+      context,
+      () => nodesOf(membership.configuration),
+      (count) => {
+        needed = handover.fencesNeeded();
+        return needed + count - membership.configuration.members.length;
+      },
+    );
+    if (needed < handover.fencesWanted()) hooks.sometimes("took-over-part");
+    return true;
+  }
+
   function isPending(): boolean {
     const { configuration, votes } = state.deref().membership;
     return configuration.previous !== null
@@ -289,6 +333,7 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
 
   return {
     change,
+    flush,
     isPending,
     async finish(context) {
       hooks.sometimes("finished-change");

@@ -32,6 +32,8 @@ import { compareVersions, type Version } from "../../base/version.ts";
 import type { InvalidateMessage, ReplyMessage } from "../../base/messages.ts";
 import type { OwnerChannel } from "./channel.ts";
 import { hitOf, type NearCopy, Watch } from "./watch.ts";
+import { heapBytesOf } from "../../base/records/record-bytes.ts";
+import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
 
 export interface NearCopies {
   /** What the copy says, if it may be served now. O(owners). */
@@ -79,6 +81,14 @@ export interface NearCopiesParts {
 /** Longer sleeps are noticed. */
 const SLEEP_MS_MAX = 10;
 
+/** The objects of a copy, besides what a record has. */
+const COPY_BYTES = 400;
+
+/** An estimate. A shared hit has the value once more. */
+function bytesOfCopy(key: string, { json, shared }: NearCopy): number {
+  return COPY_BYTES + heapBytesOf({ key, value: json }) * (shared === null ? 1 : 2);
+}
+
 export function createNearCopies(options: NearCopiesParts): NearCopies {
   const { self, clock, ttl, values, rpc, placement, store, mayVote, recordsMax, staleMsMax } = options;
   const needed = placement.replication - options.acknowledgedBy + 1;
@@ -89,6 +99,8 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
   options.hooks.holds?.("near copies out of order", () => copies.misplaced());
   const wall = new WallWatch(clock, SLEEP_MS_MAX);
   let hits = 0;
+  let copyBytes = 0;
+  let watchBytes = 0;
   /**
    * By slot of the copy, close together, since this is all that most reads look at: until when it may be served if
    * nothing is lost, found when it is first asked for and again when it is over; and what a read gives, if that is the
@@ -113,7 +125,7 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
 
   function dropAll(): void {
     for (const key of watches.keys()) endWatch(key);
-    for (let key = copies.oldest(); key !== undefined; key = copies.oldest()) copies.delete(key);
+    for (let key = copies.oldest(); key !== undefined; key = copies.oldest()) remove(key);
   }
 
   function channelTo(owner: string): OwnerChannel {
@@ -125,8 +137,16 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
     return channel;
   }
 
-  function drop(key: string): void {
+  function remove(key: string): void {
+    const slot = copies.slotOf(key);
+    if (slot === undefined) return;
+    copyBytes -= bytesOfCopy(key, copies.at(slot) as NearCopy);
+    sharedHits[slot] = null;
     copies.delete(key);
+  }
+
+  function drop(key: string): void {
+    remove(key);
     endWatch(key);
   }
 
@@ -135,6 +155,7 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
     if (watch === undefined) return;
     rpc.forget(watch.request);
     watches.delete(key);
+    watchBytes -= bytesOfCopy(key, watch.copy);
   }
 
   /** Until when a copy may be served if nothing is lost: to its end, and as long as enough owners back it. */
@@ -181,6 +202,8 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
   }
 
   function install(key: string, copy: NearCopy): void {
+    remove(key);
+    copyBytes += bytesOfCopy(key, copy);
     const slot = copies.set(key, copy);
     if (slot >= servedUntilMs.length) {
       const longer = new Float64Array(2 * servedUntilMs.length);
@@ -189,7 +212,8 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
     }
     servedUntilMs[slot] = 0;
     sharedHits[slot] = copy.shared;
-    if (copies.size > recordsMax) copies.delete(copies.oldest() as string);
+    while (copies.size > recordsMax || (copyBytes > COPIES_HEAP_BYTES && copies.size > 0))
+      remove(copies.oldest() as string);
     startRenewing();
   }
 
@@ -205,7 +229,7 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
         const untilMs = findServedUntil(copies.at(slot) as NearCopy);
         servedUntilMs[slot] = untilMs;
         if (monoMs >= untilMs) {
-          copies.delete(key);
+          remove(key);
           return undefined;
         }
       }
@@ -258,7 +282,9 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
         watch.noteRemaining(ttl.remainingMs(held));
       }
       watches.set(key, watch);
-      if (watches.size > recordsMax) endWatch(watches.keys().next().value as string);
+      watchBytes += bytesOfCopy(key, watch.copy);
+      while (watches.size > recordsMax || (watchBytes > COPIES_HEAP_BYTES && watches.size > 1))
+        endWatch(watches.keys().next().value as string);
       rpc.expect(watch.request, {
         onReply(from: string, reply: ReplyMessage) {
           awakeMs();

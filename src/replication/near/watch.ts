@@ -50,7 +50,7 @@ export class Watch {
   readonly version: Version;
   replies = 0;
   private readonly options: WatchOptions;
-  private readonly copy: NearCopy;
+  readonly copy: NearCopy;
   private readonly answered = new Set<string>();
   private isInstalled = false;
 

@@ -15,6 +15,7 @@ import type { Store } from "../../storage/store/store.ts";
 import type { TtlClock } from "../../storage/ttl/ttl-clock.ts";
 import { compareVersions, type Version } from "../../base/version.ts";
 import type { RenewReply, RenewRequest, WatchReply, WatchRequest } from "../../base/messages.ts";
+import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
 
 export interface Watches {
   answerWatch(from: string, request: WatchRequest): WatchReply | null;
@@ -23,6 +24,8 @@ export interface Watches {
   noteHeld(record: CacheRecord): void;
   /** No copy of the key depends on this node any more. Copies of others need the place. O(channels). */
   forget(key: string): void;
+  /** Peers notice it, and give up their copies. */
+  forgetAll(): void;
 }
 
 export interface WatchesOptions {
@@ -37,6 +40,9 @@ export interface WatchesOptions {
   readonly watchesMax: number;
   readonly hooks?: Pick<Hooks, "holds" | "sizes" | "witness">;
 }
+
+/** Of all peers together, at about 256 bytes each. */
+const WATCHES_MAX = COPIES_HEAP_BYTES / 256;
 
 interface Channel {
   /** Unique in this life of the owner. */
@@ -119,7 +125,8 @@ export function createWatches(options: WatchesOptions): Watches {
       if (isWatched) {
         watched.delete(key);
         // The peer gives up copies without a word, so the oldest one is the least likely to be there.
-        const [oldest] = watched.size >= watchesMax ? watched.keys() : [];
+        const [oldest] =
+          watched.size >= Math.min(watchesMax, WATCHES_MAX / channels.size) ? watched.keys() : [];
         if (oldest !== undefined) callBack(from, channel, oldest);
         watched.set(key, version);
       }
@@ -131,6 +138,8 @@ export function createWatches(options: WatchesOptions): Watches {
       const { id, sequence } = channelOf(from, request.incarnation);
       return { type: "renew-reply", ...headOf(request), channel: id, sequence };
     },
+    forgetAll: () => channels.clear(),
+
     forget(key) {
       for (const { watched } of channels.values()) watched.delete(key);
     },

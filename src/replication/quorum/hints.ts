@@ -1,6 +1,8 @@
 import { oldestOf } from "../../base/in-flight.ts";
 import { type CacheRecord, isNewer } from "../../base/record.ts";
 import { compareVersions } from "../../base/version.ts";
+import { heapBytesOf } from "../../base/records/record-bytes.ts";
+import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
 
 /**
  * Records that an owner of theirs did not confirm, kept for it until it is back. (Hinted handoff: G. DeCandia et al.,
@@ -30,8 +32,8 @@ export interface Hints {
   settle(owner: string, record: CacheRecord): void;
 }
 
-export function createHints(countMax: number): Hints {
-  return new HintsByOwner(countMax);
+export function createHints(countMax: number, bytesMax = COPIES_HEAP_BYTES): Hints {
+  return new HintsByOwner(countMax, bytesMax);
 }
 
 interface Hint {
@@ -42,20 +44,23 @@ interface Hint {
 /** A class: each literal with an accessor has a shape of its own, and nodes are looked at after every operation. */
 class HintsByOwner implements Hints {
   size = 0;
+  private bytesLeft: number;
   private readonly countMax: number;
   private readonly byOwner = new Map<string, Map<string, Hint>>();
 
-  constructor(countMax: number) {
+  constructor(countMax: number, bytesMax: number) {
+    this.bytesLeft = bytesMax;
     this.countMax = countMax;
   }
 
   add(owner: string, record: CacheRecord, writtenMs: number): boolean {
     const records = this.byOwner.get(owner) ?? new Map<string, Hint>();
     const held = records.get(record.key);
-    if (held === undefined) {
-      if (this.size >= this.countMax) return false;
-      this.size++;
-    } else if (!isNewer(record, held.record)) return true;
+    if (held !== undefined && !isNewer(record, held.record)) return true;
+    const bytes = heapBytesOf(record) - (held === undefined ? 0 : heapBytesOf(held.record));
+    if (bytes > this.bytesLeft || (held === undefined && this.size >= this.countMax)) return false;
+    if (held === undefined) this.size++;
+    this.bytesLeft -= bytes;
     this.byOwner.set(owner, records.set(record.key, { record, writtenMs }));
     return true;
   }
@@ -105,6 +110,7 @@ class HintsByOwner implements Hints {
   }
 
   private drop(owner: string, records: Map<string, Hint>, key: string): void {
+    this.bytesLeft += heapBytesOf((records.get(key) as Hint).record);
     records.delete(key);
     this.size--;
     if (records.size === 0) this.byOwner.delete(owner);

@@ -31,10 +31,10 @@ interface Digest {
 
 /** The sixteen ranges that one is made of. */
 export function childPaths({ depth, bits }: TreePath): TreePath[] {
-  return Array.from({ length: BRANCHES }, (_, branch) => ({
-    depth: depth + 1,
-    bits: bits * BRANCHES + branch,
-  }));
+  const paths: TreePath[] = [];
+  for (let branch = 0; branch < BRANCHES; branch++)
+    paths.push({ depth: depth + 1, bits: bits * BRANCHES + branch });
+  return paths;
 }
 
 /** A range has three sums: of the records, and of the two parts of their digests. */
@@ -84,8 +84,14 @@ export class MerkleTree {
     const { includes } = this;
     if (depth <= this.depth && this.countAt(path) === 0) return [];
     // The tree may include few of many records. Its sums tell where they are.
-    if (depth < this.depth && includes !== undefined)
-      return childPaths(path).flatMap((child) => this.recordsAt(child));
+    if (depth < this.depth && includes !== undefined) {
+      const found: CacheRecord[] = [];
+      for (let child = bits * BRANCHES; child < (bits + 1) * BRANCHES; child++) {
+        if (this.sums[placeOf(depth + 1, child)] === 0) continue;
+        for (const record of this.recordsAt({ depth: depth + 1, bits: child })) found.push(record);
+      }
+      return found;
+    }
     const width = depth === 0 ? LOW_VALUES : 1 << (BRANCH_BITS * (DEPTH_MAX - depth));
     const { records } = this.records().page({ from: bits * width, to: (bits + 1) * width - 1 });
     return includes === undefined ? records : records.filter(({ key }) => includes(key));

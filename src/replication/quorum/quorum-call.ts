@@ -1,3 +1,4 @@
+import type { RunContext } from "@phyxius/effect";
 import type { ReplicaAnswer, ReplicaAnswers } from "../../base/errors.ts";
 import type { FailStop } from "../../base/fail-stop.ts";
 import type { Incarnations } from "../membership/incarnations.ts";
@@ -40,6 +41,8 @@ export interface QuorumCallOptions {
   readonly granted?: Granted | undefined;
   /** Continues to accept answers after it is complete, until it is abandoned or another listener takes over. */
   readonly lingers?: boolean;
+  /** The request stems from nothing that was read, and may be repeated after a flush. */
+  readonly outlivesFlush?: boolean;
   /** Which answers are refusals. By default those that every policy treats as one. */
   readonly refuses?: ((reply: ReplyMessage) => boolean) | undefined;
   /** What the answer to a request of the policy's own says, for the details of errors. */
@@ -91,10 +94,14 @@ export class QuorumCall implements PendingCall {
   private readonly hasOwnTargets: boolean;
   /** True if enough replicas have answered. */
   isComplete = false;
+  /** True if a flush has ended it. */
+  isFlushed = false;
   /** Called when the connection to a peer breaks while answers are missing. */
   whenReset: ((peer: string) => void) | null = null;
   /** Called when it starts again in another configuration. */
   whenMoved: (() => void) | null = null;
+  /** If a flush deletes the key, the call does not start again, and the operation with this context ends. */
+  endsWithFlush: RunContext | null = null;
   private readonly lingers: boolean;
   private readonly refuses: (reply: ReplyMessage) => boolean;
   private readonly says: QuorumCallOptions["says"];
@@ -168,6 +175,13 @@ export class QuorumCall implements PendingCall {
     this.isListening = false;
   }
 
+  /** Cuts the operation off, as its deadline would. */
+  endByFlush(context: RunContext): void {
+    this.isFlushed = true;
+    this.abandon();
+    context.timeout(0);
+  }
+
   /** Another listener receives the answers from now on. */
   leave(): void {
     this.isListening = false;
@@ -224,6 +238,10 @@ export class QuorumCall implements PendingCall {
     const { host, request } = this;
     if (isAboutMembers(request)) {
       this.end("superseded");
+      return;
+    }
+    if (this.endsWithFlush !== null && host.membership.isFlushed(keyOf(request), this.epoch)) {
+      this.endByFlush(this.endsWithFlush);
       return;
     }
     host.hooks.sometimes("moved-on");

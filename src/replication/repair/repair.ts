@@ -34,7 +34,7 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
 
   function compare(peer: string): void {
     comparisons.get(peer)?.end();
-    const session = new TreeSession(host, peer);
+    const session = new TreeSession(host, peer, comparisons.get(peer));
     comparisons.set(peer, session);
     session.send();
   }
@@ -42,7 +42,9 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
   function takeTurn(): void {
     const { others } = membership;
     const peer = others[turn++ % others.length];
-    if (peer !== undefined && !catchUp.missing().includes(peer)) compare(peer);
+    if (peer === undefined || catchUp.missing().includes(peer)) return;
+    // A pull compares the same trees already.
+    if (!host.shared.isLarge() || !handover.missing().includes(peer)) compare(peer);
   }
 
   const waitMsMax = Math.ceil(timing.repairMs / 2);

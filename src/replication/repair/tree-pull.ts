@@ -12,7 +12,16 @@ import type { PendingCall } from "../../wire/transport/rpc.ts";
 import { childPaths, type MerkleTree, ROOT } from "../quorum/merkle.ts";
 import type { PullHost } from "./pull-host.ts";
 
-const REQUESTS_MAX = 4;
+/** With all peers together, since their answers may arrive in one turn of the event loop. */
+const REQUESTS_MAX = 8;
+
+/** Comparisons with several peers begin far apart, so each finds most ranges equal by the time it gets there. The last range is next. */
+export function firstRangesFor(host: Pick<PullHost, "others">, peer: string): TreePath[] {
+  const others = host.others();
+  const first = Math.floor((BRANCHES * Math.max(0, others.indexOf(peer))) / Math.max(1, others.length));
+  const paths = childPaths(ROOT);
+  return [...paths.slice(first), ...paths.slice(0, first)];
+}
 
 export class TreePull implements PendingCall {
   private readonly host: PullHost;
@@ -39,11 +48,7 @@ export class TreePull implements PendingCall {
     this.onEnd = onEnd;
     this.epoch = host.epoch();
     this.incarnation = host.rpc.incarnation;
-    // Pulls from several peers begin far apart, so each finds most ranges equal by the time it gets there.
-    const others = host.others();
-    const first = Math.floor((BRANCHES * Math.max(0, others.indexOf(peer))) / Math.max(1, others.length));
-    const paths = childPaths(ROOT);
-    this.ranges = [...paths.slice(first), ...paths.slice(0, first)];
+    this.ranges = firstRangesFor(host, peer);
   }
 
   /** Begins, or repeats the requests that were open at the last call too. */
@@ -91,12 +96,9 @@ export class TreePull implements PendingCall {
     const { ranges, wanted, incarnation } = this;
     // Nobody tells of a move while no request is open.
     if (epoch() !== this.epoch || rpc.incarnation !== incarnation) this.finish(false);
+    const openMax = Math.ceil(REQUESTS_MAX / Math.max(2, this.host.others().length));
     const fetchedMax = sizeOf(hooks, "keysPerFetch");
-    while (
-      !this.isOver &&
-      this.asked.size + this.keeping < REQUESTS_MAX &&
-      ranges.length + wanted.length > 0
-    ) {
+    while (!this.isOver && this.asked.size + this.keeping < openMax && ranges.length + wanted.length > 0) {
       if (wanted.length >= fetchedMax || ranges.length === 0) {
         this.ask({
           type: "fetch",

@@ -15,6 +15,10 @@ import type {
   TreeRequest,
 } from "../../base/messages.ts";
 import { type PullHost, RECORD_CHARACTERS } from "./pull-host.ts";
+import { firstRangesFor } from "./tree-pull.ts";
+
+/** After so many, it is the peer that is behind, and has enough to do. The next session goes on from there. */
+const NAMED_IN_VAIN_MAX = 1024;
 
 /**
  * Fetches from one peer whatever it holds newer than this node, of the keys that both own: compares the two trees
@@ -29,21 +33,27 @@ export class TreeSession implements PendingCall {
   private readonly host: PullHost;
   private request: RequestMessage | null = null;
   /** Ranges to compare; the deepest are compared first, so there are never many. */
-  private readonly open: TreePath[] = [ROOT];
+  private readonly open: TreePath[];
   /** Keys to fetch. */
   private wanted: string[] = [];
   /** The peer has named so much that it may have left out the rest. */
-  private isCut = false;
+  private isCut: boolean;
+  /** How many keys the peer has named since the last one that was newer there. */
+  private namedInVain = 0;
   /** It got something that it lacked, since it last began at the root. */
   private hasGained = false;
   /** False when something could not be kept. */
   private isWhole = true;
   private readonly compared: ((isNamed: boolean) => void) | null;
 
-  constructor(host: PullHost, peer: string) {
+  /** @param before the last session with this peer */
+  constructor(host: PullHost, peer: string, before?: TreeSession) {
     this.host = host;
     this.beganMs = host.clock.now().monoMs;
     this.peer = peer;
+    const goesOn = before !== undefined && before.namedInVain > NAMED_IN_VAIN_MAX && before.open.length > 0;
+    this.open = goesOn ? before.open : host.shared.isLarge() ? firstRangesFor(host, peer) : [ROOT];
+    this.isCut = goesOn;
     this.compared = host.hooks.witness?.compares(peer) ?? null;
   }
 
@@ -120,10 +130,13 @@ export class TreeSession implements PendingCall {
       for (const { key, version } of held) {
         characters += RECORD_CHARACTERS + key.length;
         const own = store.get(key);
-        if (own === undefined || compareVersions(version, own.version) > 0) this.wanted.push(key);
+        const isNewer = own === undefined || compareVersions(version, own.version) > 0;
+        if (isNewer) this.wanted.push(key);
+        this.namedInVain = isNewer ? 0 : this.namedInVain + 1;
       }
       if (digests.length === 0) continue;
       for (const [branch, child] of childPaths({ depth, bits }).entries()) {
+        if (digests[branch] === 0 && this.host.shared.isLarge()) continue;
         if (digests[branch] !== tree.digestAt(child)) this.open.push(child);
       }
     }
@@ -132,7 +145,8 @@ export class TreeSession implements PendingCall {
       // What filled the page may have come from elsewhere meanwhile.
       this.hasGained ||= ranges.some((range) => range.digest !== tree.digestAt(range));
     }
-    this.send();
+    if (this.namedInVain > NAMED_IN_VAIN_MAX && this.wanted.length === 0) this.end();
+    else this.send();
   }
 
   private take({ records, coveredTo }: PullReply, { keys }: FetchRequest): void {

@@ -12,6 +12,7 @@ import type { PlainCommands } from "./plain-command.ts";
 import { changeEach, failureAmong } from "./several-changes.ts";
 import { dropAllOf } from "../../node/drop-all.ts";
 import { StoreFullError } from "../../base/errors.ts";
+import { flusherOf } from "../../node/flush.ts";
 
 const CONCURRENCY = 64;
 /** So many places a listing may begin at. */
@@ -98,7 +99,7 @@ async function randomKey(host: Host, database: number): Promise<Reply> {
   return key === undefined ? null : clientKeyOf(key);
 }
 
-/** Those of the first database are deleted one by one, since programs have their keys there as well. */
+/** The first database has no generations. Its keys are deleted one by one if they are few, or a node knows no other way. */
 async function flush(host: Host, database: number): Promise<void> {
   const namespace = namespaceOf(database);
   const named = namespace === undefined ? null : host.cache.namespace(namespace);
@@ -108,6 +109,8 @@ async function flush(host: Host, database: number): Promise<void> {
     // A new generation takes room, and deletions do not.
     if (!(error instanceof StoreFullError)) throw error;
   }
+  const flusher = named === null ? flusherOf(host.cache) : null;
+  if (flusher?.isWorthwhile() === true && (await flusher.flush())) return;
   let hasDeleted = false;
   try {
     for await (const keys of pagesOf(host, database)) {

@@ -16,6 +16,9 @@ export const HEAP_BYTES = Math.min(
   less(process.constrainedMemory() || Infinity, PROCESS_BYTES),
 );
 
+/** What each store of copies may take besides: near copies, those in the making, hints, and writes on their way to replicas. */
+export const COPIES_HEAP_BYTES = HEAP_BYTES / 16;
+
 function oldGenerationBytes(): number {
   const limit = getHeapStatistics().heap_size_limit;
   const flags = [process.env["NODE_OPTIONS"], ...process.execArgv].join(" ");

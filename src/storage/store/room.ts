@@ -10,6 +10,8 @@ export interface RoomOptions {
   readonly bytesMax?: number | undefined;
   /** What all records may take of the heap, tombstones too. `Infinity` by default. */
   readonly heapBytesMax?: number | undefined;
+  /** What the policy keeps besides each record. 0 by default. */
+  readonly heapBytesPerKey?: number | undefined;
   /** `refuse` by default. */
   readonly eviction?: Eviction | undefined;
   /** How many records without a value are kept besides, where values are evicted. */
@@ -28,11 +30,13 @@ export class Room {
   private readonly stubsMax: number;
   private readonly bytesMax: number;
   private readonly heapBytesMax: number;
+  private readonly heapBytesPerKey: number;
 
   constructor({
     recordsMax,
     bytesMax = Infinity,
     heapBytesMax = Infinity,
+    heapBytesPerKey = 0,
     eviction,
     stubsMax = 0,
   }: RoomOptions) {
@@ -42,13 +46,14 @@ export class Room {
     this.stubsMax = Math.max(1, stubsMax);
     this.bytesMax = bytesMax;
     this.heapBytesMax = heapBytesMax;
+    this.heapBytesPerKey = heapBytesPerKey;
   }
 
   isFull(records: RecordMap, held?: CacheRecord): boolean {
     if (held === undefined && records.size >= this.keysMax) return true;
     // Otherwise tombstones would displace all values.
-    if (this.evicts) return held === undefined && records.tombstoneHeapBytes >= this.heapBytesMax / 2;
-    if (records.bytes >= this.bytesMax || records.heapBytes >= this.heapBytesMax) return true;
+    if (this.evicts) return held === undefined && this.tombstoneBytesOf(records) >= this.heapBytesMax / 2;
+    if (records.bytes >= this.bytesMax || this.heapBytesIn(records) >= this.heapBytesMax) return true;
     // A deleted key can be set again, but not in the reserve: deletions and sets in turn would use it up.
     return held?.value === null && records.valueCount >= this.keysMax;
   }
@@ -69,13 +74,16 @@ export class Room {
 
   /** The same of the heap alone. This bound has no exceptions. */
   heapTakes(records: RecordMap, record: CacheRecord, held: CacheRecord | undefined): boolean {
-    const share = (this.evicts ? 2 * records.tombstoneHeapBytes : records.heapBytes) / this.heapBytesMax;
+    const share =
+      (this.evicts ? 2 * this.tombstoneBytesOf(records) : this.heapBytesIn(records)) / this.heapBytesMax;
     return share < 1 + HEAP_RESERVE || (held !== undefined && (this.evicts || !isLarger(record, held)));
   }
 
-  mustEvict({ valueCount, bytes, heapBytes }: RecordMap): boolean {
+  mustEvict(records: RecordMap): boolean {
+    const { valueCount, bytes } = records;
     return (
-      this.evicts && (valueCount > this.recordsMax || bytes > this.bytesMax || heapBytes > this.heapBytesMax)
+      this.evicts &&
+      (valueCount > this.recordsMax || bytes > this.bytesMax || this.heapBytesIn(records) > this.heapBytesMax)
     );
   }
 
@@ -88,7 +96,15 @@ export class Room {
     return this.evicts && this.bytesMax !== Infinity ? 1 - (size - valueCount) / this.stubsMax : 1;
   }
 
-  isHeapShort({ heapBytes }: RecordMap): boolean {
-    return heapBytes > this.heapBytesMax / 3;
+  isHeapShort(records: RecordMap): boolean {
+    return this.heapBytesIn(records) > this.heapBytesMax / 3;
+  }
+
+  private heapBytesIn({ heapBytes, size }: RecordMap): number {
+    return heapBytes + size * this.heapBytesPerKey;
+  }
+
+  private tombstoneBytesOf({ tombstoneHeapBytes, size, valueCount }: RecordMap): number {
+    return tombstoneHeapBytes + (size - valueCount) * this.heapBytesPerKey;
   }
 }

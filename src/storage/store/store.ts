@@ -7,7 +7,7 @@ import { type CacheState, copyOf, recordsOf } from "../../base/state.ts";
 import type { HeldVersion } from "../../base/messages.ts";
 import { compareMaybeVersions } from "../../base/version.ts";
 import type { TtlClock } from "../ttl/ttl-clock.ts";
-import { RecordMap, VALUES } from "../../base/records/record-map.ts";
+import { type RecordMap, VALUES } from "../../base/records/record-map.ts";
 import { bytesOf, type Content, isLarger } from "../../base/records/record-bytes.ts";
 import { Room, type RoomOptions } from "./room.ts";
 import type { Change, NoteChanges } from "./record-index.ts";
@@ -58,6 +58,11 @@ export interface Store {
   clear(isKept?: (key: string) => boolean): void;
   /** The same in O(keys), for a node without peers. Nobody is told of single records. */
   dropAllBut(keys: readonly string[]): void;
+  /**
+   * A flush is about to hide records, so later writes must get higher versions than any of them.
+   * @param keys all that stay, if they are few: then the others are freed at once
+   */
+  noteFlush(keys: readonly string[] | null): void;
   /** Frees the values of these keys, which nobody will read again. Their versions stay. */
   freeValues(keys: readonly string[]): void;
   /** The highest counter of a version that was dropped, here or at whom this node caught up with; 0 for none. */
@@ -212,6 +217,21 @@ export function createStore(
   }
   evictAtStart();
 
+  function keepOnly(keys: readonly string[]): void {
+    const before = recordsOf(state);
+    const draft: Draft = { records: before.emptied(), changes: [] };
+    evictor &&= new LruEvictor();
+    for (const key of keys) {
+      const record = before.get(key);
+      if (record === undefined) continue;
+      put(draft, undefined, record);
+      draft.records.markVoted(key, before.isVoted(record));
+    }
+    const { records } = draft;
+    state.reset({ ...state.deref(), records });
+    onChange?.([], records, records);
+  }
+
   function raise(forgotten: number, promisedUpTo: number): void {
     const next = raised(state.deref(), forgotten, promisedUpTo);
     if (next !== state.deref()) state.reset(next);
@@ -325,13 +345,14 @@ export function createStore(
       commit(draft, raised(state.deref(), forgotten, forgotten));
     },
     dropAllBut(keys) {
-      const before = recordsOf(state);
-      const draft: Draft = { records: RecordMap.of(), changes: [] };
-      evictor &&= new LruEvictor();
-      for (const record of keys.flatMap((key) => before.get(key) ?? [])) put(draft, undefined, record);
-      const { records } = draft;
-      state.reset({ ...raised(state.deref(), before.counterMax, before.counterMax), records });
-      onChange?.([], records, records);
+      const { counterMax } = recordsOf(state);
+      raise(counterMax, counterMax);
+      keepOnly(keys);
+    },
+
+    noteFlush(keys) {
+      raise(recordsOf(state).counterMax, 0);
+      if (keys !== null) keepOnly(keys);
     },
     freeValues(keys) {
       const draft = begin();

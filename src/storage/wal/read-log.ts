@@ -13,14 +13,11 @@
  * zeros. If a crash leaves other bytes there, the log counts as damaged, which costs time and breaks no word.
  */
 import { type Disk, UnopenedError } from "./disk.ts";
-import { type CacheRecord, isNewer } from "../../base/record.ts";
 import type { KeptKeys } from "../../base/configuration.ts";
 import { SIZES } from "../../base/sizes.ts";
 import type { Life, LogFormat } from "./log-format.ts";
-import { signOf, VOTES_MAX } from "./vote-log.ts";
-import { RecordMap } from "../../base/records/record-map.ts";
-import { compareMaybeVersions } from "../../base/version.ts";
-import type { HeldVersion } from "../../base/messages.ts";
+import type { RecordMap } from "../../base/records/record-map.ts";
+import { ReplayedRecords } from "./replayed-records.ts";
 
 export interface FoundLog {
   /** `none`: no file, or an empty one. `damaged`: it may have held more than it does. */
@@ -37,9 +34,6 @@ export interface FoundLog {
   readonly problem: string | null;
 }
 
-/** A vote follows its record closely. One that is further away counts as lost, which costs its reader a write. */
-const SIGNS_MAX = 4 * VOTES_MAX;
-
 const NO_BYTES = new Uint8Array(0);
 
 /**
@@ -54,11 +48,8 @@ export async function readLog(
   keptKeys: KeptKeys = () => null,
   makeRoom: (records: RecordMap) => RecordMap = (records) => records,
 ): Promise<FoundLog> {
-  let records = RecordMap.of();
-  /** The latest records by what a vote says of them, and those before. */
-  let signs = new Map<number, HeldVersion>();
-  let earlierSigns = signs;
-  let life: Life | null = null;
+  const replayed = new ReplayedRecords();
+  let life = null as Life | null;
   let offset = 0;
   /** What was read and not yet understood. */
   let rest: Uint8Array = NO_BYTES;
@@ -66,8 +57,9 @@ export async function readLog(
   const result = (status: FoundLog["status"], droppedBytes: number, problem: string | null): FoundLog => ({
     status,
     life,
-    records,
+    records: makeRoom(replayed.all()),
     get votes() {
+      const { records } = this;
       return new Set(
         records
           .observed()
@@ -79,34 +71,12 @@ export async function readLog(
     problem,
   });
 
-  function take(record: CacheRecord): void {
-    const { key, version } = record;
-    const known = records.get(key);
-    // When the log was rewritten, an older one on its way to the disk may have come after a newer one that was there already.
-    if (known !== undefined && isNewer(known, record)) return;
-    records = records.put(record, true);
-    // What comes again after it was dropped is a copy.
-    records.markVoted(key, false);
-    if (life?.promised === undefined) return;
-    if (signs.size === SIGNS_MAX) [earlierSigns, signs] = [signs, new Map()];
-    signs.set(signOf(record), { key, version });
-  }
-
-  function takeVotes(signed: readonly number[]): void {
-    for (const sign of signed) {
-      const voted = signs.get(sign) ?? earlierSigns.get(sign);
-      if (voted === undefined) continue;
-      if (compareMaybeVersions(records.get(voted.key)?.version ?? null, voted.version) === 0)
-        records.markVoted(voted.key, true);
-    }
-  }
-
   function moveOn(next: Life): void {
     const [from, to] = [life?.membership?.configuration, next.membership?.configuration];
     life = next;
     const isKept =
       from === undefined || to === undefined || to.epoch <= from.epoch ? null : keptKeys(next.node, from, to);
-    if (isKept !== null) records = records.only(isKept);
+    if (isKept !== null) replayed.records = replayed.all().only(isKept);
   }
 
   for (let isLast = false; !isLast;) {
@@ -135,16 +105,16 @@ export async function readLog(
         const place = offset - bytes.length + position;
         return result("damaged", left.length, `the entry at byte ${place} is not as it was written`);
       }
-      if (entry.type === "record") take(entry.record);
+      if (entry.type === "record") replayed.add(entry.record, life?.promised !== undefined);
       else {
         const { votes: signed = [], ...rest } = entry.life;
         moveOn(rest);
-        takeVotes(signed);
+        for (const sign of signed) replayed.vote(sign);
       }
       position += size;
     }
     rest = bytes.subarray(position);
-    records = makeRoom(records);
+    replayed.records = makeRoom(replayed.records);
   }
   if (offset === 0) return result("none", 0, null);
   // A log is created whole, with a life at its beginning.

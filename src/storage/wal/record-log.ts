@@ -15,6 +15,7 @@
 import { type Clock, inBackground, type TimerHandle, ms } from "@phyxius/clock";
 import { type Disk, isDiskFull } from "./disk.ts";
 import { Backoff } from "../../base/backoff.ts";
+import type { Hooks } from "../../base/hooks.ts";
 import { tapped } from "../../base/iterables.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { Life, LogFormat } from "./log-format.ts";
@@ -31,8 +32,8 @@ export interface LogOwner {
   readonly isVote?: ((record: CacheRecord) => boolean) | undefined;
   /** The epoch of the configuration in `life`, where that may change. */
   readonly epoch?: () => number;
-  /** False for a key that others own by now; never by default. */
-  readonly mayHold?: (key: string) => boolean;
+  /** False for a key that others own by now, or that was flushed after that epoch; never by default. */
+  readonly mayHold?: (key: string, sinceEpoch: number) => boolean;
   readonly onFailure: (error: unknown) => void;
   /** The log was written anew and has this many bytes. */
   readonly onRewritten: (bytes: number) => void;
@@ -57,6 +58,8 @@ export interface RecordLog {
   writeVotes(votes: readonly number[]): void;
   /** Leaves only what `live` gives now. Resolves to false if that fails; then nothing more is kept until it has worked. */
   readonly startOver?: () => Promise<boolean>;
+  /** Begins a rewrite, since much of the log is of no use any more. False while another one is under way. */
+  readonly shrink?: () => boolean;
   /** From now on it is kept for this owner. */
   follow(owner: LogOwner): void;
   /** Nothing more is written, and nobody called back. */
@@ -75,6 +78,8 @@ export interface RecordLogOptions {
   readonly random: () => number;
   /** How much longer than its live part the log may always be. */
   readonly slackBytes: number;
+  /** Told of each append, since checksums cover all of it. */
+  readonly onWork?: Hooks["onWork"];
 }
 
 /** Rewritten when it is longer than this many times what was live when it was rewritten last, and the slack. */
@@ -86,6 +91,7 @@ const ASIDE_RECORDS_MIN = 20_000;
 interface Write {
   readonly bytes: Uint8Array;
   readonly life: Life | null;
+  readonly epoch: number;
   readonly records: readonly CacheRecord[];
   readonly waiting: ((end: WriteEnd) => void)[];
 }
@@ -189,6 +195,13 @@ class DiskLog implements RecordLog {
     }
   }
 
+  shrink(): boolean {
+    if (this.isRewriting) return false;
+    if (!this.isClosed && !this.isBroken)
+      void this.compact((this.owner.liveBytes?.() ?? 0) > ASIDE_BYTES_MIN);
+    return true;
+  }
+
   close(): void {
     this.isClosed = true;
     this.unsettled.clear();
@@ -207,7 +220,9 @@ class DiskLog implements RecordLog {
     const records = this.owner.live();
     const { isVote = () => false, mayHold = () => true } = this.owner;
     // A life on its way is older than the one at the beginning, or the same.
-    const underWay = [...this.unsettled].flatMap((write) => write.records).filter(({ key }) => mayHold(key));
+    const underWay = [...this.unsettled].flatMap((write) =>
+      write.records.filter(({ key }) => mayHold(key, write.epoch)),
+    );
     this.isRewriting = true;
     this.bytes = 0;
     const parts = partsOf(format, life, records, isVote, underWay);
@@ -250,8 +265,9 @@ class DiskLog implements RecordLog {
       done("failed");
       return null;
     }
-    const write: Write = { bytes, life, records, waiting: [done] };
+    const write: Write = { bytes, life, epoch: this.owner.epoch?.() ?? 0, records, waiting: [done] };
     this.unsettled.add(write);
+    this.options.onWork?.(0, bytes.length);
     this.bytes += bytes.length;
     void this.carryOut(write);
     return write;

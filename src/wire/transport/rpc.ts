@@ -12,6 +12,7 @@ import { Outgoing } from "./outgoing.ts";
 import type { Transport } from "./transport.ts";
 import type { Codec } from "../codec.ts";
 import { WireError } from "../wire-error.ts";
+import type { Hooks } from "../../base/hooks.ts";
 import type { Witness } from "../../base/witness.ts";
 import type { Configuration } from "../../base/configuration.ts";
 
@@ -106,13 +107,16 @@ export interface RpcOptions {
   readonly onBehind: (peer: string) => void;
   readonly answer: AnswerRequest;
   readonly onRejected: (from: string, problem: WireError | "unknown-node" | "former-life") => void;
+  /** Told of each frame, since its checksum covers all of it. */
+  readonly onWork?: Hooks["onWork"];
   /** See `createPendingCalls`. */
   readonly slotsMax?: number | undefined;
   readonly witness?: Pick<Witness, "ignored" | "heard" | "answers"> | undefined;
 }
 
 export function createRpc(options: RpcOptions): Rpc {
-  const { transport, codec, incarnations, membership, answer, onBehind, onRejected, witness } = options;
+  const { transport, codec, incarnations, membership, answer, onBehind, onRejected, onWork, witness } =
+    options;
   let peers = new Set(transport.peers);
   const pending = createPendingCalls<PendingCall>(options.slotsMax);
   /** The latest wire version that a peer's present life and this node speak; of those that were heard. */
@@ -127,6 +131,7 @@ export function createRpc(options: RpcOptions): Rpc {
       onRejected(from, "unknown-node");
       return;
     }
+    onWork?.(0, frame.length);
     let message: Message;
     try {
       message = codec.decode(frame);
@@ -200,7 +205,9 @@ export function createRpc(options: RpcOptions): Rpc {
   function send(to: string, message: Outgoing): void {
     if (isStopped) return;
     if (witness !== undefined && isReply(message.message)) witness.answers?.(to, message.message);
-    transport.send(to, message.frameIn(spoken.get(to)));
+    const frame = message.frameIn(spoken.get(to));
+    onWork?.(0, frame.length);
+    transport.send(to, frame);
   }
 
   function settle(from: string, reply: ReplyMessage): void {

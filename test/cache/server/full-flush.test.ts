@@ -1,6 +1,8 @@
+import { once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
 import { connectRaw } from "../../support/raw-client.ts";
 import { serveCluster } from "../../support/served-cluster.ts";
+import { NO_HOOKS } from "../../../src/base/hooks.ts";
 
 test.each(["0", "1"])("FLUSHALL makes room on a node that database %s has filled", async (database) => {
   const cluster = await serveCluster(1, { limits: { bytesMax: 100 } });
@@ -15,4 +17,34 @@ test.each(["0", "1"])("FLUSHALL makes room on a node that database %s has filled
   expect(await client.ask("FLUSHALL")).toBe("+OK\r\n");
   expect(await client.ask("SET", "b", "v")).toBe("+OK\r\n");
   expect(await client.ask("DBSIZE")).toBe(":1\r\n");
+});
+
+test("a cluster that flushes at once ends watches, tells tracking clients, and keeps other databases", async () => {
+  const cluster = await serveCluster(3, {
+    hooks: { ...NO_HOOKS, sizes: { recordsPerStep: 8 } },
+    timing: { deadlineMs: 60_000 },
+  });
+  const connect = (place: number) => connectRaw(cluster.ports[place] as number);
+  const [flushing, watching, tracking] = await Promise.all([connect(0), connect(1), connect(2)]);
+  onTestFinished(() => {
+    for (const { socket } of [flushing, watching, tracking]) socket.destroy();
+    return cluster.stop();
+  });
+  await flushing.ask("MSET", ...Array.from({ length: 40 }, (_, index) => String(index)));
+  await cluster.caches[0]?.namespace("db1").set("a", "kept");
+  await watching.ask("WATCH", "0");
+  await tracking.ask("HELLO", "3");
+  await tracking.ask("CLIENT", "TRACKING", "ON");
+  await tracking.ask("GET", "2");
+  const pushed = once(tracking.socket, "data");
+
+  expect(await flushing.ask("FLUSHDB")).toBe("+OK\r\n");
+  expect(cluster.caches[0]?.members().epoch).toBeGreaterThan(1000);
+  expect(String(await pushed)).toContain("invalidate");
+  expect(await watching.ask("DBSIZE")).toBe(":0\r\n");
+  await flushing.ask("SET", "0", "1");
+  await watching.ask("MULTI");
+  await watching.ask("SET", "0", "late");
+  expect(await watching.ask("EXEC")).toBe("*-1\r\n");
+  expect(await cluster.caches[1]?.namespace("db1").get("a")).toBe("kept");
 });

@@ -8,7 +8,7 @@ export const known: KnownNames = {
   systems: ["cache"],
   policies: ["naive", "abd"],
   invariants: ["linearizable", "no-expired-hit"],
-  protocols: ["redis", "many", "groups"],
+  protocols: ["redis", "many", "groups", "flushes"],
   workloads: new Map([["cache", cacheWorkload]]),
 };
 

@@ -314,7 +314,7 @@ describe("what does not fit together", () => {
     [
       "a protocol that the system does not have",
       "workload: { protocol: reddis }\n",
-      's.yaml:3:23 workload.protocol: expected one of the protocols calls, redis, many or groups, got "reddis"; did you mean "redis"?',
+      's.yaml:3:23 workload.protocol: expected one of the protocols calls, redis, many, groups or flushes, got "reddis"; did you mean "redis"?',
     ],
     [
       "too many operations",
