@@ -63,7 +63,7 @@ const THREE_DIGITS = Array.from({ length: 1000 }, (_, number) => String(number).
 
 /** Counters that come from a clock have more than 31 bits, and V8 prints such numbers slowly, as floating point. */
 function digitsOf(counter: number): string {
-  if (counter < 2 ** 31 || !Number.isSafeInteger(counter)) return String(counter);
+  if (counter <= 0x7fff_ffff || !Number.isSafeInteger(counter)) return String(counter);
   const thousands = Math.floor(counter / 1000);
   return digitsOf(thousands) + (THREE_DIGITS[counter - thousands * 1000] as string);
 }
