@@ -19,7 +19,7 @@ network:
 workload:
   protocol: flushes
   clients: 6
-  operations: 24
+  operations: 23
   keys: 2
   mix: { get: 9, set: 4, delete: 1, touch: 1, compareAndSet: 2, getOrLoad: 1 }
   ttl: { lasts: 10s..20s, share: 20% }

@@ -1,6 +1,13 @@
 /** The steps of programs, which faults aim at or wait for. */
 import type { Plan } from "./plan.ts";
 
+/** The machine from which clients call programs. */
+export const CLIENTS = "clients";
+
+export function runsPrograms({ cluster }: Pick<Plan, "cluster">): boolean {
+  return cluster.machines.at(-1) === CLIENTS;
+}
+
 /** Naming steps takes time, so a run does it only if this is true. */
 export function needsSteps({ faults }: Pick<Plan, "faults">): boolean {
   return faults.some(({ kind, when }) => kind === "aimed" || when !== undefined);

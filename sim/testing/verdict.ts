@@ -1,4 +1,5 @@
 import { renderViolation } from "../report/run/certificate.ts";
+import { shownViolation } from "../report/run/without-keys.ts";
 import { plainPage } from "../report/text/page.ts";
 import type { Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
@@ -29,7 +30,10 @@ export function failureText(
   const count = unexpected.length === 1 ? "1 promise" : `${unexpected.length} promises`;
   return [
     `${plan.scenario} with seed ${plan.seed} breaks ${count} of ${plan.policy}:`,
-    ...unexpected.flatMap((violation) => ["", ...renderViolation(violation, null, plainPage)]),
+    ...unexpected.flatMap((violation) => [
+      "",
+      ...renderViolation(shownViolation(violation, plan), null, plainPage),
+    ]),
     ...(replayLine === null ? [] : ["", "See it again, event by event:"]),
     ...[page, replayLine].flatMap((way) => (way === null ? [] : [`  ${way}`])),
   ].join("\n");

@@ -23,6 +23,8 @@ export type Step =
 const BLOCK = /^( *)```(\w*)\n([\s\S]*?)^\1```$/gm;
 const COMMAND = /^(?:\$ )?((?:npx )?cache-sim .*|npx phyxius-cache\b.*|redis-cli .*|npm .*|node --test)$/;
 const FILE_NAME = /^(?:\/\/|#) ([\w.-]+\.(?:ts|mjs|yaml))$/;
+/** Pictures, and settings of other programs. */
+const NOT_OUTPUT = new Set(["mermaid", "jsonc"]);
 
 export function stepsOf(page: string): Step[] {
   const text = readFileSync(join(root, page), "utf8");
@@ -39,7 +41,7 @@ export function stepsOf(page: string): Step[] {
     else if (language === "ts" || language === "js") steps.push({ kind: "program", text: lines.join("\n") });
     else if (language === "yaml") steps.push({ kind: "yaml", text: lines.join("\n") });
     else if (language === "jsonl") steps.push({ kind: "history", text: lines.join("\n") });
-    else if (language !== "mermaid") steps.push(...linesIn(lines));
+    else if (!NOT_OUTPUT.has(language)) steps.push(...linesIn(lines));
   }
   return [...steps, ...commandsIn(text.slice(end))];
 }

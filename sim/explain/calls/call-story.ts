@@ -52,6 +52,7 @@ export function callStory({ calls: all, events }: RecordedRun, violation: Violat
     ? [...best.calls.slice(0, CALLS_MAX), ...best.context, ...(mishap === undefined ? [] : near)]
     : near;
   const chosen = calls.filter((call) => told.includes(call));
+  const around = eventsAround(chosen, mishap, events, relevance);
   return {
     pattern: isTold ? best : null,
     alternatives: (isTold ? others.filter(({ weight }) => weight > 0.5) : [best ?? [], others].flat()).slice(
@@ -59,8 +60,25 @@ export function callStory({ calls: all, events }: RecordedRun, violation: Violat
       ALTERNATIVES_MAX,
     ),
     calls: chosen,
-    events: eventsAround(chosen, mishap, events, relevance),
+    events: isTold || mishap !== undefined ? around : withNextCrash(around, chosen, events),
   };
+}
+
+/** A write that is lost has no call that shows it: its receiver crashes some time later. */
+function withNextCrash(
+  shown: TraceEvent[],
+  calls: readonly Call[],
+  events: readonly TraceEvent[],
+): TraceEvent[] {
+  const writes = calls.filter(({ access }) => access.writes.length > 0);
+  const crash = events.find(
+    ({ kind, machine, timeUs }) =>
+      kind === "machine.crash" &&
+      writes.some(({ to, answeredAt }) => to === machine && timeUs >= (answeredAt?.timeUs ?? Infinity)),
+  );
+  if (crash === undefined) return shown;
+  const fault = events.find(({ kind, timeUs }) => kind === "fault.start" && timeUs === crash.timeUs);
+  return [...new Set([...shown, fault ?? crash])].sort((a, b) => a.index - b.index);
 }
 
 /** Whether the violation is about this end of a program, or about this assertion. */

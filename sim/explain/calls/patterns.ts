@@ -173,8 +173,9 @@ function racesOf(write: Call, index: CallIndex): Pattern[] {
         invalidation !== undefined &&
         invalidation.kind !== write.kind &&
         index.effectOf(invalidation) < index.effectOf(write);
-      // Filling a missing key loses no update.
-      const isDoubleFill = read.answer?.status === "nil";
+      // Filling a missing key from another machine loses no update.
+      const isDoubleFill =
+        read.answer?.status === "nil" && reads.some(({ id, to }) => id > read.id && to !== read.to);
       let weight = isSameTarget ? 0.4 : 0.3;
       if (isLostUpdate && !isDoubleFill) weight = usesResult(write, read) ? 1 : 0.6;
       // A stale copy loses no data, and a later write ends it.

@@ -1,6 +1,7 @@
 /** Binds services, as they run in production, to the simulator. What all systems of a user's own have is bound by `own/`. */
 import { resolve } from "node:path";
 import { stripVTControlCharacters } from "node:util";
+import { CLIENTS } from "../../contract/program-steps.ts";
 import { assertionsHold } from "../../check/invariants/assertions-hold.ts";
 import type { Assertion, Fact } from "../../contract/program-reports.ts";
 import type { System, Told } from "../../contract/system.ts";
@@ -20,7 +21,7 @@ import { installedServerOf, setupStepsOf } from "./installed-servers.ts";
 import { readDefinition } from "./service-definition.ts";
 import { createServiceHost, type Deployment } from "./service-host.ts";
 import { createServicePrograms } from "./service-programs.ts";
-import { CLIENTS, loadSettingsOf, machinesOf, type ServiceMachine } from "./service-machines.ts";
+import { loadSettingsOf, machinesOf, type ServiceMachine } from "./service-machines.ts";
 import { ownSystemFrom, servicesOf } from "./service-shape.ts";
 import type { Machine, ServiceSystem } from "./service-system.ts";
 

@@ -3,6 +3,7 @@
  * them when it is loaded. So it is never run by itself, but on a simulated machine, where it reaches nobody.
  */
 import { resolve } from "node:path";
+import { CLIENTS } from "../../contract/program-steps.ts";
 import { packageFile } from "../../files/package-files.ts";
 import { suspendGuards } from "../../kernel/guards.ts";
 import { createMachines } from "../../nodejs/machines.ts";
@@ -10,7 +11,6 @@ import { ownPlace } from "../../nodejs/program/places.ts";
 import { loadProgram, type Program } from "../../nodejs/program/program.ts";
 import { takeTurn } from "../../run/turn.ts";
 import { SystemFileError } from "../custom/own-system.ts";
-import { CLIENTS } from "./service-machines.ts";
 
 /** What such a file may import of this package, and where that is built. */
 const GIVEN = { "cache-sim/node": "node", "cache-sim/system": "system" };

@@ -9,9 +9,6 @@ import { firstOf, resolveInProject } from "../../nodejs/program/resolve/resolve.
 import { SystemFileError } from "../custom/own-system.ts";
 import type { Environment, Machine, ServiceProgram, ServiceSystem } from "./service-system.ts";
 
-/** Where the programs of clients run. */
-export const CLIENTS = "clients";
-
 export interface ServiceMachine {
   readonly name: string;
   readonly service: string;

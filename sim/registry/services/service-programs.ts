@@ -2,13 +2,14 @@
 import process from "node:process";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { CLIENTS } from "../../contract/program-steps.ts";
 import { policyName } from "../../contract/policy-text.ts";
 import type { Programs } from "../../contract/programs.ts";
 import { builtModule } from "../../files/package-files.ts";
 import type { InstalledServer } from "../../backends/installed/installed-server.ts";
 import { findProgram } from "../../backends/installed/software.ts";
 import type { Deployment } from "./service-host.ts";
-import { CLIENTS, loadSettingsOf } from "./service-machines.ts";
+import { loadSettingsOf } from "./service-machines.ts";
 import type { Environment } from "./service-system.ts";
 
 /** @param servers those that the machines need */

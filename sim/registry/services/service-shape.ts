@@ -1,10 +1,10 @@
 /** A system of services as the harness has all systems of a user's own: what clients ask, and what must be true. */
 import { z } from "zod";
+import { CLIENTS } from "../../contract/program-steps.ts";
 import type { OwnInvariant, OwnViolation } from "../../contract/invariant-file.ts";
 import type { Operation } from "../../contract/history.ts";
 import { type OwnSystem, SystemFileError } from "../custom/own-system.ts";
 import { shortened } from "../../text/shortened.ts";
-import { CLIENTS } from "./service-machines.ts";
 import type { NamedMachine, ServiceInvariant, ServiceSystem } from "./service-system.ts";
 
 /** Names that stand for something else on simulated machines. */

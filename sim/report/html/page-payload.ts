@@ -1,3 +1,4 @@
+import { withoutKey } from "../run/without-keys.ts";
 import type { TraceEvent } from "../../kernel/trace-sink.ts";
 import type { Operation } from "../../contract/history.ts";
 import type { Violation } from "../../contract/invariant.ts";
@@ -99,12 +100,6 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
 }
 
 /** Every operation has a key, even if the system has no use for it. */
-function withoutKey(event: TraceEvent): TraceEvent {
-  if (event.kind !== "client.call") return event;
-  const { key: _, ...data } = event.data as Readonly<Record<string, unknown>>;
-  return { ...event, data };
-}
-
 /** Converts the indices of the plan's lists to those of the page. */
 function pageExplanation(
   { invariant, key, necessary, ...others }: Explanation,

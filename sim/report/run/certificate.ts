@@ -71,13 +71,13 @@ function operationLines(operations: readonly Operation[], { style }: Page): stri
 /** "set k1 = c1:7, ttl 500 ms" */
 export function requestText(request: {
   readonly kind: string;
-  readonly key: string;
+  readonly key?: string;
   readonly value?: string | null | undefined;
   readonly ttlMs?: number | null | undefined;
   readonly f?: string | undefined;
   readonly input?: Data | undefined;
 }): string {
-  const { kind, key, value, ttlMs, f, input } = request;
+  const { kind, key = "", value, ttlMs, f, input } = request;
   if (kind === "call") {
     const transaction = transactionText(input);
     if (transaction !== null) return visibleAtMost(`${f ?? kind}: ${transaction}`, TRANSACTION_LENGTH_MAX);

@@ -3,6 +3,7 @@ import type { FailureOdds } from "../../explain/no-return.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
 import { renderCallStory } from "../calls/render-calls.ts";
 import { renderViolation } from "./certificate.ts";
+import { shownViolation } from "./without-keys.ts";
 import type { Page } from "../text/page.ts";
 import { partText } from "./part-text.ts";
 import { tellDecision } from "./render-jump.ts";
@@ -29,7 +30,7 @@ export function renderExplanation(
   const { violation, callStory } = explanation;
   const { style } = page;
   return [
-    ...renderViolation(violation, whyExpected, page),
+    ...renderViolation(shownViolation(violation, explanation.plan), whyExpected, page),
     "",
     ...(callStory === undefined
       ? [

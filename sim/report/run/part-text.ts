@@ -3,6 +3,7 @@ import type { Plan } from "../../contract/plan.ts";
 import type { PlanPart } from "../../explain/necessary-parts.ts";
 import { plannedText } from "./certificate.ts";
 import { faultText } from "./plan-summary.ts";
+import { showsKeys } from "./without-keys.ts";
 
 /** A part of a plan in a line; empty when the plan does not have it. */
 export function partText({ part, index }: Pick<PlanPart, "part" | "index">, plan: Plan): string {
@@ -21,7 +22,8 @@ export function partText({ part, index }: Pick<PlanPart, "part" | "index">, plan
       return entryText("choice made by hand", plan.choices, index);
     case "operation": {
       const operation = plan.operations[index];
-      return operation === undefined ? "" : `${operation.id}: ${plannedText(operation)}`;
+      if (operation === undefined) return "";
+      return `${operation.id}: ${plannedText(showsKeys(plan) ? operation : { ...operation, key: "" })}`;
     }
   }
 }

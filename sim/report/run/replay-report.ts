@@ -7,6 +7,7 @@ import type { Plan } from "../../contract/plan.ts";
 import type { Replay } from "../../trace/replay.ts";
 import { renderStoryOf } from "../calls/render-calls.ts";
 import { failuresFirst, renderViolation } from "./certificate.ts";
+import { shownViolation, showsKeys, withoutKey } from "./without-keys.ts";
 import { alignedLines } from "../text/columns.ts";
 import { eventsAround, LOG_EVENTS_MAX, mostTelling, renderEvents } from "./event-log.ts";
 import { faultTimes, waitsForStep } from "./fault-times.ts";
@@ -40,9 +41,10 @@ export function renderReplay(
   page: Page,
   isFull = false,
 ): string[] {
-  const { outcome, traceHash, events } = replay;
+  const { outcome, traceHash } = replay;
   const { violations, plan, digest, statistics } = outcome;
   const { style } = page;
+  const events = showsKeys(plan) ? replay.events : replay.events.map(withoutKey);
   const ranked = failuresFirst(violations, whyExpected);
   const shown = ranked.slice(0, isFull ? VIOLATIONS_SHOWN_MAX : 1);
   const [title = "", ...facts] = renderPlan(plan, page);
@@ -56,7 +58,7 @@ export function renderReplay(
       : style.strong(counted(violations.length, "violation")),
     ...shown.flatMap((violation) => [
       "",
-      ...renderViolation(violation, whyExpected(violation), page),
+      ...renderViolation(shownViolation(violation, plan), whyExpected(violation), page),
       ...renderStoryOf(replay, violation, page),
     ]),
     ...hiddenLines(ranked.slice(shown.length), isFull, page),
@@ -174,6 +176,10 @@ function statisticsFacts(statistics: RunStatistics): [string, string][] {
     [corrupted, "damaged"],
     [held, "held up"],
   ];
+  const messages = [
+    `${count(sent)} sent (${count(bytes)} bytes)`,
+    ...fates.filter(([number]) => number > 0).map(([number, what]) => `${count(number)} ${what}`),
+  ];
   const crashes = crashCount === 0 ? "" : `, ${count(crashCount)} crash${crashCount === 1 ? "" : "es"}`;
   const ghosts = ghostCount === 0 ? "" : `, ${counted(ghostCount, "effect")} of crashed processes dropped`;
   return [
@@ -183,13 +189,7 @@ function statisticsFacts(statistics: RunStatistics): [string, string][] {
       `${count(operations.total)}: ${count(operations.ok)} ok, ${count(operations.fail)} fail, ` +
         `${count(operations.indeterminate)} indeterminate${unaskedText(operations)}`,
     ],
-    [
-      "messages",
-      [
-        `${count(sent)} sent (${count(bytes)} bytes)`,
-        ...fates.filter(([number]) => number > 0).map(([number, what]) => `${count(number)} ${what}`),
-      ].join(", "),
-    ],
+    ...(sent > 0 ? [["messages", messages.join(", ")] as [string, string]] : []),
     ...(disk.bytesWritten > 0 ? [["disks", diskText(disk)] as [string, string]] : []),
   ];
 }

@@ -4,6 +4,7 @@ import type { AttemptCounts } from "../../shrink/attempts.ts";
 import { planSize } from "../../shrink/plan-size.ts";
 import type { Shrunk, ShrinkProgress } from "../../shrink/shrink.ts";
 import { renderViolation } from "./certificate.ts";
+import { shownViolation } from "./without-keys.ts";
 import { alignedLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { renderPlan } from "./plan-summary.ts";
@@ -19,7 +20,7 @@ export function renderShrunk(shrunk: Shrunk, whyExpected: string | null, page: P
   return [
     title,
     "",
-    ...renderViolation(violation, whyExpected, page),
+    ...renderViolation(shownViolation(violation, plan), whyExpected, page),
     "",
     ...facts,
     "",
