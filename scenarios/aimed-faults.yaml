@@ -9,7 +9,7 @@
 #
 # What to look at: shrink the plan, and its faults name the steps that they hit. `run --full` lists what was tried.
 name: aimed-faults
-tags: [machines, general]
+tags: [machines, dense]
 story: >
   Faults hit single calls, syncs and log lines of programs, the rare ones as often as the frequent ones. Nothing may be lost or
   done twice, wherever an operation is interrupted.
@@ -21,13 +21,16 @@ network:
 
 workload:
   clients: 4
-  operations: 16
+  operations: 18
   keys: 2
   bursts: 40%
 
 faults:
-  - { kind: aimed, count: 4..10, lasts: 1s..3s, between: 1s..8s }
+  - { kind: aimed, target: each, count: 7, lasts: 1s..3s, between: 1s..8s }
+  - { kind: aimed, count: 0..8, lasts: 1s..3s, between: 1s..8s }
   - { kind: crash, disk: kept, count: 0..1, lasts: 100ms..1s, between: 1s..8s }
   - { kind: partition, shape: isolate-one, count: 0..1, lasts: 300ms..1s, between: 1s..8s }
 
-phases: { safety: 8s, settle: 5s, audit: 3s }
+swarm: false
+
+phases: { safety: 8s, settle: 5s, audit: 2s }

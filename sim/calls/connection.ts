@@ -172,11 +172,13 @@ export class Connection implements Conversation {
   }
 
   private begin(side: Side, request: Request): LiveCall {
-    const attribution = this.attribute(request.stream);
+    const { origin, evidence, activity } = this.attribute(request.stream);
     const sentAt = this.log.now();
     if (request.edge === "begin") this.transaction ??= String(sentAt.order);
     const call: LiveCall = {
-      ...attribution,
+      origin,
+      evidence,
+      activity,
       from: this.machines[side],
       to: this.machines[otherThan(side)],
       connection: this.number,

@@ -52,7 +52,7 @@ violation is a measurement, shown as "expected".`,
   cache-sim run
       Your folder scenarios/, or if there is none all scenarios of cache-sim.
   cache-sim run --system ./orders.sim.ts
-      Your own system: in your scenarios, or else in those tagged general.
+      Your own system: in your scenarios, or else in shipped ones.
   cache-sim run scenarios/partition-heal.yaml --policy abd --seeds 1..2000
       One scenario and policy, with many seeds.
   cache-sim replay scenarios/partition-heal.yaml --policy naive --seed 17

@@ -8,8 +8,6 @@ import { faultKind } from "../world/faults/index.ts";
 
 /** The weight of a scenario that has no fault for the system. One with faults has 1. */
 const CALM_WEIGHT = 0.1;
-/** One scenario has all effects at all steps, where each of the others has a few kinds of faults. */
-const AIMED_WEIGHT = 10;
 
 /**
  * A small world may have one key, and clients that give up early. With more of them, so many operations stay open that
@@ -42,11 +40,7 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
     faults: possible.map((fault) => (fault.kind === "corrupt" ? { ...fault, kind: "loss" } : fault)),
     invariants: adaptedInvariants(scenario, invariantNames(system)),
     // The weights in the files say where bugs of the built-in system are found.
-    weight: possible.some(({ kind }) => kind === "aimed")
-      ? AIMED_WEIGHT
-      : possible.length > 0
-        ? 1
-        : CALM_WEIGHT,
+    weight: possible.length > 0 ? 1 : CALM_WEIGHT,
   };
 }
 

@@ -2,7 +2,7 @@
  * Installed servers: `npm run bench -- installed SYSTEM [PLANS] [SCENARIO]` runs each plan twice, and measures the reset between
  * runs. A system is a machine file, or the name of one in `test/fixtures/installed`.
  */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { relative } from "node:path";
 import type { Host } from "../../sim/contract/host.ts";
 import type { Plan } from "../../sim/contract/plan.ts";
@@ -11,6 +11,7 @@ import { loadServices } from "../../sim/registry/services/bind-services.ts";
 import { runTwice } from "../../sim/trace/determinism.ts";
 import { scenario as scenarioNamed } from "./end-to-end.ts";
 import { figures, row } from "./measure.ts";
+import { treeCpuMs } from "./process-cpu.ts";
 
 const FIXTURES = "./test/fixtures/installed";
 
@@ -26,7 +27,7 @@ export async function installedFigures(
   const host = (plan: Plan): Host => timed(system.host?.(plan) as Host, server, resetsMs);
   const registry = { systems: [{ ...system, host }], invariants: [] };
   const counts = { differ: 0, faults: 0, ok: 0 };
-  const beganMs = cpuMs();
+  const beganMs = treeCpuMs(process.pid);
   for (let seed = 1; seed <= Number(plans); seed++) {
     const plan = planOf(registry, { scenario, policy: system.policies[0]?.name as string }, seed);
     const { second, mismatch } = await runTwice(plan, optionsFor(registry, plan));
@@ -43,17 +44,10 @@ export async function installedFigures(
   );
   print(row(`  reset of ${server}: restore, start and kill`, figures(resetsMs), "ms"));
   print(row("  whole run", figures(runsMs), "ms"));
-  print(`  CPU time of a run, with its servers: ${Math.round((cpuMs() - beganMs) / 2 / Number(plans))} ms`);
-  if (counts.differ > 0) process.exitCode = 1;
-}
-
-/** Of this process, its controllers, and the servers that have ended. */
-function cpuMs(): number {
-  const children = readFileSync("/proc/thread-self/children", "utf8").match(/\d+/g) ?? [];
-  const ticks = ["self", ...children].flatMap((pid) =>
-    readFileSync(`/proc/${pid}/stat`, "utf8").split(" ").slice(13, 17),
+  print(
+    `  CPU time of a run, with its servers: ${Math.round((treeCpuMs(process.pid) - beganMs) / 2 / Number(plans))} ms`,
   );
-  return ticks.reduce((sum, each) => sum + Number(each) * 10, 0);
+  if (counts.differ > 0) process.exitCode = 1;
 }
 
 function timed(host: Host, server: string, resetsMs: number[]): Host {

@@ -2,16 +2,18 @@
  * How many bugs the default search finds in the programs of `programs/`, and whether it accuses the correct ones. Each search is the
  * command that a user would run, in a folder without scenarios.
  */
-import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import type { CampaignDocument } from "../../sim/campaign/document/document.ts";
 import { readDefinition } from "../../sim/registry/services/service-definition.ts";
 import { servicesOf } from "../../sim/registry/services/service-shape.ts";
+import { treeCpuMs } from "./process-cpu.ts";
 
 const PROGRAMS = ["raft", "queue", "saga", "election", "read-through"];
-const USAGE = `usage: npm run bench -- programs [${PROGRAMS.join("|")}]... [--seconds 60] [--runs 5000] [--first-seed 1] [--scenario NAME]...`;
+const USAGE = `usage: npm run bench -- programs [${PROGRAMS.join("|")}]... [--seconds 60] [--runs 5000] [--first-seed 1] [--strategy NAME] [--bug NAME]... [--scenario NAME]...`;
 
 interface Search {
   readonly runs: number;
@@ -21,33 +23,34 @@ interface Search {
 
 const fileOf = (program: string): string => resolve(`test/bench/programs/${program}.sim.mjs`);
 
-function search(program: string, variant: string, words: readonly string[]): Search {
+/** @param secondsMax CPU time, so that a busy machine gives the same result */
+async function search(
+  program: string,
+  variant: string,
+  words: readonly string[],
+  secondsMax = Infinity,
+): Promise<Search> {
   const cwd = resolve("reports/programs", program, variant);
   const report = join(cwd, "report.json");
   rmSync(cwd, { recursive: true, force: true });
   mkdirSync(cwd, { recursive: true });
-  const command = [
-    process.execPath,
-    resolve("bin/cache-sim.js"),
-    "run",
-    ...words,
-    "--output",
-    `json=${report}`,
-  ];
+  const command = [resolve("bin/cache-sim.js"), "run", ...words, "--output", `json=${report}`];
   const subject = ["--system", fileOf(program), "--variant", variant, "--workers", "1"];
-  // The shell counts the CPU time of all threads, and of the child processes that were waited for.
-  const { stdout } = spawnSync("sh", ["-c", '"$@" >output.txt 2>&1; times', "sh", ...command, ...subject], {
-    cwd,
-    encoding: "utf8",
-  });
+  const output = openSync(join(cwd, "output.txt"), "w");
+  const child = spawn(process.execPath, [...command, ...subject], { cwd, stdio: ["ignore", output, output] });
+  let cpuSeconds = 0;
+  const watch = setInterval(() => {
+    cpuSeconds = Math.max(cpuSeconds, treeCpuMs(child.pid as number) / 1000);
+    if (cpuSeconds > secondsMax && !child.killed) child.kill("SIGINT");
+  }, 200);
+  await once(child, "exit");
+  clearInterval(watch);
+  closeSync(output);
   if (!existsSync(report)) throw new Error(readFileSync(join(cwd, "output.txt"), "utf8"));
   const { rows, findings = [] } = JSON.parse(readFileSync(report, "utf8")) as CampaignDocument;
   return {
     runs: rows.reduce((sum, { tally }) => sum + tally.seedCount, 0),
-    cpuSeconds: [...stdout.matchAll(/(\d+)m([\d.]+)s/g)].reduce(
-      (sum, [, m, s]) => sum + 60 * Number(m) + Number(s),
-      0,
-    ),
+    cpuSeconds,
     findings,
   };
 }
@@ -59,10 +62,11 @@ function line(variant: string, verdict: string, { runs, cpuSeconds, findings }: 
 
 export async function programFigures(print: (line?: string) => void, args: string[]): Promise<void> {
   const text = { type: "string" } as const;
+  const list = { ...text, multiple: true } as const;
   const { values, positionals } = parseArgs({
     args,
     allowPositionals: true,
-    options: { seconds: text, runs: text, "first-seed": text, scenario: { ...text, multiple: true } },
+    options: { seconds: text, runs: text, "first-seed": text, strategy: text, bug: list, scenario: list },
   });
   const [seconds, runs, first] = [
     Number(values.seconds ?? 60),
@@ -73,6 +77,7 @@ export async function programFigures(print: (line?: string) => void, args: strin
   if (!areWhole || positionals.some((name) => !PROGRAMS.includes(name))) throw new RangeError(USAGE);
   const seeds = (count: number): string[] => [
     ...(values.scenario ?? []),
+    ...(values.strategy === undefined ? [] : ["--strategy", values.strategy]),
     "--seeds",
     `${first}..${first + count - 1}`,
   ];
@@ -81,13 +86,14 @@ export async function programFigures(print: (line?: string) => void, args: strin
   for (const program of positionals.length > 0 ? positionals : PROGRAMS) {
     print(program);
     const { variants = {} } = servicesOf(fileOf(program), (await readDefinition(fileOf(program))).module);
-    for (const bug of seconds === 0 ? [] : Object.keys(variants).filter((name) => name !== "correct")) {
-      const result = search(program, bug, [
-        ...seeds(1_000_000),
-        "--fail-fast",
-        "--time-budget",
-        `${seconds}s`,
-      ]);
+    const bugs = Object.keys(variants).filter((name) => values.bug?.includes(name) ?? name !== "correct");
+    for (const bug of seconds === 0 ? [] : bugs) {
+      const result = await search(
+        program,
+        bug,
+        [...seeds(1_000_000), "--fail-fast", "--time-budget", "1h"],
+        seconds,
+      );
       const isFound =
         result.cpuSeconds <= seconds && result.findings.some(({ kind }) => kind === "violation");
       total.bugs++;
@@ -96,8 +102,9 @@ export async function programFigures(print: (line?: string) => void, args: strin
     }
     if (runs === 0) continue;
     // One seed shows how many scenarios there are.
-    const one = search(program, "correct", seeds(1));
-    const result = one.runs >= runs ? one : search(program, "correct", seeds(Math.ceil(runs / one.runs)));
+    const one = await search(program, "correct", seeds(1));
+    const result =
+      one.runs >= runs ? one : await search(program, "correct", seeds(Math.ceil(runs / one.runs)));
     total.runs += result.runs;
     total.alarms += result.findings.reduce((sum, { seedCount }) => sum + seedCount, 0);
     print(line("correct", result.findings.length === 0 ? "clean" : "FALSE ALARM", result));

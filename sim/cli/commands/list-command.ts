@@ -48,11 +48,11 @@ async function list({ process }: CliContext, flags: ListFlags): Promise<ExitCode
   return problems.length > 0 ? EXIT.usage : EXIT.ok;
 }
 
-/** The order of the list: core, the user's own, the rest of general, those of the cache. */
+/** The order of the list: core, the user's own, general and dense, those of the cache. */
 function rankOf({ tags, isShipped }: Scenario): number {
   if (tags.includes(SCENARIO_SETS.core)) return 0;
   if (isShipped !== true) return 1;
-  return tags.includes(SCENARIO_SETS.general) ? 2 : 3;
+  return tags.includes(SCENARIO_SETS.general) || tags.includes(SCENARIO_SETS.dense) ? 2 : 3;
 }
 
 export default toAction(list);

@@ -64,7 +64,7 @@ export async function prepareCampaign(
   const { strategy, release } = flags;
   const { tag: tags = [] } = flags;
   const isUsual = system !== undefined && words.length === 0 && tags.length === 0;
-  const sets = isUsual && usual.scenarios === undefined ? [SCENARIO_SETS.general] : tags;
+  const sets = isUsual && usual.scenarios === undefined ? [await usualSet(policies)] : tags;
   const files = scenarioFiles(words, cwd);
   const all = campaignJobs(
     words.length === 0 ? mayBeIn(sets, files) : files,
@@ -73,7 +73,7 @@ export async function prepareCampaign(
     tags,
     usual.policies,
   );
-  const found = isUsual ? all.filter(({ scenario }) => isForAnySystem(scenario, usual)) : all;
+  const found = isUsual ? all.filter(({ scenario }) => isDefault(scenario, sets, usual)) : all;
   const scenarios = withGivenReleases(
     found.map((job) => job.scenario),
     release,
@@ -107,10 +107,21 @@ export async function prepareCampaign(
   return { jobs, registry, invariantFiles };
 }
 
+/** A run of programs is expensive, so each has to try much. */
+async function usualSet(policies: readonly string[]): Promise<string> {
+  const { systems } = await registryFor(policies);
+  const runsPrograms = findPolicy(systems, policies[0] ?? "")?.system.machines !== undefined;
+  return runsPrograms ? SCENARIO_SETS.dense : SCENARIO_SETS.general;
+}
+
 /** Whether a user's system runs a scenario that nobody has named. */
-function isForAnySystem({ name, tags, isShipped }: Scenario, { scenarios }: UsualJobs): boolean {
+function isDefault(
+  { name, tags, isShipped }: Scenario,
+  sets: readonly string[],
+  { scenarios }: UsualJobs,
+): boolean {
   if (isShipped !== true) return true;
-  return scenarios?.includes(name) ?? tags.includes(SCENARIO_SETS.general);
+  return scenarios?.includes(name) ?? sets.some((set) => tags.includes(set));
 }
 
 /** Reports a path that cannot be a folder before the first run. */

@@ -12,7 +12,8 @@ export const huntHelp: HelpText = {
   intro: `Continuous fuzzing: runs new seeds until you stop it or --for has passed.
 Scenarios and policies whose coverage still grows get most of the time. The
 default policies are those with guarantees: abd, quorum, async-primary, paxos.
-With --system it runs your own scenarios, or else those tagged general.
+With --system it runs your own scenarios, or else those tagged general
+(dense, for Node.js programs).
 
 The results are in --folder:
   index.html          the HTML report, updated at least once a minute

@@ -28,7 +28,7 @@ export const runHelp: HelpText = {
                          two idle cores; prints a short summary
   cache-sim run '*'      runs both
   --system FILE          tests your system: in your scenarios, or if there are
-                         none in those tagged general
+                         none in those tagged general (dense, for programs)
   cache-sim run NAME...  prints the violations, then a row for each policy
   --full                 adds a replay command for each expected violation, the
                          legend, recovery times and coverage

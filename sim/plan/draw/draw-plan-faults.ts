@@ -12,6 +12,7 @@ import { promisedDriftPpm, type Scenario } from "../scenario/scenario.ts";
 
 /** What drawing every fault needs. */
 export interface FaultDraws {
+  readonly seed: number;
   readonly draw: Draw;
   readonly rounds: readonly Round[];
   readonly swarm: Swarm | null;
@@ -27,7 +28,7 @@ export interface FaultDraws {
  */
 export function drawFaults(
   scenario: Scenario,
-  { draw, rounds, swarm, crashpoints, steps, isGuarded }: FaultDraws,
+  { seed, draw, rounds, swarm, crashpoints, steps, isGuarded }: FaultDraws,
 ): Fault[] {
   const bursts = rounds.filter(({ isBurst }) => isBurst);
   const seenOfKind = new Map<string, number>();
@@ -37,7 +38,7 @@ export function drawFaults(
     seenOfKind.set(spec.kind, entry + 1);
     const share = swarm?.get(spec.kind) ?? 1;
     const at = draw.at("fault").at(spec.kind).at(entry);
-    return share === 0 ? [] : drawSpec(scenario, spec, { draw: at, share, bursts, crashpoints, steps });
+    return share === 0 ? [] : drawSpec(scenario, spec, { seed, draw: at, share, bursts, crashpoints, steps });
   });
   // Sorting is stable, so faults that start together stay in the order of the scenario.
   faults.sort((a, b) => a.startMs - b.startMs);
@@ -59,6 +60,7 @@ export function withinLimits(faults: readonly Fault[], scenario: Scenario, isGua
 }
 
 interface SpecDraws {
+  readonly seed: number;
   readonly draw: Draw;
   /** How much of the ranges of numbers, lengths and strengths to use. */
   readonly share: number;
@@ -70,7 +72,7 @@ interface SpecDraws {
 function drawSpec(
   scenario: Scenario,
   spec: FaultSpec,
-  { draw, share, bursts, crashpoints, steps }: SpecDraws,
+  { seed, draw, share, bursts, crashpoints, steps }: SpecDraws,
 ): Fault[] {
   const { cluster, phases, budget } = scenario;
   const clockDriftPpm = promisedDriftPpm(scenario);
@@ -92,7 +94,8 @@ function drawSpec(
     const { catchUpMs, clockSkewMs } = budget;
     const releases = Object.keys(scenario.releases ?? {});
     const setting = { machines: cluster.machines, places, targets, crashpoints, catchUpMs, clockSkewMs };
-    const occasion = { releases, clockDriftPpm, draw: weakened, startMs, endMs, ...setting };
+    const turn = (seed >>> 0) * spec.count.max + i;
+    const occasion = { turn, releases, clockDriftPpm, draw: weakened, startMs, endMs, ...setting };
     const fault = kind.draw(spec, occasion) as Fault;
     if (awaited === null) return fault;
     // A partition cuts off the machines on its left, whose message is then the last one.

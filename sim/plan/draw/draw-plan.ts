@@ -154,7 +154,7 @@ function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Pla
     ...(isSpoken && { protocol }),
     deadlineMs: workload.deadlineMs,
     operations: [...operations, ...audit.operations],
-    faults: drawFaults(scenario, { draw: actions, rounds, swarm, crashpoints, steps, isGuarded }),
+    faults: drawFaults(scenario, { seed, draw: actions, rounds, swarm, crashpoints, steps, isGuarded }),
     ...((isGuarded || forgetsMuch) && { forgettingMax: budget.forgetting }),
     ...(changes.length > 0 && { changes }),
     ...(swarm !== null && { swarm: Object.fromEntries(swarm) }),

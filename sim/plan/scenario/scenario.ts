@@ -210,7 +210,7 @@ export type Scenario = z.infer<typeof scenarioSchema> & {
 };
 
 /** The tags of the sets of shipped scenarios. */
-export const SCENARIO_SETS = { core: "core", general: "general", fuzz: "fuzz" } as const;
+export const SCENARIO_SETS = { core: "core", general: "general", dense: "dense", fuzz: "fuzz" } as const;
 
 /** A scenario as a file contains it. */
 export type ScenarioInput = z.input<typeof scenarioSchema>;

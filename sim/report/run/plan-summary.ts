@@ -1,9 +1,10 @@
 import { clocksBeyondSkew } from "../../plan/clock-band.ts";
 import { changeOf, nameOf, membersAtFirst } from "../../contract/members.ts";
 import { CALLS, isQuiet, type Plan } from "../../contract/plan.ts";
+import { runsPrograms } from "../../contract/program-steps.ts";
 import { runName } from "../../contract/subject.ts";
 import type { Fault } from "../../world/faults/index.ts";
-import { type AimedFault, ANY, RARE } from "../../world/faults/aimed.ts";
+import { type AimedFault, isNamed, RARE } from "../../world/faults/aimed.ts";
 import { type Awaited, stepOf } from "../../world/faults/when.ts";
 import { bytesText } from "../../world/quantities/byte-quantity.ts";
 import type { LatencyModel } from "../../world/network/latency.ts";
@@ -14,24 +15,15 @@ import { indented, wrapPhrases } from "../text/wrap.ts";
 
 const MACHINES_SHOWN_MAX = 9;
 
+type Facts = readonly (readonly [name: string, phrases: readonly string[]])[];
+
 /** What a plan does, in a few lines: the cluster, the clients, the faults and when they happen. */
 export function renderPlan(plan: Plan, page: Page): string[] {
-  const { cluster, clients, operations, phases, network, deadlineMs, protocol = CALLS } = plan;
-  const { spares = [] } = cluster;
+  const { clients, operations, phases, network, deadlineMs, protocol = CALLS } = plan;
   const impatient = operations.filter((operation) => operation.deadlineMs !== undefined).length;
   const choiceCount = Object.keys(plan.choices ?? {}).length;
-  const facts: readonly (readonly [string, readonly string[]])[] = [
-    [
-      "cluster",
-      [
-        `${names(membersAtFirst(plan))};`,
-        ...zonesText(cluster),
-        ...(cluster.transport === "connections" ? ["over connections;"] : []),
-        `each key on ${count(cluster.replication)}`,
-      ],
-    ],
-    ...(spares.length > 0 ? [["spares", [names(spares)]] as const] : []),
-    ...(cluster.durability === "journal" ? [["disks", diskText(plan).split(" ")] as const] : []),
+  const facts: Facts = [
+    ...(runsPrograms(plan) ? programFacts(plan) : clusterFacts(plan)),
     ["network", networkText(network).split(" ")],
     [
       "clients",
@@ -64,8 +56,34 @@ export function renderPlan(plan: Plan, page: Page): string[] {
   ];
 }
 
+function clusterFacts(plan: Plan): Facts {
+  const { cluster } = plan;
+  const { spares = [] } = cluster;
+  return [
+    [
+      "cluster",
+      [
+        `${names(membersAtFirst(plan))};`,
+        ...zonesText(cluster),
+        ...(cluster.transport === "connections" ? ["over connections;"] : []),
+        `each key on ${count(cluster.replication)}`,
+      ],
+    ],
+    ...(spares.length > 0 ? [["spares", [names(spares)]] as const] : []),
+    ...(cluster.durability === "journal" ? [["disks", diskText(plan).split(" ")] as const] : []),
+  ];
+}
+
+function programFacts({ cluster, disk }: Plan): Facts {
+  return [
+    ["machines", [names(cluster.machines)]],
+    ...(cluster.zones === undefined ? [] : [["zones", zonesText(cluster)] as const]),
+    ...(disk === undefined ? [] : [["disks", [`a sync takes ${latencyText(disk.sync)}`]] as const]),
+  ];
+}
+
 /** Only of plans that say something of clocks, or do something to them. */
-function clockFacts(plan: Plan): readonly (readonly [string, readonly string[]])[] {
+function clockFacts(plan: Plan): Facts {
   const { clockSkewMs = 0, clockDriftPpm = 0 } = plan;
   const isRelative = plan.cluster.ttlMode === "relative";
   const beyond = clocksBeyondSkew(plan);
@@ -82,10 +100,7 @@ function clockFacts(plan: Plan): readonly (readonly [string, readonly string[]])
 }
 
 /** Only of plans that set the system otherwise than usual. */
-function settingFacts({
-  timing = {},
-  thresholds = {},
-}: Plan): readonly (readonly [string, readonly string[]])[] {
+function settingFacts({ timing = {}, thresholds = {} }: Plan): Facts {
   const words = [
     ...Object.entries(timing).map(([name, ms]) => `${name} ${exactSpan(ms)}`),
     ...Object.entries(thresholds).map(([name, value]) => `${name} ${value}`),
@@ -173,7 +188,7 @@ function aimedText({
   }[effect as string];
   const whose = machine === undefined || target.startsWith(`${machine} `) ? "" : ` (${machine})`;
   const length = effect === "lose" ? "" : `, up to ${exactSpan(lastsMs)},`;
-  const step = target === ANY ? "at any step" : target === RARE ? "at a rare step" : `when ${target}`;
+  const step = isNamed(target) ? `when ${target}` : target === RARE ? "at a rare step" : "at any step";
   return `${name ?? effect}${whose}${length} ${step}${number === 1 || machine !== undefined ? "" : ` (occurrence ${number})`}`;
 }
 

@@ -2,7 +2,7 @@
 import { type Hit, HIT_FEATURE, watchFeature } from "../../contract/program-steps.ts";
 import { backgroundCause } from "../../kernel/cause.ts";
 import { WORLD_LANE } from "../../kernel/kernel.ts";
-import { type AimedFault, ANY, RARE } from "../../world/faults/aimed.ts";
+import { type AimedFault, isNamed } from "../../world/faults/aimed.ts";
 import { stepOf } from "../../world/faults/when.ts";
 import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
@@ -20,9 +20,7 @@ export function aimFaults(simulation: Simulation): void {
   const aims = plan.faults.flatMap((fault, index) =>
     fault.kind === "aimed" ? { fault, index, sees: createSight(fault, kinds) } : [],
   );
-  const named = new Set(
-    aims.map(({ fault }) => fault.target).filter((name) => name !== ANY && name !== RARE),
-  );
+  const named = new Set(aims.map(({ fault }) => fault.target).filter(isNamed));
   const awaited = plan.faults.flatMap(({ when }) => (when && stepOf(when)) ?? []);
   // No list of names can tell a misspelt one, so the campaign reports those that never came.
   for (const name of [...named, ...awaited.flatMap(({ names }) => names)])

@@ -3,9 +3,9 @@
  * also knows the steps with which the system recovers from an earlier one.
  *
  * `any` is one of the kinds of steps so far, each equally likely: a vote gets as many faults as all heartbeats together. `rare` is
- * whichever step comes next that has hardly happened yet.
+ * whichever step comes next that has hardly happened yet. `each` goes through the kinds from seed to seed.
  */
-import { type AimedFault, ANY, type Effect, RARE } from "../../world/faults/aimed.ts";
+import { type AimedFault, ANY, type Effect, isNamed, RARE } from "../../world/faults/aimed.ts";
 
 export interface StepKind {
   /** Such as `shop sends POST /charges`. */
@@ -22,6 +22,15 @@ const RARE_COUNT_MAX = 3;
  */
 const PATIENCE = 0.3;
 
+const GOLDEN_RATIO = 1.618_033_988_75;
+
+/** Multiples of the golden ratio spread evenly over a list, even if its length differs a little from run to run. */
+function inTurn(kinds: StepKind[], turn: number): StepKind | undefined {
+  return kinds.sort((a, b) => (a.name < b.name ? -1 : 1))[
+    Math.floor(((turn * GOLDEN_RATIO) % 1) * kinds.length)
+  ];
+}
+
 /** @returns says for each step in the fault's time whether it is the one */
 export function createSight(
   { target, effect, pick = 0, number, startMs, endMs }: AimedFault,
@@ -33,7 +42,7 @@ export function createSight(
 
   function isTarget(kind: StepKind, nowUs: number): boolean {
     if (target === RARE) return kind.timesUs.length <= RARE_COUNT_MAX;
-    if (target !== ANY) return kind.name === target;
+    if (isNamed(target)) return kind.name === target;
     const isRecent = ({ timesUs }: StepKind): boolean => (timesUs.at(-1) as number) > nowUs / 2;
     const isOpen =
       chosen === undefined || (!isRecent(chosen) && nowUs - chosenUs > (endMs - startMs) * 1000 * PATIENCE);
@@ -42,7 +51,7 @@ export function createSight(
       const candidates = [...kinds.values()].filter(
         (each) => each.effects.includes(effect) && (chosen === undefined || isRecent(each)),
       );
-      chosen = candidates[pick % candidates.length];
+      chosen = target === ANY ? candidates[pick % candidates.length] : inTurn(candidates, pick);
       chosenUs = nowUs;
     }
     return kind === chosen;

@@ -19,7 +19,10 @@ const USUAL = EFFECTS.filter((effect) => effect !== "repeat");
 
 /** The targets that the run resolves: see `sim/run/aim/sight.ts`. */
 export const ANY = "any";
+export const EACH = "each";
 export const RARE = "rare";
+
+export const isNamed = (target: string): boolean => target !== ANY && target !== EACH && target !== RARE;
 
 const RARE_SHARE = 0.25;
 
@@ -30,9 +33,9 @@ const faultSchema = z.strictObject({
   kind: z.literal("aimed"),
   ...faultWindow,
   effect,
-  /** A kind of step as reports name it, `any` or `rare`. */
+  /** A kind of step as reports name it, `any`, `each` or `rare`. */
   target,
-  /** Chooses the kind for `any`. */
+  /** Chooses the kind for `any` and `each`. */
   pick: z.int().min(0).optional(),
   /** Which occurrence of the target it hits, counted from `startMs`. */
   number: z.int().min(1),
@@ -60,7 +63,11 @@ export const aimed = {
       .transform((given) => (Array.isArray(given) ? given : [given]))
       .prefault(USUAL)
       .describe("What happens to the message, or to its machine right after the step."),
-    target: target.optional().describe("A step as `run --full` lists it. Default: the seed chooses."),
+    target: target
+      .optional()
+      .describe(
+        "A step as `run --full` lists it; `each` for all steps and effects in turn, `any` or `rare`. Default: the seed chooses.",
+      ),
   },
   faultSchema,
   machinesMin: 1,
@@ -68,16 +75,20 @@ export const aimed = {
   needsPrograms: true,
   checkSpec: refuseWhen,
   checkFault: refuseWhen,
-  draw(spec, { draw, startMs, endMs }) {
+  draw(spec, { draw, startMs, endMs, turn = 0 }) {
     const { target = draw.uniform("rare") < RARE_SHARE ? RARE : ANY } = spec;
     const share = draw.uniform("length");
     return {
       kind: "aimed",
       startMs,
       endMs,
-      effect: draw.pick("effect", spec.effect),
+      effect:
+        target === EACH
+          ? (spec.effect[turn % spec.effect.length] as Effect)
+          : draw.pick("effect", spec.effect),
       target,
       ...(target === ANY && { pick: draw.int("pick", 0, 9999) }),
+      ...(target === EACH && { pick: Math.floor(turn / spec.effect.length) }),
       number: target === RARE ? draw.int("number", 1, 4) : 1,
       // Races need short effects, and timeouts long ones.
       lastsMs: wholeMicros((endMs - startMs) * share * share),

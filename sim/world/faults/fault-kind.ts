@@ -51,6 +51,8 @@ export interface Occasion extends FaultWindow, Setting {
   /** The names of the releases other than the present one. Default: none. */
   readonly releases?: readonly string[] | undefined;
   readonly draw: Draw;
+  /** Numbers the occurrences of one entry of the scenario over all seeds. Default: 0. */
+  readonly turn?: number;
 }
 
 /** What a scenario can set for every kind of fault, in milliseconds. */

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import type { Plan } from "../../../sim/contract/plan.ts";
 import { optionsFor, planOf } from "../../../sim/registry/registry.ts";
@@ -7,7 +7,7 @@ import { createSight, type StepKind } from "../../../sim/run/aim/sight.ts";
 import { run } from "../../../sim/run/run.ts";
 import { gistOf } from "../../../sim/text/gist.ts";
 import { replay } from "../../../sim/trace/replay.ts";
-import type { AimedFault, Effect } from "../../../sim/world/faults/aimed.ts";
+import { type AimedFault, type Effect, EFFECTS } from "../../../sim/world/faults/aimed.ts";
 import { cli, emptyFolder } from "../../support/cli.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
@@ -114,6 +114,40 @@ test("a rare kind of step is chosen as often as a frequent one, and one that nev
   expect([beat, vote].map((kind) => sight("rare")(kind, 1e6))).toEqual([false, true]);
   const waiting = sight("any", 1);
   expect([1e6, 2e6].map((nowUs) => waiting(beat, nowUs))).toEqual([false, true]);
+});
+
+test("`each` has tried every effect at every step after twice as many seeds as there are steps", async () => {
+  const registry = await load(policy);
+  const kinds = new Map(
+    [..."abcdefghijkl"].map((name) => [name, { name, timesUs: [1, 1e6], effects: EFFECTS }]),
+  );
+  const tried = Array.from({ length: 2 * kinds.size }, (_, seed) =>
+    planOf(registry, { scenario: loadedScenario("aimed-faults"), policy }, 100 + seed),
+  )
+    .flatMap(({ faults }) => faults)
+    .flatMap((fault) => (fault.kind === "aimed" && fault.target === "each" ? [fault] : []))
+    .map(
+      (fault) =>
+        `${fault.effect} ${[...kinds.values()].find((kind) => createSight(fault, kinds)(kind, 1e6))?.name}`,
+    );
+  expect(new Set(tried).size).toBe(7 * kinds.size);
+});
+
+test("programs run the dense scenarios by default", async () => {
+  const cwd = emptyFolder();
+  await cli(
+    ["run", "--system", resolve(policy), "--seed", "1", "--workers", "1", "--output", "json=report.json"],
+    { cwd },
+  );
+  const { rows } = JSON.parse(readFileSync(join(cwd, "report.json"), "utf8")) as {
+    rows: { scenario: string }[];
+  };
+  expect(rows.map(({ scenario }) => scenario)).toEqual([
+    "aimed-faults",
+    "dense-crashes",
+    "dense-partitions",
+    "dense-races",
+  ]);
 });
 
 test.each([
