@@ -56,6 +56,8 @@ export const external = [
   "tinypool",
   "@swc/wasm-typescript",
   "rolldown",
+  // Only `openapi()` loads it.
+  "@apidevtools/json-schema-ref-parser",
 ];
 
 /** Scripts that are put into a page, each whole. */

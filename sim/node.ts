@@ -45,6 +45,12 @@ export {
   type PostgresSettings,
 } from "./backends/postgres/postgres-machine.ts";
 export { redis, type RedisMachine, type RedisSettings } from "./backends/installed/servers/redis-machine.ts";
+export {
+  type GeneratedOperations,
+  openapi,
+  type OpenapiCheck,
+  type OpenapiSettings,
+} from "./workloads/declarations.ts";
 export type { Setup, SetupProgram } from "./backends/installed/setup.ts";
 export type { Data, Operation } from "./contract/history.ts";
 export type { Fact, LogLine } from "./contract/program-reports.ts";

@@ -1,7 +1,7 @@
 import type { Draw } from "../kernel/draw.ts";
 import type { Data, Operation, RegisterView, ResultKind } from "./history.ts";
 import type { Load } from "./invariant.ts";
-import type { PlanOperation } from "./plan.ts";
+import type { Plan, PlanOperation } from "./plan.ts";
 
 /**
  * An operation as a client sends it to a machine. The clients of a system may add fields (see {@link
@@ -70,6 +70,12 @@ export interface Workload {
   draw(turn: Turn): Asked;
   /** The same workload, in which rare operations are as frequent as the others. */
   evened?(): Workload;
+  /** Changes a plan that has just been drawn, for example to add a last operation. Pure. */
+  complete?(plan: Plan): Plan;
+  /** The id of an operation with a generous deadline. A run of programs ends soon after it, without waiting for `endMs`. */
+  readonly endsWith?: string;
+  /** Tries simpler inputs for an operation. The plan keeps the last one with which it still fails. */
+  shrinkInput?(operation: PlanOperation, stillFails: (input: Data) => Promise<boolean>): Promise<void>;
   /** Says what is wrong with the operations of a plan. Without it, all are accepted. */
   problems?(operations: readonly PlanOperation[]): readonly OperationProblem[];
   /** Creates the clients of one run. Without it, clients send what the plan says and remember no answers. */

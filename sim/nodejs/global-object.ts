@@ -51,6 +51,8 @@ export function lazily(name: PropertyKey, make: () => unknown): PropertyDescript
 
 const objects = new WeakMap<ProgramInstance, GlobalObject>();
 
+export const globalObjectOf = (instance: ProgramInstance): object | undefined => objects.get(instance);
+
 /** For the real object, where bare names are looked up. */
 function forwarding(name: string): PropertyDescriptor {
   const running = (): GlobalObject | undefined => objects.get(runningInstance() as ProgramInstance);

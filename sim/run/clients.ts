@@ -56,6 +56,7 @@ export interface Clients {
    * had an effect.
    */
   machineCrashed(machine: string): void;
+  hasEnded(operation: string): boolean;
   /** What the clients saw, in the order of the calls. Operations that are still open end with the run. */
   history(): Operation[];
   /** The calls of the clients' loaders. */
@@ -240,6 +241,7 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
       }
       side.machineCrashed(machine);
     },
+    hasEnded: (operation) => finished.some(({ id }) => id === operation),
     history() {
       for (const operation of open) {
         if (operation === null) continue;

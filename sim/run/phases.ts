@@ -37,13 +37,25 @@ export async function drivePhases(simulation: Simulation, stopsUs: Iterable<numb
     if (host?.ready !== undefined) await host.ready();
     schedulePlan(simulation);
     if (host === undefined) return await runAndLook(simulation, stopsUs);
-    await kernel.run(Math.round(plan.phases.endMs * 1000));
+    await runToEnd(simulation);
     return { settled: [], leftovers: new QuietLooks(), sentBefore: null };
   } finally {
     await host?.end();
     await stopWatching();
     for (const node of nodes.values()) node.cutOff?.();
   }
+}
+
+const STEP_MS = 2000;
+
+async function runToEnd({ plan, system, kernel, clients }: Simulation): Promise<void> {
+  const { settleMs, endMs } = plan.phases;
+  const last = plan.operations.findLast(({ id }) => id === system.workload.endsWith);
+  for (let ms = settleMs + STEP_MS; last !== undefined && ms < endMs; ms += STEP_MS) {
+    await kernel.run(Math.round(ms * 1000));
+    if (clients.hasEnded(last.id)) return;
+  }
+  await kernel.run(Math.round(endMs * 1000));
 }
 
 /** Schedules the faults, the operations of clients, and the changes of members. */

@@ -16,6 +16,7 @@ import { removeFaults } from "./remove-faults.ts";
 import { removeMachines } from "./remove-machines.ts";
 import { removeOperations } from "./remove-operations.ts";
 import { removePairs } from "./remove-pairs.ts";
+import { simplifyInputs } from "./simplify-inputs.ts";
 import { simplifyWorld } from "./simplify-world.ts";
 import { matching, runTrial, type TrialRunner } from "./trial.ts";
 import { usualSettings } from "./usual-settings.ts";
@@ -133,6 +134,7 @@ export async function shrink(
     await pinTargets(attempts, outcome);
     await pinTimes(attempts, outcome);
     await (isThorough ? search : quickSearch)(attempts, registry);
+    await simplifyInputs(attempts, registry);
   } catch (error) {
     if (!(error instanceof AttemptsOver)) throw error;
     ended = error.reason;

@@ -24,7 +24,7 @@ const PRIMITIVES = [
 const CACHE = layers("src", "base wire storage replication policies operations node cluster server command");
 const SIMULATOR = layers(
   "sim",
-  "text kernel world contract plan run trace check files nodejs backends calls " +
+  "text kernel world contract plan run trace check files nodejs backends calls workloads " +
     "threads registry real shrink explain regressions campaign compare study report testing",
 );
 

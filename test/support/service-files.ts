@@ -55,3 +55,10 @@ export async function runCalls(
   };
   return replay(plan, optionsFor(registry, plan));
 }
+
+/** The plan of a seed, and what runs it. */
+export async function drawn(policy: string, scenario: string, seed = 1) {
+  const registry = await withPolicyFiles({ systems, invariants }, [policy]);
+  const plan = planOf(registry, { scenario: loadedScenario(scenario), policy }, seed);
+  return { registry, plan, options: optionsFor(registry, plan) };
+}

@@ -61,10 +61,11 @@ export type DrawnSystem = Pick<
  * with each other, because it removes those that exceed it.
  */
 export function drawPlan(scenario: Scenario, choice: PlanChoice): Plan {
-  const plan = withClientsOnBothSides(
+  const drawn = withClientsOnBothSides(
     withSurvivableFaults(drawByStrategy(scenario, choice), choice.system),
     choice.system,
   );
+  const plan = choice.system.workload.complete?.(drawn) ?? drawn;
   const rules = choice.system.rulesOf?.(plan);
   return rules === undefined ? plan : { ...plan, rules };
 }

@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { CLIENTS } from "../../contract/program-steps.ts";
 import { assertionsHold } from "../../check/invariants/assertions-hold.ts";
+import type { Invariant } from "../../contract/invariant.ts";
 import type { Assertion, Fact } from "../../contract/program-reports.ts";
 import type { System, Told } from "../../contract/system.ts";
 import { describePacket } from "../../nodejs/datagrams/packet.ts";
@@ -47,17 +48,8 @@ export function loadServices(file: string): Promise<System> {
 async function bindServices(file: string): Promise<System> {
   const { module, program } = await readDefinition(file);
   const services = servicesOf(file, module);
-  const { withReleases: _, ...bound } = bindSystem(
-    file,
-    {
-      system: { ...ownSystemFrom(services), describeFrame: describePacket },
-    },
-    [assertionsHold],
-  );
   const machines = machinesOf(file, services);
   const shelf = await loadShelf(file, services, program, machines);
-  const isOutside = ({ service }: ServiceMachine): boolean =>
-    ["http", "s3", "smtp"].some((kind) => kind in (services.machines[service] as Machine));
   const programs = new Map<string, Program>();
   for (const { service, file: main, settings } of machines) {
     if (main === null || programs.has(service)) continue;
@@ -73,6 +65,25 @@ async function bindServices(file: string): Promise<System> {
     recordsCalls: services.recordsCalls === true,
     variants: services.variants ?? {},
   };
+  if (!Object.keys(services.operations).some((f) => f.startsWith("$"))) return assemble(services, deployment);
+  return (await import("./bind-generated.ts")).bindGenerated(services, deployment, assemble);
+}
+
+function assemble(
+  services: ServiceSystem,
+  deployment: Deployment,
+  builtIn: readonly Invariant[] = [],
+): System {
+  const { file, machines, shelf } = deployment;
+  const { withReleases: _, ...bound } = bindSystem(
+    file,
+    {
+      system: { ...ownSystemFrom(services), describeFrame: describePacket },
+    },
+    [assertionsHold, ...builtIn],
+  );
+  const isOutside = ({ service }: ServiceMachine): boolean =>
+    ["http", "s3", "smtp"].some((kind) => kind in (services.machines[service] as Machine));
   const namesOf = (list: readonly ServiceMachine[]): string[] => list.map(({ name }) => name);
   const [first] = machines;
   const programMachines = namesOf(machines.filter((machine) => machine.file !== null));

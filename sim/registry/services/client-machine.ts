@@ -2,7 +2,7 @@
 import type { OperationAnswer, OperationRequest } from "../../contract/workload.ts";
 import type { StartedInstance } from "../../nodejs/start-instance.ts";
 import { answerOf, answerOfError, unknownOutcome } from "./service-answer.ts";
-import type { ServiceSystem } from "./service-system.ts";
+import type { ServiceCall, ServiceSystem } from "./service-system.ts";
 
 export interface ClientMachine {
   /** @param machine where the client is to go */
@@ -11,12 +11,22 @@ export interface ClientMachine {
   crashed(): void;
 }
 
+/** Performs a generated operation. Undefined for any other. */
+export type Generated = (
+  call: OperationRequest & ServiceCall,
+  operations: object,
+) => Promise<unknown> | undefined;
+
 /** The client has given up just before the harness would miss an answer. */
 const EARLIER_MS = 1;
 /** How soon a client asks again that only looks. */
 const AGAIN_MS = 50;
 
-export function createClientMachine(instance: StartedInstance, audit: string | undefined): ClientMachine {
+export function createClientMachine(
+  instance: StartedInstance,
+  audit: string | undefined,
+  generated?: Generated,
+): ClientMachine {
   const open = new Set<(answer: OperationAnswer) => void>();
   const { timers } = instance.machine;
   // Clients do not end by having nothing to do.
@@ -27,8 +37,11 @@ export function createClientMachine(instance: StartedInstance, audit: string | u
     return () => timers.stop(timer);
   };
 
-  async function ask({ f, key, input }: OperationRequest, machine: string, signal: AbortSignal) {
+  async function ask(request: OperationRequest, machine: string, signal: AbortSignal) {
+    const { f, key, input } = request;
     const { system } = (await instance.exports) as { readonly system: ServiceSystem };
+    const output = generated?.({ ...request, machine, signal }, system.operations);
+    if (output !== undefined) return answerOf(await output);
     const operation = system.operations[f];
     if (operation === undefined) throw new Error(`the system has no operation "${f}"`);
     return answerOf(await operation.run({ input, key, machine, signal }));

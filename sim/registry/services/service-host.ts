@@ -21,7 +21,7 @@ import { type StartedInstance, startInstance } from "../../nodejs/start-instance
 import { Secrets } from "../../text/secrets.ts";
 import type { DeadEnds } from "../../world/sockets/dead-ends.ts";
 import type { MachineEnv } from "../../world/machines/machine-env.ts";
-import { type ClientMachine, createClientMachine } from "./client-machine.ts";
+import { type ClientMachine, createClientMachine, type Generated } from "./client-machine.ts";
 import { type ServiceMachine, textsOf } from "./service-machines.ts";
 import type { ShelfMachine, ShelfRun } from "../../backends/shelf-machine.ts";
 import type { ServiceSystem } from "./service-system.ts";
@@ -38,6 +38,7 @@ export interface Deployment {
   readonly programs: ReadonlyMap<string, Program>;
   /** The system's own file. */
   readonly clients: Program;
+  readonly generated?: (clients: StartedInstance, plan: Plan) => Generated;
   /** What comes from the shelf, by the name of its service. */
   readonly shelf: ReadonlyMap<string, ShelfMachine>;
   readonly recordsCalls: boolean;
@@ -146,7 +147,8 @@ export function createServiceHost(deployment: Deployment, plan: Plan, traced?: C
     },
     boot(env) {
       const instance = start(env);
-      if (env.id === CLIENTS) clients = createClientMachine(instance, audit);
+      if (env.id === CLIENTS)
+        clients = createClientMachine(instance, audit, deployment.generated?.(instance, plan));
       return SILENT;
     },
     terminate(machine) {

@@ -173,7 +173,9 @@ const systemSchema = z.looseObject({
   machines: z
     .record(hostName, machineSchema)
     .refine((machines) => Object.keys(machines).length > 0, "expected at least one machine"),
-  operations: z.record(z.string(), z.looseObject({ run: aFunction })),
+  operations: z
+    .object({ $openapi: z.looseObject({}).optional() })
+    .catchall(z.looseObject({ run: aFunction })),
   recordsCalls: z.boolean().optional(),
   clientsWait: z.boolean().optional(),
   survives: z.array(z.literal("disk-loss")).optional(),

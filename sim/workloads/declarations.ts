@@ -1,0 +1,43 @@
+/** What a machine file writes for `operations` to have them generated. Nothing is read or loaded here. */
+
+export interface OpenapiSettings {
+  /**
+   * Returns the headers that authorize requests. It is called before the first request and after a 401, and must log in to the
+   * same account each time. `url` is the origin of a live machine, such as `http://api:3000`.
+   */
+  readonly login?: (call: {
+    readonly url: string;
+    readonly signal: AbortSignal;
+  }) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>;
+  /** Default: `PORT` in the `env` of the first service, or else 80. */
+  readonly port?: number;
+  /** What stands before each path, such as `/api`. Default: the path of the description's first server. */
+  readonly basePath?: string;
+  /** Operations to leave out, by `operationId` or as `POST /logout`. A `*` stands for any text. */
+  readonly exclude?: readonly string[];
+  /** Values to choose from for the fields and parameters of a name, such as `{ currency: ["EUR", "USD"] }`. */
+  readonly values?: Readonly<Record<string, readonly unknown[]>>;
+  /** Checks to leave out. */
+  readonly skip?: readonly OpenapiCheck[];
+}
+
+export const OPENAPI_CHECKS = [
+  "created-stays-readable",
+  "deleted-stays-deleted",
+  "no-lasting-5xx",
+  "responses-fit-schema",
+] as const;
+export type OpenapiCheck = (typeof OPENAPI_CHECKS)[number];
+
+/** Stands for operations whose names are known only when the system is loaded. Spread it to add your own. */
+export type GeneratedOperations = Readonly<Record<never, never>>;
+
+/**
+ * Operations and checks from an OpenAPI 3 description: see `docs/simulator/openapi.md`.
+ *
+ * @param description a YAML or JSON file, relative to the machine file; the description itself; or the request with which the
+ *   first service serves it, such as `GET /docs-json`
+ */
+export function openapi(description: string | object, settings: OpenapiSettings = {}): GeneratedOperations {
+  return { $openapi: { ...settings, description } };
+}

@@ -1,0 +1,116 @@
+/**
+ * Which resources must exist after some requests, and which must not. A description does not say what a write does: an update may
+ * rename or hide a resource, and a deletion may cascade. So nothing is expected of one that any write may have reached.
+ */
+import { type Created, type Exchange, isChange, isNotFound, isSuccess } from "./exchange.ts";
+import { leavesOf } from "./json.ts";
+import { createRelations } from "./relations.ts";
+import type { Route } from "./routes.ts";
+
+export interface Expectation {
+  readonly creation: Created;
+  /** Without it, the resource must exist. */
+  readonly deletion?: Exchange;
+  /** Whether a successful read shows this resource, and not another that has got its id. */
+  readonly isShownBy: (read: Exchange) => boolean;
+}
+
+const EXPIRY = /[eE]xpir|^ttl|_ttl|Ttl|TTL/;
+const UNIQUE_LENGTH_MIN = 8;
+const RANDOM_ID_LENGTH_MIN = 16;
+
+const valuesIn = (data: unknown): string[] => leavesOf(data).map(([, value]) => String(value));
+const sentBy = ({ input }: Exchange): string[] => valuesIn([input.path, input.query, input.body]);
+const isCreated = (exchange: Exchange): exchange is Created =>
+  exchange.created !== undefined && exchange.endMs < Infinity;
+
+/** @param isUnderstood whether the run without faults has shown what a route does to resources that it does not name */
+export function expectationsOf(
+  exchanges: readonly Exchange[],
+  isUnderstood: (route: Route) => boolean,
+): Expectation[] {
+  // Even a 4xx may have had an effect: many handlers answer any error of their database with 400. So may a deletion that
+  // got 404, if the service has retried it.
+  const writes = exchanges.filter(
+    (each) =>
+      each.route.method === "DELETE" ||
+      (each.route.method !== "GET" && !isNotFound(each) && each.status !== 401),
+  );
+  const creations = exchanges.filter(isCreated);
+  const sent = new Map(writes.map((write) => [write, sentBy(write)]));
+  const sends = (write: Exchange, value: string): boolean => sent.get(write)?.includes(value) === true;
+  const isUnknown = (write: Exchange): boolean => isSuccess(write) && !isUnderstood(write.route);
+  const relations = createRelations(writes, creations);
+
+  /** The texts that only this write has sent. */
+  const marksOf = (write: Exchange): string[] =>
+    valuesIn(write.input.body).filter(
+      (text) =>
+        text.length >= UNIQUE_LENGTH_MIN && writes.every((other) => other === write || !sends(other, text)),
+    );
+
+  function existence(creation: Created): Expectation[] {
+    const { id, path } = creation.created;
+    if (leavesOf([creation.input, creation.body]).some(([name]) => EXPIRY.test(name))) return [];
+    const mayReach = relations.writesTo(creation);
+    const mayRemove = (write: Exchange): boolean =>
+      isUnknown(write) || (write !== creation && mayReach(write));
+    // The deletion of a parent may cascade later, in the background.
+    if (
+      writes.some(
+        (write) =>
+          (write.endMs >= creation.startMs ||
+            (write.route.method === "DELETE" && isSuccess(write) && write.path !== path)) &&
+          mayRemove(write),
+      )
+    )
+      return [];
+    const successors = creations.filter(
+      (each) => each !== creation && each.created.path === path && each.status === 201 && !sends(each, id),
+    );
+    const shows = (read: Exchange, write: Exchange): boolean =>
+      marksOf(write).some((mark) => valuesIn(read.body).includes(mark));
+    // A counter that was lost with the data gives the same id again.
+    const isReplaced = (read: Exchange): boolean =>
+      shows(creation, creation) &&
+      !shows(read, creation) &&
+      successors.some((each) => shows(read, each) && !relations.shareParent(each, creation));
+    return [{ creation, isShownBy: (read) => !isReplaced(read) }];
+  }
+
+  function absence(creation: Created): Expectation[] {
+    const { id, path } = creation.created;
+    const deletion = writes.findLast(
+      (each) =>
+        each.route.method === "DELETE" &&
+        each.path === path &&
+        isSuccess(each) &&
+        each.startMs >= creation.endMs,
+    );
+    if (deletion === undefined || deletion.endMs === Infinity) return [];
+    const later = writes.filter(
+      (each) => each.route.method !== "DELETE" && each.endMs >= deletion.startMs && each !== creation,
+    );
+    const mayRestore = (write: Exchange): boolean =>
+      isUnknown(write) ||
+      write.created?.path === path ||
+      (isChange(write) ? relations.names(write, creation) : sends(write, id) && sends(creation, id));
+    if (later.some(mayRestore)) return [];
+    // SQLite gives the id of a deleted row to the next one, whose response may have been lost.
+    const isIdUnique =
+      (id.length >= RANDOM_ID_LENGTH_MIN && /\d/.test(id)) ||
+      later.every(
+        (each) => each.route.method !== "POST" || (each.route === creation.route && isCreated(each)),
+      );
+    const marks = writes.filter((each) => each === creation || each.path === path).flatMap(marksOf);
+    return [
+      {
+        creation,
+        deletion,
+        isShownBy: ({ body }) => isIdUnique || valuesIn(body).some((value) => marks.includes(value)),
+      },
+    ];
+  }
+
+  return creations.flatMap((creation) => [...existence(creation), ...absence(creation)]);
+}

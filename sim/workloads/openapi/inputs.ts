@@ -1,0 +1,88 @@
+/** Draws and shrinks the input of an operation. */
+import { isDeepStrictEqual } from "node:util";
+import fc, { type Arbitrary } from "fast-check";
+import { type Fields, fieldsOf, textOf } from "./json.ts";
+import type { Route } from "./routes.ts";
+import { type Generation, recordOf, schemaArbitrary, sometimes } from "./schema-arbitrary.ts";
+
+/** The ids in it are used only if the run has none to put in their place. */
+export interface Input {
+  readonly body?: unknown;
+  readonly path?: Fields;
+  readonly query?: Fields;
+  readonly header?: Fields;
+  readonly cookie?: Fields;
+  /** Has drawn the rest, and chooses among the ids of the run. */
+  readonly seed?: number;
+}
+
+type Values = Generation["values"];
+
+/** OpenAPI says to ignore parameters for the first three. `fetch` sets the others. */
+const RESERVED_HEADER = /^(?:accept|content-type|authorization|content-length|host|connection)$/i;
+/** A write to a made-up id must not hit a row that the database began with, such as the user who is logged in. */
+const UNUSED_ID = 1_000_000;
+/** Each takes a run. */
+const SHRINK_ATTEMPTS_MAX = 20;
+
+/** Every fourth seed uses the description's examples. */
+function inputArbitrary(route: Route, values: Values, seed: number): Arbitrary<Input> {
+  const usual: Generation = { values, usesExamples: seed % 4 === 3, numbersFrom: 1 };
+  const places = ["path", "query", "header", "cookie"].flatMap((place) => {
+    const isGuarded = place === "path" && route.isItem && route.method !== "GET";
+    const fields = route.parameters.flatMap((parameter) => {
+      const name = textOf(parameter["name"]);
+      if (parameter["in"] !== place || (place === "header" && RESERVED_HEADER.test(name))) return [];
+      const how = isGuarded ? { values, usesExamples: false, numbersFrom: UNUSED_ID } : usual;
+      const [media = parameter] = Object.values(fieldsOf(parameter["content"]));
+      const value = valueArbitrary(fieldsOf(media), name, how, 1);
+      const isNeeded = place === "path" || parameter["required"] === true || values.has(name);
+      return [[name, isNeeded ? value : sometimes(value, 2)] as const];
+    });
+    return fields.length === 0 ? [] : [[place, recordOf(fields)] as const];
+  });
+  const body =
+    route.body === undefined ? [] : [["body", valueArbitrary(route.body.media, "", usual, 0)] as const];
+  return recordOf([...body, ...places]).map(
+    (input) => JSON.parse(JSON.stringify({ ...input, seed })) as Input,
+  );
+}
+
+function valueArbitrary(
+  { schema, example, examples }: Fields,
+  name: string,
+  how: Generation,
+  depth: number,
+): Arbitrary<unknown> {
+  const given = [example, ...Object.values(fieldsOf(examples)).map((each) => fieldsOf(each)["value"])].filter(
+    (each) => each !== undefined,
+  );
+  const isWanted = schema === undefined ? !how.values.has(name) : how.usesExamples && how.values.size === 0;
+  return isWanted && given.length > 0 ? fc.constantFrom(...given) : schemaArbitrary(schema, name, how, depth);
+}
+
+const once = (seed: number) => ({ seed, numRuns: 1, unbiased: true });
+
+export function drawInput(route: Route, values: Values, seed: number): Input {
+  return fc.sample(inputArbitrary(route, values, seed), once(seed))[0] as Input;
+}
+
+/** An input that was edited or shrunk before stays as it is. */
+export async function shrinkInput(
+  route: Route,
+  values: Values,
+  input: Input,
+  stillFails: (simpler: Input) => Promise<boolean>,
+): Promise<void> {
+  const { seed } = input;
+  if (typeof seed !== "number" || !isDeepStrictEqual(input, drawInput(route, values, seed))) return;
+  let calls = 0;
+  const errors: unknown[] = [];
+  const passes = fc.asyncProperty(inputArbitrary(route, values, seed), async (simpler) => {
+    if (calls++ === 0) return false;
+    if (calls > SHRINK_ATTEMPTS_MAX || errors.length > 0) return true;
+    return (await stillFails(simpler).catch((error: unknown) => void errors.push(error))) !== true;
+  });
+  await fc.check(passes, once(seed));
+  if (errors.length > 0) throw errors[0];
+}

@@ -1,0 +1,137 @@
+/** The operations of a description, and which of them create and read the same kind of resource. */
+import { type Fields, fieldsOf, listOf, stemOf, textOf } from "./json.ts";
+
+export interface Route {
+  /** The name in plans. */
+  readonly name: string;
+  readonly operationId: string;
+  /** Such as `GET /notes/{id}`. */
+  readonly label: string;
+  readonly method: string;
+  readonly path: string;
+  readonly basePath: string;
+  /** The parameters in the path, each with the kind of resource that it names. */
+  readonly slots: readonly { readonly name: string; readonly kind: string }[];
+  /** The stem of the last word in the path. */
+  readonly kind: string;
+  /** Whether the path ends with a parameter. */
+  readonly isItem: boolean;
+  readonly parameters: readonly Fields[];
+  readonly body: { readonly type: string; readonly media: Fields } | undefined;
+  readonly responses: Fields;
+  readonly creates?: Creation | undefined;
+}
+
+export interface Creation {
+  readonly kind: string;
+  readonly read: Route | undefined;
+  /** From `links`: where the response has the value of a parameter, such as `$response.body#/code`. */
+  readonly links: Fields;
+}
+
+export const FINAL_CHECK = "final-check";
+export const JSON_TYPE = /^[^;]*[/+]json\b|^\*\/\*/i;
+export const SLOT = /\{([^{}]+)\}/g;
+
+const METHODS = ["post", "get", "put", "patch", "delete"];
+const BODY_TYPES = [JSON_TYPE, /urlencoded/, /^multipart\/form-data/, /./];
+
+export function routesOf(document: Fields): Route[] {
+  const names = new Set([FINAL_CHECK]);
+  return Object.entries(fieldsOf(document["paths"])).flatMap(([path, value]) => {
+    const item = fieldsOf(value);
+    return METHODS.filter((method) => path.startsWith("/") && method in item).map((method): Route => {
+      const operation = fieldsOf(item[method]);
+      const operationId = textOf(operation["operationId"]);
+      const slots = [...path.matchAll(SLOT)].map(({ 1: name = "", index }) => ({
+        name,
+        kind: kindOf(path.slice(0, index)),
+      }));
+      const parameters = [
+        ...slots.map(({ name }) => ({ name, in: "path" })),
+        ...listOf(item["parameters"]),
+        ...listOf(operation["parameters"]),
+      ].map(fieldsOf);
+      const content = fieldsOf(fieldsOf(operation["requestBody"])["content"]);
+      const [type] = BODY_TYPES.flatMap((wanted) => Object.keys(content).filter((each) => wanted.test(each)));
+      return {
+        name: uniqueName(/^[a-z]/i.test(operationId) ? operationId : `${method} ${path}`, names),
+        operationId,
+        label: `${method.toUpperCase()} ${path}`,
+        method: method.toUpperCase(),
+        path,
+        basePath: basePathOf(operation["servers"] ?? item["servers"] ?? document["servers"]),
+        slots,
+        kind: kindOf(path),
+        isItem: /\}\/?$/.test(path),
+        parameters: [
+          ...new Map(
+            parameters.map((each) => [`${textOf(each["in"])} ${textOf(each["name"])}`, each]),
+          ).values(),
+        ],
+        body: type === undefined || method === "get" ? undefined : { type, media: fieldsOf(content[type]) },
+        responses: fieldsOf(operation["responses"]),
+      };
+    });
+  });
+}
+
+function uniqueName(text: string, taken: Set<string>): string {
+  const base = text.replaceAll(/\W+/g, "-").slice(0, 58).replace(/-$/, "");
+  let name = base;
+  for (let count = 2; taken.has(name); count++) name = `${base}-${count}`;
+  taken.add(name);
+  return name;
+}
+
+const kindOf = (path: string): string =>
+  stemOf(path.split("/").findLast((part) => part !== "" && !part.includes("{")) ?? "");
+
+/** The host is dropped: requests go to the simulated service. */
+function basePathOf(servers: unknown): string {
+  const { url, variables } = fieldsOf(listOf(servers)[0]);
+  return textOf(url)
+    .replaceAll(SLOT, (_, name: string) => String(fieldsOf(fieldsOf(variables)[name])["default"]))
+    .replace(/^[^/]*\/\/[^/]*|^[^/]*[.:][^/]*/, "")
+    .replace(/^\/*/, "/");
+}
+
+/** Adds `creates`. The result is in an order in which each operation can succeed: parents are created first, and deleted last. */
+export function withCreations(routes: readonly Route[]): Route[] {
+  const items = routes.filter(({ isItem }) => isItem);
+  const rank = ({ creates, method, slots }: Route): number =>
+    method === "DELETE"
+      ? 1000 - slots.length
+      : creates
+        ? slots.length
+        : (method === "GET" ? 100 : 200) + slots.length;
+  return routes
+    .map((route) => ({ ...route, creates: creationOf(route, routes, items) }))
+    .sort((a, b) => rank(a) - rank(b));
+}
+
+const shapeOf = ({ path }: Route): string => path.replaceAll(SLOT, "{}").replace(/\/$/, "");
+
+function creationOf(route: Route, routes: readonly Route[], items: readonly Route[]): Creation | undefined {
+  const { kind, method, isItem, slots, responses } = route;
+  if (method !== (isItem ? "PUT" : "POST")) return undefined;
+  const reads = items.filter((each) => each.kind === kind && each.method === "GET");
+  if (isItem) {
+    const isUpdate = routes.some((each) => each.kind === kind && each.method === "POST" && !each.isItem);
+    const read = reads.find((each) => shapeOf(each) === shapeOf(route));
+    return isUpdate || read === undefined ? undefined : { kind, read, links: {} };
+  }
+  const own =
+    reads.find((each) => shapeOf(each) === `${shapeOf(route)}/{}`) ??
+    reads.find((each) => each.slots.length === 1);
+  const links = Object.values(fieldsOf(fieldsOf(responses["201"] ?? responses["200"])["links"])).map(
+    fieldsOf,
+  );
+  for (const { operationId, parameters } of links) {
+    const read = items.find((each) => each.method === "GET" && each.operationId === operationId);
+    if (read !== undefined && read === (own ?? read) && slots.every((slot) => slot.kind !== read.kind))
+      return { kind: read.kind, read, links: fieldsOf(parameters) };
+  }
+  const isNamed = routes.some((each) => each.slots.some((slot) => slot.kind === kind));
+  return isNamed ? { kind, read: own, links: {} } : undefined;
+}

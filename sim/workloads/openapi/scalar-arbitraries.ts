@@ -1,0 +1,75 @@
+/** Texts and numbers for a schema. They are ordinary values, since a request that validation refuses meets no fault. */
+import fc, { type Arbitrary } from "fast-check";
+import { type Fields, textOf } from "./json.ts";
+
+const LENGTH_MAX = 10_000;
+
+const word = (n: number): string =>
+  n
+    .toString(26)
+    .padStart(8, "0")
+    .replaceAll(/./g, (digit) => String.fromCodePoint(97 + Number.parseInt(digit, 26)));
+const instant = (n: number): string => new Date(Date.UTC(2040, 0, 1 + (n % 3650))).toISOString();
+
+/** By format, or else by the name of the field. Each text comes from one number, so it shrinks in one step. */
+const TEXTS: readonly (readonly [RegExp, (n: number) => string])[] = [
+  [/e-?mail(?:_?address)?$/i, (n) => `${word(n)}@example.com`],
+  [/password/i, (n) => `Aa1!${word(n)}`],
+  [/[ug]uid$/i, (n) => `00000000-0000-4000-8000-${n.toString(16).padStart(12, "0")}`],
+  [/ur[il](?:-reference)?$/i, (n) => `https://example.com/${word(n)}`],
+  [/^date-time$|[a-z]At$|_at$/, instant],
+  [/^date$|Date$|_date$/, (n) => instant(n).slice(0, 10)],
+  [/^time$/, (n) => `1${n % 10}:00:00Z`],
+  [/^duration$/, (n) => `P${1 + (n % 30)}D`],
+  [/^hostname$/, (n) => `${word(n)}.example.com`],
+  [/^ipv4$/, (n) => `192.0.2.${1 + (n % 254)}`],
+  [/^ipv6$/, (n) => `2001:db8::${1 + (n % 9999)}`],
+  [/^(?:u?int\d\d|decimal)$/, (n) => String(1 + (n % 100))],
+  [/phone(?:_?number)?$/i, (n) => `+1202555${String(n % 10_000).padStart(4, "0")}`],
+];
+
+export const numberOr = (value: unknown, usual: number): number =>
+  typeof value === "number" ? value : usual;
+
+export function textArbitrary(schema: Fields, name: string): Arbitrary<string> {
+  const [make = word] = [textOf(schema["format"]), name].flatMap(
+    (key) => TEXTS.find(([test]) => test.test(key))?.[1] ?? [],
+  );
+  const min = Math.min(LENGTH_MAX, numberOr(schema["minLength"], 0));
+  const max = numberOr(schema["maxLength"], LENGTH_MAX);
+  const sized = (n: number): string => (max === 0 ? "" : make(n).padStart(min, "a").slice(-max));
+  const plain = fc.nat().map(sized);
+  if (typeof schema["pattern"] !== "string") return plain;
+  try {
+    const pattern = new RegExp(schema["pattern"], schema["pattern"].includes("\\p{") ? "u" : "");
+    if ([0, 123_456_789, 2_000_000_000].every((n) => pattern.test(sized(n)))) return plain;
+    // A filter would never end if no text has the right length.
+    const matching = fc.stringMatching(new RegExp(`^(?:${pattern.source})$`, pattern.flags));
+    return fc.nat().map((seed) => {
+      const texts = fc.sample(matching, { seed, numRuns: 10, unbiased: true });
+      return (
+        texts.find(({ length }) => length >= Math.max(1, min) && length <= max) ??
+        texts.join("").slice(0, max)
+      );
+    });
+  } catch {
+    // fast-check has no lookahead, and other languages have other syntax.
+    return typeof schema["example"] === "string" ? fc.constant(schema["example"]) : plain;
+  }
+}
+
+/** One of the 100 allowed values that are nearest above `from`. */
+export function numberArbitrary(schema: Fields, from: number): Arbitrary<number> {
+  const { minimum, maximum, exclusiveMinimum, exclusiveMaximum, multipleOf, type } = schema;
+  const low = numberOr(exclusiveMinimum, numberOr(minimum, -Infinity));
+  const high = numberOr(exclusiveMaximum, numberOr(maximum, Infinity));
+  const isFine = high - low <= 1 && ![type].flat().includes("integer");
+  const step = numberOr(multipleOf, isFine ? (high - low) / 100 : 1);
+  if (step <= 0) return fc.constant(Number.isFinite(low) ? low : from);
+  const first = (exclusiveMinimum ?? false) === false ? Math.ceil(low / step) : Math.floor(low / step) + 1;
+  const last = (exclusiveMaximum ?? false) === false ? Math.floor(high / step) : Math.ceil(high / step) - 1;
+  const start = Math.max(first, last >= from ? from : last - 99);
+  return fc
+    .nat(Math.max(0, Math.min(99, last - start)))
+    .map((n) => Number(((start + n) * step).toPrecision(15)));
+}

@@ -1,0 +1,147 @@
+/** Turns a schema into an arbitrary of fast-check. */
+import fc, { type Arbitrary } from "fast-check";
+import { type Fields, fieldsOf, isObject, listOf, mapFields } from "./json.ts";
+import { numberArbitrary, numberOr, textArbitrary } from "./scalar-arbitraries.ts";
+
+export interface Generation {
+  /** The user's, by the name of a field. */
+  readonly values: ReadonlyMap<string, readonly unknown[]>;
+  /** Examples know rules that the schema lacks, but they collide where a value must be unique. */
+  readonly usesExamples: boolean;
+  readonly numbersFrom: number;
+}
+
+/** Below the first depth only what is required is generated, and below the second nothing. That ends recursive schemas. */
+const DEPTH = { optional: 3, max: 10 };
+const ITEMS_MAX = 100;
+
+export function schemaArbitrary(
+  given: unknown,
+  name: string,
+  how: Generation,
+  depth = 0,
+): Arbitrary<unknown> {
+  const own = how.values.get(name);
+  if (own !== undefined) return fc.constantFrom(...own);
+  if (depth > DEPTH.max) return fc.constant(null);
+
+  function choose(parts: readonly Fields[], decided: readonly unknown[]): Arbitrary<unknown> {
+    const open = parts
+      .flatMap(({ oneOf, anyOf }) => [listOf(oneOf), listOf(anyOf)])
+      .find(
+        (list) =>
+          list.length > 0 && !decided.includes(list) && !list.some((each) => parts.includes(each as Fields)),
+      );
+    if (open === undefined) return plainArbitrary(parts.reduce(merge, {}), name, how, depth);
+    const useful = open.filter((each) => fieldsOf(each)["type"] !== "null");
+    return fc
+      .nat(Math.max(0, useful.length - 1))
+      .chain((index) => choose(partsOf(useful[index] ?? open[0], [...parts]), [...decided, open]));
+  }
+  return choose(partsOf(given), []);
+}
+
+/** The schema and all that its `allOf` includes. */
+export function partsOf(schema: unknown, parts: Fields[] = []): Fields[] {
+  if (!isObject(schema) || parts.includes(schema)) return parts;
+  parts.push(schema);
+  for (const each of listOf(schema["allOf"])) partsOf(each, parts);
+  return parts;
+}
+
+function merge(a: Fields, b: Fields): Fields {
+  const earlier = fieldsOf(a["properties"]);
+  const later = mapFields(b["properties"], (each, name) =>
+    Object.hasOwn(earlier, name) ? { allOf: [earlier[name], each] } : each,
+  );
+  return {
+    ...a,
+    ...b,
+    properties: { ...earlier, ...later },
+    required: [...listOf(a["required"]), ...listOf(b["required"])],
+  };
+}
+
+function plainArbitrary(schema: Fields, name: string, how: Generation, depth: number): Arbitrary<unknown> {
+  if ("const" in schema) return fc.constant(schema["const"]);
+  const allowed = listOf(schema["enum"]).filter((each) => each !== null);
+  if (allowed.length > 0) return fc.constantFrom(...allowed);
+  const example = schema["example"] ?? listOf(schema["examples"])[0] ?? schema["default"] ?? null;
+  const type = typeOf(schema, depth);
+  const exampleType = Array.isArray(example) ? "array" : typeof example;
+  if (how.usesExamples && example !== null && (schema["type"] === undefined || exampleType === type))
+    return fc.constant(example);
+  if (type === "object") return objectArbitrary(schema, how, depth);
+  if (type === "array") return arrayArbitrary(schema, name, how, depth);
+  if (type === "number") return numberArbitrary(schema, how.numbersFrom);
+  if (type === "boolean") return fc.boolean();
+  return type === "null" ? fc.constant(null) : textArbitrary(schema, name);
+}
+
+function typeOf({ type, properties, items }: Fields, depth: number): unknown {
+  if (type !== undefined) {
+    const first = [type].flat().find((each) => each !== "null") ?? "null";
+    return first === "integer" ? "number" : first;
+  }
+  if (items !== undefined) return "array";
+  return depth === 0 || Object.keys(fieldsOf(properties)).length > 0 ? "object" : "string";
+}
+
+function objectArbitrary(schema: Fields, how: Generation, depth: number): Arbitrary<unknown> {
+  const required = listOf(schema["required"]).map(String);
+  const properties = {
+    ...Object.fromEntries(required.map((name) => [name, schema["additionalProperties"]])),
+    ...fieldsOf(schema["properties"]),
+  };
+  const names = Object.keys(properties).filter(
+    (name) => !partsOf(properties[name]).some(({ readOnly }) => readOnly === true),
+  );
+  const needed = new Set(required);
+  for (const name of names) if (needed.size < numberOr(schema["minProperties"], 0)) needed.add(name);
+  return recordOf(
+    names
+      .filter((name) => needed.has(name) || depth < DEPTH.optional)
+      .map((name) => {
+        // Built when it is drawn: schemas that refer to each other have too many paths.
+        const value = fc.constant(null).chain(() => schemaArbitrary(properties[name], name, how, depth + 1));
+        // Many descriptions do not say what is required.
+        return [
+          name,
+          needed.has(name) ? value : sometimes(value, required.length === 0 && names.length <= 8 ? 9 : 5),
+        ];
+      }),
+  );
+}
+
+function arrayArbitrary(schema: Fields, name: string, how: Generation, depth: number): Arbitrary<unknown> {
+  const item = (each: unknown): Arbitrary<unknown> => schemaArbitrary(each, name, how, depth + 1);
+  const tuple = listOf(schema["prefixItems"] ?? schema["items"]);
+  if (tuple.length > 0) return fc.tuple(...tuple.map(item));
+  const most = Math.min(numberOr(schema["maxItems"], 3), depth <= DEPTH.optional ? 3 : 0);
+  const minLength = Math.ceil(
+    Math.min(ITEMS_MAX, Math.max(0, numberOr(schema["minItems"], 0), Math.min(1, most))),
+  );
+  return fc
+    .array(item(schema["items"]), { minLength, maxLength: Math.max(minLength, Math.floor(most)) })
+    .map((items) =>
+      schema["uniqueItems"] === true
+        ? [...new Map(items.map((each) => [JSON.stringify(each), each])).values()]
+        : items,
+    );
+}
+
+/** The value in so many of 10 cases, or else undefined, to which it shrinks first. */
+export function sometimes(arbitrary: Arbitrary<unknown>, weight: number): Arbitrary<unknown> {
+  return fc.oneof(
+    { withCrossShrink: true },
+    { arbitrary: fc.constant(undefined), weight: 10 - weight },
+    { arbitrary, weight },
+  );
+}
+
+/** Leaves out fields that are undefined. */
+export function recordOf(fields: readonly (readonly [string, Arbitrary<unknown>])[]): Arbitrary<Fields> {
+  return fc
+    .tuple(...fields.map(([name, arbitrary]) => arbitrary.map((value) => [name, value] as const)))
+    .map((entries) => Object.fromEntries(entries.filter(([, value]) => value !== undefined)));
+}

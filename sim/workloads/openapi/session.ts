@@ -1,0 +1,151 @@
+/** The requests of one run. All clients act as one user, so whatever one of them creates is read with the same rights. */
+import type { OpenapiSettings } from "../declarations.ts";
+import type { Client } from "../generated-workload.ts";
+import { encodeRequest, pathOf } from "./encode-request.ts";
+import { type Exchange, isFailure, isSuccess } from "./exchange.ts";
+import type { Input } from "./inputs.ts";
+import { fieldsOf, isObject, textOf } from "./json.ts";
+import { createKnownIds, type KnownIds } from "./known-ids.ts";
+import { JSON_TYPE, type Route } from "./routes.ts";
+import { responseSchema } from "./schema-check.ts";
+
+/** What all runs share. */
+export interface Api {
+  readonly routes: readonly Route[];
+  readonly machines: readonly [string, ...string[]];
+  readonly port: number;
+  readonly values: ReadonlyMap<string, readonly unknown[]>;
+  readonly mismatchOf: (schema: unknown, value: unknown) => string | undefined;
+}
+
+interface Caller {
+  readonly id: string;
+  readonly machine: string;
+  readonly signal: AbortSignal;
+}
+
+export interface Session {
+  readonly api: Api;
+  readonly client: Client;
+  /** In the order of their starts. */
+  readonly exchanges: readonly Exchange[];
+  readonly fill: KnownIds["fill"];
+  /** If it fails, the earlier credentials stay. */
+  logIn(caller: Caller): Promise<void>;
+  /** Rejects only if nobody could log in yet. */
+  send(route: Route, input: Input, caller: Caller): Promise<Exchange>;
+}
+
+export function createSession(api: Api, client: Client): Session {
+  const { login } = (client.declared as { readonly $openapi: OpenapiSettings }).$openapi;
+  const ids = createKnownIds(new Set(api.values.keys()));
+  const exchanges: Exchange[] = [];
+  const urlOf = ({ machine }: Caller): string => `http://${machine}:${api.port}`;
+  let credentials: [string, string][] | undefined = login === undefined ? [] : undefined;
+  let loggingIn: { readonly done: Promise<void>; readonly signal: AbortSignal } | undefined;
+  /** A route such as `POST /login` answers 401 to fresh credentials too. */
+  const unauthorized = new Set<Route>();
+
+  async function callLogin(caller: Caller): Promise<void> {
+    try {
+      const headers: unknown =
+        login === undefined ? {} : await login({ url: urlOf(caller), signal: caller.signal });
+      const entries =
+        Symbol.iterator in fieldsOf(headers) ? [...(headers as Headers)] : Object.entries(fieldsOf(headers));
+      if (!isObject(headers) || "ok" in headers)
+        throw new Error('expected it to return headers, such as { authorization: "..." }');
+      const missing = entries.find(([, value]) => /^$|\b(?:undefined|null)$/.test(textOf(value)));
+      if (missing !== undefined) throw new Error(`the header "${missing[0]}" lacks its value`);
+      credentials = entries.map(([name, value]) => [name.toLowerCase(), textOf(value)]);
+    } catch (error) {
+      throw new Error(`login failed: ${errorText(error)}`, { cause: error });
+    }
+  }
+
+  function logIn(caller: Caller): Promise<void> {
+    if (loggingIn?.signal.aborted !== false)
+      loggingIn = { done: callLogin(caller).finally(() => (loggingIn = undefined)), signal: caller.signal };
+    const { done } = loggingIn;
+    // The user's function may ignore the signal.
+    return new Promise((resolve, reject) => {
+      caller.signal.addEventListener("abort", () => reject(new Error("login failed: no answer")));
+      done.then(resolve, reject);
+    });
+  }
+
+  async function sendOnce(route: Route, input: Input, caller: Caller): Promise<Exchange> {
+    const { target, headers, body } = encodeRequest(route, input);
+    const exchange: Exchange = {
+      operation: caller.id,
+      route,
+      input,
+      path: pathOf(route, input),
+      startMs: client.nowMs(),
+      endMs: Infinity,
+      status: 0,
+      body: "",
+    };
+    exchanges.push(exchange);
+    const named = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value] as const);
+    try {
+      const response = await client.fetch(urlOf(caller) + target, {
+        method: route.method,
+        headers: Object.fromEntries([...named, ...(credentials ?? [])]),
+        body,
+        redirect: "manual",
+        signal: caller.signal,
+      });
+      await readResponse(response, exchange, api);
+    } catch (error) {
+      exchange.body = errorText(error);
+    }
+    const wasNotSent = exchange.status === 0 && exchange.body === "ECONNREFUSED";
+    if (wasNotSent) exchanges.splice(exchanges.indexOf(exchange), 1);
+    if (!isFailure(exchange) && exchange.status !== 202 && exchange.status !== 408)
+      exchange.endMs = client.nowMs();
+    ids.learn(exchange);
+    return exchange;
+  }
+
+  return {
+    api,
+    client,
+    exchanges,
+    fill: (route, input, operation) => ids.fill(route, input, operation),
+    logIn,
+    async send(route, input, caller) {
+      if (credentials === undefined) await logIn(caller);
+      const used = credentials;
+      const first = await sendOnce(route, input, caller);
+      if (isSuccess(first)) unauthorized.delete(route);
+      if (first.status !== 401 || login === undefined || unauthorized.has(route)) return first;
+      if (credentials === used) await logIn(caller).catch(() => {});
+      if (credentials === used) return first;
+      const second = await sendOnce(route, input, caller);
+      if (second.status === 401 && route.method !== "GET") unauthorized.add(route);
+      return second;
+    },
+  };
+}
+
+async function readResponse(response: Response, exchange: Exchange, { mismatchOf }: Api): Promise<void> {
+  const { status, headers } = response;
+  const type = headers.get("content-type") ?? "";
+  if (type.startsWith("text/event-stream")) await response.body?.cancel();
+  const text = response.bodyUsed ? "" : await response.text();
+  Object.assign(exchange, { status, body: text, location: headers.get("location") ?? undefined });
+  if (!JSON_TYPE.test(type) || text === "") return;
+  const schema = status < 500 ? responseSchema(exchange.route, status) : undefined;
+  try {
+    exchange.body = JSON.parse(text);
+  } catch {
+    if (schema !== undefined) exchange.mismatch = "body: It is not JSON.";
+    return;
+  }
+  if (schema !== undefined) exchange.mismatch = mismatchOf(schema, exchange.body);
+}
+
+function errorText(error: unknown): string {
+  const { cause, message = error } = fieldsOf(error);
+  return textOf(fieldsOf(cause)["code"]) || String(message);
+}

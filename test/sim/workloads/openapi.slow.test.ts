@@ -1,0 +1,98 @@
+import { describe, expect, test } from "vitest";
+import type { Plan } from "../../../sim/contract/plan.ts";
+import { run } from "../../../sim/run/run.ts";
+import { runTwice } from "../../../sim/trace/determinism.ts";
+import { createServiceFiles, drawn } from "../../support/service-files.ts";
+
+const { fileOf, load } = createServiceFiles();
+const TRACKER = "./test/fixtures/workloads/tracker.sim.mjs";
+
+describe("a service that serves its description", () => {
+  test("is told what fails without faults", async () => {
+    const notes = (await drawn(`${TRACKER}#correct`, "calm")).options.system.notes?.join("\n");
+    expect(notes).toContain("21 of 22 operations succeed");
+    expect(notes).toContain('not checked for 5xx: GET /report (HTTP 500 {"error":"not implemented"})');
+    expect(notes).toContain("not readable even without faults: GET /codes/{id}");
+  });
+
+  test.each(["crash-restart", "aimed-faults"])(
+    "raises no false alarm in %s, and repeats",
+    async (scenario) => {
+      const { plan, options } = await drawn(`${TRACKER}#correct`, scenario);
+      const { first, mismatch } = await runTwice(plan, options);
+      expect(mismatch).toBeNull();
+      expect(first.outcome?.violations).toEqual([]);
+      const output = first.outcome?.record.history.at(-1)?.output as { reads: number };
+      expect(output).toMatchObject({ isComplete: true });
+      expect(output.reads).toBeGreaterThan(0);
+    },
+  );
+
+  test.each([
+    ["forgets", "created-stays-readable"],
+    ["revives", "deleted-stays-deleted"],
+    ["stuck", "no-lasting-5xx"],
+    ["misshapen", "responses-fit-schema"],
+  ])("%s breaks %s, and only with faults", async (variant, check) => {
+    const { plan, options } = await drawn(`${TRACKER}#${variant}`, "crash-restart");
+    const { violations } = await run(plan, options);
+    expect(new Set(violations.map(({ invariant }) => invariant))).toEqual(new Set([check]));
+    expect((await run({ ...plan, faults: [] }, options)).violations).toEqual([]);
+  });
+
+  test("may create what its creator cannot read", async () => {
+    const { plan, options } = await drawn(`${TRACKER}#correct`, "calm");
+    const draft = {
+      id: "c1#1",
+      client: "c1",
+      atMs: 100,
+      f: "post-projects",
+      key: "k1",
+      input: { body: { title: "draft", rank: 77 } },
+    };
+    const only: Plan = { ...plan, operations: [draft, ...plan.operations.slice(-1)] };
+    const { violations, record } = await run(only, options);
+    expect(record.history.map(({ output }) => output)).toMatchObject([{ status: 201 }, { reads: 1 }]);
+    expect(violations).toEqual([]);
+  });
+});
+
+let count = 0;
+function systemWith(operations: string): string {
+  fileOf(
+    "server.cjs",
+    'require("http").createServer((q, s) => s.writeHead(q.url === "/a" ? 200 : 404).end("<p>")).listen(80)',
+  );
+  return fileOf(
+    `system-${count++}.mjs`,
+    `import { openapi, program } from "cache-sim/node";
+    const api = { openapi: "3.1.0", paths: { "/a": { get: {} } } };
+    export const system = { machines: { web: program("./server.cjs") }, operations: ${operations} };`,
+  );
+}
+
+test("a description in memory may stand beside written operations, and supply the audit", async () => {
+  const { plan, options } = await drawn(
+    systemWith('{ ...openapi(api), own: { run: () => 7 } }, audit: "get-a"'),
+    "calm",
+  );
+  const { history } = (await run(plan, options)).record;
+  expect(history.find(({ f }) => f === "own")?.output).toBe(7);
+  expect(history.find(({ client }) => client === "audit-web")?.output).toMatchObject({ status: 200 });
+});
+
+test.each([
+  ["openapi(api, { port: 81 })", "but web listens on port 80"],
+  ['openapi("GET /docs")', "GET /docs got HTTP 404"],
+  ['openapi("GET /a")', "expected YAML or JSON, got HTML"],
+  ['openapi(api, { exclude: ["GET /b"] })', 'no operation matches "GET /b"'],
+  ['openapi(api, { exclude: ["* /a"] })', "there is no operation to call"],
+  ["openapi(api, { logIn() {} })", '"logIn"'],
+  [
+    'openapi(api, { login: () => ({ authorization: "Bearer " + api.token }) })',
+    'the header "authorization" lacks its value',
+  ],
+  ["openapi(api, { login: () => new Promise(() => {}) })", "login failed: no answer"],
+])("%s is refused with the cause", async (operations, message) => {
+  await expect(load(systemWith(operations))).rejects.toThrow(message);
+});
