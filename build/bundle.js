@@ -34,6 +34,7 @@ const modules = {
   "phyxius-cache": "dist/src/command/main.js",
   vitest: "dist/sim/vitest.js",
   "node-test": "dist/sim/node-test.js",
+  "jest-process": "dist/sim/library/jest-process.js",
   "fast-check": "dist/sim/fast-check.js",
   clock: "packages/clock/dist/index.js",
   "clock/argument-checks": "packages/clock/dist/argument-checks.js",
@@ -94,6 +95,14 @@ export async function bundle() {
 
   // Programs load this in production, so it shares no chunk with the others.
   await build({ input: "dist/sim/assert.js", platform: "node", output: { file: "dist/bundle/assert.js" } });
+
+  // Jest loads this with a loader of its own, by default as CommonJS.
+  for (const [format, file] of [
+    ["esm", "dist/bundle/jest.js"],
+    ["cjs", "dist/bundle/jest.cjs"],
+  ]) {
+    await build({ input: "dist/sim/jest.js", platform: "node", output: { format, file } });
+  }
 
   for (const [name, input] of Object.entries(pages)) {
     await build({ input, output: { file: `dist/bundle/page/${name}.js`, format: "iife" } });

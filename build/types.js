@@ -25,6 +25,15 @@ export function collectTypes() {
     mkdirSync(dirname(target), { recursive: true });
     writeFileSync(target, rewritten);
   }
+  // CommonJS may import the types of an ES module only if it says so.
+  const forJest = readFileSync(exports["./jest"].types, "utf8").replaceAll(
+    "import { type ",
+    "import type { ",
+  );
+  writeFileSync(
+    exports["./jest"].require.types,
+    forJest.replace(SPECIFIER, '$& with { "resolution-mode": "import" }'),
+  );
 }
 
 /** Where the compiler put what becomes `dist/types/sim/index.d.ts` or `dist/types/packages/clock/index.d.ts`. */

@@ -51,7 +51,8 @@ const STEP_MS = 2000;
 async function runToEnd({ plan, system, kernel, clients }: Simulation): Promise<void> {
   const { settleMs, endMs } = plan.phases;
   const last = plan.operations.findLast(({ id }) => id === system.workload.endsWith);
-  for (let ms = settleMs + STEP_MS; last !== undefined && ms < endMs; ms += STEP_MS) {
+  if (last === undefined) return kernel.run(Math.round(endMs * 1000));
+  for (let ms = settleMs + STEP_MS; ms < endMs; ms += STEP_MS) {
     await kernel.run(Math.round(ms * 1000));
     if (clients.hasEnded(last.id)) return;
   }

@@ -13,7 +13,7 @@ import { withReleasesGiven } from "../registry/releases.ts";
 import { keepPage } from "./kept-page.ts";
 import { forgetPlan, keepPlan, keptPlans, replayLineOf } from "./kept-plans.ts";
 import { completeScenarioOf, type ScenarioGiven } from "./scenario-of.ts";
-import { seedsOf } from "./seeds-of.ts";
+import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
 import { errorText, failureText, unexpectedIn } from "./verdict.ts";
 
 export interface CheckScenarioOptions {
@@ -36,7 +36,6 @@ export interface CheckScenarioOptions {
   readonly failingPlans?: "keep" | "until-passed" | "never" | undefined;
 }
 
-export const SEEDS_USUAL = 20;
 const KEEPING: readonly string[] = ["keep", "until-passed", "never"];
 
 function policyOf({ policy, system, variant }: CheckScenarioOptions): string {

@@ -14,3 +14,5 @@ export function seedsOf(seeds: number | SeedRange): SeedRange {
   const got = first === undefined || last === undefined ? shown(seeds) : `${first}..${last}`;
   throw new RangeError(`seeds: expected how many, or a range { first, last }, got ${got}`);
 }
+
+export const SEEDS_USUAL = 20;

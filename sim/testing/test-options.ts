@@ -1,5 +1,6 @@
 import { optionsGiven } from "../plan/given.ts";
-import { type CheckScenarioOptions, SEEDS_USUAL } from "./check-scenario.ts";
+import type { CheckScenarioOptions } from "./check-scenario.ts";
+import { SEEDS_USUAL } from "./seeds-of.ts";
 
 export interface SimTestOptions extends CheckScenarioOptions {
   /** The time limit for all seeds together, in milliseconds. Default: a minute for each seed, and one for loading. */

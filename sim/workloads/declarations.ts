@@ -30,7 +30,7 @@ export const OPENAPI_CHECKS = [
 export type OpenapiCheck = (typeof OPENAPI_CHECKS)[number];
 
 /** Stands for operations whose names are known only when the system is loaded. Spread it to add your own. */
-export type GeneratedOperations = Readonly<Record<never, never>>;
+export type GeneratedOperations = Readonly<Record<`$${string}`, never>>;
 
 /**
  * Operations and checks from an OpenAPI 3 description: see `docs/simulator/openapi.md`.
@@ -39,5 +39,5 @@ export type GeneratedOperations = Readonly<Record<never, never>>;
  *   first service serves it, such as `GET /docs-json`
  */
 export function openapi(description: string | object, settings: OpenapiSettings = {}): GeneratedOperations {
-  return { $openapi: { ...settings, description } };
+  return { $openapi: { ...settings, description } as never };
 }

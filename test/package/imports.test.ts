@@ -47,6 +47,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "sim/index.ts": ["packages", "sim"],
   "sim/vitest.ts": ["packages", "sim"],
   "sim/node-test.ts": ["packages", "sim"],
+  "sim/jest.ts": ["packages", "sim"],
   "sim/fast-check.ts": ["packages", "sim"],
   "sim/system.ts": ["packages", "sim"],
   "sim/node.ts": ["packages", "sim"],

@@ -102,12 +102,12 @@ export function expectationsOf(
       later.every(
         (each) => each.route.method !== "POST" || (each.route === creation.route && isCreated(each)),
       );
-    const marks = writes.filter((each) => each === creation || each.path === path).flatMap(marksOf);
+    const marks = new Set(writes.filter((each) => each === creation || each.path === path).flatMap(marksOf));
     return [
       {
         creation,
         deletion,
-        isShownBy: ({ body }) => isIdUnique || valuesIn(body).some((value) => marks.includes(value)),
+        isShownBy: ({ body }) => isIdUnique || valuesIn(body).some((value) => marks.has(value)),
       },
     ];
   }

@@ -139,16 +139,17 @@ function askService(request: string, context: WorkloadContext): Promise<Uint8Arr
 
 function without(routes: readonly Route[], patterns: readonly string[]): Route[] {
   const namesOf = ({ label, operationId, name }: Route): string[] => [label, operationId, name];
-  const excluded = patterns.flatMap((pattern) => {
+  const excluded = new Set<Route>();
+  for (const pattern of patterns) {
     const test = new RegExp(`^${pattern.replaceAll(/[^\w*]/g, "\\$&").replaceAll("*", ".*")}$`);
     const found = routes.filter((route) => namesOf(route).some((name) => test.test(name)));
     if (found.length === 0)
       throw new WorkloadError(
         `exclude: no operation matches "${pattern}"${didYouMean(pattern, routes.flatMap(namesOf))}`,
       );
-    return found;
-  });
-  return routes.filter((route) => !excluded.includes(route));
+    for (const route of found) excluded.add(route);
+  }
+  return routes.filter((route) => !excluded.has(route));
 }
 
 function invariantOf(name: OpenapiCheck): Invariant {

@@ -3,7 +3,15 @@ import { type Schema, validate } from "@cfworker/json-schema";
 import { type Fields, fieldsOf, isObject, listOf, mapFields } from "./json.ts";
 import { JSON_TYPE, type Route } from "./routes.ts";
 
-const TYPES: readonly unknown[] = ["null", "boolean", "integer", "number", "string", "array", "object"];
+const TYPES: ReadonlySet<unknown> = new Set([
+  "null",
+  "boolean",
+  "integer",
+  "number",
+  "string",
+  "array",
+  "object",
+]);
 const LIMITS = /^(?:(?:min|max)(?:imum|Length|Items|Properties)|exclusiveM..imum)$/;
 
 /** Undefined if the description has no JSON schema for this status. */
@@ -49,7 +57,7 @@ export function createSchemaCheck(): (schema: unknown, value: unknown) => string
       ),
       ...(schema["exclusiveMinimum"] === true && { exclusiveMinimum: schema["minimum"] }),
       ...(schema["exclusiveMaximum"] === true && { exclusiveMaximum: schema["maximum"] }),
-      ...([type].flat().every((each) => TYPES.includes(each)) && { type }),
+      ...([type].flat().every((each) => TYPES.has(each)) && { type }),
       ...(listOf(schema["enum"]).length > 0 && { enum: schema["enum"] }),
       ...(isPattern(pattern) && { pattern }),
       ...(Array.isArray(prefixItems) && { prefixItems: prefixItems.map(nested) }),

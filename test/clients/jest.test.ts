@@ -1,0 +1,67 @@
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { execute, root } from "../support/cli.ts";
+import { type Files, writeProject } from "../support/project.ts";
+
+const JEST = join(root, "test/clients/node_modules/jest/bin/jest.js");
+
+/** A project with the packed tarball. Its dependencies are those of this checkout. */
+function projectWith(files: Files): string {
+  const cwd = writeProject(files);
+  const installed = join(cwd, "node_modules/cache-sim");
+  mkdirSync(installed, { recursive: true });
+  const packed = execFileSync("npm", ["pack", "-s", "--ignore-scripts", "--pack-destination", cwd], {
+    cwd: root,
+    encoding: "utf8",
+  });
+  execFileSync("tar", ["xzf", packed.trim(), "-C", installed, "--strip-components=1"], { cwd });
+  symlinkSync(join(root, "node_modules"), join(installed, "node_modules"));
+  return cwd;
+}
+
+test("simTest works in Jest, from CommonJS and from ES modules", async () => {
+  const cwd = projectWith({
+    "package.json": "{}",
+    "common.test.js": `const { simTest } = require("cache-sim/jest");
+      jest.useFakeTimers();
+      simTest("holds", { name: "own", story: "Calm." }, { seeds: 1 });
+      simTest("loses notes", "crash-restart", { system: "./node_modules/cache-sim/examples/openapi/notes.sim.ts", seeds: 3 });
+      simTest("misspelt", "calm", { policy: "abdd" });
+      simTest("slow", "calm", { seeds: 1e6, timeoutMs: 100 });`,
+    "module.test.mjs": `import { simTest } from "cache-sim/jest";
+      simTest("holds", "calm", { seeds: 1 });
+      simTest("breaks", "partition-heal", { policy: "naive", isStrict: true });`,
+    "types.cts": `import { simTest } from "cache-sim/jest";
+      // @ts-expect-error
+      simTest("a", "calm", { seeds: "1" });`,
+  });
+  async function failures(...args: string[]): Promise<string[]> {
+    const { code, stdout, stderr } = await execute(process.execPath, [...args, "--json", "-i"], { cwd });
+    expect(code, stderr).toBe(1);
+    const { testResults } = JSON.parse(stdout) as {
+      testResults: { assertionResults: { failureMessages: string[] }[] }[];
+    };
+    const results = testResults.flatMap(({ assertionResults }) => assertionResults);
+    expect(results, stderr).not.toEqual([]);
+    return results.map(({ failureMessages }) => failureMessages.join());
+  }
+
+  expect(await failures(JEST, "common")).toEqual([
+    "",
+    expect.stringMatching(/created-stays-readable.*replay failing-plans\/loses-notes\/.*common\.test\.js:4/s),
+    expect.stringContaining('no policy is called "abdd"'),
+    expect.stringContaining("100 ms"),
+  ]);
+  expect(await failures("--experimental-vm-modules", JEST, "module.test", "--injectGlobals=false")).toEqual([
+    "",
+    expect.stringContaining("npx cache-sim replay failing-plans/breaks/seed-1.plan.json"),
+  ]);
+  expect(existsSync(join(cwd, "failing-plans/breaks/seed-1.html"))).toBe(true);
+  const types = ["--noEmit", "--skipLibCheck", "--module", "node16", "types.cts"];
+  expect(await execute(join(root, "node_modules/.bin/tsc"), types, { cwd })).toMatchObject({
+    code: 0,
+    stdout: "",
+  });
+});
