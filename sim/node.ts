@@ -29,6 +29,7 @@ export {
   type MongodbSettings,
 } from "./backends/installed/servers/mongodb-machine.ts";
 export { mysql, type MysqlMachine, type MysqlSettings } from "./backends/installed/servers/mysql-machine.ts";
+export { documentsOf, replyOf, rowsOf } from "./backends/final-state/final-state.ts";
 export type { Trouble } from "./backends/trouble.ts";
 export {
   http,

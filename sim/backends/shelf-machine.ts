@@ -12,6 +12,8 @@ export interface ShelfRun {
   readonly names: () => Names;
   /** Ends the run with an error, for a failure that is no bug of the system under test. */
   readonly abort: (error: Error) => void;
+  /** A route of `http()` is about to handle a POST or PATCH. @returns what to call when it has */
+  readonly watchRoute?: (machine: string, request: string, state: unknown) => (() => void) | undefined;
 }
 
 export interface ShelfProgram extends Program {
@@ -19,6 +21,14 @@ export interface ShelfProgram extends Program {
   readonly aliases?: readonly string[];
   /** What it holds at the end of the run, for invariants. */
   readonly contents?: () => Omit<BackendContents, "machine">;
+  /** Called before the programs are ended. Keeps a database running for invariants. */
+  readonly keep?: () => KeptDatabase;
+}
+
+export interface KeptDatabase {
+  readonly kind: string;
+  readonly query: (request: never) => unknown;
+  readonly close?: () => void;
 }
 
 /** Prepares a run, and returns what the machine executes in each of its lives. */

@@ -51,8 +51,11 @@ export class Connection implements Conversation {
   readonly streams = new Map<number, LiveCall>();
   /** Only if faults need the steps. */
   readonly senders: Partial<Record<Side, Sender>> = {};
+  readonly number: number;
+  readonly openedUs: number;
+  /** Set once the client can use it no longer. It is lost if the client has not ended it first. */
+  closed: { readonly atUs: number; readonly isLost: boolean } | null = null;
   private readonly log: CallLog;
-  private readonly number: number;
   private readonly machines: Readonly<Record<Side, string>>;
   /** Undefined until the first write, and null for bytes that no decoder knows. */
   private readers: ReturnType<Decoder> | null | undefined;
@@ -81,6 +84,7 @@ export class Connection implements Conversation {
       summary: `connect to ${machines.server}:${port}`,
     });
     this.waiting.add(this.attempt);
+    this.openedUs = this.attempt.sentAt.timeUs;
   }
 
   /** Only an attempt that fails stays a call. */
@@ -127,6 +131,7 @@ export class Connection implements Conversation {
 
   /** The client waits no longer. Returns the calls that this ends. */
   close(fate: CallFate, problem: string | null = null): LiveCall[] {
+    this.closed ??= { atUs: this.log.now().timeUs, isLost: fate === "reset" && !this.client.isEnded };
     const calls = [...this.waiting];
     for (const call of calls) this.end(call, fate, problem);
     return calls;

@@ -10,6 +10,8 @@ export interface Request extends CallMessage {
   readonly kind: string;
   readonly access?: CallAccess;
   readonly isHousekeeping?: boolean;
+  /** The server recognizes a repeat of it. */
+  readonly isDeduplicated?: boolean;
   /** For a transaction that is bound to its connection. */
   readonly edge?: "begin" | "end" | undefined;
   /** Names a transaction that is not. */

@@ -9,10 +9,34 @@ import { setWiretap } from "../nodejs/net/wiretap.ts";
 import { replaceProperty } from "../nodejs/replacement.ts";
 import type { Secrets } from "../text/secrets.ts";
 import type { StepListener } from "../world/moments.ts";
-import { finishCalls } from "./live-call.ts";
+import { finishCalls, type LiveCall } from "./live-call.ts";
 import { Origins } from "./origins.ts";
 import { linesWithoutSecrets } from "./source-secrets.ts";
 import { type Recording, TappedSocket } from "./tapped-socket.ts";
+
+/** The calls of a run, and its connections by their numbers, as they were when it ended. */
+export interface Traffic {
+  readonly calls: readonly LiveCall[];
+  readonly waiting: readonly LiveCall[];
+  /** When each connection that its client still holds was opened. */
+  readonly open: ReadonlyMap<number, number>;
+  /** When each one broke, or was ended by its server. */
+  readonly lost: ReadonlyMap<number, number>;
+}
+
+function trafficOf({ calls, connections }: Recording): Traffic {
+  const all = [...connections.values()];
+  return {
+    calls,
+    waiting: all.flatMap(({ waiting, closed }) => (closed === null ? [...waiting] : [])),
+    open: new Map(
+      all.flatMap(({ number, openedUs, closed }) => (closed === null ? [[number, openedUs]] : [])),
+    ),
+    lost: new Map(
+      all.flatMap(({ number, closed }) => (closed?.isLost === true ? [[number, closed.atUs]] : [])),
+    ),
+  };
+}
 
 /**
  * @param sink without it, calls are only decoded: finding their source lines costs most of the time
@@ -25,7 +49,7 @@ export function recordCalls(
   secrets: Secrets,
   sink: CallSink | undefined,
   step?: StepListener,
-): () => void {
+): () => Traffic {
   let order = 0;
   const origins = new Origins({
     kernel,
@@ -81,12 +105,13 @@ export function recordCalls(
     setWiretap(null);
     onRequest.remove();
     origins.stop();
-    if (sink === undefined) return;
+    if (sink === undefined) return trafficOf(recording);
     const calls = finishCalls(recording.calls, secrets);
     const hideSecrets = <T>(data: T): T => secrets.hideIn(data);
     // A secret that is written in the source may also be in a log.
     const files = new Set(calls.flatMap(({ stack }) => stack.map(({ file }) => file)));
     for (const file of files) linesWithoutSecrets(file, hideSecrets);
     sink.recorded({ calls, hideSecrets });
+    return trafficOf(recording);
   };
 }

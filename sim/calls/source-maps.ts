@@ -8,16 +8,22 @@ type Place = Omit<SourceLine, "function">;
 
 const COMMENT = "//# sourceMappingURL=";
 
-/** The function returns the same place if the file has no map that can be read. */
-export function originalPlaces(file: string): (line: number, column: number) => Place {
+/**
+ * The function returns the same place if the file has no map that can be read.
+ *
+ * @param reach with `same line`, it also does for a line without a mapping of its own
+ */
+export function originalPlaces(file: string, reach?: "same line"): (line: number, column: number) => Place {
   const found = readMap(file);
   return (line, column) => {
     const {
+      generatedLine,
       originalSource,
       originalLine = 0,
       originalColumn = 0,
     } = (found?.map.findEntry(line - 1, column - 1) ?? {}) as Partial<SourceMapping>;
-    if (found === null || typeof originalSource !== "string" || originalSource.includes("://"))
+    const isAdded = reach !== undefined && generatedLine !== line - 1;
+    if (found === null || isAdded || typeof originalSource !== "string" || originalSource.includes("://"))
       return { file, line, column };
     return {
       file: resolve(found.folder, originalSource),

@@ -12,8 +12,12 @@ import { isKnownIn } from "./finding-groups.ts";
 import { expectedViolations, type IsExpected, rowFindings } from "./findings.ts";
 import { guidedSeed } from "./guided/guide.ts";
 import { type Registry, optionsFor, planOf } from "../registry/registry.ts";
-import { isRerun, type Job } from "../registry/job.ts";
+import { isChecked, isRerun, type Job } from "../registry/job.ts";
 import { emptyTally, mergeTallies, type JobTally, tallyError, tallyOutcome, tallyRerun } from "./tally.ts";
+import { GUIDED } from "../plan/strategy.ts";
+import type { Outcome } from "../run/outcome.ts";
+import { withProgramNovelty } from "./guided/program-novelty.ts";
+import { needsSteps } from "../contract/program-steps.ts";
 
 export interface BatchResult {
   readonly tally: JobTally;
@@ -53,7 +57,7 @@ async function runSeeds(task: BatchTask, registry: Registry, control: Control): 
   for (let seed = seeds.first; seed <= seeds.last; seed++) {
     if (control.isStopRequested()) return result(false);
     control.show(slot, { seed, doneCount: tally.seedCount, violatingCount: tally.violatingSeedCount });
-    const context = { registry, job, control, slot, isFailure };
+    const context = { registry, job, control, slot, isFailure, warns: isChecked(seed, campaign) };
     const planSeed = generations === undefined ? seed : guidedSeed(seed, generations);
     const done = await (isRerun(seed, campaign) ? runSeedTwice : runSeed)(context, planSeed);
     if (done === "stopped") return result(false);
@@ -101,17 +105,18 @@ interface BatchContext {
   readonly job: Job;
   readonly control: Control;
   readonly slot: number;
+  readonly warns: boolean;
   readonly isFailure: (violation: Violation) => boolean;
 }
 
 async function runSeed(context: BatchContext, seed: number): Promise<Done | "stopped"> {
-  const { registry, job, isFailure } = context;
+  const { registry, job } = context;
   const startedMs = performance.now();
   const busyMs = (): number => performance.now() - startedMs;
   try {
     const plan = planOf(registry, job, seed);
     const outcome = await run(plan, watched(context, plan, 1));
-    return { tally: tallyOutcome(seed, outcome, isFailure, expectationsOf(job)), busyMs: busyMs() };
+    return { tally: tallyRun(context, seed, outcome), busyMs: busyMs() };
   } catch (error) {
     if (error instanceof AbortedError) return "stopped";
     return { tally: tallyFailure(seed, error), busyMs: busyMs() };
@@ -120,14 +125,12 @@ async function runSeed(context: BatchContext, seed: number): Promise<Done | "sto
 
 /** Runs a seed twice and compares the runs. The measured time is that of the run without recording. */
 async function runSeedTwice(context: BatchContext, seed: number): Promise<Done | "stopped"> {
-  const { registry, job, isFailure } = context;
+  const { registry, job } = context;
   try {
     const plan = planOf(registry, job, seed);
     const { first, second, mismatch } = await runTwice(plan, watched(context, plan, 2));
     const tally =
-      first.outcome === null
-        ? tallyFailure(seed, first.error)
-        : tallyOutcome(seed, first.outcome, isFailure, expectationsOf(job));
+      first.outcome === null ? tallyFailure(seed, first.error) : tallyRun(context, seed, first.outcome);
     return { tally: mergeTallies(tally, tallyRerun(seed, mismatch)), busyMs: second.elapsedMs };
   } catch (error) {
     if (error instanceof AbortedError) return "stopped";
@@ -136,12 +139,19 @@ async function runSeedTwice(context: BatchContext, seed: number): Promise<Done |
 }
 
 /** Run options with which several runs of a plan can be stopped, and report their progress. */
-function watched({ registry, control, slot }: BatchContext, plan: Plan, runCount: number): RunOptions {
+function watched(
+  { registry, job, control, slot, warns }: BatchContext,
+  plan: Plan,
+  runCount: number,
+): RunOptions {
   const endUs = plan.phases.endMs * 1000;
+  const covers = job.reportsCode === true || job.scenario.strategy === GUIDED;
   let doneCount = 0;
   let latestUs = 0;
   return {
     ...optionsFor(registry, plan),
+    warns: warns || covers || needsSteps(plan),
+    covers,
     isAborted(nowUs) {
       if (nowUs < latestUs) doneCount++;
       latestUs = nowUs;
@@ -149,6 +159,12 @@ function watched({ registry, control, slot }: BatchContext, plan: Plan, runCount
       return control.isStopRequested();
     },
   };
+}
+
+function tallyRun({ job, isFailure }: BatchContext, seed: number, outcome: Outcome): JobTally {
+  const seen = job.scenario.strategy === GUIDED ? withProgramNovelty(outcome) : outcome;
+  const tally = tallyOutcome(seed, seen, isFailure, expectationsOf(job));
+  return job.reportsCode === true ? { ...tally, code: outcome.coverage?.code } : tally;
 }
 
 function tallyFailure(seed: number, error: unknown): JobTally {

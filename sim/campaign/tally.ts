@@ -19,6 +19,8 @@ import { mergeRecoveries, type RecoveryTally, tallyRecovery } from "./recovery-t
 import { fingerprintOf, namelessText } from "../shrink/signature.ts";
 import type { Mismatch } from "../trace/determinism.ts";
 import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
+import { warningsOf } from "../contract/built-in-checks.ts";
+import { type FileCoverage, mergeCoverage } from "../contract/code-coverage.ts";
 
 /**
  * The results of many seeds of one job, in a few numbers and examples. Its size does not depend on the number
@@ -61,6 +63,10 @@ export interface JobTally {
   readonly mismatches: readonly ProblemKind<Mismatch>[];
   /** Runs that tested nothing, by the reason: see `untestedIn`. Left out if there are none. */
   readonly untested?: readonly ProblemKind<string>[] | undefined;
+  /** What the built-in checks of programs warn of. Left out if there is nothing. */
+  readonly warnings?: readonly ProblemKind<string>[] | undefined;
+  /** Only if the job asks for it. */
+  readonly code?: readonly FileCoverage[] | undefined;
 }
 
 export interface OperationCounts {
@@ -125,6 +131,13 @@ export function tallyOutcome(
   const shapeOf = (violation: Violation): readonly string[] | undefined =>
     isFailure(violation) ? fingerprintOf(plan.policy, violation, record.history).shape : undefined;
   const untested = untestedIn(record);
+  const warnings = warningsOf(record).map(({ invariant: name, summary }) => ({
+    name,
+    shape: [summary],
+    seedCount: 1,
+    seed,
+    example: summary,
+  }));
   return {
     ...emptyTally,
     seedCount: 1,
@@ -150,6 +163,7 @@ export function tallyOutcome(
     ...(untested !== null && {
       untested: [{ name: untested.reason, seedCount: 1, seed, example: untested.summary }],
     }),
+    ...(warnings.length > 0 && { warnings: warnings.sort(byIdentity) }),
   };
 }
 
@@ -194,6 +208,7 @@ export function tallyRerun(seed: number, mismatch: Mismatch | null): JobTally {
 
 export function mergeTallies(a: JobTally, b: JobTally): JobTally {
   const untested = mergeProblems(a.untested ?? [], b.untested ?? []);
+  const warnings = mergeProblems(a.warnings ?? [], b.warnings ?? []);
   return {
     seedCount: a.seedCount + b.seedCount,
     violatingSeedCount: a.violatingSeedCount + b.violatingSeedCount,
@@ -211,6 +226,8 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
     rerunCount: a.rerunCount + b.rerunCount,
     mismatches: mergeProblems(a.mismatches, b.mismatches),
     ...(untested.length > 0 && { untested }),
+    ...(warnings.length > 0 && { warnings }),
+    ...((a.code ?? b.code) !== undefined && { code: mergeCoverage([...(a.code ?? []), ...(b.code ?? [])]) }),
   };
 }
 

@@ -6,9 +6,25 @@ import type { JournalNote, MachineEnv } from "../world/machines/machine-env.ts";
 import type { CreateDisk } from "../world/disks/disk.ts";
 import type { CreateProcessor } from "../world/machines/processor.ts";
 import type { BuiltWorld } from "../world/world.ts";
-import type { BackendContents, ProgramEnding, Unreachable } from "./invariant.ts";
+import type {
+  BackendContents,
+  FinalDatabase,
+  ProgramEnding,
+  RunRecord,
+  Unreachable,
+  Violation,
+} from "./invariant.ts";
 import type { Call } from "./call.ts";
 import type { SystemNode } from "./system.ts";
+import type { RunCoverage } from "./code-coverage.ts";
+
+/** What a run of programs finds out besides its verdict. Each takes time, and none changes the run. */
+export interface Extras {
+  /** Whether to carry out the built-in checks that only warn. */
+  readonly warns?: boolean | undefined;
+  /** Whether to count what runs of the user's code. */
+  readonly covers?: boolean | undefined;
+}
 
 /**
  * One run of a system whose machines run whole programs. Its clients are programs too. They have a machine of
@@ -47,8 +63,16 @@ export interface Host {
   secrets?(): Secrets;
   /** After the end, if invariants may read them. */
   calls?(): readonly Call[] | undefined;
+  /** After the end: what the built-in checks find. */
+  check?(record: RunRecord): readonly Violation[];
+  /** After the end, if it was asked for. */
+  coverage?(): RunCoverage | undefined;
   /** The name by which a fault can aim at this note, if any. */
   stepOf?(note: JournalNote): string | undefined;
   /** Called when the run is over. Ends all programs that still run. */
   end(): void | Promise<void>;
+  /** They outlive the end, for invariants. */
+  databases?(): readonly FinalDatabase[];
+  /** Called last, whatever has happened. Ends the databases. */
+  close?(): void;
 }

@@ -75,6 +75,13 @@ export interface BackendContents {
   readonly items: readonly unknown[];
 }
 
+/** A database that answers queries while invariants are checked. */
+export interface FinalDatabase {
+  readonly machine: string;
+  readonly kind: string;
+  readonly query: (request: unknown) => unknown;
+}
+
 /** A probe that ended promises of the policy: see `endedPromises`. */
 export interface Excuse {
   readonly probe: string;
@@ -138,6 +145,8 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly rejections: readonly Rejection[];
   /** Only for services with `recordsCalls`. */
   readonly calls?: readonly Call[] | undefined;
+  /** What the built-in checks of programs have found, if they ran. */
+  readonly checkFindings?: readonly Violation[];
   /** Where aimed faults have hit. Left out if none has. */
   readonly hits?: readonly Hit[];
   /** What machines contradicted each other about. Left out if nobody has compared them. */
@@ -148,6 +157,8 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly unreachable?: readonly Unreachable[];
   /** Read it with `mailsOf` and `objectsOf`. Left out if the machines run no programs. */
   readonly contents?: readonly BackendContents[];
+  /** Read them with `rowsOf`, `documentsOf` and `replyOf`. Only simulated programs have them, and only within invariants. */
+  readonly databases?: readonly FinalDatabase[];
   /**
    * How much of a time span a machine could use, in microseconds of its own monotonic clock. Time in which it
    * was paused or busy with earlier work does not count.

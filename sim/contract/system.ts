@@ -3,7 +3,7 @@ import type { Range } from "../world/quantities/quantity-text.ts";
 import type { MachineEnv, NetworkPort } from "../world/machines/machine-env.ts";
 import type { Gauge, Tally } from "./accounts.ts";
 import type { CallSink } from "./call.ts";
-import type { Host } from "./host.ts";
+import type { Extras, Host } from "./host.ts";
 import type { Invariant, ReplicaEntry, RoundTrips } from "./invariant.ts";
 import type { KnownMembers, MembersChange } from "./members.ts";
 import type { BootOptions, Exchange, Memory } from "./memory.ts";
@@ -219,7 +219,7 @@ export interface System {
    *
    * @throws RangeError if the plan has other machines
    */
-  host?(plan: Plan, calls?: CallSink): Host;
+  host?(plan: Plan, calls?: CallSink, extras?: Extras): Host;
   /** How the machines run as processes of this computer, if they can. */
   readonly programs?: Programs;
   /**

@@ -14,7 +14,8 @@ import { type RunSubject, readyPlan } from "../registry/ready-plan.ts";
 import { noteSubject, registry } from "./registry.ts";
 
 /** `RunOptions`, all of them optional. By default the plan names its system and invariants. */
-export interface RunChoice extends RunSubject, Omit<RunOptions, keyof RunSubject | "stopsUs" | "calls"> {
+export interface RunChoice
+  extends RunSubject, Omit<RunOptions, keyof RunSubject | "stopsUs" | "warns" | "covers" | "calls"> {
   /** The former name of `fingerprinter`. */
   readonly witness?: RunOptions["fingerprinter"];
 }

@@ -10,6 +10,8 @@ export interface Job {
   readonly strategy?: string | undefined;
   /** Its share of a hunt or a time budget. Default: the weight of the scenario. */
   readonly weight?: number | undefined;
+  /** Whether its tally counts what runs of the user's code. */
+  readonly reportsCode?: boolean | undefined;
   /** The paths of further invariants to check. */
   readonly invariantFiles?: readonly string[] | undefined;
 }
@@ -36,6 +38,13 @@ const RERUN_EVERY = 50;
  */
 export function isRerun(seed: number, seeds: SeedRange): boolean {
   return seed === seeds.first || seed % RERUN_EVERY === 0;
+}
+
+const CHECKED = { allUpTo: 20, every: 8 };
+
+/** Whether a run decodes its calls just for the warnings of built-in checks. That takes time, so a long campaign has a sample. */
+export function isChecked(seed: number, seeds: SeedRange): boolean {
+  return countSeeds(seeds) <= CHECKED.allUpTo || (seed - seeds.first) % CHECKED.every === 0;
 }
 
 /** One of several parts of a campaign, each of which runs on another machine. `index` counts from 1. */

@@ -4,6 +4,7 @@ import type { NetworkStatistics } from "../world/network/network.ts";
 import type { Behaviour } from "./behaviour/behaviour.ts";
 import type { RunRecord, Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
+import type { RunCoverage } from "../contract/code-coverage.ts";
 
 export interface RunStatistics {
   /** Events that the kernel ran: arrivals, timers, operations, faults. */
@@ -42,6 +43,8 @@ export interface Outcome {
   readonly statistics: RunStatistics;
   /** Which faults, messages and states occurred in the run. */
   readonly behaviour: Behaviour;
+  /** Only of programs, and only if it was asked for. */
+  readonly coverage?: RunCoverage;
   /** What became of the choices that the plan sets by hand. */
   readonly choices: HandSetChoices;
   /** A fingerprint of which events ran when and where. It does not depend on tracing. */

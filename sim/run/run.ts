@@ -3,7 +3,7 @@ import { holdGuards, suspendGuards } from "../kernel/guards.ts";
 import type { TraceSink } from "../kernel/trace-sink.ts";
 import { NondeterminismError } from "../kernel/tripwire.ts";
 import type { CallSink } from "../contract/call.ts";
-import type { Host } from "../contract/host.ts";
+import type { Extras, Host } from "../contract/host.ts";
 import type { Invariant, RunRecord, Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { Snapshot, System } from "../contract/system.ts";
@@ -12,10 +12,10 @@ import { judge } from "./judge.ts";
 import type { Outcome } from "./outcome.ts";
 import { drivePhases } from "./phases.ts";
 import type { Fingerprinter } from "./run-fingerprint.ts";
-import { buildSimulation } from "./simulation.ts";
+import { buildSimulation, type Simulation } from "./simulation.ts";
 import { takeTurn } from "./turn.ts";
 
-export interface RunOptions {
+export interface RunOptions extends Extras {
   readonly system: System;
   /** The invariants to check, usually those that the plan names. */
   readonly invariants: readonly Invariant[];
@@ -63,10 +63,12 @@ export function run(plan: Plan, options: RunOptions): Promise<Outcome> {
   return takeTurn(async () => {
     await options.system.prepare?.(plan);
     const letGo = options.system.host === undefined ? holdGuards() : suspendGuards();
+    let simulation: Simulation | undefined;
     try {
-      return await runAlone(plan, options);
+      return await runAlone((simulation = buildSimulation(plan, options)), options);
     } finally {
       letGo();
+      simulation?.host?.close?.();
     }
   });
 }
@@ -87,19 +89,24 @@ function withoutSecrets(
   }));
 }
 
-async function runAlone(plan: Plan, options: RunOptions): Promise<Outcome> {
-  const simulation = buildSimulation(plan, options);
+async function runAlone(simulation: Simulation, options: RunOptions): Promise<Outcome> {
   const quietPhases = await drivePhases(simulation, options.stopsUs ?? []);
   const { leaks } = simulation.tripwire;
   if (leaks.length > 0) throw new NondeterminismError(leaks);
 
-  const record = collectRecord(simulation, quietPhases);
+  const { plan, host } = simulation;
+  const collected = collectRecord(simulation, quietPhases);
+  const checkFindings = withoutSecrets(host?.check?.(collected) ?? [], collected, host);
+  const record = checkFindings.length === 0 ? collected : { ...collected, checkFindings };
+  const coverage = host?.coverage?.();
+  const judged = host?.databases === undefined ? record : { ...record, databases: host.databases() };
   return {
     plan,
     record,
-    violations: withoutSecrets(judge(record, options.invariants, simulation.card), record, simulation.host),
+    violations: withoutSecrets(judge(judged, options.invariants, simulation.card), record, host),
     statistics: collectStatistics(simulation, record),
     behaviour: collectBehaviour(simulation),
+    ...(coverage !== undefined && { coverage }),
     choices: simulation.planChooser.handSet(),
     digest: simulation.kernel.digest(),
   };

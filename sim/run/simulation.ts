@@ -72,7 +72,7 @@ const EVENTS_MAX = 50_000_000;
 /** No machine has started when this returns. */
 export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
   const { system } = options;
-  const host = system.host?.(plan, options.calls);
+  const host = system.host?.(plan, options.calls, options);
   const { kernel, tripwire, planChooser } = buildKernel(plan, options, host);
   const nodes = new Map<string, SystemNode>();
   const observed = createObservations(host);

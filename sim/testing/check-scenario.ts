@@ -15,6 +15,7 @@ import { forgetPlan, keepPlan, keptPlans, replayLineOf } from "./kept-plans.ts";
 import { completeScenarioOf, type ScenarioGiven } from "./scenario-of.ts";
 import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
 import { errorText, failureText, unexpectedIn } from "./verdict.ts";
+import { createWarner } from "./warnings.ts";
 
 export interface CheckScenarioOptions {
   /** As for `cache-sim run --policy`. Default: `abd`. */
@@ -74,16 +75,18 @@ export async function checkScenario(
   const registry = await withFilesOf(withSystem, job);
 
   const untested: (Untested | null)[] = [];
+  const warn = createWarner(folder, failingPlans !== "never");
 
   async function failureOf(plan: Plan, keep: () => string | null): Promise<string | null> {
     const runOptions = optionsFor(await withReleases(registry, plan.releases), plan);
     let outcome: Outcome;
     try {
-      outcome = await run(plan, runOptions);
+      outcome = await run(plan, { ...runOptions, warns: true });
     } catch (error) {
       const file = keep();
       return errorText(plan, error, file === null ? null : replayLineOf(file));
     }
+    warn(outcome);
     untested.push(untestedIn(outcome.record));
     const unexpected = unexpectedIn(outcome, registry, isStrict);
     if (unexpected.length === 0) return null;

@@ -24,7 +24,7 @@ export async function replay(plan: Plan, options: Omit<RunOptions, "states" | "c
   const recorder = createStateRecording(plan.cluster.machines);
   const trace = teeSinks(recording, hash, recorder, ...(options.trace === undefined ? [] : [options.trace]));
   const calls = new CallRecording(recording.events);
-  const outcome = await run(plan, { ...options, trace, calls, states: recorder.watch });
+  const outcome = await run(plan, { warns: true, ...options, trace, calls, states: recorder.watch });
   recorder.finish();
   return {
     outcome,

@@ -43,6 +43,8 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/nodejs/isolation/isolation.ts assignments": "weak, and by the code",
   "sim/nodejs/program/hooks.ts urls": "follows from the path alone",
   "sim/nodejs/program/resolve/packages.ts folderLists": "as above",
+  "sim/nodejs/program/module-code.ts areCounted":
+    "says how the cached code was compiled; counters change no run",
   "sim/nodejs/program/module-code.ts texts": "by the path, in a project that no run changes",
   "sim/nodejs/program/module-code.ts ofProject": "as above",
   "sim/nodejs/program/resolve/packages.ts packages": "as above",

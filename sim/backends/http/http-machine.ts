@@ -86,14 +86,18 @@ export function http<State = undefined>(settings: HttpSettings<State>): HttpMach
 export async function loadHttp(definition: Program, service: string): Promise<ShelfMachine> {
   const server = await loadShelfProgram("http-server");
   const identity = identityFor(service);
-  return ({ isTroubled }) => ({
+  return ({ isTroubled, watchRoute }) => ({
     file: definition.file,
     async start(modules) {
       const { system } = (await definition.start(modules)) as {
         readonly system: { readonly machines: Readonly<Record<string, HttpMachine>> };
       };
       const module = (await server.start(modules)) as { readonly serve: typeof serve };
-      module.serve((system.machines[service] as HttpMachine).http, { isTroubled, identity });
+      module.serve((system.machines[service] as HttpMachine).http, {
+        isTroubled,
+        identity,
+        watchRoute: watchRoute?.bind(null, service),
+      });
       return module;
     },
   });

@@ -21,9 +21,11 @@ export interface HttpServing {
   readonly isTroubled: () => boolean;
   /** What it shows clients that speak TLS, unless its settings have something else. */
   readonly identity: HttpTls;
+  /** See `ShelfRun`. */
+  readonly watchRoute?: ((request: string, state: unknown) => (() => void) | undefined) | undefined;
 }
 
-export function serve(settings: HttpSettings, { isTroubled, identity }: HttpServing): void {
+export function serve(settings: HttpSettings, { isTroubled, identity, watchRoute }: HttpServing): void {
   const { state, routes, trouble = { repeated: USUAL_SHARE }, tls } = settings;
   const known = Object.entries(routes).map(([name, answer]) => ({ ...readRoute(name), answer }));
   const kept = state?.();
@@ -87,7 +89,11 @@ export function serve(settings: HttpSettings, { isTroubled, identity }: HttpServ
           void webhook(to, JSON.stringify(data), options);
         },
       };
-      return responseOf(await answer(call));
+      const isWatched = kept !== undefined && (method === "POST" || method === "PATCH");
+      const handled = isWatched ? watchRoute?.(`${method} ${url} ${text}`, kept) : undefined;
+      const returned = await answer(call);
+      handled?.();
+      return responseOf(returned);
     }
     const names = Object.keys(routes).join(", ");
     return Response.json(

@@ -4,7 +4,7 @@ import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 import type { ProgramInstance } from "../../nodejs/program-instance.ts";
 import type { MachineEnv } from "../../world/machines/machine-env.ts";
 import { ShelfError } from "../shelf-error.ts";
-import type { ShelfMachine } from "../shelf-machine.ts";
+import type { KeptDatabase, ShelfMachine } from "../shelf-machine.ts";
 import { type Snapshot, snapshotOf } from "./data-folder.ts";
 import { type Pair, watchPrimary } from "./failover.ts";
 import { Gateway, type Surroundings } from "./gateway.ts";
@@ -46,6 +46,8 @@ export async function loadInstalled(
     transcript.beginRun();
     const pair: Pair = { service, machines, primary: machines[0] as string };
     const disks = new Map<string, MachineEnv["disk"]>();
+    const running = new Set<ServerProcess>();
+    let isKept = false;
     const failed = (error: unknown): void =>
       run.abort(new ShelfError(`${service}: ${(error as Error).message}`, { cause: error }));
 
@@ -64,7 +66,12 @@ export async function loadInstalled(
           { primary: pair.primary === machine.id ? undefined : pair.primary },
           { seed, wallMs: surroundings.now().wallMs - earlyMs },
         );
-      instance.atEnd(() => process.kill());
+      running.add(process);
+      instance.atEnd(() => {
+        if (isKept) return;
+        running.delete(process);
+        process.kill();
+      });
       if (earlyMs > 0) process.runUntil("start", () => process.isReady);
 
       const own = instance.builtIn("process") as NodeJS.Process;
@@ -82,13 +89,35 @@ export async function loadInstalled(
         watchPrimary(run, pair, server.replication, { instance, surroundings, process, gateway });
     }
 
-    return serverProgram((surroundings, instance) => {
+    function keep(): KeptDatabase {
+      isKept = true;
+      const process = processes[machines.indexOf(pair.primary)] as ServerProcess;
+      return {
+        kind: server.kind,
+        query(request) {
+          if (!running.has(process)) throw new Error("it is down at the end of the run");
+          process.runUntil("start", () => process.isReady);
+          const connection = process.connect();
+          try {
+            return server.query(connection, request);
+          } finally {
+            connection.close();
+          }
+        },
+        close() {
+          for (const each of running) each.kill();
+        },
+      };
+    }
+
+    const program = serverProgram((surroundings, instance) => {
       try {
         begin(surroundings, instance);
       } catch (error) {
         failed(error);
       }
     });
+    return { ...program, keep };
   };
   return Object.assign(shelfMachine, { notes, divergence, snapshot: snapshot.path });
 }

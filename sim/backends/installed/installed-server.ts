@@ -4,6 +4,8 @@ import type { Software } from "./software.ts";
 
 export interface InstalledServer {
   readonly software: Software;
+  /** The function of `cache-sim/node` that makes its machine. */
+  readonly kind: string;
   /** Where clients reach its machine. */
   readonly port: number;
   /** The name of its Unix socket, if it cannot choose any. */
@@ -24,6 +26,8 @@ export interface InstalledServer {
   args(paths: ServerPaths, role: Role): readonly string[];
   /** Runs once, before `setup`. @returns notes for the user */
   prepare?(connect: () => Connection): Promise<readonly string[]>;
+  /** Answers an invariant, on a new connection: see `final-state/`. */
+  query(connection: Connection, request: never): unknown;
   /** Changes what passes through one client's connection. Without it, bytes pass as they are. */
   translate?(ends: ConnectionEnds): Translator;
   /** Whether a power loss cuts off what has been appended to this file since its last sync. Other files lose nothing. */

@@ -74,7 +74,7 @@ export async function createDatabase(from: string, schema: Schema): Promise<Data
 }
 
 /** The same in each process, until a run begins. */
-function beginning(): Surroundings {
+export function beginning(): Surroundings {
   let state = 1;
   return {
     nowMs: () => WALL_START_MS,

@@ -2,8 +2,11 @@
 import type { Setup } from "../installed/setup.ts";
 import { readSchema } from "../schema/read-schema.ts";
 import { loadShelfProgram, type ShelfMachine } from "../shelf-machine.ts";
-import { createDatabase } from "./database.ts";
+import { beginning, createDatabase } from "./database.ts";
 import type { serve } from "./postgres-server.ts";
+import { message, quoted } from "./protocol.ts";
+import { queryPostgres } from "../final-state/query-postgres.ts";
+import { type ProgramInstance, runningInstance } from "../../nodejs/program-instance.ts";
 
 export interface PostgresSettings {
   /** What is there at the beginning of each run: SQL; or the path of a file of SQL, such as a dump; or that of a folder of migrations. */
@@ -43,9 +46,28 @@ export async function loadPostgres(file: string, settings: PostgresSettings): Pr
   ]);
   const machine: ShelfMachine = () => {
     let isRecovering = false;
+    let instance: ProgramInstance | null = null;
     return {
       ...server,
+      keep() {
+        const wallMs = instance?.isOver === false ? instance.machine.timers.now().wallMs : null;
+        return {
+          kind: "postgres",
+          query(sql) {
+            if (wallMs === null) throw new Error("it is down at the end of the run");
+            const surroundings = { ...beginning(), nowMs: () => wallMs };
+            const exchange = (messages: Buffer): Uint8Array => database.answer(messages, surroundings);
+            // All clients have shared this session.
+            const rollback = message("Q", "rollback");
+            exchange(Buffer.concat([rollback, message("S"), rollback, message("Q", "discard all")]));
+            for (const [name = "", value = ""] of database.defaults)
+              exchange(message("Q", `select set_config(${quoted(name)}, ${quoted(value)}, false)`));
+            return queryPostgres(exchange, sql);
+          },
+        };
+      },
       async start(modules) {
+        instance = runningInstance();
         if (!isRecovering) database.reset();
         const module = (await server.start(modules)) as { readonly serve: typeof serve };
         module.serve(database, { connectionsMax, isRecovering });

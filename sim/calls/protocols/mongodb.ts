@@ -100,6 +100,7 @@ function commandOf(document: Document): Request {
     summary: body === "{}" ? kind : `${kind} ${body}`,
     body,
     access: READS.test(name) ? { reads: collections, writes: [] } : { reads: [], writes: collections },
+    isDeduplicated: "txnNumber" in document && document["autocommit"] !== false,
     transaction:
       document["autocommit"] === false
         ? EJSON.stringify([document["lsid"], document["txnNumber"]])

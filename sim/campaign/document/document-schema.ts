@@ -126,6 +126,19 @@ const tally = z.strictObject({
     "Runs that were not the same the second time.",
   ),
   untested: problems(text).optional().describe("Runs that tested nothing, by the reason."),
+  warnings: problems(text).optional().describe("What the built-in checks of programs warn of."),
+  code: z
+    .array(
+      z.strictObject({
+        file: text,
+        points: z
+          .array(z.tuple([z.enum(["statement", "function", "branch", "catch"]), count, count, name]))
+          .describe("Kind, line, column, and the name of a function or the number of an arm."),
+        counts: z.array(count),
+      }),
+    )
+    .optional()
+    .describe("With --output lcov: how often each part of the programs' code ran."),
 });
 
 const row = z.strictObject({
@@ -204,6 +217,20 @@ export const documentSchema = z
       )
       .optional()
       .describe("The failures, each defect once; made from the rows."),
+    warnings: z
+      .array(
+        z.strictObject({
+          name,
+          policy: name,
+          summary: text,
+          seedCount: count,
+          scenario: name,
+          seed,
+          replay: text,
+        }),
+      )
+      .optional()
+      .describe("The warnings of built-in checks, each once; made from the rows."),
     timings: z
       .strictObject({ workers: count, elapsedMs: z.number(), busyMs: z.array(z.number()) })
       .describe("All that depends on the machine."),

@@ -37,6 +37,7 @@ export interface CampaignDocument {
   readonly rows: readonly DocumentRow[];
   /** For programs that read the report. They are computed from the rows whenever a document is written. */
   readonly findings?: readonly ListedFinding[];
+  readonly warnings?: readonly ListedWarning[];
   /** Everything that depends on the machine and its load. */
   readonly timings: {
     readonly workers: number;
@@ -75,6 +76,12 @@ export interface ListedFinding {
   /** The ways in which it shows. */
   readonly fingerprints?: readonly ListedFingerprint[];
 }
+
+/** What a built-in check of programs warns of. */
+export type ListedWarning = Pick<
+  ListedFinding,
+  "name" | "policy" | "summary" | "seedCount" | "scenario" | "seed" | "replay"
+>;
 
 /** One way in which a defect shows, with the seed whose certificate has the fewest operations. */
 export interface ListedFingerprint extends Pick<

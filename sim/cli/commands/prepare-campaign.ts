@@ -16,6 +16,7 @@ import { UsageError } from "../usage-error.ts";
 import { namedVariants, registryFor, systemPolicies } from "../user-policies.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases } from "../user-releases.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
+import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 
 /** Selects what runs. */
 export interface JobFlags {
@@ -49,7 +50,7 @@ export interface PreparedCampaign {
  */
 export async function prepareCampaign(
   { process }: CliContext,
-  flags: JobFlags,
+  flags: JobFlags & { readonly output?: readonly ReportOutput[] },
   words: readonly string[],
   usual: UsualJobs = {},
 ): Promise<PreparedCampaign> {
@@ -60,6 +61,7 @@ export async function prepareCampaign(
   const named = namedVariants(flags);
   const policies = system === undefined ? named : await systemPolicies(system, named, cwd);
   const recordings = createRecordings();
+  const reportsCode = flags.output?.some(({ format }) => format === "lcov") === true;
   const drawn: FileJob[] = [];
   const { strategy, release } = flags;
   const { tag: tags = [] } = flags;
@@ -85,6 +87,7 @@ export async function prepareCampaign(
       ...job,
       scenario: strategy === undefined ? scenario : { ...scenario, strategy },
       ...(strategy !== undefined && { strategy }),
+      ...(reportsCode && { reportsCode }),
       invariantFiles,
     });
   }
@@ -102,6 +105,10 @@ export async function prepareCampaign(
     if (tested === undefined || !isPolicyFile(tested.name)) return job;
     return { ...job, system: tested.name, weight: adaptedScenario(job.scenario, tested).weight };
   });
+  if (reportsCode && !registry.systems.some(({ machines }) => machines !== undefined))
+    throw new UsageError([
+      "--output lcov: only Node.js programs have code coverage: name their machine file with --system",
+    ]);
   requireNames(jobs, registry);
   printLines(stderr, [...faultRemarks(registry, jobs), ...adaptationRemarks(registry, jobs)]);
   return { jobs, registry, invariantFiles };

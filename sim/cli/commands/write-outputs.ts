@@ -25,6 +25,10 @@ export async function writeOutputs(
   for (const output of outputs) {
     const { file } = output;
     const text = textOf(output, options);
+    if (output.format === "lcov" && text === "")
+      printLines(process.stderr, [
+        "--output lcov: no code was counted; each shard needs this flag too, and node_modules is left out",
+      ]);
     if (file === "-") {
       process.stdout.write(text);
       continue;

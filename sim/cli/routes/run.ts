@@ -77,6 +77,7 @@ OUTPUT FORMATS, written to FILE, or printed with -
   github    GitHub Actions annotations; print them with github=-
   tap       Test Anything Protocol 14
   html      an HTML report, with links to the reports that --html writes
+  lcov      the code coverage of Node.js programs
 
 VERDICTS
   clean     no violation

@@ -15,6 +15,7 @@ import { mayImport, transformScript } from "./transform/script.ts";
 import { type Source, sourceMapComment } from "./transform/source-map.ts";
 import { parse } from "./transform/syntax.ts";
 import { compileTypeScript } from "./transform/typescript.ts";
+import { counting } from "./counting.ts";
 
 export type Format = "commonjs" | "module";
 
@@ -59,6 +60,9 @@ const generated = new Map<
 >();
 const GENERATED_MAX = 2000;
 
+/** Whether the own files among `ofProject` have counters. */
+let areCounted = false;
+
 /** @param format by default what the file's name, its package and its syntax say */
 export function codeOf(
   files: ModuleFiles,
@@ -67,8 +71,16 @@ export function codeOf(
   format?: Format,
 ): ModuleCode {
   if (format === undefined && isProjectText(file, text)) {
+    if (areCounted !== (counting.active !== null)) {
+      areCounted = !areCounted;
+      for (const known of ofProject.keys()) if (isOwnCode(known)) ofProject.delete(known);
+    }
     let code = ofProject.get(file);
-    if (code === undefined) ofProject.set(file, (code = compile(file, text, declaredFormat(files, file))));
+    if (code === undefined)
+      ofProject.set(
+        file,
+        (code = withCounters(file, text, compile(file, text, declaredFormat(files, file)))),
+      );
     return code;
   }
   const declared = format ?? declaredFormat(files, file);
@@ -80,6 +92,25 @@ export function codeOf(
   if (generated.size > GENERATED_MAX && generated.delete(oldest) && !ofProject.has(oldest))
     placesByFile.delete(oldest);
   return code;
+}
+
+/** Compiles a file of the user again, if the run asks for coverage. */
+function withCounters(file: string, written: string, plain: ModuleCode): ModuleCode {
+  const counted = isOwnCode(file) ? counting.active?.instrument(file, plain.text) : null;
+  if (counted === null || counted === undefined) return plain;
+  const { mappings } = placesByFile.get(file) ?? {};
+  const source = { file, written, ...(mappings !== undefined && { mappings }) };
+  const code =
+    plain.kind === "script"
+      ? compileScript(source, counted.code)
+      : compileModule(source, counted.code, plain.kind);
+  placesByFile.set(file, { shifts: [], mappings, ...placesByFile.get(file), counterShifts: counted.shifts });
+  const make: Scoped<unknown>["make"] = (load, ...globals) =>
+    code.body.make(
+      Object.assign(load as object, { counts: counting.active?.countersOf(file, counted) }),
+      ...globals,
+    );
+  return { ...code, text: plain.text, body: { ...code.body, make } } as ModuleCode;
 }
 
 function declaredFormat(files: ModuleFiles, file: string): Format | undefined {

@@ -7,6 +7,8 @@ import type { Position } from "./transform/syntax.ts";
 interface Places {
   readonly shifts: Edited["shifts"];
   readonly mappings: string | undefined;
+  /** Those of the counters for coverage, which are added before all other edits. */
+  readonly counterShifts?: Edited["shifts"] | undefined;
   decoded?: SourceMap;
 }
 
@@ -33,15 +35,32 @@ export function writtenPosition(frame: NodeJS.CallSite): Position {
   ]);
 }
 
-function inSource(file: string, [line, column]: Position): Position {
+function inSource(file: string, [line, counted]: Position): Position {
+  const position: Position = [
+    line,
+    originalColumn(placesByFile.get(file)?.counterShifts ?? [], [line, counted]),
+  ];
+  const entry = entryAt(file, position);
+  return entry === null ? position : originalOf(entry);
+}
+
+/** Where a place of the compiled JavaScript was written. Null on a line that the compiler has added. */
+export function inTypeScript(file: string, position: Position): Position | null {
+  const entry = entryAt(file, position);
+  if (entry === null) return position;
+  return entry.generatedLine === position[0] - 1 ? originalOf(entry) : null;
+}
+
+const originalOf = ({ originalLine = 0, originalColumn = 0 }: Partial<SourceMapping>): Position => [
+  originalLine + 1,
+  originalColumn + 1,
+];
+
+function entryAt(file: string, [line, column]: Position): Partial<SourceMapping> | null {
   const places = placesByFile.get(file);
-  if (places?.mappings === undefined) return [line, column];
+  if (places?.mappings === undefined) return null;
   places.decoded ??= new SourceMap(sourceMapOf(file, places.mappings) as SourceMapPayload);
-  const { originalLine = 0, originalColumn = 0 } = places.decoded.findEntry(
-    line - 1,
-    column - 1,
-  ) as Partial<SourceMapping>;
-  return [originalLine + 1, originalColumn + 1];
+  return places.decoded.findEntry(line - 1, column - 1);
 }
 
 type Prepare = (error: Error, frames: readonly NodeJS.CallSite[]) => string;

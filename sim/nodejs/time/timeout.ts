@@ -2,6 +2,7 @@ import type { MachineEnv } from "../../world/machines/machine-env.ts";
 import { AsyncResource } from "node:async_hooks";
 import { Hold } from "../hold.ts";
 import type { ProgramInstance } from "../program-instance.ts";
+import { timerTap } from "./timer-tap.ts";
 
 type MachineTimer = ReturnType<MachineEnv["timers"]["start"]>;
 
@@ -102,6 +103,7 @@ export class Timeout {
     const { timers } = instance.machine;
     this.hold.begin();
     this._destroyed = false;
+    timerTap.active?.(instance, this, this.id === 0);
     const dueMs = instance.watch.now().monoMs + this._idleTimeout;
     this.timer = timers.start("mono", dueMs, () => {
       this.timer = null;

@@ -25,6 +25,7 @@ import { createServicePrograms } from "./service-programs.ts";
 import { loadSettingsOf, machinesOf, type ServiceMachine } from "./service-machines.ts";
 import { ownSystemFrom, servicesOf } from "./service-shape.ts";
 import type { Machine, ServiceSystem } from "./service-system.ts";
+import { failingChecks } from "../../contract/built-in-checks.ts";
 
 /** Loading programs takes as long as hundreds of runs, and several commands and tests of a process may want the same. */
 const loaded = new Map<string, Promise<System>>();
@@ -61,6 +62,7 @@ async function bindServices(file: string): Promise<System> {
     programs,
     clients: program,
     shelf,
+    checks: services.checks ?? {},
     audit: services.audit,
     recordsCalls: services.recordsCalls === true,
     variants: services.variants ?? {},
@@ -80,7 +82,7 @@ function assemble(
     {
       system: { ...ownSystemFrom(services), describeFrame: describePacket },
     },
-    [assertionsHold, ...builtIn],
+    [assertionsHold, ...failingChecks(services.checks ?? {}), ...builtIn],
   );
   const isOutside = ({ service }: ServiceMachine): boolean =>
     ["http", "s3", "smtp"].some((kind) => kind in (services.machines[service] as Machine));
@@ -110,7 +112,7 @@ function assemble(
       "strict-syncs",
       ...(services.clientsWait === false ? [] : ["waiting-clients" as const]),
     ],
-    host: (plan, calls) => createServiceHost(deployment, plan, calls),
+    host: (plan, calls, extras) => createServiceHost(deployment, plan, calls, extras),
     programs: createServicePrograms(
       deployment,
       Object.entries(services.machines).flatMap((entry) => installedServerOf(file, entry, true) ?? []),

@@ -1,7 +1,7 @@
 /** One run of a system of services: starts their programs, and those of the clients, and starts again what has ended. */
 import { inspect } from "node:util";
 import type { Call, CallSink } from "../../contract/call.ts";
-import type { Host } from "../../contract/host.ts";
+import type { Extras, Host } from "../../contract/host.ts";
 import { hasRule, type Plan } from "../../contract/plan.ts";
 import type { BackendContents } from "../../contract/invariant.ts";
 import { policyName } from "../../contract/policy-text.ts";
@@ -23,12 +23,15 @@ import type { DeadEnds } from "../../world/sockets/dead-ends.ts";
 import type { MachineEnv } from "../../world/machines/machine-env.ts";
 import { type ClientMachine, createClientMachine, type Generated } from "./client-machine.ts";
 import { type ServiceMachine, textsOf } from "./service-machines.ts";
-import type { ShelfMachine, ShelfRun } from "../../backends/shelf-machine.ts";
+import type { KeptDatabase, ShelfMachine, ShelfRun } from "../../backends/shelf-machine.ts";
 import type { ServiceSystem } from "./service-system.ts";
 import { createEndings } from "./endings.ts";
 import { notedStep } from "./noted-steps.ts";
 import { unreachableIn } from "./unreachable.ts";
 import { createSupervisor, type Supervisor } from "./supervisor.ts";
+import type { CallWatch } from "./call-watch.ts";
+import { CHECK_NAMES, type CheckLevels } from "../../contract/built-in-checks.ts";
+import type { FileCoverage } from "../../contract/code-coverage.ts";
 
 /** All that is loaded before a run. */
 export interface Deployment {
@@ -42,11 +45,17 @@ export interface Deployment {
   /** What comes from the shelf, by the name of its service. */
   readonly shelf: ReadonlyMap<string, ShelfMachine>;
   readonly recordsCalls: boolean;
+  readonly checks: CheckLevels;
   readonly audit: string | undefined;
   readonly variants: NonNullable<ServiceSystem["variants"]>;
 }
 
-export function createServiceHost(deployment: Deployment, plan: Plan, traced?: CallSink): Host {
+export function createServiceHost(
+  deployment: Deployment,
+  plan: Plan,
+  traced?: CallSink,
+  extras: Extras = {},
+): Host {
   requireMachines(deployment, plan);
   const { file, machines, programs, clients: clientProgram, shelf, audit, variants } = deployment;
   const variant = variants[policyName(plan.policy).slice(file.length + 1)];
@@ -58,6 +67,7 @@ export function createServiceHost(deployment: Deployment, plan: Plan, traced?: C
   let clients: ClientMachine | null = null;
   let supervisor: Supervisor | null = null;
   let held: readonly BackendContents[] = [];
+  const kept = new Map<string, KeptDatabase>();
   let deadEnds: DeadEnds | null = null;
   let stepSecrets: Secrets | undefined;
   let recorded: readonly Call[] | undefined;
@@ -70,7 +80,12 @@ export function createServiceHost(deployment: Deployment, plan: Plan, traced?: C
     },
   };
   const calls = deployment.recordsCalls ? keeping : traced;
-  let endCalls: (() => void) | undefined;
+  const checks = CHECK_NAMES.filter(
+    (name) => deployment.checks[name] !== "off" && (extras.warns === true || plan.invariants.includes(name)),
+  );
+  let endCounting: (() => FileCoverage[]) | undefined;
+  let code: FileCoverage[] | undefined;
+  let watch: CallWatch | undefined;
   const secrets = (): Secrets =>
     new Secrets(
       [variant?.env, machines.map(({ settings }) => settings.env)],
@@ -82,6 +97,7 @@ export function createServiceHost(deployment: Deployment, plan: Plan, traced?: C
   const shelfRun: ShelfRun = {
     isTroubled,
     names: () => begun.world.sockets.names,
+    watchRoute: (...route) => watch?.observer?.watchRoute(...route),
     abort(error) {
       const { kernel } = begun;
       kernel.schedule(kernel.nowUs, 0, WORLD_LANE, kernel.cause, () => {
@@ -113,6 +129,7 @@ export function createServiceHost(deployment: Deployment, plan: Plan, traced?: C
       },
       workerFailed: (ending) => void noteEnd(env, ending),
       ended(ending) {
+        watch?.observer?.ended(instance, ending.signal);
         endings.ended(env.id, ending, noteEnd(env, ending));
         supervisor?.ended(env.id, ending, restart);
       },
@@ -125,7 +142,7 @@ export function createServiceHost(deployment: Deployment, plan: Plan, traced?: C
     tripwire: createSharedRuntime(),
     quiescence: createEventLoopQuiescence(),
     clientMachine: CLIENTS,
-    begin(kernel, world) {
+    async begin(kernel, world) {
       begun = { kernel, world };
       supervisor = createSupervisor(kernel, world);
       nowUs = () => kernel.nowUs;
@@ -139,11 +156,19 @@ export function createServiceHost(deployment: Deployment, plan: Plan, traced?: C
           group.map(({ name }) => name),
         );
       }
-      if (calls === undefined && !needsSteps(plan)) return undefined;
+      if (extras.covers === true)
+        endCounting = (await import("./code-counter.ts")).countCode(clientProgram.file);
+      if (calls === undefined && !needsSteps(plan) && checks.length === 0 && extras.covers !== true) return;
       const step = needsSteps(plan) ? world.moments.note.bind(world.moments) : undefined;
-      return import("../../calls/record-calls.ts").then(({ recordCalls }) => {
-        endCalls = recordCalls(kernel, plan, secrets(), calls, step);
-      });
+      watch = (await import("./call-watch.ts")).watchCalls(
+        machines,
+        checks,
+        kernel,
+        plan,
+        secrets(),
+        calls,
+        step,
+      );
     },
     boot(env) {
       const instance = start(env);
@@ -154,8 +179,10 @@ export function createServiceHost(deployment: Deployment, plan: Plan, traced?: C
     terminate(machine) {
       const instance = instances.get(machine);
       endings.told(machine);
-      if (instance !== undefined) nextTurn(instance, () => instance.end.signal("SIGTERM"));
-      return instance !== undefined;
+      if (instance === undefined) return false;
+      watch?.observer?.told(instance);
+      nextTurn(instance, () => instance.end.signal("SIGTERM"));
+      return true;
     },
     crashed(machine) {
       instances.get(machine)?.release();
@@ -175,13 +202,34 @@ export function createServiceHost(deployment: Deployment, plan: Plan, traced?: C
     contents: () => held,
     secrets,
     calls: () => recorded,
+    check: (record) => watch?.check(record) ?? [],
+    coverage: () => code && { code, calls: watch?.kinds() ?? [] },
     stepOf: (noted) => notedStep(noted, (stepSecrets ??= secrets())),
     end() {
-      endCalls?.();
+      code = endCounting?.();
+      watch?.stop();
       held = [...fromShelf].flatMap(([machine, { contents }]) =>
         contents && instances.has(machine) ? [{ machine, ...contents() }] : [],
       );
+      for (const [service, { keep }] of fromShelf) if (keep) kept.set(service, keep());
       for (const instance of instances.values()) instance.release();
+    },
+    databases: () =>
+      [...kept].map(([machine, { kind, query }]) => ({
+        machine,
+        kind,
+        query(request) {
+          try {
+            if (!kept.has(machine)) throw new Error("it answers only while invariants are checked");
+            return query(request as never);
+          } catch (error) {
+            throw new Error(`${machine}: ${(error as Error).message}`, { cause: error });
+          }
+        },
+      })),
+    close() {
+      for (const { close } of kept.values()) close?.();
+      kept.clear();
     },
   };
 }

@@ -6,6 +6,7 @@ import type { Operation } from "../../contract/history.ts";
 import { type OwnSystem, SystemFileError } from "../custom/own-system.ts";
 import { shortened } from "../../text/shortened.ts";
 import type { NamedMachine, ServiceInvariant, ServiceSystem } from "./service-system.ts";
+import { CHECK_NAMES } from "../../contract/built-in-checks.ts";
 
 /** Names that stand for something else on simulated machines. */
 const TAKEN: readonly string[] = [CLIENTS, "cluster", "localhost"];
@@ -176,6 +177,17 @@ const systemSchema = z.looseObject({
   operations: z
     .object({ $openapi: z.looseObject({}).optional() })
     .catchall(z.looseObject({ run: aFunction })),
+  checks: z
+    .record(
+      z
+        .string()
+        .refine(
+          (name) => CHECK_NAMES.some((each) => each === name),
+          `expected one of ${CHECK_NAMES.join(", ")}`,
+        ),
+      z.enum(["warn", "fail", "off"]),
+    )
+    .optional(),
   recordsCalls: z.boolean().optional(),
   clientsWait: z.boolean().optional(),
   survives: z.array(z.literal("disk-loss")).optional(),

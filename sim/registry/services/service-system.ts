@@ -14,6 +14,7 @@ import type { MysqlMachine } from "../../backends/installed/servers/mysql-machin
 import type { RedisMachine } from "../../backends/installed/servers/redis-machine.ts";
 import type { PostgresMachine } from "../../backends/postgres/postgres-machine.ts";
 import type { ProgramReports } from "../../contract/program-reports.ts";
+import type { CheckLevels } from "../../contract/built-in-checks.ts";
 
 /** What stands under a name in `machines`: a program of the user's own, or something from the shelf. */
 export type Machine =
@@ -134,6 +135,8 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
   readonly survives?: readonly "disk-loss"[];
   /** Whether clients wait while no machine of the first service is up. Otherwise their operations are refused. Default: true. */
   readonly clientsWait?: boolean;
+  /** Makes built-in checks failures or turns them off, as `{ "no-leaks": "fail" }`. By default they warn. */
+  readonly checks?: CheckLevels;
   /** Whether invariants get `calls`. It makes every run slower. */
   readonly recordsCalls?: boolean;
 }

@@ -3,6 +3,7 @@ import { callStory } from "../../explain/calls/call-story.ts";
 import type { Replay } from "../../trace/replay.ts";
 import { failuresFirst } from "../run/certificate.ts";
 import { tellCalls } from "./told-calls.ts";
+import { warningsOf } from "../../contract/built-in-checks.ts";
 
 /** A broken run may have thousands of violations. */
 const STORIES_MAX = 20;
@@ -22,6 +23,11 @@ export function storyJson(
     isExpected: whyExpected(violation) !== null,
     callStory: calls.length > 0 && at < STORIES_MAX ? tellCalls(callStory(replay, violation)) : null,
   }));
+  const warnings = warningsOf(outcome.record).map(({ invariant: name, summary, notes }) => ({
+    name,
+    summary,
+    notes,
+  }));
   return JSON.stringify(
     {
       format: "cache-sim/story",
@@ -31,6 +37,7 @@ export function storyJson(
       seed,
       traceHash,
       violations,
+      ...(warnings.length > 0 && { warnings }),
       ...(hasAllCalls && { calls }),
     },
     null,

@@ -17,6 +17,7 @@ import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { verdictText } from "./verdict.ts";
 import { campaignWarnings } from "./warnings.ts";
+import { listedWarnings, warningTitle } from "./check-warnings.ts";
 
 /** GitHub shows no summary at all that is longer than 1 MiB, with what other commands of the step have written. */
 const BYTES_MAX = 1_000_000;
@@ -84,6 +85,15 @@ function summaryOf(document: CampaignDocument, comparison: BaselineComparison, s
           ...vanished.slice(0, listedMax).map((group) => `- ${cell(groupTitle(group))} :tada:`),
           "",
         ]),
+    ...listedWarnings(document.rows)
+      .slice(0, listedMax)
+      .flatMap((warning) => [
+        `- **${cell(warningTitle(warning))}**  `,
+        `  ${cell(fit(warning.summary, shown.textMax))}`,
+        "",
+        ...fenced(warning.replay),
+        "",
+      ]),
     ...campaignWarnings(document.rows)
       .slice(0, listedMax)
       .flatMap((text) => [`> ${cell(text)}`, ""]),

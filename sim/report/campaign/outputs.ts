@@ -8,6 +8,8 @@ import { junitXml } from "./junit.ts";
 import { markdownSummary } from "./markdown.ts";
 import type { OutputFormat } from "./output-formats.ts";
 import { tapText } from "./tap.ts";
+import { listedWarnings } from "./check-warnings.ts";
+import { lcovText } from "./code-coverage.ts";
 
 export interface OutputOptions {
   /** Where the page of a run is, from where the report is; null where there is none. */
@@ -21,8 +23,14 @@ export function renderOutput(
   options: OutputOptions,
 ): string {
   switch (format) {
-    case "json":
-      return documentText({ ...document, findings: listedFindings(document, comparison) });
+    case "json": {
+      const warnings = listedWarnings(document.rows);
+      return documentText({
+        ...document,
+        findings: listedFindings(document, comparison),
+        ...(warnings.length > 0 && { warnings }),
+      });
+    }
     case "junit":
       return junitXml(document, comparison);
     case "markdown":
@@ -31,6 +39,8 @@ export function renderOutput(
       return githubAnnotations(document, comparison);
     case "tap":
       return tapText(document, comparison);
+    case "lcov":
+      return lcovText(document.rows);
     case "html":
       return indexPage(document, comparison, options);
   }

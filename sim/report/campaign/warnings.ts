@@ -6,10 +6,13 @@ import { subjectName } from "../../contract/subject.ts";
 import type { Page } from "../text/page.ts";
 import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
+import type { DocumentRow } from "../../campaign/document/document.ts";
+import { renderCheckWarnings } from "./check-warnings.ts";
+import { codeCoverageLines } from "./code-coverage.ts";
 
 const UNREACHABLE_MAX = 10;
 
-/** What a campaign has left untested although it may pass: operations that never succeeded, assertions that never happened, and hosts that do not exist. */
+/** What a campaign has left untested although it may pass: operations that never succeeded, assertions that never happened, hosts that do not exist, and code that never ran. */
 export function campaignWarnings(all: readonly CampaignRow[]): string[] {
   // The finding of a policy that tested nothing says all this.
   const failed = new Set(untestedFindings(all).map(({ policy }) => policy));
@@ -22,7 +25,12 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
     return `Never succeeded under ${subjectName(policy)}: ${names.join(", ")}; replay a seed with --log all to see why`;
   });
   const unreachable = [...namesOf("unreachable", rows)].slice(0, UNREACHABLE_MAX);
-  return [...unanswered, ...assertionWarnings(rows), ...unreachable.map((text) => `Unreachable: ${text}`)];
+  return [
+    ...unanswered,
+    ...assertionWarnings(rows),
+    ...unreachable.map((text) => `Unreachable: ${text}`),
+    ...codeCoverageLines(all),
+  ];
 }
 
 /** Variants share their source, so an assertion needs to happen in only one of them. */
@@ -36,9 +44,13 @@ function assertionWarnings(rows: readonly CampaignRow[]): string[] {
   return neverHappened(new Set(lists.flat())).map((name) => `Never happened: ${name}`);
 }
 
-export function renderWarnings(rows: readonly CampaignRow[], { width, style }: Page): string[] {
+export function renderWarnings(rows: readonly DocumentRow[], page: Page): string[] {
+  const { width, style } = page;
   const lines = campaignWarnings(rows).flatMap((text) => wrap(visible(text), width));
-  return lines.length === 0 ? [] : ["", ...lines.map(style.notable)];
+  return [
+    ...renderCheckWarnings(rows, page),
+    ...(lines.length === 0 ? [] : ["", ...lines.map(style.notable)]),
+  ];
 }
 
 /** The names of the features `kind/name` of these rows. */

@@ -136,3 +136,9 @@ function dataText(before: string, data: Data | undefined): string {
 export function valueText(value: string): string {
   return value === "" ? '""' : visibleAtMost(value, VALUE_LENGTH_MAX);
 }
+
+/** What a built-in check of programs warns of. */
+export function renderWarning(warning: Violation, page: Page): string[] {
+  const [, ...lines] = renderViolation({ ...warning, operations: [] }, null, page);
+  return [page.style.notable(`Warning: ${warning.invariant}`), ...lines];
+}

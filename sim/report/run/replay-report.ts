@@ -1,4 +1,5 @@
 import { untestedIn } from "../../check/untested.ts";
+import { warningsOf } from "../../contract/built-in-checks.ts";
 import type { HandSetChoices } from "../../kernel/choices.ts";
 import type { DiskStatistics } from "../../world/disks/disk.ts";
 import type { RunStatistics } from "../../run/outcome.ts";
@@ -6,8 +7,8 @@ import type { Violation } from "../../contract/invariant.ts";
 import type { Plan } from "../../contract/plan.ts";
 import type { Replay } from "../../trace/replay.ts";
 import { renderStoryOf } from "../calls/render-calls.ts";
-import { failuresFirst, renderViolation } from "./certificate.ts";
 import { shownViolation, showsKeys, withoutKey } from "./without-keys.ts";
+import { failuresFirst, renderViolation, renderWarning } from "./certificate.ts";
 import { alignedLines } from "../text/columns.ts";
 import { eventsAround, LOG_EVENTS_MAX, mostTelling, renderEvents } from "./event-log.ts";
 import { faultTimes, waitsForStep } from "./fault-times.ts";
@@ -62,6 +63,7 @@ export function renderReplay(
       ...renderStoryOf(replay, violation, page),
     ]),
     ...hiddenLines(ranked.slice(shown.length), isFull, page),
+    ...warningsOf(outcome.record).flatMap((warning) => ["", ...renderWarning(warning, page)]),
     ...(untested === null ? [] : ["", ...wrap(visible(untested.summary), page.width).map(style.notable)]),
     "",
     ...facts,

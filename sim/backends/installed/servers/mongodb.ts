@@ -2,6 +2,7 @@
 import { ShelfError } from "../../shelf-error.ts";
 import type { InstalledServer } from "../installed-server.ts";
 import type { MongodbSettings } from "./mongodb-machine.ts";
+import { askMongodb, queryMongodb } from "../../final-state/query-mongodb.ts";
 
 const PORT = 27_017;
 /** Small journal files, since each run copies them. */
@@ -12,6 +13,7 @@ const PARAMETERS = { diagnosticDataCollectionEnabled: false };
 /** @param host the name of its machine */
 export function mongodbServer(host: string, { replicaSet, config }: MongodbSettings): InstalledServer {
   return {
+    kind: "mongodb",
     software: {
       name: "MongoDB",
       programs: ["mongod"],
@@ -41,40 +43,11 @@ export function mongodbServer(host: string, { replicaSet, config }: MongodbSetti
       if (replicaSet === undefined) return Promise.resolve([]);
       const connection = connect();
       const members = [{ _id: 0, host: `${host}:${PORT}` }];
-      const answer = connection.ask(
-        commandOf({ replSetInitiate: { _id: replicaSet, members } }),
-        (bytes) => bytes.length > 0,
-      );
+      const { errmsg } = askMongodb(connection, "admin", { replSetInitiate: { _id: replicaSet, members } });
       connection.close();
-      const at = answer.indexOf(ERROR_FIELD);
-      if (at < 0) return Promise.resolve([]);
-      throw new ShelfError(
-        `replicaSet: ${answer.toString("utf8", at + ERROR_FIELD.length + 4).split("\0")[0]}`,
-      );
+      if (errmsg !== undefined) throw new ShelfError(`replicaSet: ${errmsg}`);
+      return Promise.resolve([]);
     },
+    query: queryMongodb,
   };
-}
-
-const OP_MSG = 2013;
-const ERROR_FIELD = "errmsg\0";
-const TYPE = { string: 2, document: 3, array: 4, int32: 16 };
-
-const int32s = (...numbers: readonly number[]): Buffer => Buffer.from(Int32Array.from(numbers).buffer);
-
-function commandOf(command: object): Buffer {
-  const rest = Buffer.concat([int32s(1, 0, OP_MSG, 0), Buffer.of(0), bsonOf({ ...command, $db: "admin" })]);
-  return Buffer.concat([int32s(rest.length + 4), rest]);
-}
-
-/** Only for strings, small integers, arrays and documents. */
-function bsonOf(document: object): Buffer {
-  const fields = Object.entries(document).flatMap(([name, value]: [string, string | number | object]) => {
-    const field = (type: number, ...bytes: Buffer[]) => [Buffer.of(type), Buffer.from(`${name}\0`), ...bytes];
-    if (typeof value === "number") return field(TYPE.int32, int32s(value));
-    if (typeof value === "object")
-      return field(Array.isArray(value) ? TYPE.array : TYPE.document, bsonOf(value));
-    return field(TYPE.string, int32s(Buffer.byteLength(value) + 1), Buffer.from(`${value}\0`));
-  });
-  const rest = Buffer.concat([...fields, Buffer.of(0)]);
-  return Buffer.concat([int32s(rest.length + 4), rest]);
 }

@@ -6,6 +6,7 @@ import type { InstalledServer } from "../installed-server.ts";
 import { createDatabase, quoted, runScripts } from "./mysql-client.ts";
 import { translateLogin } from "./mysql-login.ts";
 import type { MysqlSettings } from "./mysql-machine.ts";
+import { queryMysql } from "../../final-state/query-mysql.ts";
 
 /** Small files, few threads, and no I/O that the kernel completes later. A server ignores `loose` options that it lacks. */
 const OPTIONS = [
@@ -35,6 +36,7 @@ export function mysqlServer(
   { schema = "", database = "app", config = {} }: MysqlSettings,
 ): InstalledServer {
   return {
+    kind: "mysql",
     software: {
       name: "MariaDB or MySQL",
       programs: ["mariadbd", "mysqld"],
@@ -80,6 +82,7 @@ export function mysqlServer(
       if (error !== null) throw new ShelfError(`schema: ${error}`);
       return Promise.resolve([]);
     },
+    query: (connection, sql) => queryMysql(connection, database, sql),
     translate: (ends) => translateLogin(ends, database),
   };
 }

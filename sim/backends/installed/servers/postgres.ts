@@ -8,6 +8,7 @@ import { applySchema } from "../../schema/apply-schema.ts";
 import { readSchema } from "../../schema/read-schema.ts";
 import { ShelfError } from "../../shelf-error.ts";
 import type { ConnectionEnds, InstalledServer, Translator } from "../installed-server.ts";
+import { queryPostgres } from "../../final-state/query-postgres.ts";
 
 /** A quick start, and no background work that a short run has no use for. */
 const CONFIG = {
@@ -34,12 +35,15 @@ const DEBIAN = "/usr/lib/postgresql";
 const PROTOCOL_MAJOR = 3;
 const STARTUP_BYTES = { min: 8, max: 10_000 };
 
+const isAnswered = (bytes: Buffer): boolean => messagesOf(bytes).some(({ type }) => type === "Z");
+
 /** @param file of the system, from which paths begin */
 export function postgresServer(
   file: string,
   { schema = "", connectionsMax = 100, config }: PostgresSettings,
 ): InstalledServer {
   return {
+    kind: "postgres",
     software: {
       name: "PostgreSQL",
       programs: ["postgres"],
@@ -81,9 +85,7 @@ export function postgresServer(
     async prepare(connect) {
       const connection = connect();
       function exchange(messages: Buffer): Buffer {
-        const answer = connection.ask(messages, (bytes) =>
-          messagesOf(bytes).some(({ type }) => type === "Z"),
-        );
+        const answer = connection.ask(messages, isAnswered);
         if (answer.length === 0) throw new ShelfError("schema: PostgreSQL has closed the connection");
         return answer;
       }
@@ -95,6 +97,10 @@ export function postgresServer(
       );
       connection.close();
       return notes;
+    },
+    query(connection, sql) {
+      connection.ask(STARTUP, isAnswered);
+      return queryPostgres((messages) => connection.ask(messages, isAnswered), sql);
     },
     translate,
   };

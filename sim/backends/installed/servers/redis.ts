@@ -5,6 +5,7 @@ import type { InstalledServer, Replication } from "../installed-server.ts";
 import type { Connection } from "../server-process.ts";
 import { hideComputer } from "./redis-info.ts";
 import type { RedisSettings } from "./redis-machine.ts";
+import { queryRedis } from "../../final-state/query-redis.ts";
 
 const PORT = 6379;
 const SNAPSHOTS = "3600 1 300 100 60 10000";
@@ -24,6 +25,7 @@ export function redisServer(settings: RedisSettings): InstalledServer {
   const { persistence = "rdb", config = {}, replica = false, failoverMs = 1000 } = settings;
   const password = settings.password ?? config["requirepass"]?.toString();
   return {
+    kind: "redis",
     software: {
       name: "Redis",
       programs: ["redis-server", "valkey-server"],
@@ -53,6 +55,10 @@ export function redisServer(settings: RedisSettings): InstalledServer {
         ...Object.entries(all).flatMap(([name, value]) => [`--${name}`, ...String(value).split(" ")]),
         ...(password === undefined ? [] : ["--requirepass", password, "--masterauth", password]),
       ];
+    },
+    query(connection, words) {
+      if (password !== undefined) queryRedis(connection, ["AUTH", password]);
+      return queryRedis(connection, words);
     },
     translate: hideComputer,
     isAppendOnly: (path) => path.endsWith(".aof") && !path.endsWith(".base.aof"),

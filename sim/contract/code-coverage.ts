@@ -1,0 +1,53 @@
+/** Which parts of the user's code have run. */
+
+/** A place in a source file, from 1. The name is that of a function, or the number of a branch's arm. */
+export type CodePoint = readonly [
+  kind: "statement" | "function" | "branch" | "catch",
+  line: number,
+  column: number,
+  name: string,
+];
+
+export interface FileCoverage {
+  /** Relative to the folder in which the command was started. */
+  readonly file: string;
+  /** In the order of `comparePoints`, each once. */
+  readonly points: readonly CodePoint[];
+  /** How often each was reached. */
+  readonly counts: readonly number[];
+}
+
+const compareTexts = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+
+export const comparePoints = (a: CodePoint, b: CodePoint): number =>
+  a[1] - b[1] || a[2] - b[2] || compareTexts(a[0], b[0]) || compareTexts(a[3], b[3]);
+
+/** Adds up the entries of each file. The result does not depend on their order. */
+export function mergeCoverage(all: readonly FileCoverage[]): FileCoverage[] {
+  const merged = new Map<string, FileCoverage>();
+  for (const each of all) {
+    const other = merged.get(each.file);
+    merged.set(each.file, other === undefined ? each : mergeFile(other, each));
+  }
+  return [...merged.values()].sort((a, b) => compareTexts(a.file, b.file));
+}
+
+/** The points differ if two bundles have different parts of the file. */
+function mergeFile(a: FileCoverage, b: FileCoverage): FileCoverage {
+  const points: CodePoint[] = [];
+  const counts: number[] = [];
+  for (let [i, j] = [0, 0]; i < a.points.length || j < b.points.length;) {
+    const [one, other] = [a.points[i], b.points[j]];
+    const order = one === undefined ? 1 : other === undefined ? -1 : comparePoints(one, other);
+    points.push((order <= 0 ? one : other) as CodePoint);
+    counts.push((order <= 0 ? (a.counts[i++] ?? 0) : 0) + (order >= 0 ? (b.counts[j++] ?? 0) : 0));
+  }
+  return { file: a.file, points, counts };
+}
+
+/** What one run of programs has covered. */
+export interface RunCoverage {
+  readonly code: readonly FileCoverage[];
+  /** Each kind of call with each kind of answer and fate, once. */
+  readonly calls: readonly string[];
+}

@@ -1,0 +1,20 @@
+/** Lets the built-in checks see the timers of programs. */
+import type { ProgramInstance } from "../program-instance.ts";
+
+export interface TappedTimer {
+  /** True once it has fired or was cleared. */
+  readonly _destroyed: boolean;
+  readonly _idleTimeout: number;
+  readonly _repeat: number | null;
+  /** Null once it was cleared. */
+  readonly _onTimeout: object | null;
+}
+
+/**
+ * Called whenever a timer starts, or starts again.
+ *
+ * @param isInternal true for one of Node's own, such as the idle timeout of a socket
+ */
+export type TimerTap = (instance: ProgramInstance, timer: TappedTimer, isInternal: boolean) => void;
+
+export const timerTap: { active: TimerTap | null } = { active: null };
