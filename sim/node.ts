@@ -51,6 +51,8 @@ export {
   openapi,
   type OpenapiCheck,
   type OpenapiSettings,
+  tests,
+  type TestsSettings,
 } from "./workloads/declarations.ts";
 export type { Setup, SetupProgram } from "./backends/installed/setup.ts";
 export type { Data, Operation } from "./contract/history.ts";

@@ -5,6 +5,7 @@
  * the first of them, so it is enough to note whose event began last.
  */
 import { AsyncResource } from "node:async_hooks";
+import type { Program } from "./program/program.ts";
 import type { Socket } from "node:net";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
 import type { Reporter } from "./assertions/reporter.ts";
@@ -64,6 +65,8 @@ export interface ChildOptions {
   readonly file: string;
   /** CommonJS to run in place of the file. */
   readonly text?: string;
+  /** Code of the simulator to run in place of the file. */
+  readonly start?: Program["start"];
   readonly args: readonly string[];
   /** Options of Node. Default: those of the parent. */
   readonly execArgv: readonly string[] | undefined;

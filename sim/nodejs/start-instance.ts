@@ -177,7 +177,7 @@ function optionsOfChild(parent: ProgramInstance, options: StartOptions, child: C
   };
   return {
     ...options,
-    program: { file, settings, start },
+    program: { file, settings, start: child.start ?? start },
     args,
     folder: parent.folder,
     output: (stream, printed) => void (child.divert(stream, printed) || options.output(stream, printed)),

@@ -41,3 +41,23 @@ export type GeneratedOperations = Readonly<Record<`$${string}`, never>>;
 export function openapi(description: string | object, settings: OpenapiSettings = {}): GeneratedOperations {
   return { $openapi: { ...settings, description } as never };
 }
+
+export interface TestsSettings {
+  /** Default: the runner that a file imports, or else the one that is installed. */
+  readonly runner?: "vitest" | "jest" | "node";
+  /** Files to load before each test file, like `setupFiles`. */
+  readonly setup?: readonly string[];
+  /** Added to the `env` of the first service, `NODE_ENV=test` and `BASE_URL`. */
+  readonly env?: Readonly<Record<string, string | number | boolean>>;
+  /** Default: `PORT` in the `env` of the first service, or else 80. */
+  readonly port?: number;
+}
+
+/**
+ * Existing HTTP tests as the workload: see `docs/simulator/existing-tests.md`.
+ *
+ * @param files relative to the machine file
+ */
+export function tests(files: string | readonly string[], settings: TestsSettings = {}): GeneratedOperations {
+  return { $tests: { ...settings, files: [files].flat() } as never };
+}

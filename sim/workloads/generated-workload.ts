@@ -5,6 +5,7 @@ import type { Invariant } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { OperationRequest, Workload } from "../contract/workload.ts";
 import type { Draw } from "../kernel/draw.ts";
+import type { LoadSettings } from "../nodejs/program/modules.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
 
 /** The message says what is wrong and what to do. The caller adds the machine file. */
@@ -40,6 +41,7 @@ export interface WorkloadContext {
   readonly machines: readonly [string, ...string[]];
   readonly envOf: (variant: string) => Readonly<Record<string, string>>;
   readonly port: number;
+  readonly loading: LoadSettings;
   /** `[""]` for a system without variants. */
   readonly variants: readonly [string, ...string[]];
   /**

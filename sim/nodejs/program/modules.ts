@@ -77,7 +77,7 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
       provided(name) {
         if (name === "module" || name === "node:module") return Module;
         if (TYPESCRIPT_HOOKS.has(name)) announceTypeScript();
-        return isBuiltin(name) ? builtIn(name) : (settings.given?.[name] ?? {});
+        return settings.given?.[name] ?? (isBuiltin(name) ? builtIn(name) : {});
       },
       importAt: (file, hasMeta) => es.importAt(file, hasMeta),
       requireModule: (file, code) => es.require(file, code),

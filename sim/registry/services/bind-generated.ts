@@ -21,7 +21,7 @@ import {
 import { STARTUP_MS, waitUntilListening } from "../../workloads/listening.ts";
 import { SystemFileError } from "../custom/own-system.ts";
 import type { Deployment } from "./service-host.ts";
-import { textsOf } from "./service-machines.ts";
+import { loadSettingsOf, textsOf } from "./service-machines.ts";
 import type { ServiceSystem } from "./service-system.ts";
 
 type Assemble = (services: ServiceSystem, deployment: Deployment, builtIn?: readonly Invariant[]) => System;
@@ -33,11 +33,15 @@ export async function bindGenerated(
   assemble: Assemble,
 ): Promise<System> {
   const { file } = deployment;
-  const { $openapi: settings, ...own } = services.operations;
+  const { $openapi, $tests, ...own } = services.operations;
   let workload: GeneratedWorkload;
   try {
-    const context = contextOf(services, deployment, assemble, settings ?? {});
-    workload = await (await import("../../workloads/openapi/load-openapi.ts")).loadOpenapi(settings, context);
+    if ($openapi && $tests)
+      throw new WorkloadError("expected openapi() or tests(), not both: use two machine files");
+    const context = contextOf(services, deployment, assemble, $openapi ?? $tests ?? {});
+    workload = $tests
+      ? await (await import("../../workloads/tests/load-tests.ts")).loadTests($tests, context)
+      : await (await import("../../workloads/openapi/load-openapi.ts")).loadOpenapi($openapi, context);
     const taken = Object.keys(own).find((f) => Object.hasOwn(workload.operations, f));
     if (taken !== undefined)
       throw new WorkloadError(`"${taken}" is also a generated operation: choose another name`);
@@ -143,6 +147,7 @@ function contextOf(
     file: resolve(file),
     machines: [first, ...others],
     envOf,
+    loading: loadSettingsOf(file, machines[0]?.settings ?? {}),
     port,
     variants: [variant, ...variants],
     withoutFaults,

@@ -67,7 +67,8 @@ async function bindServices(file: string): Promise<System> {
     recordsCalls: services.recordsCalls === true,
     variants: services.variants ?? {},
   };
-  if (!Object.keys(services.operations).some((f) => f.startsWith("$"))) return assemble(services, deployment);
+  if (!["$openapi", "$tests"].some((key) => key in services.operations))
+    return assemble(services, deployment);
   return (await import("./bind-generated.ts")).bindGenerated(services, deployment, assemble);
 }
 

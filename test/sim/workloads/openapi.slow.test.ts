@@ -57,6 +57,21 @@ describe("a service that serves its description", () => {
   });
 });
 
+test("replicas that share no data are found without a fault", async () => {
+  const system = fileOf(
+    "replicas.mjs",
+    `import { openapi, program } from "cache-sim/node";
+    export const system = {
+      machines: { notes: program("../../examples/openapi/notes.mjs", { count: 2, env: { PORT: 80 } }) },
+      operations: openapi("../../examples/openapi/openapi.yaml"),
+    };`,
+  );
+  const { plan, options } = await drawn(system, "calm");
+  const operations = [...plan.operations.slice(0, 6), ...plan.operations.slice(-1)];
+  const { violations } = await run({ ...plan, operations }, options);
+  expect(violations).toMatchObject([{ invariant: "created-stays-readable" }]);
+});
+
 let count = 0;
 function systemWith(operations: string): string {
   fileOf(

@@ -1,0 +1,68 @@
+/** Sends what tests request with `fetch` and supertest to the simulated service, and watches it. */
+import type { Modules } from "../../nodejs/program/modules.ts";
+import { resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
+import { requireFrom } from "./runner-modules.ts";
+
+export interface RequestWatch {
+  /** The run without faults imitates interruptions: `drop` does not send the request, and `lose` withholds its response. */
+  sending(method: string): "send" | "drop" | "lose";
+  answered(request: string, status: number | undefined): void;
+}
+
+type Callback = (error: unknown, response?: { readonly status: number }) => void;
+
+interface Supertest {
+  readonly method: string;
+  readonly url: string;
+  connect(host: string): void;
+  serverAddress: (app: unknown, path: string) => string;
+  end: (this: Supertest, callback?: Callback) => Supertest;
+}
+
+const LOOPBACK = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\])$/;
+const interruption = (): Error => new TypeError("the request was interrupted");
+
+export function routeRequests(modules: Modules, file: string, service: URL, watch: RequestWatch): void {
+  const own = modules.global as unknown as typeof globalThis;
+  const isLocal = (url: URL): boolean => LOOPBACK.test(url.hostname);
+  /** A server that the tests have started themselves. */
+  const isOfTests = (url: URL): boolean => isLocal(url) && url.port !== service.port;
+  const { fetch } = own;
+  own.fetch = async (input, init) => {
+    const request = typeof input === "object" && "url" in input ? input : undefined;
+    const url = new URL(request?.url ?? input);
+    if (isOfTests(url)) return fetch(input, init);
+    if (isLocal(url)) url.hostname = service.hostname;
+    const method = (init?.method ?? request?.method ?? "GET").toUpperCase();
+    const fate = watch.sending(method);
+    if (fate === "drop") throw interruption();
+    let response: Response | undefined;
+    try {
+      response = await fetch(request === undefined ? url : new own.Request(url, request), init);
+    } finally {
+      watch.answered(`${method} ${url.pathname}`, response?.status);
+    }
+    if (fate === "lose") throw interruption();
+    return response;
+  };
+
+  if (resolveInProject("supertest", file) === null) return;
+  const { prototype } = (requireFrom(modules, file)("supertest") as { Test: { prototype: Supertest } }).Test;
+  const { end } = prototype;
+  prototype.serverAddress = (_app, path) => service.origin + path;
+  prototype.end = function (callback) {
+    const url = new URL(this.url.includes("://") ? this.url : `http://${this.url}`);
+    if (isOfTests(url)) return end.call(this, callback);
+    if (isLocal(url)) this.connect(service.hostname);
+    const fate = watch.sending(this.method);
+    if (fate === "drop") {
+      own.setImmediate(() => callback?.(interruption()));
+      return this;
+    }
+    return end.call(this, (error, response) => {
+      watch.answered(`${this.method} ${url.pathname}`, response?.status);
+      if (fate === "lose") callback?.(interruption());
+      else callback?.call(this, error, response);
+    });
+  };
+}

@@ -1,0 +1,107 @@
+/** Runs collected tests one after the other, with their hooks. */
+import { type Body, type Runner, type Step, type Task, taskOf } from "./suite.ts";
+
+export interface SuiteHost {
+  readonly runner: Runner;
+  /** Fields for the argument of each test, such as `expect`. */
+  readonly context: object;
+  readonly skipsCleanup: boolean;
+  /** Rejects if the work takes too long. */
+  limit(work: Promise<unknown>, timeoutMs: number | undefined): Promise<unknown>;
+  /** The body of a test begins or ends. */
+  inTest(isInside: boolean): void;
+  /** @param errors empty if it has passed */
+  ended(name: string, errors: readonly unknown[]): void;
+}
+
+const SKIPPED = new Error("skipped");
+
+export async function runSuite(root: Task, host: SuiteHost): Promise<void> {
+  const { runner } = host;
+
+  /** Stops at the first error, and returns it. */
+  async function runSteps(steps: readonly Step[], name: string, cleanups: Step[]): Promise<unknown[]> {
+    const errors: unknown[] = [];
+    const later = (body: Body): void => void cleanups.push({ body, timeoutMs: undefined });
+    let subtests = Promise.resolve();
+    const context = {
+      ...host.context,
+      name,
+      task: { name },
+      after: later,
+      onTestFinished: later,
+      diagnostic() {},
+      skip(condition?: unknown) {
+        if (condition !== false) throw SKIPPED;
+      },
+      test(...args: unknown[]) {
+        const task = taskOf(args);
+        return (subtests = subtests.then(async () => {
+          const own: Step[] = [];
+          if (task !== undefined)
+            errors.push(...(await runSteps([task], task.name, own)).filter((error) => error !== SKIPPED));
+          await cleanUp(own);
+        }));
+      },
+    };
+    const args = runner === "jest" ? [] : [context];
+    try {
+      for (const { body, timeoutMs } of steps) {
+        const work = new Promise((resolve, reject) => {
+          if (runner === "vitest" || body.length <= args.length) resolve(body(...args));
+          else
+            Promise.resolve(
+              body(...args, (error: unknown) => (error ? reject(error) : resolve(undefined))),
+            ).catch(reject);
+        });
+        const returned = await host.limit(work, timeoutMs);
+        if (runner === "vitest" && typeof returned === "function") later(returned as Body);
+        await subtests;
+      }
+    } catch (error) {
+      errors.push(error);
+    }
+    return errors;
+  }
+
+  async function cleanUp(steps: readonly Step[]): Promise<unknown[]> {
+    const errors: unknown[] = [];
+    for (const step of host.skipsCleanup ? [] : steps) errors.push(...(await runSteps([step], "", [])));
+    return errors;
+  }
+
+  const ordered = (steps: readonly Step[]): readonly Step[] =>
+    runner === "vitest" ? steps.toReversed() : steps;
+  // Node.js ignores `only` without a flag.
+  const hasOnly = (task: Task): boolean =>
+    runner !== "node" && (task.isOnly || task.children?.some(hasOnly) === true);
+
+  async function runTask(task: Task, parents: readonly Task[], inherited: readonly unknown[]): Promise<void> {
+    const { children, name } = task;
+    const line = [...parents, task];
+    const cleanups: Step[] = [];
+    const before = children === undefined ? parents.flatMap(({ beforeEach }) => beforeEach) : task.beforeAll;
+    const errors = inherited.length > 0 ? [...inherited] : await runSteps(before, name, cleanups);
+    if (children !== undefined) {
+      for (const child of children.some(hasOnly) ? children.filter(hasOnly) : children)
+        await runTask(child, line, errors);
+      if (inherited.length === 0) await cleanUp([...ordered(task.afterAll), ...ordered(cleanups)]);
+      return;
+    }
+    host.inTest(true);
+    const timeoutMs = line.findLast((each) => each.timeoutMs !== undefined)?.timeoutMs;
+    if (errors.length === 0) errors.push(...(await runSteps([{ ...task, timeoutMs }], name, cleanups)));
+    host.inTest(false);
+    const after = parents.toReversed().flatMap(({ afterEach }) => ordered(afterEach));
+    if (inherited.length === 0) errors.push(...(await cleanUp([...after, ...ordered(cleanups)])));
+    host.ended(
+      line
+        .slice(1)
+        .map((each) => each.name)
+        .join(" > "),
+      errors.filter((error) => error !== SKIPPED),
+    );
+  }
+
+  await runTask(root, [], []);
+}

@@ -1,0 +1,129 @@
+/** `describe`, `test` and the hooks, as Vitest, Jest and `node:test` have them. They only collect. */
+import { format } from "node:util";
+
+export type Runner = "vitest" | "jest" | "node";
+export type Body = (...args: unknown[]) => unknown;
+
+export interface Step {
+  readonly body: Body;
+  readonly timeoutMs: number | undefined;
+}
+
+const HOOKS = ["beforeAll", "afterAll", "beforeEach", "afterEach"] as const;
+
+/** A test, or with `children` a suite. */
+export interface Task extends Step, Record<(typeof HOOKS)[number], Step[]> {
+  readonly name: string;
+  readonly isOnly: boolean;
+  readonly children: Task[] | undefined;
+}
+
+interface Options {
+  readonly skip?: unknown;
+  readonly todo?: unknown;
+  readonly only?: unknown;
+  readonly timeout?: number;
+}
+
+/** The runners take a name, options, a function and a timeout in different orders. Undefined for one that is skipped. */
+export function taskOf(args: readonly unknown[], preset: Options = {}, isSuite = false): Task | undefined {
+  const options: Options = { ...preset, ...args.find((each) => typeof each === "object") };
+  const body = args.findLast((each) => typeof each === "function") as Body | undefined;
+  if (body === undefined || Boolean(options.skip) || Boolean(options.todo)) return undefined;
+  return {
+    name: typeof args[0] === "string" ? args[0] : body.name,
+    body,
+    timeoutMs: options.timeout ?? args.slice(1).find((each) => typeof each === "number"),
+    isOnly: options.only === true,
+    children: isSuite ? [] : undefined,
+    beforeAll: [],
+    afterAll: [],
+    beforeEach: [],
+    afterEach: [],
+  };
+}
+
+export function createCollector(runner: Runner) {
+  const root = taskOf(["", () => {}], {}, true) as Task;
+  let current = root;
+
+  function definer(isSuite: boolean, preset: Options): Body {
+    function define(...args: unknown[]): void {
+      const task = taskOf(args, preset, isSuite);
+      if (task === undefined) return;
+      const parent = current;
+      parent.children?.push(task);
+      if (!isSuite || runner !== "jest") return;
+      current = task;
+      task.body();
+      current = parent;
+    }
+    const changed = (options: Options): Body => definer(isSuite, { ...preset, ...options });
+    const each =
+      (rows: readonly unknown[]) =>
+      (name: string, ...rest: unknown[]) => {
+        if ("raw" in rows) throw new Error("each with a template table is not supported: give it an array");
+        for (const row of rows) {
+          const values = Array.isArray(row) ? (row as unknown[]) : [row];
+          define(
+            titleOf(name, values),
+            ...rest.map((arg) => (typeof arg === "function" ? (arg as Body).bind(null, ...values) : arg)),
+          );
+        }
+      };
+    const skip = { get: () => changed({ skip: true }) };
+    return Object.defineProperties(define, {
+      skip,
+      todo: skip,
+      fails: skip,
+      failing: skip,
+      only: { get: () => changed({ only: true }) },
+      concurrent: { value: define },
+      sequential: { value: define },
+      each: { value: each },
+      skipIf: { value: (condition: unknown) => changed({ skip: condition }) },
+      runIf: { value: (condition: unknown) => changed({ skip: !condition }) },
+    });
+  }
+
+  /** Vitest and Node.js allow `await` in a `describe`, so their suites are opened one after the other. */
+  async function open(suite: Task): Promise<void> {
+    current = suite;
+    await suite.body();
+    for (const child of suite.children ?? []) if (child.children !== undefined) await open(child);
+  }
+
+  const hook =
+    (name: (typeof HOOKS)[number]): Body =>
+    (...args) =>
+      void current[name].push(taskOf(args) as Step);
+  const [test, describe] = [definer(false, {}), definer(true, {})];
+  const xit = definer(false, { skip: true });
+  return {
+    api: {
+      test,
+      it: test,
+      describe,
+      suite: describe,
+      xit,
+      xtest: xit,
+      xdescribe: xit,
+      before: hook("beforeAll"),
+      after: hook("afterAll"),
+      ...Object.fromEntries(HOOKS.map((name) => [name, hook(name)])),
+    },
+    collected: async (): Promise<Task> => {
+      if (runner !== "jest") await open(root);
+      return root;
+    },
+  };
+}
+
+function titleOf(name: string, values: readonly unknown[]): string {
+  let next = 0;
+  return name.replaceAll(/%[sdifjop]|\$(\w+)/g, (mark, field?: string) =>
+    field === undefined
+      ? format(mark.replace("p", "O"), values[next++])
+      : format("%s", Reflect.get(Object(values[0]) as object, field)),
+  );
+}

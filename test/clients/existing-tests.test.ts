@@ -1,0 +1,31 @@
+import { resolve } from "node:path";
+import { expect, test } from "vitest";
+import { runTwice } from "../../sim/trace/determinism.ts";
+import { createServiceFiles, drawn } from "../support/service-files.ts";
+
+const { fileOf } = createServiceFiles();
+const pathOf = (name: string): string => JSON.stringify(resolve("test/clients/programs/suites", name));
+
+test.each(["with-jest.cjs", "with-vitest.mjs"])(
+  "%s is a workload that repeats, and raises no false alarm",
+  async (name) => {
+    const system = fileOf(
+      `${name}.sim.mjs`,
+      `import { program, tests } from "cache-sim/node";
+    export const system = { machines: { api: program(${pathOf("app.cjs")}) }, operations: tests(${pathOf(name)}, { port: 3000 }) };`,
+    );
+    const { plan, options } = await drawn(system, "aimed-faults");
+    expect(options.system.notes).toEqual([
+      expect.stringContaining("5 of 6 tests pass; 4 must pass again"),
+      expect.stringMatching(
+        /failed without faults: "names > wrong" \(expect.* at test\/clients\/programs\/suites\/with-/,
+      ),
+      expect.stringMatching(/left behind.*: "names > fixed"$/),
+    ]);
+    const { first, mismatch } = await runTwice(plan, options);
+    expect(mismatch).toBeNull();
+    expect(first.outcome?.record.hits?.length).toBeGreaterThan(0);
+    expect(first.outcome?.violations).toEqual([]);
+    expect(first.outcome?.record.history.at(-1)?.output).toEqual({ passed: 4, undecided: 0, failures: [] });
+  },
+);
