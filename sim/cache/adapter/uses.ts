@@ -12,11 +12,6 @@ export function hasApiOperations({ operations }: Plan): boolean {
   return operations.some(({ f }) => isApiOperation(f));
 }
 
-/** Whether nodes stay in their first configuration. */
-export function hasOneEpoch({ changes, protocol }: Pick<Plan, "changes" | "protocol">): boolean {
-  return changes === undefined && protocol !== "flushes";
-}
-
 /** Whether the cache counts more operations than clients ask for. */
 export function countsOthers(plan: Plan): boolean {
   return (plan.protocol !== undefined && plan.protocol !== "redis") || hasApiOperations(plan);

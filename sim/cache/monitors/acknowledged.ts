@@ -6,10 +6,9 @@ import type { Plan } from "../../contract/plan.ts";
 import type { MachineEnv } from "../../world/machines/machine-env.ts";
 import { evicts, parametersOf, refuses } from "../adapter/cache-settings.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
-import { hasOneEpoch } from "../adapter/uses.ts";
 
 /** The incarnations of all nodes, with what they hold or held. */
-const livesIn = sharedInRun((): Pick<PolicyKit, "state">[] => []);
+const livesIn = sharedInRun((): Pick<PolicyKit, "state" | "membership">[] => []);
 
 /**
  * The same policy, which reports a write that fewer owners store than `acknowledgedBy` says. Near copies rely on that number: they
@@ -24,7 +23,7 @@ export function countingHolders(
   const { replication } = plan.cluster;
   const needed = policy.acknowledgedBy?.(replication, parametersOf(plan, policy.parameters) ?? {}) ?? 0;
   // Owners change, or forget what they have stored. Those of other releases do not tell what they hold.
-  const isStored = hasOneEpoch(plan) && !evicts(plan) && !refuses(plan);
+  const isStored = plan.changes === undefined && !evicts(plan) && !refuses(plan);
   if (needed === 0 || !isStored || plan.releases !== undefined) return policy;
   const lives = livesIn(plan, machine);
   // Clients may have clusters of their own, with nodes of the same names.
@@ -37,10 +36,12 @@ export function countingHolders(
       return {
         ...node,
         set(operation, value, ttlMs) {
+          const { epoch } = kit.membership;
           const setting = node.set(operation, value, ttlMs);
           if (!keys.has(operation.key)) return setting;
           setting.then(
             () => {
+              if (lives.some(({ membership }) => membership.isFlushed(operation.key, epoch))) return;
               const count = holdersOf(lives, operation, value);
               if (count === null || count >= needed) return;
               tell(

@@ -1,5 +1,6 @@
 /** Compares changes of members with what operators asked for. */
 import type { Cache, CacheEvent, Configuration } from "../../../src/index.ts";
+import { FLUSH_EPOCHS } from "../../../src/base/configuration.ts";
 import { hasPart } from "../../../src/replication/membership/membership.ts";
 import { changeOf } from "../../contract/members.ts";
 import type { Plan } from "../../contract/plan.ts";
@@ -9,6 +10,8 @@ import { sharedInRun } from "../adapter/shared-in-run.ts";
 
 /** The caches of all machines that are up. */
 const cachesOf = sharedInRun(() => new Map<string, Cache>());
+/** The epochs in which no change was under way. */
+const stableEpochsOf = sharedInRun(() => new Set([1]));
 
 /** Of one incarnation of a machine. If something is wrong, the run breaks `no-contradiction`. */
 export interface ChangeWatch {
@@ -28,6 +31,7 @@ export interface ChangeWatch {
 /** @param isByOperators whether machines never join or leave by themselves */
 export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators: boolean): ChangeWatch {
   const caches = cachesOf(plan, machine);
+  const stableEpochs = stableEpochsOf(plan, machine);
   const changes = (plan.changes ?? []).map(changeOf);
 
   function tell(contradiction: string): void {
@@ -38,12 +42,14 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
     add: (cache) => void caches.set(machine.id, cache),
     end: () => void caches.delete(machine.id),
     note(event) {
-      if (event.type !== "cache.membership.changed" || event.previous === null) return;
+      if (event.type !== "cache.membership.changed") return;
       const { members, previous, epoch } = event;
+      if (previous === null) return void stableEpochs.add(epoch);
       const come = members.filter((id) => !previous.includes(id));
       const gone = previous.filter((id) => !members.includes(id));
       if (come.length + gone.length === 0) {
-        if (plan.protocol !== "flushes") tell(`the members have agreed in epoch ${epoch} to change nothing`);
+        const isFlush = plan.protocol === "flushes" && stableEpochs.has(epoch + 1 - FLUSH_EPOCHS);
+ if (!isFlush) tell(`the members have agreed in epoch ${epoch} to change nothing`);
         return;
       }
       if (!isByOperators) return;

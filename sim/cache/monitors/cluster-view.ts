@@ -31,6 +31,10 @@ export interface ClusterView {
   readonly confirmed: Map<string, { readonly record: CacheRecord; readonly atUs: number }>;
   /** By key: the newest record of which a client knows that it was written. */
   readonly acknowledged: Map<string, CacheRecord>;
+  /** By key: the epoch in which the write of that record began. */
+  readonly acknowledgedSince: Map<string, number>;
+  /** The epoch of the latest flush that any node has entered; 0 for none. */
+  flushedIn: number;
   /** What has been confirmed, by version and key. */
   readonly written: Map<string, CacheRecord>;
   /** By operation and key: the value that a client wanted to write. */
@@ -56,6 +60,8 @@ export const createView = (): ClusterView => ({
   endedUs: new Map(),
   confirmed: new Map(),
   acknowledged: new Map(),
+  acknowledgedSince: new Map(),
+  flushedIn: 0,
   written: new Map(),
   values: new Map(),
   revised: new Map(),

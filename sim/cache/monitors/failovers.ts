@@ -5,7 +5,6 @@ import { epochOf } from "../../../src/policies/primary/epochs.ts";
 import type { Plan } from "../../contract/plan.ts";
 import type { MachineEnv } from "../../world/machines/machine-env.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
-import { hasOneEpoch } from "../adapter/uses.ts";
 
 interface Takeover {
   readonly node: string;
@@ -37,8 +36,9 @@ export function watchFailovers(
 ): FailoverWatch {
   const { takeovers, states } = sharedBy(plan, { id, incarnation });
   const told = new Set<string>();
+  const hasSameOwners = plan.changes === undefined;
   // What is on its way to a disk is held later. And whoever was no owner before has nobody's word.
-  const isSimple = hasOneEpoch(plan) && plan.cluster.durability !== "journal";
+  const isSimple = hasSameOwners && plan.cluster.durability !== "journal";
   let isHandedOver = false;
   states.set(id, stateOf);
 
@@ -74,13 +74,13 @@ export function watchFailovers(
       const before = takeovers.get(place);
       takeovers.set(place, { node: id, base: held });
       // The epochs of an owner depend on who the others are.
-      if (before !== undefined && before.node !== id && hasOneEpoch(plan)) {
+      if (before !== undefined && before.node !== id && hasSameOwners) {
         return `${before.node} and ${id} both took "${key}" over in epoch ${epoch}`;
       }
       return isHandedOver && isSimple ? missedBy(held, key, epoch) : null;
     }
     const takeover = takeovers.get(place);
-    if (takeover !== undefined && takeover.node !== event.nodeId && hasOneEpoch(plan)) {
+    if (takeover !== undefined && takeover.node !== event.nodeId && hasSameOwners) {
       return `${id} said that ${event.nodeId} had taken "${key}" over in epoch ${epoch}, and that was ${takeover.node}`;
     }
     if (takeover?.node !== event.nodeId || held === null) return null;

@@ -4,7 +4,6 @@ import type { Found, Policy } from "../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { Plan } from "../../contract/plan.ts";
 import { evicts } from "../adapter/cache-settings.ts";
-import { hasOneEpoch } from "../adapter/uses.ts";
 
 /** The policies whose nodes read what they hold themselves too. Elsewhere a read may be the business of a primary. */
 const READS_ITSELF: ReadonlySet<string> = new Set(["abd", "quorum", "paxos"]);
@@ -12,11 +11,11 @@ const READS_ITSELF: ReadonlySet<string> = new Set(["abd", "quorum", "paxos"]);
 /** The same policy, which reports nodes that name the wrong place. */
 export function tellingSources(
   policy: Policy,
-  plan: Pick<Plan, "changes" | "protocol" | "thresholds">,
+  plan: Pick<Plan, "changes" | "thresholds">,
   tell: (contradiction: string) => void,
 ): Policy {
   /** Whether a value may come and go again while it is read. */
-  const mayLeave = !hasOneEpoch(plan) || evicts(plan);
+  const mayLeave = plan.changes !== undefined || evicts(plan);
   return {
     ...policy,
     create(kit) {
@@ -26,12 +25,13 @@ export function tellingSources(
         get(operation) {
           const { key } = operation;
           const before = heldIn(kit, key);
+          const { epoch } = kit.membership;
           const getting = node.get(operation);
           getting.then(
             (found) => {
               // What has come meanwhile may have been read or not.
               if (found === null || found.version === null || heldIn(kit, key) !== before) return;
-              if (before === null && mayLeave) return;
+              if (before === null && (mayLeave || kit.membership.isFlushed(key, epoch))) return;
               const problem = problemOf(policy, found, before);
               if (problem !== null) tell(`${kit.self} found "${key}" ${problem}`);
             },

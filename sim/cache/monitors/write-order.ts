@@ -31,17 +31,18 @@ export interface Times {
   readonly nowMs: () => number;
 }
 
+/** @param epochNow that of this node */
 export function createWriteOrder(
   view: ClusterView,
   { isRelative, nowMs }: Times,
-  hasFlushes = false,
+  epochNow: () => number = () => 1,
 ): WriteOrder {
   /** What had been confirmed when the operation began, and what it has written last. */
-  const underWay = new Map<string, { readonly before: CacheRecord | undefined; written?: CacheRecord }>();
+  const underWay = new Map<string, { readonly before: CacheRecord | undefined; readonly epoch: number; written?: CacheRecord }>();
 
   function lostToLoad(key: string): string | null {
     // A flush leaves no record that would explain it.
-    if (hasFlushes && isFlushable(key)) return null;
+    if (view.flushedIn > (view.acknowledgedSince.get(key) ?? 0) && isFlushable(key)) return null;
     const written = view.acknowledged.get(key);
     const newest = view.confirmed.get(key)?.record;
     // Nobody has written what a load follows that has found nothing.
@@ -52,7 +53,7 @@ export function createWriteOrder(
   }
 
   return {
-    began: (operation, key) => void underWay.set(operation, { before: view.confirmed.get(key)?.record }),
+    began: (operation, key) => void underWay.set(operation, { before: view.confirmed.get(key)?.record, epoch: epochNow() }),
     confirmed(record) {
       const author = underWay.get(authorOf(record));
       if (author === undefined) return lostToLoad(record.key);
@@ -66,14 +67,16 @@ export function createWriteOrder(
       if (compareVersions(version, written.version) > 0) view.acknowledged.delete(key);
     },
     ended(operation, change) {
-      const { before, written } = underWay.get(operation) ?? {};
+      const { before, written, epoch = 0 } = underWay.get(operation) ?? {};
       underWay.delete(operation);
       if (change === null || written === undefined) return null;
       const { key, version } = written;
       const last = view.acknowledged.get(key);
       const isWrite = change === "write";
-      if (isWrite && (last === undefined || compareVersions(version, last.version) > 0))
+      if (isWrite && (last === undefined || compareVersions(version, last.version) > 0)) {
         view.acknowledged.set(key, written);
+        view.acknowledgedSince.set(key, epoch);
+}
       if (before === undefined || compareVersions(version, before.version) > 0) {
         return isWrite ? lostToLoad(key) : null;
       }

@@ -170,6 +170,20 @@ describe("a write", () => {
   });
 
   test.each([
+    [1, null],
+    [1002, 'a load that had found nothing replaced 3.n1@1 of "k"'],
+  ])("of epoch %d may be replaced by a load only if a flush came after it", (epoch, problem) => {
+    const [view, written] = [{ ...viewOf([]), flushedIn: 1001 }, record(3)];
+    const order = createWriteOrder(view, times, () => epoch);
+    order.began("n1@1#3", KEY);
+    order.confirmed(written);
+    order.ended("n1@1#3", "write");
+    const loaded = record(4, { version: { counter: 4, node: "", incarnation: 1 } });
+    view.confirmed.set(KEY, { record: loaded, atUs: 0 });
+    expect(order.confirmed(loaded)).toBe(problem);
+  });
+
+  test.each([
     [1000, null],
     [315_360_000_000, 'a load that had found nothing replaced 3.n1@1 of "k"'],
   ])("that ends at %d ms of another machine's monotonic clock is judged by that", (expireAtMs, problem) => {
