@@ -1,6 +1,25 @@
+import { type Clock, ms } from "@phyxius/clock";
 import type { CacheNode } from "../node/cache-node.ts";
 import type { Neighbours } from "./neighbours.ts";
 import type { Life } from "./notice.ts";
+
+export const LEAVE_MS = 10_000;
+const RECORDS_PER_SECOND = 5000;
+const PERIODS_MAX = 10;
+
+/**
+ * Resolves when a node that leaves has waited long enough, with that time. No rate holds for every machine and network, so it waits for
+ * another period while its peers are still copying. Anti-entropy always fetches a few records, which do not count.
+ */
+export async function handoverTimeout(clock: Clock, node: CacheNode): Promise<number> {
+  const periodMs = LEAVE_MS + 1000 * Math.floor(node.state.deref().records.size / RECORDS_PER_SECOND);
+  for (let periods = 1; ; periods++) {
+    const before = node.fetched();
+    await clock.sleep(ms(periodMs));
+    if (periods === PERIODS_MAX || node.fetched() - before <= node.steps.recordsMax)
+      return periods * periodMs;
+  }
+}
 
 /** What nodes that leave hold, and others take over. */
 export interface HandingOver {

@@ -16,6 +16,7 @@ import { invalid, resolveOptions } from "../node/resolve-options.ts";
 import type { Transport } from "../wire/transport/transport.ts";
 import { WIRE_FORMATS } from "../wire/codec.ts";
 import { type ClusterTransport, createClusterTransport } from "./cluster-transport.ts";
+import { handoverTimeout, LEAVE_MS } from "./handing-over.ts";
 import { createNeighbours } from "./neighbours.ts";
 import type { Terms } from "./notice.ts";
 import { createProblemReport, type Problem } from "./problems.ts";
@@ -68,14 +69,11 @@ export interface ClusterCache extends Cache {
   readonly endpoint: Endpoint;
   /**
    * Hands over to the others what this node holds, then stops it. Nothing that was acknowledged is lost.
-   * @param options.limitMs after so long it is stopped all the same, by default 10 s and 1 s for every 5,000 records
+   * @param options.limitMs after so long it is stopped all the same. By default 10 s and 1 s for every 5,000 records, and up to ten
+   * times that while the others are still copying.
    */
   leave(options?: { readonly limitMs?: number | undefined }): Promise<void>;
 }
-
-const LEAVE_MS = 10_000;
-/** Records, on a slow machine. */
-const HANDED_OVER_PER_SECOND = 5000;
 
 interface Running {
   readonly cache: Cache;
@@ -151,12 +149,18 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
     await listener.close();
   }
 
-  async function leave(maintenance: Maintenance, limitMs: number): Promise<void> {
+  async function leave(
+    { maintenance, node }: Pick<Running, "maintenance" | "node">,
+    limitMs?: number,
+  ): Promise<void> {
     const alone = "this node has stopped without having handed over what it held: no other member is there";
-    const late = `this node has stopped after ${limitMs} ms without having handed over all that it held`;
+    const late = (afterMs: number): string =>
+      `this node has stopped after ${afterMs} ms without having handed over all that it held`;
     const message = await Promise.race([
       maintenance.leave().then((isTaken) => (isTaken ? null : alone)),
-      clock.sleep(ms(limitMs)).then(() => late),
+      limitMs === undefined
+        ? handoverTimeout(clock, node).then(late)
+        : clock.sleep(ms(limitMs)).then(() => late(limitMs)),
     ]);
     if (message !== null) report({ code: "members", address: null, message });
   }
@@ -230,17 +234,16 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
       ...cache,
       endpoint: listener.endpoint,
       stop,
-      async leave({
-        limitMs = LEAVE_MS + 1000 * Math.floor(node.state.deref().records.size / HANDED_OVER_PER_SECOND),
-      } = {}) {
-        if (!Number.isInteger(limitMs)) throw invalid("limitMs", describe(limitMs), "whole milliseconds");
-        await leave(maintenance, limitMs);
+      async leave({ limitMs } = {}) {
+        if (limitMs !== undefined && !Number.isInteger(limitMs))
+          throw invalid("limitMs", describe(limitMs), "whole milliseconds");
+        await leave({ maintenance, node }, limitMs);
         await stop();
       },
     };
   } catch (error) {
     // Others would wait for a member that never comes back, and for two of them in vain.
-    if (signal?.aborted === true && running !== null) await leave(running.maintenance, LEAVE_MS);
+    if (signal?.aborted === true && running !== null) await leave(running, LEAVE_MS);
     await end();
     throw error;
   }

@@ -29,6 +29,8 @@ export interface CacheNode extends OperationHost {
   readonly background: Background;
   readonly failStop: FailStop;
   readonly subscriptions: Subscriptions;
+  /** How many records peers have fetched from it so far. */
+  readonly fetched: () => number;
   /** From now on it gives what it holds to others, and votes on nothing: so nothing is confirmed that they could miss. */
   readonly retire: () => void;
   /** Takes over whatever the peer holds that is newer there, and calls back when that is here too. Returns how to give up. */

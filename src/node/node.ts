@@ -130,6 +130,7 @@ export function createNode(
     "requests that were long without an answer",
     createLongUnanswered(clock, rpc, () => membership.others.length * timing.repairMs),
   );
+  let fetched = 0;
   const pullHost: PullHost = {
     rpc,
     takeOver: writeAhead === null ? (records, done) => done(store.applyAll(records)) : writeAhead.takeOver,
@@ -144,6 +145,7 @@ export function createNode(
     trees,
     store,
     clock,
+    onFetched: (count) => void (fetched += count),
     forgotten: () => Math.max(store.forgotten(), store.promisedUpTo(), policyNode.promised?.() ?? 0),
     hooks,
   };
@@ -352,6 +354,7 @@ export function createNode(
         namespaces,
       );
     },
+    fetched: () => fetched,
     retire() {
       isRetired = true;
     },

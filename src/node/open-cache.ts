@@ -5,6 +5,7 @@ import { type FoundLog, readLog } from "../storage/wal/read-log.ts";
 import { startRecordLog } from "../storage/wal/record-log.ts";
 import type { Disk } from "../storage/wal/disk.ts";
 import type { CacheNode } from "./cache-node.ts";
+import { SIZES } from "../base/sizes.ts";
 import { sizeOf } from "../base/hooks.ts";
 import { createNode } from "./node.ts";
 import { type NodeParts, PARTS } from "./parts.ts";
@@ -72,6 +73,7 @@ export async function readJournal(
     sizeOf(hooks ?? {}, "journalBytesPerRead"),
     keptKeys,
     (records) => withinHeap(records, () => (eviction === "lru" ? Number.MAX_VALUE : clock.now().wallMs)),
+    clock.giveWay,
   );
   hooks?.journal?.found(found);
   return found;
@@ -95,6 +97,14 @@ function withinHeap(found: RecordMap, endMs: () => number): RecordMap {
   return records;
 }
 
+async function forgetVotes(records: RecordMap, clock: CacheOptions["clock"]): Promise<void> {
+  let count = 0;
+  for (const { key } of records.values()) {
+    records.markVoted(key, false);
+    if (++count % SIZES.recordsPerLook === 0) await clock.giveWay?.();
+  }
+}
+
 /** A node that goes on with what was found on its disk. */
 export async function openNode(
   parts: NodeParts,
@@ -116,10 +126,10 @@ export async function openNode(
   // grace is not left out: only together may owners forget it.
   const { members } = membership.configuration;
   const ownsAll = members.length <= resolved.replication && members.some(({ id }) => id === transport.self);
-  const records = ownsAll ? found.records : found.records.only(isOurs);
+  const records = ownsAll ? found.records : await found.records.only(isOurs, clock.giveWay);
   const { forgotten = 0, promised } = life ?? {};
   const known = life?.known.filter(({ node }) => node !== transport.self) ?? [];
-  if (mustCatchUp) for (const { key } of records.values()) records.markVoted(key, false);
+  if (mustCatchUp) await forgetVotes(records, clock);
   const ownLife = {
     node: transport.self,
     incarnation,

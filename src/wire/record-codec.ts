@@ -30,11 +30,11 @@ export function readRecord(reader: FrameReader): CacheRecord {
   if (form > HAS_VALUE + HAS_CHANGES) throw new WireError("malformed", `a record of form ${form}`);
   const value = (form & HAS_VALUE) === 0 ? null : reader.text();
   const expireAtMs = readFinite(reader, "an expiry");
-  const record = { key, version, value, expireAtMs, operation: reader.varint() };
-  if ((form & HAS_CHANGES) === 0) return record;
+  const operation = reader.varint();
+  if ((form & HAS_CHANGES) === 0) return { key, version, value, expireAtMs, operation };
   const changes: Version[] = [];
   for (let left = readCount(reader); left > 0; left--) changes.push(readVersion(reader));
-  return { ...record, changes };
+  return { key, version, value, expireAtMs, operation, changes };
 }
 
 export function writeMaybeRecord(writer: FrameWriter, record: CacheRecord | null): void {

@@ -28,7 +28,7 @@ import {
 
 const FOUNDERS = [0, 1, 2];
 const SNAPSHOT = fileURLToPath(new URL("large-snapshot.js", import.meta.url));
-const WAIT_MS_MAX = 600_000;
+const WAIT_MS_MAX = 1_800_000;
 
 class Members {
   /** How long the slowest start from a log took. */
@@ -65,9 +65,10 @@ class Members {
     const node = await bench.start("ours", ports[index] as number, words);
     if (hasLog) this.restartMs = Math.max(this.restartMs, performance.now() - startMs);
     if (rate !== undefined)
-      bench.say(rate, `${whole((1000 * bench.keys) / node.cpuMs())} keys/s, with the start of the process`);
-    // Until now it had no clients.
-    node.longestTurnMs = 0;
+      bench.say(
+        rate,
+        `${whole((1000 * bench.keys) / node.cpuMs())} keys/s with the start of the process, longest turn ${whole(node.longestTurnMs)} ms`,
+      );
     this.latest[index] = node;
   }
 
@@ -78,9 +79,10 @@ class Members {
   async leave(index: number): Promise<void> {
     await this.at(index).stop("SIGTERM");
     const { log } = this.at(index);
-    assert.ok(!log.includes("no other member is there"), "a node that left took itself for alone");
-    if (log.includes("without having handed over"))
-      this.bench.say("a handover timed out", "the others must finish it");
+    assert.ok(
+      log.includes('"stopped"') && !log.includes("without having handed over"),
+      `n${index} did not hand over:\n${log}`,
+    );
   }
 
   /** Until the nodes hold so many values together, besides the counter of `during`. */

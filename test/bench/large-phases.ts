@@ -17,6 +17,7 @@ const ATTEMPTS_MAX = 20;
 const CALLS = 50;
 /** Of CPU time in a second. Measuring turns and the counter take some. */
 const QUIET_MS = 120;
+const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 export const whole = (number: number): string => Math.round(number).toLocaleString("en-US");
 
 /** On a busy machine a command may miss its deadline. That is a result, and does not end the benchmark. */
@@ -75,7 +76,6 @@ export async function during(
   what: string,
   work: () => Promise<unknown>,
 ): Promise<void> {
-  for (const each of nodes) each.longestTurnMs = 0;
   const client = node.client.duplicate();
   const writes = { acknowledged: 0, failed: 0, error: "", isOver: false };
   const writing = (async () => {
@@ -90,10 +90,11 @@ export async function during(
     }
   })();
   const startMs = performance.now();
-  let tookMs = 0;
+  const startCpuMs = node.cpuMs();
+  let took = "";
   try {
     await work();
-    tookMs = performance.now() - startMs;
+    took = `${seconds(performance.now() - startMs)} (CPU ${seconds(node.cpuMs() - startCpuMs)})`;
     await untilQuiet(nodes.filter(({ isRunning }) => isRunning));
   } finally {
     writes.isOver = true;
@@ -106,16 +107,18 @@ export async function during(
   );
   await insist(say, () => node.client.del("counter"));
   const turnMs = Math.max(...nodes.map(({ longestTurnMs }) => longestTurnMs));
+  // What happens between two phases counts for the next one.
+  for (const each of nodes) each.longestTurnMs = 0;
   const turn = turnMs === 0 ? "" : `longest turn ${whole(turnMs)} ms, `;
   say(
     what,
-    `${(tookMs / 1000).toFixed(1)} s, ${turn}${writes.failed} of ${whole(writes.acknowledged + writes.failed)} writes failed${writes.error}`,
+    `${took}, ${turn}${writes.failed} of ${whole(writes.acknowledged + writes.failed)} writes failed${writes.error}`,
   );
 }
 
 /** Background work belongs to what has caused it. */
 async function untilQuiet(nodes: readonly LargeNode[]): Promise<void> {
-  for (let seconds = 0; seconds < 60; seconds++) {
+  for (let second = 0; second < 60; second++) {
     const before = nodes.map((node) => node.cpuMs());
     await sleep(1000);
     if (nodes.every((node, place) => node.cpuMs() - (before[place] ?? 0) < QUIET_MS)) return;

@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { availableParallelism, loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "../support/free-ports.ts";
 import { LargeNode } from "./large-node.ts";
@@ -35,6 +35,10 @@ export async function largeFigures(print: (line?: string) => void, words: readon
       if (words.includes("single")) continue;
       print(`${whole(keys)} keys: three nodes with write-ahead logs`);
       await cluster(bench, words.includes("preload") ? Math.floor(0.99 * keys) : 0);
+      bench.say(
+        "load average of 15 minutes",
+        `${loadavg()[2]?.toFixed(1)} on ${availableParallelism()} cores`,
+      );
     } finally {
       await Promise.all(nodes.map((node) => node.stop("SIGKILL")));
       rmSync(bench.folder, { recursive: true, force: true });

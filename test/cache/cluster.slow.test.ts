@@ -1,8 +1,10 @@
+import { ms } from "@phyxius/clock";
 import { beforeEach, describe, expect, test } from "vitest";
 import { problemOf } from "../../src/cluster/socket-problems.ts";
 import type { Connection, Sockets } from "../../src/cluster/sockets.ts";
 import { type CacheEvent, type ClusterOptions, joinCluster } from "../../src/index.ts";
 import { frameBytesMax } from "../../src/wire/frame-bytes.ts";
+import { NO_HOOKS } from "../../src/base/hooks.ts";
 import { DEFAULT_LIMITS } from "../../src/base/options.ts";
 import { createMachines, type Machine, type Machines, PORT } from "../support/cluster-machines.ts";
 import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
@@ -147,6 +149,32 @@ describe("a cluster", () => {
       await done(leaving);
       expect(a.cache?.members()).toMatchObject({ members: [{ id: "n1" }], previous: null });
       await expectAll(a);
+    },
+  );
+
+  test.each(["goes on", "stands still"])(
+    "waits longer for a slow handover only while it goes on: it %s",
+    async (kind) => {
+      let syncMs = 1;
+      const [a, b] = [1, 2].flatMap((number) =>
+        start([number], {
+          members: addresses([1, 2]),
+          replication: 1,
+          disk: new FakeDisk(undefined, () => machines.clock.sleep(ms(syncMs))),
+          hooks: { ...NO_HOOKS, sizes: { recordsPerStep: 8, keysPerFetch: 1 } },
+        }),
+      ) as [Machine, Machine];
+      await ready([a, b]);
+      await done(a.cache?.setMany(Array.from({ length: 200 }, (_, key) => [`k${key}`, key] as const)));
+      syncMs = 500;
+      const leaving = b.cache?.leave();
+      await machines.pass(9000);
+      if (kind === "stands still") machines.internet.cut(a.address, b.address);
+      await done(leaving);
+      const gaveUp = b.problems.flatMap(({ message }) => /stopped after \d+ ms/.exec(message) ?? []);
+      expect([gaveUp, a.cache?.getStateSnapshot().records.size === 200]).toEqual(
+        kind === "goes on" ? [[], true] : [["stopped after 20000 ms"], false],
+      );
     },
   );
 

@@ -149,7 +149,7 @@ test.each(["refuse", "lru"] as const)(
   },
 );
 
-test("a long log in any order gives the newest record of each key, with its vote", () => {
+test("a long log in any order gives the newest record of each key, with its vote, in short steps", async () => {
   const replayed = new ReplayedRecords();
   const expected = new Map<string, readonly [counter: number, isVoted: boolean]>();
   for (let index = 0; index < 18_000; index++) {
@@ -162,11 +162,15 @@ test("a long log in any order gives the newest record of each key, with its vote
       operation: 1,
     };
     replayed.add(record, true);
-    if (index % 5000 === 0) replayed.all();
+    if (index % 5000 === 0) await replayed.all();
     if (isVoted) replayed.vote(signOf(record));
     if (counter >= (expected.get(key)?.[0] ?? 0)) expected.set(key, [counter, isVoted]);
   }
-  const records = replayed.all();
+  const steps = [0];
+  replayed.records.meter((count) => steps.push((steps.pop() ?? 0) + count));
+  const giveWay = async (): Promise<void> => void steps.push(0);
+  const records = await (await replayed.all(giveWay)).only(() => true, giveWay);
+  expect(Math.max(...steps)).toBeLessThanOrEqual(1024);
   const found = [...records.values()].map((record) => [
     record.key,
     [record.version.counter, records.isVoted(record)],

@@ -49,7 +49,7 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
       const gone = previous.filter((id) => !members.includes(id));
       if (come.length + gone.length === 0) {
         const isFlush = plan.protocol === "flushes" && stableEpochs.has(epoch + 1 - FLUSH_EPOCHS);
- if (!isFlush) tell(`the members have agreed in epoch ${epoch} to change nothing`);
+        if (!isFlush) tell(`the members have agreed in epoch ${epoch} to change nothing`);
         return;
       }
       if (!isByOperators) return;

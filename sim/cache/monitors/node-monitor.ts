@@ -95,7 +95,11 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
   const view = viewOf(plan, machine);
   const begunUs = machine.trueUs();
   const { self, end } = enterView(view, machine, plan, isKept, backing);
-  const order = createWriteOrder(view, options, plan.protocol === "flushes" ? () => standing()?.epoch ?? 0 : undefined);
+  const order = createWriteOrder(
+    view,
+    options,
+    plan.protocol === "flushes" ? () => standing()?.epoch ?? 0 : undefined,
+  );
   // Nobody tells it how long values are.
   const refusals = refusesLonger(plan)
     ? null
@@ -156,7 +160,8 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
       }
       // From now on, others answer reads, who must have taken over what was confirmed.
       if (type === "cache.membership.changed") {
-        if (event.previous?.join() === event.members.join()) view.flushedIn = Math.max(view.flushedIn, event.epoch);
+        if (event.previous?.join() === event.members.join())
+          view.flushedIn = Math.max(view.flushedIn, event.epoch);
         tell(toldOtherMembers(self, event));
         lookAtMembers();
         for (const key of view.confirmed.keys()) look(key);

@@ -38,7 +38,10 @@ export function createWriteOrder(
   epochNow: () => number = () => 1,
 ): WriteOrder {
   /** What had been confirmed when the operation began, and what it has written last. */
-  const underWay = new Map<string, { readonly before: CacheRecord | undefined; readonly epoch: number; written?: CacheRecord }>();
+  const underWay = new Map<
+    string,
+    { readonly before: CacheRecord | undefined; readonly epoch: number; written?: CacheRecord }
+  >();
 
   function lostToLoad(key: string): string | null {
     // A flush leaves no record that would explain it.
@@ -53,7 +56,8 @@ export function createWriteOrder(
   }
 
   return {
-    began: (operation, key) => void underWay.set(operation, { before: view.confirmed.get(key)?.record, epoch: epochNow() }),
+    began: (operation, key) =>
+      void underWay.set(operation, { before: view.confirmed.get(key)?.record, epoch: epochNow() }),
     confirmed(record) {
       const author = underWay.get(authorOf(record));
       if (author === undefined) return lostToLoad(record.key);
@@ -76,7 +80,7 @@ export function createWriteOrder(
       if (isWrite && (last === undefined || compareVersions(version, last.version) > 0)) {
         view.acknowledged.set(key, written);
         view.acknowledgedSince.set(key, epoch);
-}
+      }
       if (before === undefined || compareVersions(version, before.version) > 0) {
         return isWrite ? lostToLoad(key) : null;
       }

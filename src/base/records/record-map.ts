@@ -52,6 +52,7 @@ interface Hidden {
 
 /** A smaller map keeps objects, which are faster to read. */
 const PACKED_FROM = 1024;
+const SWEPT_TOGETHER = 1024;
 const ITERATED_TOGETHER = 128;
 /** The lowest bit of a mark. The others are the slot. */
 const VOTED = 1;
@@ -86,7 +87,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
 
   static of(records: Iterable<CacheRecord> = []): RecordMap {
     let map = new RecordMap({ packer: null, onWork: undefined });
-    for (const record of records) map = map.put(record, true);
+    for (const record of records) map = map.put(record, null);
     return map;
   }
 
@@ -154,10 +155,10 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
 
   /**
    * In the place of whatever the key has.
-   * @param isSpent nobody will read this map again, nor any that it stems from, which saves copying
+   * @param shared the latest map that anybody may still read, of this one and those that it stems from. A batch then copies each path once.
    * @param packed the same record as `packer` has packed it
    */
-  put(record: CacheRecord, isSpent = false, packed?: Entry): this {
+  put(record: CacheRecord, shared: RecordMap | null = this, packed?: Entry): this {
     const { key, version } = record;
     const before = this.#find(key);
     const hash = this.#hash;
@@ -166,7 +167,9 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     if ((mark & VOTED) !== 0 && (isHidden || compareVersions((before as CacheRecord).version, version) !== 0))
       mark -= VOTED;
     const entry = packed ?? (this.size < PACKED_FROM ? record : this.packer.pack(record));
-    const next = this.#with(changed(this.#root, hash, this.#place, entry, mark, isSpent));
+    const next = this.#with(
+      changed(this.#root, hash, this.#place, entry, mark, shared === null ? undefined : shared.#root),
+    );
     if (before !== undefined) next.#count(before, -1);
     next.#count(record, 1);
     next.#counterMax = Math.max(this.#counterMax, version.counter);
@@ -190,9 +193,13 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   }
 
   override remove(key: string): this {
+    return this.#without(key, this.#root);
+  }
+
+  #without(key: string, shared: TrieNode): this {
     const before = this.#find(key);
     if (before === undefined) return this;
-    const next = this.#with(changed(this.#root, this.#hash, this.#place, null, 0));
+    const next = this.#with(changed(this.#root, this.#hash, this.#place, null, 0, shared));
     next.#count(before, -1);
     return next;
   }
@@ -225,11 +232,12 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     return next;
   }
 
-  /** `keepOnly` and the whole sweep at once. O(size). */
-  only(isKept: (key: string) => boolean): RecordMap {
-    let map: RecordMap = this.keepOnly(isKept);
-    while (map.hasHidden) map = map.sweep(ITERATED_TOGETHER).swept;
-    return map;
+  /** `keepOnly` and the whole sweep. @param giveWay awaited between its steps */
+  async only(isKept: (key: string) => boolean, giveWay?: () => Promise<void> | null): Promise<RecordMap> {
+    for (let map: RecordMap = this.keepOnly(isKept); ; await giveWay?.()) {
+      map = map.sweep(SWEPT_TOGETHER).swept;
+      if (!map.hasHidden) return map;
+    }
   }
 
   /** Frees the hidden ones among the next `countMax` records. */
@@ -237,7 +245,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     if (this.#hidden === null) return { swept: this, dropped: [] };
     const { rules, from } = this.#hidden;
     const { records: dropped, next } = this.#page({ from }, countMax, true);
-    const swept = dropped.reduce((map, { key }) => map.remove(key), this.#with(this.#root));
+    const swept = dropped.reduce((map, { key }) => map.#without(key, this.#root), this.#with(this.#root));
     swept.#hidden = next === null ? null : { rules, from: next };
     return { swept, dropped };
   }

@@ -54,7 +54,7 @@ export function placeIn(cells: readonly Cell[], hash: number, key: string): numb
 /**
  * @param place as `placeIn` has said
  * @param entry null removes the one that is there
- * @param isSpent nobody will read the old trie again, so its nodes are reused
+ * @param shared the node at this place in the latest trie that anybody may still read. Nodes made since then are changed in place.
  */
 export function changed(
   node: TrieNode,
@@ -62,9 +62,10 @@ export function changed(
   place: number,
   entry: Entry | null,
   mark: number,
-  isSpent = false,
+  shared: TrieNode | undefined,
   depth = 0,
 ): TrieNode {
+  const isSpent = node !== shared;
   if (
     isSpent &&
     node.cells.length > 0 &&
@@ -78,7 +79,7 @@ export function changed(
   if (node.children === null) return split(changedLeaf(node, hash, place, entry, mark), depth);
   const branch = branchOf(hash, depth);
   const before = node.children[branch] as TrieNode;
-  const child = changed(before, hash, place, entry, mark, isSpent, depth + 1);
+  const child = changed(before, hash, place, entry, mark, shared?.children?.[branch], depth + 1);
   const children = isSpent ? node.children : node.children.slice();
   children[branch] = child;
   const { valueEndMs, tombstoneEndMs } = node;

@@ -226,6 +226,7 @@ export function answerFetch(host: PullHost, request: FetchRequest): PullReply {
     records.push(record);
     characters += RECORD_CHARACTERS + key.length + (record.value?.length ?? 0);
   }
+  host.onFetched?.(records.length);
   return {
     type: "pull-reply",
     incarnation: host.rpc.incarnation,

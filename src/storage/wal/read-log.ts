@@ -12,6 +12,7 @@
  * synced. The price is an assumption about the disk: what it loses of unsynced bytes is their end, or it reads as
  * zeros. If a crash leaves other bytes there, the log counts as damaged, which costs time and breaks no word.
  */
+import type { Clock } from "@phyxius/clock";
 import { type Disk, UnopenedError } from "./disk.ts";
 import type { KeptKeys } from "../../base/configuration.ts";
 import { SIZES } from "../../base/sizes.ts";
@@ -39,6 +40,7 @@ const NO_BYTES = new Uint8Array(0);
 /**
  * @param keptKeys a log does not tell which records the node dropped when members changed, so this decides it again
  * @param makeRoom nor does it tell which values were evicted or freed
+ * @param giveWay lets the rest of the process run during long work
  * @throws InvalidArgumentError when a release that knew more wrote it, UnopenedError
  */
 export async function readLog(
@@ -47,6 +49,7 @@ export async function readLog(
   bytesPerRead: number = SIZES.journalBytesPerRead,
   keptKeys: KeptKeys = () => null,
   makeRoom: (records: RecordMap) => RecordMap = (records) => records,
+  giveWay?: Clock["giveWay"],
 ): Promise<FoundLog> {
   const replayed = new ReplayedRecords();
   let life = null as Life | null;
@@ -54,12 +57,16 @@ export async function readLog(
   /** What was read and not yet understood. */
   let rest: Uint8Array = NO_BYTES;
 
-  const result = (status: FoundLog["status"], droppedBytes: number, problem: string | null): FoundLog => ({
+  const result = async (
+    status: FoundLog["status"],
+    droppedBytes: number,
+    problem: string | null,
+  ): Promise<FoundLog> => ({
     status,
     life,
-    records: makeRoom(replayed.all()),
+    records: makeRoom(await replayed.all(giveWay)),
     get votes() {
-      const { records } = this;
+      const { records } = this as FoundLog;
       return new Set(
         records
           .observed()
@@ -71,12 +78,12 @@ export async function readLog(
     problem,
   });
 
-  function moveOn(next: Life): void {
+  async function moveOn(next: Life): Promise<void> {
     const [from, to] = [life?.membership?.configuration, next.membership?.configuration];
     life = next;
     const isKept =
       from === undefined || to === undefined || to.epoch <= from.epoch ? null : keptKeys(next.node, from, to);
-    if (isKept !== null) replayed.records = replayed.all().only(isKept);
+    if (isKept !== null) replayed.records = await (await replayed.all(giveWay)).only(isKept, giveWay);
   }
 
   for (let isLast = false; !isLast;) {
@@ -108,13 +115,13 @@ export async function readLog(
       if (entry.type === "record") replayed.add(entry.record, life?.promised !== undefined);
       else {
         const { votes: signed = [], ...rest } = entry.life;
-        moveOn(rest);
+        await moveOn(rest);
         for (const sign of signed) replayed.vote(sign);
       }
       position += size;
     }
     rest = bytes.subarray(position);
-    replayed.records = makeRoom(replayed.records);
+    replayed.records = makeRoom(replayed.isFull ? await replayed.all(giveWay) : replayed.records);
   }
   if (offset === 0) return result("none", 0, null);
   // A log is created whole, with a life at its beginning.

@@ -4,6 +4,7 @@
  * Keys in random order miss the CPU's caches at each level of a large trie. So they wait, packed, and go in together in the order of their
  * hashes. A compacted log has that order already.
  */
+import type { Clock } from "@phyxius/clock";
 import { hashText } from "../../base/hash.ts";
 import { type CacheRecord, isNewer } from "../../base/record.ts";
 import type { Entry } from "../../base/records/packing.ts";
@@ -12,13 +13,21 @@ import { compareMaybeVersions, type Version } from "../../base/version.ts";
 import { HEAP_BYTES } from "../store/heap-room.ts";
 import { signOf, VOTES_MAX } from "./vote-log.ts";
 
+/** The records that wait in one range of hashes. One step inserts them, and leaves it empty. */
+interface Range {
+  readonly entries: Entry[];
+  readonly order: number[];
+  readonly areVoted: boolean[];
+}
+
 /** A record for which a vote may follow. */
 interface Candidate {
   readonly sign: number;
   readonly key: string;
   readonly version: Version;
-  /** Counts all records that ever waited; -1 if this one did not. */
-  readonly number: number;
+  /** Where it waits or has waited, if it did. */
+  readonly range: Range | null;
+  readonly place: number;
   /** An earlier one with the same short sign. */
   readonly next: Candidate | undefined;
 }
@@ -29,81 +38,88 @@ const CANDIDATES_MAX = 4 * VOTES_MAX;
 const SHORT_SIGN = 0x3fff_ffff;
 /** A smaller trie stays in the caches. */
 const SORTED_FROM = 4096;
+const RANGE_BITS = 9;
 /** A hash and a place fit into one number. */
-const WAITING_MAX = 1_048_576;
+const PLACES = 2_097_152;
+const WAITING_MAX = PLACES / 2;
 const WAITING_CHARACTERS_MAX = HEAP_BYTES / 20;
 
 export class ReplayedRecords {
   /** Without those that wait. */
   records = RecordMap.of();
   private lastHash = 0;
-  private waiting: Entry[] = [];
-  private order: number[] = [];
-  private areVoted: boolean[] = [];
+  private readonly ranges: (Range | undefined)[] = [];
+  private waiting = 0;
   private characters = 0;
-  /** The number of the first one that waits. */
-  private first = 0;
   private candidates = new Map<number, Candidate>();
   private earlierCandidates = this.candidates;
   private candidateCount = 0;
 
+  /** Whether it is time for `all`. */
+  get isFull(): boolean {
+    return this.waiting >= WAITING_MAX || this.characters > WAITING_CHARACTERS_MAX;
+  }
+
   add(record: CacheRecord, mayBeVoted: boolean): void {
     const { key, version, value } = record;
     const hash = hashText(key);
-    const place = this.waiting.length;
-    const waits = place > 0 || (hash < this.lastHash && this.records.size >= SORTED_FROM);
+    const waits = this.waiting > 0 || (hash < this.lastHash && this.records.size >= SORTED_FROM);
+    const range = waits
+      ? (this.ranges[hash >>> (32 - RANGE_BITS)] ??= { entries: [], order: [], areVoted: [] })
+      : null;
+    const place = range?.entries.length ?? 0;
     this.lastHash = hash;
     if (mayBeVoted) {
       if (++this.candidateCount % CANDIDATES_MAX === 0)
         [this.earlierCandidates, this.candidates] = [this.candidates, new Map()];
       const sign = signOf(record);
       const next = this.candidates.get(sign & SHORT_SIGN);
-      this.candidates.set(sign & SHORT_SIGN, {
-        sign,
-        key,
-        version,
-        number: waits ? this.first + place : -1,
-        next,
-      });
+      this.candidates.set(sign & SHORT_SIGN, { sign, key, version, range, place, next });
     }
-    if (!waits) return this.put(record, false);
+    if (range === null) return this.put(record, false);
     const entry = this.records.packer.pack(record);
-    this.waiting.push(entry);
-    this.order.push(hash * WAITING_MAX + place);
-    this.areVoted.push(false);
+    range.entries.push(entry);
+    range.order.push(hash * PLACES + place);
+    range.areVoted.push(false);
     this.characters += typeof entry === "string" ? entry.length : key.length + (value?.length ?? 0);
-    if (place + 1 === WAITING_MAX || this.characters > WAITING_CHARACTERS_MAX) this.all();
+    this.waiting++;
   }
 
   vote(sign: number): void {
     const voted = find(this.candidates, sign) ?? find(this.earlierCandidates, sign);
     if (voted === undefined) return;
-    const { key, version, number } = voted;
-    if (number >= this.first) this.areVoted[number - this.first] = true;
+    const { key, version, range, place } = voted;
+    if (range !== null && range.entries.length > 0) range.areVoted[place] = true;
     else if (compareMaybeVersions(this.records.get(key)?.version ?? null, version) === 0)
       this.records.markVoted(key, true);
   }
 
   /** Nothing waits after this. */
-  all(): RecordMap {
-    const { waiting, areVoted } = this;
-    if (waiting.length === 0) return this.records;
+  async all(giveWay?: Clock["giveWay"]): Promise<RecordMap> {
+    for (const range of this.ranges.splice(0)) {
+      if (range === undefined) continue;
+      this.insert(range);
+      await giveWay?.();
+    }
+    [this.waiting, this.characters] = [0, 0];
+    return this.records;
+  }
+
+  private insert({ entries, order, areVoted }: Range): void {
     const { packer } = this.records;
-    for (const sorted of new Float64Array(this.order).sort()) {
-      const place = sorted & (WAITING_MAX - 1);
-      const entry = waiting[place] as Entry;
+    for (const sorted of new Float64Array(order).sort()) {
+      const place = sorted & (PLACES - 1);
+      const entry = entries[place] as Entry;
       this.put(typeof entry === "string" ? packer.unpack(entry) : entry, areVoted[place] === true, entry);
     }
-    this.first += waiting.length;
-    [this.waiting, this.order, this.areVoted, this.characters] = [[], [], [], 0];
-    return this.records;
+    entries.length = order.length = areVoted.length = 0;
   }
 
   private put(record: CacheRecord, isVoted: boolean, entry?: Entry): void {
     const known = this.records.get(record.key);
     // When the log was rewritten, an older one on its way to the disk may have come after a newer one that was there already.
     if (known !== undefined && isNewer(known, record)) return;
-    this.records = this.records.put(record, true, entry);
+    this.records = this.records.put(record, null, entry);
     // What comes again after it was dropped is a copy, unless another vote follows.
     this.records.markVoted(record.key, isVoted);
   }

@@ -86,6 +86,23 @@ test("a map has what a plain one has after writes, removals, hiding and sweeps, 
   expect(MANY.map((record) => first.get(record.key))).toEqual(MANY);
 });
 
+test("a batch gives what single writes give, and leaves the map before it as it was", () => {
+  const record = fc.tuple(fc.nat(4000), fc.nat(2000), fc.option(fc.constant("v"), { freq: 2 }));
+  const contentOf = (map: RecordMap): string =>
+    JSON.stringify([map.page({}), map.page({ valueEndMs: 600, tombstoneEndMs: 300 }), map.valueEndMs]);
+  fc.assert(
+    fc.property(fc.nat(MANY.length), fc.array(record, { minLength: 400 }), (size, batch) => {
+      const base = RecordMap.of(MANY.slice(0, size));
+      const records = batch.map(([key, counter, value]) => recordOf(`k${key}`, counter, value));
+      const expected = [base, records.reduce((map, each) => map.put(each), base)].map(contentOf);
+      const batched = records.reduce((map, each) => map.put(each, base), base);
+      batched.keepOnly((key) => key.endsWith("0")).sweep(Infinity);
+      expect([base, batched].map(contentOf)).toEqual(expected);
+    }),
+    { seed: 1, numRuns: 10 },
+  );
+});
+
 test("keys of one hash are on one page, and have marks of their own", () => {
   const map = RecordMap.of([...MANY, ...TWINS.map((key) => recordOf(key, 1))]);
   const hash = hashText(TWINS[0]);

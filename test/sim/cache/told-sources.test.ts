@@ -12,7 +12,11 @@ async function toldOf(counter: number, source: HitSource, name = "abd"): Promise
   const found = { value: '"a"', source, version: `${counter}.n1@1` };
   const policy = { name, create: () => ({ get: async () => found }) } as unknown as Policy;
   const records = Map({ k: { version: { counter: 5, node: "n1", incarnation: 1 } } });
-  const kit = { self: "n2", membership: { epoch: 1 }, state: { deref: () => ({ records }) } } as unknown as PolicyKit;
+  const kit = {
+    self: "n2",
+    membership: { epoch: 1 },
+    state: { deref: () => ({ records }) },
+  } as unknown as PolicyKit;
   const watched = tellingSources(policy, {}, (contradiction) => void told.push(contradiction)).create(kit);
   await watched.get({ key: "k" } as Operation);
   return told;
