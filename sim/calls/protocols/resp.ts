@@ -58,7 +58,9 @@ function* readValue(input: Input): Reading<Value> {
   const number = Number(text);
   if (type === ":") return Number.isSafeInteger(number) ? number : text;
   if (type === "_" || number === -1) return null;
-  if ("$=!".includes(type)) return bytesText((yield* input.take(number + 2)).subarray(0, -2));
+  // A verbatim string begins with its format, such as `txt:`.
+  if ("$=!".includes(type))
+    return bytesText((yield* input.take(number + 2)).subarray(type === "=" ? 4 : 0, -2));
   if (!"*~>%|".includes(type) || !Number.isInteger(number)) throw new RangeError("this is not RESP");
   const items: Value[] = [];
   while (items.length < ("%|".includes(type) ? 2 * number : number)) items.push(yield* readValue(input));

@@ -48,6 +48,14 @@ const GETS: Write[] = [
 describe.each<[string, Write[], string[]]>([
   ["pipelined RESP", GETS, ["GET a → nil", "GET b → x y"]],
   [
+    "a verbatim string of RESP3",
+    [
+      ["client", "*1\r\n$4\r\ninfo\r\n"],
+      ["server", "=12\r\ntxt:# Server\r\n"],
+    ],
+    ["INFO → # Server"],
+  ],
+  [
     "pipelined HTTP",
     [
       ["client", "GET /a HTTP/1.1\r\nHost: b\r\n\r\nPUT /b HTTP/1.1\r\nHost: b\r\n"],

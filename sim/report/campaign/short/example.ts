@@ -5,6 +5,7 @@ import { faultKind } from "../../../world/faults/index.ts";
 import { alignedLines } from "../../text/columns.ts";
 import type { Page } from "../../text/page.ts";
 import { faultText } from "../../run/plan-summary.ts";
+import { shownViolation } from "../../run/without-keys.ts";
 import { counted, intervals } from "../../text/units.ts";
 import { indented } from "../../text/wrap.ts";
 import { easiestFirst } from "./plain-words.ts";
@@ -83,9 +84,11 @@ export function exampleOf(finding: Finding, plan: Plan | null): Example {
 }
 
 /** What happened, in time order: the faults and the operations that cannot all be right. */
-export function renderExample({ finding, faults }: Example, page: Page): string[] {
+export function renderExample({ finding, faults, plan }: Example, page: Page): string[] {
   const { style } = page;
-  const operations = finding.violation === null ? [] : operationsOf(finding.violation);
+  const { violation } = finding;
+  const operations =
+    violation === null ? [] : operationsOf(plan === null ? violation : shownViolation(violation, plan));
   const told = alignedLines(
     operations.map((operation, index) => {
       const [deed, answer] = toldOperation(operation);

@@ -47,7 +47,11 @@ const lost = problem("acknowledged-writes-survive", [
 ]);
 
 /** @param faults of the plan of whatever is found */
-function report(rows: readonly DocumentRow[], faults: Plan["faults"] = []): string {
+function report(
+  rows: readonly DocumentRow[],
+  faults: Plan["faults"] = [],
+  machines = ["n1", "n2", "n3"],
+): string {
   const document: CampaignDocument = {
     kind: "cache-sim campaign",
     version: 1,
@@ -59,7 +63,7 @@ function report(rows: readonly DocumentRow[], faults: Plan["faults"] = []): stri
     rows,
     timings: { workers: 1, elapsedMs: 1, busyMs: [] },
   };
-  const plan = { faults, cluster: { machines: ["n1", "n2", "n3"], replication: 3 } } as unknown as Plan;
+  const plan = { faults, operations: [], cluster: { machines, replication: 3 } } as unknown as Plan;
   const options = {
     document,
     comparison: compareWith(document, null),
@@ -102,6 +106,13 @@ go on  what comes next`);
     expect(text).toContain("  replay 9\n");
     expect(text).toMatch(/The first of them, step by step: under abd, .*\n[^]*finds nothing\n[^]* open 9\n/);
     expect(text).not.toContain("Under abd");
+  });
+
+  test("names no key for a service that uses none", () => {
+    const call: Operation = { ...operation("c1#1", "get", null, 0), kind: "call", f: "buy" };
+    const rows = [row("naive", [problem("sold-once", [call])])];
+    expect(report(rows)).toContain("c1 asks for buy k through n1");
+    expect(report(rows, [], ["n1", "clients"])).toContain("c1 asks for buy through n1");
   });
 
   test("has no example where nothing failed, and nobody to praise where nobody promised anything", () => {
