@@ -1,7 +1,7 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { cli, root, scenarioFolder } from "../support/cli.ts";
+import { cli, emptyFolder, root, scenarioFolder } from "../support/cli.ts";
 
 interface Report {
   readonly rows: readonly {
@@ -23,9 +23,34 @@ const lines = [
   seed: Number(seed),
 }));
 
+const plans = [...table.matchAll(/^\|.*`\.\/examples\/public-bugs\/(\S+)\.plan\.json`/gm)].map(
+  ([, name = ""]) => name,
+);
+
+const SYMPTOMS: Readonly<Record<string, RegExp>> = {
+  "bee-queue-scripts": /operations-end.*NOSCRIPT/s,
+  "graphile-worker-completion": /did not catch 1 error: Error: read ECONNRESET/,
+  "nedb-failed-sync": /did not catch 1 error: TypeError: .*'code'/,
+};
+
 test("the tables have all machine files", () => {
   const files = readdirSync(join(root, "examples/public-bugs")).filter((file) => file.endsWith(".sim.ts"));
-  expect(new Set(lines.map(({ file }) => file.split("/").at(-1)))).toEqual(new Set(files));
+  const listed = [
+    ...lines.map(({ file }) => file.split("/").at(-1)),
+    ...plans.map((name) => `${name}.sim.ts`),
+  ];
+  expect(new Set(listed)).toEqual(new Set(files));
+});
+
+test.each(plans)("the plan %s shows its defect, and passes without its fault", async (name) => {
+  const file = join(root, `examples/public-bugs/${name}.plan.json`);
+  const { code, stdout } = await cli(["replay", file]);
+  expect(code).toBe(1);
+  expect(stdout).toMatch(SYMPTOMS[name] ?? "a symptom for this plan");
+
+  const calm = join(emptyFolder(), "calm.plan.json");
+  writeFileSync(calm, JSON.stringify({ ...JSON.parse(readFileSync(file, "utf8")), faults: [] }));
+  expect(await cli(["replay", calm])).toMatchObject({ code: 0 });
 });
 
 test.each(lines)(
