@@ -38,6 +38,10 @@ function isPath(value: unknown): boolean {
 const isPlace = (name: string, value: unknown): boolean =>
   BY_NUMBER.has(name) ? isNumber(value) : isPath(value) || (BY_EITHER.has(name) && isNumber(value));
 
+const isFlushOption = (value: unknown): boolean =>
+  typeof (Object(value) as { flush?: unknown }).flush === "boolean" &&
+  Object.keys(value as object).length === 1;
+
 /** What most calls have: they are not worth a question. */
 function isUsual(name: string, [place, first, ...rest]: readonly unknown[]): boolean {
   if (!isPlace(name, place)) return false;
@@ -47,7 +51,12 @@ function isUsual(name: string, [place, first, ...rest]: readonly unknown[]): boo
     return true;
   const isData = typeof first === "string" || first instanceof Uint8Array;
   const isWriting = name === "writeFile" || name === "appendFile" || name === "write";
-  if (isWriting && isData && rest.every((each) => each === undefined || each === "utf8")) return true;
+  if (
+    isWriting &&
+    isData &&
+    rest.every((each) => each === undefined || each === "utf8" || (name !== "write" && isFlushOption(each)))
+  )
+    return true;
   const [offset, length, at] = rest;
   const isRange = isNumber(offset) && isNumber(length) && (at === undefined || at === null || isNumber(at));
   if (!isRange || !(first instanceof Uint8Array) || first.length === 0) return false;

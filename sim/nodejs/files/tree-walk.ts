@@ -77,7 +77,7 @@ export function createTreeWalk(instance: ProgramInstance): TreeWalk {
       if (entry === null) return "ENOENT";
       if (entry.kind === "file") return "ENOTDIR";
       if (Buffer.byteLength(name) > NAME_BYTES_MAX) return "ENAMETOOLONG";
-      at = join(at, name);
+      at = at === sep || name.startsWith(".") ? join(at, name) : at + sep + name;
       if (name === "..") place = above.pop() ?? place;
       else if (name !== ".") {
         above.push(place);
