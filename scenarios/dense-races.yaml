@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=./scenario.schema.json
 
-# For Node.js programs: messages take about as long as timeouts, so operations, retries and background work overlap.
+# For Node.js programs: clients hardly pause, so several operations begin and end while one message is late.
 #
 # What a cache gets wrong: it acts on an answer that was true when it was sent.
 #
@@ -15,15 +15,15 @@ cluster: { machines: 3, replication: 3, durability: journal, transport: connecti
 network:
   latency: { kind: lognormal, median: 2ms, p99: 20ms }
 
-workload: { clients: 4, operations: 16, keys: 1, bursts: 70% }
+workload: { clients: 4, operations: 20, keys: 1, begins: 1s, think: 1ms..200ms }
 
 faults:
-  - { kind: jitter, share: 10%..100%, by: 10ms..400ms, count: 1..3, lasts: 2s..8s }
-  - { kind: slow-link, factor: 10..300, count: 1..4, lasts: 1s..5s }
-  - { kind: clog, count: 1..6, lasts: 100ms..1s }
-  - { kind: aimed, effect: [delay, overlap, pause], count: 4..16, lasts: 500ms..2s }
-  - { kind: crash-loop, disk: kept, up: 50ms..1s, down: 1ms..20ms, count: 0..2, lasts: 1s..5s }
+  - { kind: jitter, share: 5%..50%, by: 10ms..300ms, count: 1..2, lasts: 1s..4s }
+  - { kind: slow-link, factor: 10..200, count: 1..3, lasts: 500ms..3s }
+  - { kind: clog, count: 1..3, lasts: 50ms..500ms }
+  - { kind: aimed, effect: [delay, overlap], count: 8..20, lasts: 300ms..700ms, between: 1s..4s }
+  - { kind: crash-loop, disk: kept, up: 50ms..1s, down: 1ms..20ms, count: 0..1, lasts: 500ms..2s }
   - { kind: duplicate, share: 5%..50%, count: 0..1, lasts: 1s..4s }
   - { kind: reorder, share: 10%..100%, count: 0..1, lasts: 1s..4s }
 
-phases: { safety: 8s, settle: 5s, audit: 2s }
+phases: { safety: 4s, settle: 5s, audit: 2s }

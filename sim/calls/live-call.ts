@@ -14,6 +14,7 @@ export interface Origin extends Scope {
   readonly stack: readonly SourceLine[];
   /** When the user's code ran, as in `CallMoment.order`. */
   readonly order: number;
+  readonly timeUs?: number;
   /** Whether a library or Node.js was running, and not the user's code itself. */
   readonly isInLibrary: boolean;
 }
@@ -67,6 +68,7 @@ export function finishCalls(live: readonly LiveCall[], secrets: Secrets): Call[]
       access,
       fate: fateOf(call),
       problem: end?.problem ?? null,
+      calledUs: origin.timeUs ?? sentAt.timeUs,
       sentAt,
       receivedAt,
       answeredAt,

@@ -119,7 +119,13 @@ export class Origins {
     const found = this.options.hasStacks ? this.stacks.capture(callee) : null;
     if (found === null) return null;
     const { operation, parent } = this.job ?? this.scope;
-    const origin = { operation, parent, order: this.options.nextOrder(), ...found };
+    const origin = {
+      operation,
+      parent,
+      order: this.options.nextOrder(),
+      timeUs: this.options.kernel.nowUs,
+      ...found,
+    };
     if (found.isInLibrary) this.enter(origin, origin);
     return origin;
   }

@@ -87,6 +87,8 @@ export interface Call {
   readonly fate: CallFate;
   /** The error code that goes with `reset` and `refused`, if there is one. */
   readonly problem: string | null;
+  /** When the code in `stack` ran. The request may then wait for a connection. */
+  readonly calledUs: number;
   /** When the caller wrote the request. */
   readonly sentAt: CallMoment;
   /** When the receiving program had read all of it. */

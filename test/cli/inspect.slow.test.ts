@@ -5,6 +5,7 @@ import { SourceMap, type SourceMapPayload } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
+import type { Call } from "../../sim/contract/call.ts";
 import { cli, root } from "../support/cli.ts";
 import { inspect, type Inspected } from "../support/inspector.ts";
 
@@ -63,6 +64,19 @@ test("--break-at pauses once, in the user's code", async () => {
   expect(await session.evaluate(frame, "[$sim.event.index, attempt]")).toEqual([Number(event), 1]);
   await session.send("Debugger.resume");
   expect(await session.stdout).toBe(stdout);
+});
+
+test("--break-at the time of a call pauses in the code that makes it", async () => {
+  const { stdout } = await cli([...REPLAY.slice(0, 2), "--json", "--print", "calls"]);
+  const call = (JSON.parse(stdout) as { calls: Call[] }).calls.find(
+    ({ kind }) => kind === "POST /charges",
+  ) as Call;
+  expect(call.calledUs).toBeLessThan(call.sentAt.timeUs);
+  const session = await inspect([...REPLAY, "--break-at", `${call.calledUs / 1000}ms`]);
+  const where = await session.evaluate(await session.paused(), "[process.env.HOSTNAME, $sim.timeMs]");
+  expect(where).toEqual([call.from, call.calledUs / 1000]);
+  await session.send("Debugger.resume");
+  expect(await session.stdout).toBe((await plain).stdout);
 });
 
 test("--break-at pauses without code of the user's too, holds its port, and ends at Ctrl-C", async () => {

@@ -181,7 +181,7 @@ function viewLines(replayed: Replay, flags: ReplayFlags, page: Page): string[] |
   const { until, around, state, print, breakAt } = flags;
   const { length } = replayed.events;
   const problems = [
-    breakAt === undefined ? null : eventProblem("--break-at", breakAt, length),
+    typeof breakAt === "number" ? eventProblem("--break-at", breakAt, length) : null,
     until === undefined ? null : eventProblem("--until", until, length),
     around === undefined ? null : eventProblem("--around", around, length),
     state === undefined ? null : eventProblem("--state", state.event, length),

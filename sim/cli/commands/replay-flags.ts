@@ -16,7 +16,7 @@ export interface ReplayFlags extends SeedFlags {
   readonly step: boolean;
   readonly inspect: boolean;
   readonly inspectPort?: number;
-  readonly breakAt?: number;
+  readonly breakAt?: BreakPlace;
   readonly diff: boolean;
   readonly trace?: string;
   readonly html?: string;
@@ -42,6 +42,15 @@ export function parseEvent(text: string): number {
   const digits = /^#?(\d{1,15})$/.exec(text)?.[1];
   if (digits === undefined) throw new RangeError("expected the number of an event, such as 1234");
   return Number(digits);
+}
+
+/** An event, or a virtual time. */
+export type BreakPlace = number | { readonly timeUs: number };
+
+export function parseBreakPlace(text: string): BreakPlace {
+  if (/^\d+(?:\.\d+)? ?ms$/.test(text)) return { timeUs: Math.round(Number.parseFloat(text) * 1000) };
+  if (/^#?\d+$/.test(text)) return parseEvent(text);
+  throw new RangeError("expected the number of an event, such as 1234, or a time, such as 23.8ms");
 }
 
 export function parsePort(text: string): number {

@@ -5,10 +5,34 @@
 import { type Debugger, Session } from "node:inspector";
 import { packageFile } from "../../files/package-files.ts";
 import type { TraceEvent, TraceSink } from "../../kernel/trace-sink.ts";
+import type { BreakPlace } from "../commands/replay-flags.ts";
 import { pause } from "./pause.ts";
 
-/** `end` is for an event after which the run has no other. */
-export function breakAt(index: number): TraceSink & { end(): void } {
+/** `end` is for a place after which nothing happens. */
+type Stop = TraceSink & { end(): void };
+
+export function breakAt(place: BreakPlace): Stop {
+  return typeof place === "number" ? atEvent(place) : atTime(place.timeUs);
+}
+
+/** Pauses in the first statement of the user's that runs at this time or later. */
+function atTime(fromUs: number): Stop {
+  const lines = createLineBreakpoints();
+  let hasBegun = false;
+  return {
+    event() {},
+    step({ timeUs }) {
+      if (hasBegun || timeUs < fromUs) return;
+      lines.set();
+      hasBegun = lines.areSet();
+    },
+    end() {
+      if (!hasBegun || lines.areSet()) pause("end", `None of your code has run since ${fromUs / 1000} ms.`);
+    },
+  };
+}
+
+function atEvent(index: number): Stop {
   const lines = createLineBreakpoints();
   let reached: TraceEvent | null = null;
   function pauseAt(event: TraceEvent): void {

@@ -1,6 +1,7 @@
 import { buildCommand } from "@stricli/core";
 import {
   type ReplayFlags,
+  parseBreakPlace,
   parseEvent,
   parseExportKind,
   parsePort,
@@ -27,7 +28,7 @@ that is not deterministic.
 
 --inspect waits for Chrome or an editor, and runs the plan once, without a time
 limit. Virtual time stands still at a breakpoint. --break-at does the same, and
-pauses at an event of the log or the report.
+pauses at an event of the log or the report, or at a time such as 23.8ms.
 
 A trace file contains its plan. Replaying it checks that the same trace results.
 
@@ -124,7 +125,12 @@ export const replay = buildCommand<ReplayFlags, string[], CliContext>({
         placeholder: "PORT",
         optional: true,
       },
-      breakAt: { ...event, brief: "Pause the debugger at EVENT", optional: true },
+      breakAt: {
+        ...event,
+        parse: parseBreakPlace,
+        brief: "Pause the debugger at EVENT, or at a time",
+        optional: true,
+      },
       diff: {
         kind: "boolean",
         brief: "Compare two traces",

@@ -90,8 +90,8 @@ export const aimed = {
       ...(target === ANY && { pick: draw.int("pick", 0, 9999) }),
       ...(target === EACH && { pick: Math.floor(turn / spec.effect.length) }),
       number: target === RARE ? draw.int("number", 1, 4) : 1,
-      // Races need short effects, and timeouts long ones.
-      lastsMs: wholeMicros((endMs - startMs) * share * share),
+      // Races need short effects, and timeouts long ones: three in ten last to the end.
+      lastsMs: wholeMicros((endMs - startMs) * Math.min(1, 2 * share * share)),
     };
   },
   machines: () => [],

@@ -25,6 +25,7 @@ function pageCall(call: Call, machines: readonly string[], parent: PageCall | un
     id,
     protocol,
     isHousekeeping,
+    calledUs: call.calledUs,
     sentAt,
     receivedAt,
     answeredAt,

@@ -18,23 +18,15 @@ export function callDetail(payload: PagePayload, call: PageCall): Node[] {
     element("p", { class: "what" }, call.text),
     element("p", { class: `outcome ${call.result}` }, call.outcome),
     ...sourceView(payload, call),
-    debugCommand(payload, eventBefore(payload, call)),
+    debugCommand(payload, `${call.calledUs / 1000}ms`),
     element("h3", {}, "Request"),
     element("pre", {}, call.request),
     ...(answer === null ? [] : [element("h3", {}, "Answer"), element("pre", {}, answer)]),
   ];
 }
 
-/** The line of a call runs before its connection is made, so the last event before its bytes may be too late. */
-function eventBefore({ programs, operations }: PagePayload, { id, group }: PageCall): number {
-  const earlier = programs?.calls.findLast(
-    (each) => each.id < id && each.group === group && !each.isHousekeeping,
-  );
-  return Math.max(0, earlier?.sentAt.event ?? operations.find((each) => each.id === group)?.callEvent ?? 0);
-}
-
-export function debugCommand({ command }: PagePayload, event: number): Node {
-  const flag = `--break-at ${event}`;
+export function debugCommand({ command }: PagePayload, where: number | string): Node {
+  const flag = `--break-at ${where}`;
   return element(
     "div",
     { class: "row" },

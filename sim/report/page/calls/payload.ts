@@ -36,6 +36,7 @@ export interface PageCall {
   /** With headers and body. */
   readonly request: string;
   readonly answer: string | null;
+  readonly calledUs: number;
   readonly sentAt: PageMoment;
   readonly receivedAt: PageMoment | null;
   readonly answeredAt: PageMoment | null;
