@@ -26,8 +26,9 @@ workload:
   bursts: 40%
 
 faults:
-  - { kind: aimed, target: each, count: 7, lasts: 1s..3s, between: 1s..8s }
-  - { kind: aimed, count: 0..8, lasts: 1s..3s, between: 1s..8s }
+  - { kind: aimed, target: each, count: 8, lasts: 1s..4s, between: 1s..8s }
+  - { kind: aimed, target: internal, effect: [delay, stall], count: 0..3, lasts: 3s..6s, between: 1s..8s }
+  - { kind: aimed, count: 0..4, lasts: 1s..3s, between: 1s..8s }
   - { kind: crash, disk: kept, count: 0..1, lasts: 100ms..1s, between: 1s..8s }
   - { kind: partition, shape: isolate-one, count: 0..1, lasts: 300ms..1s, between: 1s..8s }
 

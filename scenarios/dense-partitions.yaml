@@ -21,7 +21,7 @@ faults:
   - { kind: partition, shape: [halves, isolate-one, bridge, one-way], count: 1..4, lasts: 500ms..4s }
   - { kind: rolling-partition, period: 300ms..2s, count: 1, lasts: 3s..7s }
   - { kind: pause, count: 1..3, lasts: 500ms..3s }
-  - { kind: aimed, effect: [pause, isolate, delay], count: 2..6, lasts: 2s..6s, between: 1s..8s }
+  - { kind: aimed, effect: [stall, isolate, delay], count: 2..6, lasts: 2s..6s, between: 1s..8s }
   - { kind: loss, share: 5%..50%, count: 0..1, lasts: 200ms..2s }
   - { kind: reset, share: 1%..20%, count: 0..2, lasts: 200ms..2s }
   - { kind: accept-only, count: 0..2, lasts: 500ms..3s }

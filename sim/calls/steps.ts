@@ -1,4 +1,5 @@
 /** Calls as the steps that faults aim at. A name must not depend on source lines, which only a recorded run knows. */
+import { ANSWER } from "../contract/program-steps.ts";
 import type { ProgramInstance } from "../nodejs/program-instance.ts";
 import { gistOf } from "../text/gist.ts";
 import type { Outgoing } from "../world/moments.ts";
@@ -9,7 +10,7 @@ const NAME_LENGTH_MAX = 200;
 
 export function stepName({ protocol, kind, body = "" }: Request, isAnswer: boolean): string {
   const name = protocol === "tcp" ? gistOf(body) || "bytes" : kind.slice(0, NAME_LENGTH_MAX);
-  return isAnswer ? `the answer to ${name}` : name;
+  return isAnswer ? `${ANSWER}${name}` : name;
 }
 
 /** One side of a connection, as faults act on what it writes. */

@@ -91,6 +91,8 @@ export const CALLS = "calls";
 const ruleSchema = z.enum([
   // Programs get ANTITHESIS_OUTPUT_DIR.
   "antithesis-output",
+  // The random numbers of machines come from the seed even if other choices are the mildest. Otherwise all UUIDs would be equal.
+  "seeded-randomness",
   // A sync covers only its own file or folder. A blocking one takes time, and meets the faults of the disk.
   "strict-syncs",
   // While no machine is up, clients keep their operations for later.

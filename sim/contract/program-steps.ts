@@ -24,6 +24,9 @@ export interface Hit {
   readonly number: number;
 }
 
+/** Precedes the name of a request in that of its answer. */
+export const ANSWER = "the answer to ";
+
 /** The feature `with-fault/EFFECT/STEP` counts the runs with such a hit, and `with-fault//STEP` those that had the step. */
 export const HIT_FEATURE = "with-fault/";
 

@@ -1,10 +1,5 @@
 /** Builds what a plan runs on: the kernel, the world with the system's nodes, and the clients. */
-import {
-  createOverridingChooser,
-  createSeededChooser,
-  mildestChooser,
-  type OverridingChooser,
-} from "../kernel/choices.ts";
+import { createOverridingChooser, type OverridingChooser } from "../kernel/choices.ts";
 import { createKernel, type Kernel, type KernelOptions } from "../kernel/kernel.ts";
 import { createTripwire, type Tripwire } from "../kernel/tripwire.ts";
 import { MachineStopped } from "../world/machines/hooks.ts";
@@ -21,7 +16,7 @@ import { policyName } from "../contract/policy-text.ts";
 import type { Hit } from "../contract/program-steps.ts";
 import type { PolicyCard, System, SystemNode } from "../contract/system.ts";
 import { stateName, type SystemNote } from "../contract/system-note.ts";
-import { strategicChooser } from "../plan/strategy.ts";
+import { otherChoices } from "./other-choices.ts";
 import { type BehaviourRecorder, createBehaviour } from "./behaviour/behaviour.ts";
 import { changedEnv } from "./changed-env.ts";
 import { type Clients, createClients } from "./clients.ts";
@@ -184,10 +179,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
 function buildKernel(plan: Plan, options: RunOptions, host: Host | undefined): PlanKernel {
   const machineAt = machinesByLane(plan.cluster.machines);
   const tripwire = host?.tripwire ?? createTripwire(() => machineAt(kernel.lane));
-  const others =
-    plan.otherChoices === "mildest"
-      ? mildestChooser
-      : strategicChooser(plan, createSeededChooser(plan.seed), () => kernel.nowUs);
+  const others = otherChoices(plan, () => kernel.nowUs);
   const usual = createOverridingChooser(others, plan.choices ?? {});
   const kernelOf = (settings: KernelOptions): Kernel =>
     host?.createKernel?.(settings) ?? createKernel(settings);

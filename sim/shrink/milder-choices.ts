@@ -1,5 +1,6 @@
 import { choiceIdentity } from "../kernel/choices.ts";
 import type { Plan } from "../contract/plan.ts";
+import { isAlwaysSeeded } from "../run/other-choices.ts";
 import { run } from "../run/run.ts";
 import { type Registry, optionsFor } from "../registry/registry.ts";
 import type { Attempts } from "./attempts.ts";
@@ -10,7 +11,7 @@ const CHOICES_MAX = 20_000;
 
 /**
  * Makes every choice of the run as mild as possible, except the few that the failure needs. The plan then
- * contains those, so it no longer depends on a seed.
+ * contains those, so only the random numbers of programs depend on its seed.
  */
 export async function milderChoices(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan } = attempts;
@@ -48,7 +49,8 @@ export async function choicesOf(plan: Plan, registry: Registry): Promise<Choice[
     chooser: (usual) => ({
       quantile(site, cause, ordinal) {
         const quantile = usual.quantile(site, cause, ordinal);
-        if (quantile > 0) taken.set(choiceIdentity(site, cause, ordinal), quantile);
+        if (quantile > 0 && !isAlwaysSeeded(plan, site))
+          taken.set(choiceIdentity(site, cause, ordinal), quantile);
         return quantile;
       },
     }),

@@ -110,6 +110,7 @@ function assemble(
     outsideDivergence: () => [...shelf.values()].flatMap(({ divergence }) => divergence?.() ?? [])[0] ?? null,
     rulesOf: () => [
       "antithesis-output",
+      "seeded-randomness",
       "strict-syncs",
       ...(services.clientsWait === false ? [] : ["waiting-clients" as const]),
     ],

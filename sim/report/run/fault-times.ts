@@ -18,14 +18,14 @@ export function faultTimes(fault: Fault, events: readonly TraceEvent[]): FaultTi
   const endUs = fault.endMs * 1000;
   if (!waitsForStep(fault)) return { startUs: fault.startMs * 1000, endUs };
   const text = identityOf(fault);
-  const eventOf = (kind: string): TraceEvent | undefined =>
-    events.find((event) => event.kind === kind && identityOf(event.data as Fault) === text);
-  const start = eventOf("fault.start");
+  const eventsOf = (kind: string): TraceEvent[] =>
+    events.filter((event) => event.kind === kind && identityOf(event.data as Fault) === text);
+  const [start] = eventsOf("fault.start");
   return start === undefined
     ? null
     : {
         startUs: start.timeUs,
-        endUs: eventOf("fault.stop")?.timeUs ?? endUs,
+        endUs: eventsOf("fault.stop").at(-1)?.timeUs ?? endUs,
         ...(fault.kind === "aimed" && { hit: start.data as Struck }),
       };
 }

@@ -177,6 +177,7 @@ function aimedText({
   effect,
   target,
   number,
+  persists,
   lastsMs,
   machine,
 }: AimedFault & { readonly machine?: string }): string {
@@ -184,12 +185,13 @@ function aimedText({
     lose: "lost message",
     delay: "late message",
     overlap: "late message and early operation",
+    stall: "pause before the message leaves",
     repeat: "repeated request",
   }[effect as string];
   const whose = machine === undefined || target.startsWith(`${machine} `) ? "" : ` (${machine})`;
   const length = effect === "lose" ? "" : `, up to ${exactSpan(lastsMs)},`;
   const step = isNamed(target) ? `when ${target}` : target === RARE ? "at a rare step" : "at any step";
-  return `${name ?? effect}${whose}${length} ${step}${number === 1 || machine !== undefined ? "" : ` (occurrence ${number})`}`;
+  return `${name ?? effect}${whose}${length} ${step}${number === 1 || machine !== undefined ? "" : ` (occurrence ${number})`}${persists === true ? ", every time" : ""}`;
 }
 
 const HAS = { sends: "sent", receives: "received", reaches: "reached" } as const;

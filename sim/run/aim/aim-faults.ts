@@ -1,5 +1,5 @@
 /** Follows the steps of programs, and carries out the faults that aim at them. */
-import { type Hit, HIT_FEATURE, watchFeature } from "../../contract/program-steps.ts";
+import { ANSWER, type Hit, HIT_FEATURE, watchFeature } from "../../contract/program-steps.ts";
 import { backgroundCause } from "../../kernel/cause.ts";
 import { WORLD_LANE } from "../../kernel/kernel.ts";
 import { type AimedFault, isNamed } from "../../world/faults/aimed.ts";
@@ -38,7 +38,11 @@ export function aimFaults(simulation: Simulation): void {
     if (kind === undefined) {
       const effects = possibleEffects(system.machines?.services.includes(machine) === true, message);
       if (effects.length === 0 || (room[verb]-- <= 0 && !named.has(name))) return;
-      kinds.set(name, (kind = { name, effects, timesUs: [] }));
+      const clients = system.machines?.clients;
+      const isOfClients =
+        machine === clients ||
+        (what.startsWith(ANSWER) && kinds.has(`${clients} sends ${what.slice(ANSWER.length)}`));
+      kinds.set(name, (kind = { name, effects, isOfClients, timesUs: [] }));
       behaviour.happened(`${HIT_FEATURE}/${name}`);
     }
     kind.timesUs.push(nowUs);

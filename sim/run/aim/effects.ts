@@ -21,6 +21,7 @@ export function possibleEffects(isService: boolean, message: Outgoing | undefine
     ...(message === undefined ? [] : (["lose", "delay", "overlap"] as const)),
     ...(message?.repeat === undefined ? [] : (["repeat"] as const)),
     ...(isService ? (["crash", "power-cut", "pause", "isolate"] as const) : []),
+    ...(isService && message !== undefined ? (["stall"] as const) : []),
   ];
 }
 
@@ -43,7 +44,9 @@ export function strike({ world, clients, system }: Simulation, effect: Effect, b
         start: () => world.crash(machine, { keepsDisk: true, keepsKernel: effect === "crash" }),
         stop: () => world.restart(machine),
       };
-    case "pause": {
+    case "pause":
+    case "stall": {
+      if (effect === "stall") message?.holdUntil(untilUs);
       const { processor } = world.machine(machine);
       return { start: () => processor.impose(blow, { isPaused: true }), stop: () => processor.lift(blow) };
     }

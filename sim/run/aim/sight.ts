@@ -3,14 +3,17 @@
  * also knows the steps with which the system recovers from an earlier one.
  *
  * `any` is one of the kinds of steps so far, each equally likely: a vote gets as many faults as all heartbeats together. `rare` is
- * whichever step comes next that has hardly happened yet. `each` goes through the kinds from seed to seed.
+ * whichever step comes next that has hardly happened yet. `each` goes through the kinds from seed to seed. `internal` is
+ * `any` without the messages of clients and the answers to them.
  */
-import { type AimedFault, ANY, type Effect, isNamed, RARE } from "../../world/faults/aimed.ts";
+import { type AimedFault, EACH, type Effect, INTERNAL, isNamed, RARE } from "../../world/faults/aimed.ts";
 
 export interface StepKind {
   /** Such as `shop sends POST /charges`. */
   readonly name: string;
   readonly effects: readonly Effect[];
+  /** A request of the clients, or the answer to one. */
+  readonly isOfClients?: boolean;
   /** When it has happened, in order. */
   readonly timesUs: number[];
 }
@@ -33,12 +36,13 @@ function inTurn(kinds: StepKind[], turn: number): StepKind | undefined {
 
 /** @returns says for each step in the fault's time whether it is the one */
 export function createSight(
-  { target, effect, pick = 0, number, startMs, endMs }: AimedFault,
+  { target, effect, pick = 0, number, persists = false, startMs, endMs }: AimedFault,
   kinds: ReadonlyMap<string, StepKind>,
 ): (kind: StepKind, nowUs: number) => boolean {
   let left = number;
   let chosen: StepKind | undefined;
   let chosenUs = 0;
+  let hit: StepKind | undefined;
 
   function isTarget(kind: StepKind, nowUs: number): boolean {
     if (target === RARE) return kind.timesUs.length <= RARE_COUNT_MAX;
@@ -49,13 +53,20 @@ export function createSight(
     // While new kinds keep coming, it is too early to choose.
     if (isOpen && kind.timesUs.length > 1) {
       const candidates = [...kinds.values()].filter(
-        (each) => each.effects.includes(effect) && (chosen === undefined || isRecent(each)),
+        (each) =>
+          each.effects.includes(effect) &&
+          (target !== INTERNAL || each.isOfClients !== true) &&
+          (chosen === undefined || isRecent(each)),
       );
-      chosen = target === ANY ? candidates[pick % candidates.length] : inTurn(candidates, pick);
+      chosen = target === EACH ? inTurn(candidates, pick) : candidates[pick % candidates.length];
       chosenUs = nowUs;
     }
     return kind === chosen;
   }
 
-  return (kind, nowUs) => kind.effects.includes(effect) && isTarget(kind, nowUs) && --left === 0;
+  return (kind, nowUs) => {
+    if (hit !== undefined) return persists && kind === hit;
+    if (kind.effects.includes(effect) && isTarget(kind, nowUs) && --left === 0) hit = kind;
+    return kind === hit;
+  };
 }

@@ -11,6 +11,7 @@ export const EFFECTS = [
   "power-cut",
   "pause",
   "isolate",
+  "stall",
 ] as const;
 export type Effect = (typeof EFFECTS)[number];
 
@@ -20,9 +21,10 @@ const USUAL = EFFECTS.filter((effect) => effect !== "repeat");
 /** The targets that the run resolves: see `sim/run/aim/sight.ts`. */
 export const ANY = "any";
 export const EACH = "each";
+export const INTERNAL = "internal";
 export const RARE = "rare";
 
-export const isNamed = (target: string): boolean => target !== ANY && target !== EACH && target !== RARE;
+export const isNamed = (target: string): boolean => ![ANY, EACH, INTERNAL, RARE].includes(target);
 
 const RARE_SHARE = 0.25;
 
@@ -33,12 +35,14 @@ const faultSchema = z.strictObject({
   kind: z.literal("aimed"),
   ...faultWindow,
   effect,
-  /** A kind of step as reports name it, `any`, `each` or `rare`. */
+  /** A kind of step as reports name it, `any`, `each`, `internal` or `rare`. */
   target,
-  /** Chooses the kind for `any` and `each`. */
+  /** Chooses the kind for `any`, `each` and `internal`. */
   pick: z.int().min(0).optional(),
   /** Which occurrence of the target it hits, counted from `startMs`. */
   number: z.int().min(1),
+  /** It also hits each later occurrence, until `endMs`. */
+  persists: z.boolean().optional(),
   /** How long the effect lasts, until `endMs` at most. */
   lastsMs: timeSpan.endMs,
 });
@@ -48,6 +52,7 @@ export type AimedFault = z.infer<typeof faultSchema>;
 interface AimedSpec {
   readonly effect: readonly Effect[];
   readonly target?: string | undefined;
+  readonly persists?: boolean | undefined;
 }
 
 const refuseWhen = ({ when }: { readonly when?: unknown }) =>
@@ -66,8 +71,12 @@ export const aimed = {
     target: target
       .optional()
       .describe(
-        "A step as `run --full` lists it; `each` for all steps and effects in turn, `any` or `rare`. Default: the seed chooses.",
+        "A step as `run --full` lists it; `each` for all steps and effects in turn, `any`, `internal` or `rare`. Default: the seed chooses.",
       ),
+    persists: z
+      .boolean()
+      .optional()
+      .describe("Hit the step every time while the fault lasts, retries included."),
   },
   faultSchema,
   machinesMin: 1,
@@ -87,11 +96,15 @@ export const aimed = {
           ? (spec.effect[turn % spec.effect.length] as Effect)
           : draw.pick("effect", spec.effect),
       target,
-      ...(target === ANY && { pick: draw.int("pick", 0, 9999) }),
-      ...(target === EACH && { pick: Math.floor(turn / spec.effect.length) }),
+      ...((target === ANY || target === INTERNAL) && { pick: draw.int("pick", 0, 9999) }),
+      // Each effect is at another step, so that the faults of one run do not all hit the same message.
+      ...(target === EACH && { pick: Math.floor(turn / spec.effect.length) + (turn % spec.effect.length) }),
       number: target === RARE ? draw.int("number", 1, 4) : 1,
-      // Races need short effects, and timeouts long ones: three in ten last to the end.
-      lastsMs: wholeMicros((endMs - startMs) * Math.min(1, 2 * share * share)),
+      ...(spec.persists === true && { persists: true }),
+      // Races need short effects, and timeouts long ones: three in ten last to the end, unless they are to happen again.
+      lastsMs: wholeMicros(
+        (endMs - startMs) * Math.min(1, (spec.persists === true ? 0.3 : 2) * share * share),
+      ),
     };
   },
   machines: () => [],

@@ -56,7 +56,7 @@ const aimed = (effect: Effect, target: string): AimedFault => ({
 });
 
 /** c1 buys after 1 s, and c2 after 4 s. */
-async function runWith(fault: AimedFault) {
+async function runWith(fault: AimedFault, hitCount = 1) {
   const registry = await load(policy);
   const plan: Plan = {
     ...planOf(registry, { scenario: loadedScenario("calm"), policy }, 1),
@@ -72,7 +72,7 @@ async function runWith(fault: AimedFault) {
   };
   const { record, digest } = await run(plan, optionsFor(registry, plan));
   expect((await replay(plan, optionsFor(registry, plan))).outcome.digest).toBe(digest);
-  expect(record.hits).toHaveLength(1);
+  expect(record.hits).toHaveLength(hitCount);
   return record;
 }
 
@@ -86,6 +86,7 @@ test.each<[Effect, string, string, number]>([
   ["overlap", REQUEST, "c2@1 c1@1.5", 1.5],
   ["repeat", REQUEST, "c1@1 c1@1.5 c2@4", 1],
   ["pause", REQUEST, "c1@1 c2@4", 1.5],
+  ["stall", REQUEST, "c1@1.5 c2@4", 1.5],
   ["isolate", REQUEST, "c1@1.5 c2@4", 1.5],
 ])("%s when %s: charges %s, and answers after %d s", async (effect, target, charges, answered) => {
   const { facts = [], history } = await runWith(aimed(effect, target));
@@ -105,6 +106,44 @@ test.each<[Effect, string]>([
   expect(facts.at(-1)?.incarnation).toBe(2);
 });
 
+test("a fault that persists hits each retry, until its end", async () => {
+  const { facts = [] } = await runWith({ ...aimed("lose", ANSWER), persists: true }, 3);
+  expect(facts.map(({ atUs }) => halfSeconds(atUs))).toEqual([1, 1, 1, 4]);
+});
+
+test("`internal` spares the messages from and to clients", async () => {
+  const targets = [];
+  for (const pick of [0, 1, 2, 3]) {
+    const { hits = [] } = await runWith({ ...aimed("delay", "internal"), endMs: 5000, pick });
+    targets.push(hits[0]?.target);
+  }
+  expect(targets).toEqual([REQUEST, ANSWER, REQUEST, ANSWER]);
+});
+
+test("the mildest choices leave programs their random ids", async () => {
+  fileOf(
+    "ids.mjs",
+    `import { fact } from "cache-sim/assert";
+    for (let i = 0; i < 5; i++) fact("id", crypto.randomUUID());
+    setInterval(() => {}, 1000);`,
+  );
+  const ids = fileOf(
+    "ids.sim.ts",
+    `import { defineSystem, program } from "cache-sim/node";
+    export const system = defineSystem({ machines: { app: program("./ids.mjs") }, operations: { idle: { run: () => null } } });`,
+  );
+  const registry = await load(ids);
+  async function idsOf(changes: Partial<Plan>) {
+    const plan = { ...planOf(registry, { scenario: loadedScenario("calm"), policy: ids }, 1), ...changes };
+    return new Set((await run(plan, optionsFor(registry, plan))).record.facts?.map(({ value }) => value));
+  }
+  const drawn = await idsOf({});
+  expect(drawn.size).toBe(5);
+  expect(await idsOf({ otherChoices: "mildest" })).toEqual(drawn);
+  // Saved plans without the rule replay as they did.
+  expect((await idsOf({ otherChoices: "mildest", rules: [] })).size).toBe(1);
+});
+
 test("a rare kind of step is chosen as often as a frequent one, and one that never returns is given up", () => {
   const kindOf = (name: string, timesUs: number[]): StepKind => ({ name, timesUs, effects: ["crash"] });
   const [beat, vote] = [kindOf("beat", [1, 2, 3, 2e6]), kindOf("vote", [4, 1e6])];
@@ -119,7 +158,7 @@ test("a rare kind of step is chosen as often as a frequent one, and one that nev
 test("`each` has tried every effect at every step after twice as many seeds as there are steps", async () => {
   const registry = await load(policy);
   const kinds = new Map(
-    [..."abcdefghijkl"].map((name) => [name, { name, timesUs: [1, 1e6], effects: EFFECTS }]),
+    "abcdefghijkl".split("").map((name) => [name, { name, timesUs: [1, 1e6], effects: EFFECTS }]),
   );
   const tried = Array.from({ length: 2 * kinds.size }, (_, seed) =>
     planOf(registry, { scenario: loadedScenario("aimed-faults"), policy }, 100 + seed),
@@ -130,7 +169,7 @@ test("`each` has tried every effect at every step after twice as many seeds as t
       (fault) =>
         `${fault.effect} ${[...kinds.values()].find((kind) => createSight(fault, kinds)(kind, 1e6))?.name}`,
     );
-  expect(new Set(tried).size).toBe(7 * kinds.size);
+  expect(new Set(tried).size).toBe(8 * kinds.size);
 });
 
 test("programs run the dense scenarios by default", async () => {
@@ -147,6 +186,7 @@ test("programs run the dense scenarios by default", async () => {
     "dense-crashes",
     "dense-partitions",
     "dense-races",
+    "dense-retries",
   ]);
 });
 
