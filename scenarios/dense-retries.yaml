@@ -17,7 +17,7 @@ network:
   latency: { kind: lognormal, median: 2ms, p99: 20ms }
 
 # Clients stop before the faults do, so that no later write repairs the damage before the final reads.
-workload: { clients: 4, operations: 10, keys: 2, bursts: 40%, gap: 400ms..800ms }
+workload: { clients: 4, operations: 14, keys: 2, bursts: 40%, gap: 300ms..550ms }
 
 faults:
   - { kind: aimed, target: internal, persists: true, effect: [lose, delay], count: 1..4, lasts: 3s..8s }

@@ -22,6 +22,7 @@ workload:
   clients: 6
   operations: 23
   keys: 2
+  bursts: 80%
   mix: { get: 9, set: 4, delete: 1, touch: 1, compareAndSet: 2, getOrLoad: 1 }
   ttl: { lasts: 10s..20s, share: 20% }
   deadline: 4s
