@@ -25,6 +25,9 @@ const RARE_COUNT_MAX = 3;
  */
 const PATIENCE = 0.3;
 
+/** A hit may bring about the next at once, as a crash at a step of the start does. And each start costs much CPU time. */
+const hitsMax = (effect: Effect): number => (effect === "crash" || effect === "power-cut" ? 4 : 100);
+
 const GOLDEN_RATIO = 1.618_033_988_75;
 
 /** Multiples of the golden ratio spread evenly over a list, even if its length differs a little from run to run. */
@@ -42,6 +45,7 @@ export function createSight(
   let left = number;
   let chosen: StepKind | undefined;
   let chosenUs = 0;
+  let hitsLeft = persists ? hitsMax(effect) : 1;
   let hit: StepKind | undefined;
 
   function isTarget(kind: StepKind, nowUs: number): boolean {
@@ -65,7 +69,7 @@ export function createSight(
   }
 
   return (kind, nowUs) => {
-    if (hit !== undefined) return persists && kind === hit;
+    if (hit !== undefined) return kind === hit && --hitsLeft > 0;
     if (kind.effects.includes(effect) && isTarget(kind, nowUs) && --left === 0) hit = kind;
     return kind === hit;
   };

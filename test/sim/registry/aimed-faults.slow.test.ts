@@ -111,6 +111,12 @@ test("a fault that persists hits each retry, until its end", async () => {
   expect(facts.map(({ atUs }) => halfSeconds(atUs))).toEqual([1, 1, 1, 4]);
 });
 
+test("a crash that persists does not restart a program without end", () => {
+  const start: StepKind = { name: "start", timesUs: [], effects: ["crash"] };
+  const sees = createSight({ ...aimed("crash", "start"), persists: true }, new Map());
+  expect(Array.from({ length: 50 }).filter(() => sees(start, 1e6))).toHaveLength(4);
+});
+
 test("`internal` spares the messages from and to clients", async () => {
   const targets = [];
   for (const pick of [0, 1, 2, 3]) {
