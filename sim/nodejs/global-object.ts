@@ -89,7 +89,8 @@ export function createGlobalObject(
   return new Proxy(object, {
     defineProperty(_, name, property) {
       if (!Reflect.defineProperty(object, name, property)) return false;
-      if (typeof name === "symbol") return true;
+      // The Vitest that runs a simulation reads its own globals in real timers, which also fire during a program's turn.
+      if (typeof name === "symbol" || name.startsWith("__vitest")) return true;
       if (SCOPED_NAMES.includes(name)) replaced();
       // Like any patch of a shared object, this holds only during the program's own turns.
       else if (!OF_LANGUAGE.has(name) && activeIsolation() !== null)

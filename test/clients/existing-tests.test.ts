@@ -22,7 +22,10 @@ test.each(["with-jest.cjs", "with-vitest.mjs"])(
       ),
       expect.stringMatching(/left behind.*: "names > fixed"$/),
     ]);
-    const { first, mismatch } = await runTwice(plan, options);
+    const workers = new Set<unknown>();
+    const watch = setInterval(() => workers.add(Reflect.get(globalThis, "__vitest_worker__")), 1);
+    const { first, mismatch } = await runTwice(plan, options).finally(() => clearInterval(watch));
+    expect(workers.size, "the outer Vitest keeps its state").toBe(1);
     expect(mismatch).toBeNull();
     expect(first.outcome?.record.hits?.length).toBeGreaterThan(0);
     expect(first.outcome?.violations).toEqual([]);
