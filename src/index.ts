@@ -74,7 +74,7 @@ export {
   type Placement,
   type PlacementOptions,
 } from "./replication/membership/placement.ts";
-export type { PolicyParameter, PolicyParameters } from "./base/policy-parameters.ts";
+export type { PolicyOptions, PolicyParameter, PolicyParameters } from "./base/policy-parameters.ts";
 export { HEALTH_CHANGES, REACH_NEEDS } from "./policies/reach.ts";
 export { policies, policyNamed } from "./policies/index.ts";
 export type { CacheSetup } from "./node/setup.ts";
@@ -88,6 +88,9 @@ export type {
   PolicyPromise,
   RoundTrips,
 } from "./policies/policy.ts";
+export type { PolicyCall, PolicyMessage, PolicyMessages } from "./replication/policy-messages.ts";
+export type { PolicyTimers } from "./replication/policy-timers.ts";
+export type { DurableState } from "./storage/wal/durable-state.ts";
 export type { PolicyKit } from "./replication/policy-kit.ts";
 export { type CacheRecord, isForgotten, isLive, operationId } from "./base/record.ts";
 export type { Hit, Loaded, Lookup, Stale, Swap } from "./base/results.ts";

@@ -11,17 +11,23 @@ export interface PolicyText {
 }
 
 const FORM = /^([^()]+)\(([^()]*)\)$/;
-const SETTING = /^\s*([A-Za-z][A-Za-z0-9]{0,63})\s*=\s*(\d{1,9})\s*$/;
+const SETTING = /^\s*([A-Za-z][A-Za-z0-9]{0,63})\s*=\s*(\d{1,9}|[a-z][a-z-]{0,63})\s*$/;
 
-/** Returns null if the text in the parentheses cannot be parsed. A text without parentheses is a name. */
-export function parsePolicy(text: string): PolicyText | null {
+/**
+ * Returns null if the text in the parentheses cannot be parsed. A text without parentheses is a name.
+ *
+ * @param known the parameters of the policy. A word that is not among their `names` has the value -1.
+ */
+export function parsePolicy(text: string, known: PolicyCard["parameters"] = []): PolicyText | null {
   const form = FORM.exec(text);
   if (form === null) return { name: text, parameters: {} };
   const settings = (form[2] as string).split(",").map((setting) => SETTING.exec(setting));
   const parameters = new Map<string, number>();
   for (const setting of settings) {
     if (setting === null || parameters.has(setting[1] as string)) return null;
-    parameters.set(setting[1] as string, Number(setting[2]));
+    const [, name = "", value = ""] = setting;
+    const names = known.find((parameter) => parameter.name === name)?.names ?? [];
+    parameters.set(name, /^\d/.test(value) ? Number(value) : names.indexOf(value));
   }
   return { name: form[1] as string, parameters: Object.fromEntries(parameters) };
 }
@@ -49,11 +55,13 @@ export function policyProblem(
   if (card === undefined) return null;
   const known = card.parameters ?? [];
   const names = known.map(({ name }) => name);
-  for (const [name, value] of Object.entries(parsed.parameters)) {
+  for (const [name, value] of Object.entries(parsePolicy(text, known)?.parameters ?? {})) {
     const parameter = known.find((candidate) => candidate.name === name);
     if (parameter === undefined) {
       return `expected ${oneOf(`parameters of ${card.name}`, names)}, got "${name}"${didYouMean(name, names)}`;
     }
+    if (value < 0)
+      return `${name} (${parameter.summary}): expected ${parameter.names?.join(" or ") ?? "a whole number"}, got "${text}"`;
     if (replication === null) continue;
     const max = parameter.maxFor(replication);
     if (value >= parameter.min && value <= max) continue;
@@ -86,8 +94,8 @@ export function suitsOwners(
   cards: readonly PolicyCard[],
   { usual, drawn }: { readonly usual: number; readonly drawn: number },
 ): boolean {
-  const parsed = parsePolicy(text);
-  const card = cards.find(({ name }) => name === parsed?.name);
+  const card = cards.find(({ name }) => name === policyName(text));
+  const parsed = parsePolicy(text, card?.parameters);
   if (parsed === null || card === undefined) return true;
   if (policyProblem(text, [card], drawn) !== null) return false;
   const promises = promisesOf(card, parsed.parameters, drawn);

@@ -84,6 +84,8 @@ export interface PolicyParameter {
   readonly name: string;
   /** One line, for lists and errors. */
   readonly summary: string;
+  /** Words that stand for the values 0, 1 and so on, as in `raft(reads=lease)`. */
+  readonly names?: readonly string[] | undefined;
   readonly min: number;
   readonly maxFor: (replication: number) => number;
   readonly usualFor: (replication: number) => number;

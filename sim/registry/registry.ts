@@ -70,7 +70,7 @@ export function promisesAlways(
 ): readonly string[] {
   const card = findPolicy(systems, policy)?.card;
   if (card === undefined) return [];
-  return promisesOf(card, parsePolicy(policy)?.parameters ?? {}, replication);
+  return promisesOf(card, parsePolicy(policy, card.parameters)?.parameters ?? {}, replication);
 }
 
 /** Draws the plan of one seed of a job. */

@@ -35,7 +35,7 @@ export function collectRecord(
     owners: (key) => system.owners(key, made),
     ownersLost: card?.faultBudget?.ownersLost?.(
       plan.cluster.replication,
-      system.parametersOf?.(plan) ?? parsePolicy(plan.policy)?.parameters,
+      system.parametersOf?.(plan) ?? parsePolicy(plan.policy, card.parameters)?.parameters,
     ),
     roundTrips: card?.roundTrips,
     rejections,

@@ -85,12 +85,13 @@ export function judgedBy(
   { scenario, policy }: Pick<CellTask, "scenario" | "policy">,
   registry: Registry,
 ): Judged {
-  const { name, parameters = {} } = parsePolicy(policy) ?? {};
+  const { name } = parsePolicy(policy) ?? {};
   const system = registry.systems.find(({ policies }) => policies.some((card) => card.name === name));
   const card = system?.policies.find((each) => each.name === name);
   if (system === undefined || card === undefined) throw new RangeError(`no policy is called "${policy}"`);
   const known = system.invariants ?? registry.invariants;
   const checked = known.filter((invariant) => scenario.invariants?.includes(invariant.name) ?? true);
+  const { parameters = {} } = parsePolicy(policy, card.parameters) ?? {};
   const promises = promisedBy(card, parameters, scenario.cluster.replication, checked);
   return { system, checked, promises };
 }

@@ -254,6 +254,8 @@ export interface PolicyRequest extends Request {
   /** A record travels apart from the body: it is written in fewer bytes, and checked. */
   readonly record: CacheRecord | null;
   readonly body: Json;
+  /** A batch of records. An empty one does not arrive. */
+  readonly records?: readonly CacheRecord[] | undefined;
 }
 
 export interface PolicyReply extends Reply {

@@ -6,6 +6,8 @@ export interface PolicyParameter {
   readonly name: string;
   /** One line, for lists and errors. */
   readonly summary: string;
+  /** Words that stand for the values 0, 1 and so on, as in `raft(reads=lease)`. */
+  readonly names?: readonly string[] | undefined;
   readonly min: number;
   /** The largest value, and the usual one, for so many owners of a key. */
   readonly maxFor: (replication: number) => number;
@@ -15,6 +17,9 @@ export interface PolicyParameter {
 /** A value for each parameter of a policy, by name. */
 export type PolicyParameters = Readonly<Record<string, number>>;
 
+/** The same as users give them: a value may be one of the parameter's `names`. */
+export type PolicyOptions = Readonly<Record<string, number | string>>;
+
 /**
  * The usual value of each parameter that was not given.
  *
@@ -23,7 +28,7 @@ export type PolicyParameters = Readonly<Record<string, number>>;
 export function resolveParameters(
   policy: { readonly name: string; readonly parameters?: readonly PolicyParameter[] | undefined },
   replication: number,
-  given: PolicyParameters = {},
+  given: PolicyOptions = {},
 ): PolicyParameters {
   const { parameters = [] } = policy;
   const known = parameters.map((parameter) => parameter.name);
@@ -34,12 +39,15 @@ export function resolveParameters(
     throw refusal(name, `is no parameter of the policy "${policy.name}", ${has}${didYouMean(name, known)}`);
   }
   return Object.fromEntries(
-    parameters.map(({ name, summary, min, maxFor, usualFor }): [string, number] => {
+    parameters.map(({ name, summary, names, min, maxFor, usualFor }): [string, number] => {
       const value = Object.hasOwn(given, name) ? given[name] : undefined;
       if (value === undefined) return [name, usualFor(replication)];
       const max = maxFor(replication);
-      if (Number.isInteger(value) && value >= min && value <= max) return [name, value];
-      const range = `a whole number from ${min} to ${max} with ${replication} replicas of a key`;
+      if (typeof value === "string" && names?.includes(value) === true) return [name, names.indexOf(value)];
+      if (typeof value === "number" && Number.isInteger(value) && value >= min && value <= max)
+        return [name, value];
+      const range =
+        names?.join(" or ") ?? `a whole number from ${min} to ${max} with ${replication} replicas of a key`;
       throw refusal(name, `(${summary}) must be ${range}, got ${value}`);
     }),
   );

@@ -164,7 +164,7 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
     members,
     expected,
     terms: {
-      policy: nameOfPolicy(policy.name, cache.policyOptions),
+      policy: nameOfPolicy(policy.name, cache.policyOptions, policy.parameters),
       replication,
       ttlMode: cache.ttlMode ?? "absolute",
       eviction: cache.eviction ?? "refuse",

@@ -1,8 +1,17 @@
-/** How nodes tell each other of their policy: `quorum(read=1,write=3)`, with the parameters as they were given. */
-import type { PolicyParameters } from "../base/policy-parameters.ts";
+/** How nodes tell each other of their policy: `quorum(read=1,write=3)`, with the parameters that were given, as numbers. */
+import type { PolicyOptions, PolicyParameter, PolicyParameters } from "../base/policy-parameters.ts";
 
-export function nameOfPolicy(name: string, options: PolicyParameters | undefined): string {
-  const given = Object.entries(options ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
+export function nameOfPolicy(
+  name: string,
+  options: PolicyOptions | undefined,
+  known: readonly PolicyParameter[] = [],
+): string {
+  const given = Object.entries(options ?? {})
+    .map(([option, value]) => {
+      const names = known.find((parameter) => parameter.name === option)?.names;
+      return [option, typeof value === "string" ? names?.indexOf(value) : value] as const;
+    })
+    .sort(([a], [b]) => (a < b ? -1 : 1));
   return given.length === 0 ? name : `${name}(${given.map((option) => option.join("=")).join()})`;
 }
 

@@ -1,3 +1,4 @@
+import type { LoggedState } from "../storage/wal/durable-state.ts";
 import type { PromiseLog } from "../storage/wal/promise-log.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
 import type { VoteLog } from "../storage/wal/vote-log.ts";
@@ -17,6 +18,7 @@ export function attachLog(
   rpc: Pick<Rpc, "incarnation">,
   promises: PromiseLog,
   votes: VoteLog,
+  durable: LoggedState,
   emit: (event: CacheEvent) => void,
 ): () => void {
   log.follow({
@@ -29,6 +31,7 @@ export function attachLog(
       membership: state.deref().membership,
       forgotten: state.deref().forgotten,
       promised: promises.upTo(),
+      policyState: durable.text,
     }),
     live: () => state.deref().records.values(),
     liveBytes: () => recordsOf(state).heapBytes,

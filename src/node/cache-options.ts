@@ -7,7 +7,7 @@ import type { Eviction } from "../storage/store/eviction.ts";
 import type { CacheEvent } from "../base/observe/events.ts";
 import type { HealthThresholds } from "../base/observe/node-health.ts";
 import type { Serializer } from "../storage/store/serializer.ts";
-import type { PolicyParameters } from "../base/policy-parameters.ts";
+import type { PolicyOptions } from "../base/policy-parameters.ts";
 import type { Policy } from "../policies/policy.ts";
 import type { Transport } from "../wire/transport/transport.ts";
 import type { TtlMode } from "../storage/ttl/ttl-clock.ts";
@@ -21,7 +21,7 @@ export interface CacheOptions {
   /** The replication policy. Default: `abd`. */
   readonly policy?: Policy | undefined;
   /** Parameters of the policy, by name: see its `parameters`. */
-  readonly policyOptions?: PolicyParameters | undefined;
+  readonly policyOptions?: PolicyOptions | undefined;
   /**
    * Where the node keeps its data. With `memory`, the default, a crash loses it. With `journal`, everything
    * that the node confirmed survives on `disk`. This needs `openCache` and a policy that supports it.

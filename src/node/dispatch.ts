@@ -64,8 +64,13 @@ export function createAnswers(options: AnswersOptions): Answer {
     return membership.ownersOf(key).includes(self);
   }
 
+  function isStillAnswered(request: RequestMessage): boolean {
+    if (request.type !== "policy") return STILL_ANSWERED.has(request.type);
+    return policy.retire !== undefined && !isBarrier(request) && !isQuestion(request) && !isLoadTurn(request);
+  }
+
   return (from, request) => {
-    if (isRetired() && !STILL_ANSWERED.has(request.type)) return null;
+    if (isRetired() && !isStillAnswered(request)) return null;
     switch (request.type) {
       case "store":
         // Given up by somebody else in the meantime: a hint, or a store that waited for the disk.

@@ -1,3 +1,6 @@
+import { RpcMessages } from "../replication/policy-messages.ts";
+import { createCopyFrom } from "../replication/repair/copy-from.ts";
+import type { PullHost } from "../replication/repair/pull-host.ts";
 import type { BackgroundKit } from "../replication/repair/background.ts";
 import type { InFlight } from "../base/in-flight.ts";
 import type { KeepPromise } from "../storage/wal/promise-log.ts";
@@ -15,7 +18,8 @@ import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
 import type { DataRequest } from "../base/messages.ts";
 import type { Knowledge } from "./knowledge.ts";
 
-export interface KitOptions {
+export interface KitOptions extends Pick<BackgroundKit, "durable" | "timers"> {
+  readonly pullHost: PullHost;
   readonly cache: CacheOptions;
   readonly resolved: ResolvedOptions;
   readonly ttl: TtlClock;
@@ -88,6 +92,11 @@ export function createKit(options: KitOptions): BackgroundKit {
     keep,
     keepPromise,
     votes,
+    keepAll: options.pullHost.takeOver,
+    copyFrom: createCopyFrom(options.pullHost, options.timers, underWay, timing.retryMs),
+    durable: options.durable,
+    timers: options.timers,
+    messages: new RpcMessages(host),
     placement: membership,
     membership,
     handover,

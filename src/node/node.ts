@@ -1,6 +1,8 @@
 /**
  * One node of the cluster at work: puts its parts together, answers its peers, and starts its background work.
  */
+import { NodeTimers } from "../replication/policy-timers.ts";
+import { LoggedState } from "../storage/wal/durable-state.ts";
 import { createAtom } from "@phyxius/atom";
 import { inBackground } from "@phyxius/clock";
 import { answerBarrier } from "../replication/repair/barrier.ts";
@@ -49,6 +51,7 @@ import { isFlushable } from "../base/key-names.ts";
 export interface RecoveredNode extends Recovered {
   /** As the log says it, which must go on saying so. */
   readonly promised: number | undefined;
+  readonly policyState: string | undefined;
   readonly log: RecordLog;
 }
 
@@ -218,6 +221,8 @@ export function createNode(
   const promises = createPromiseLog(log, recovered?.promised);
   const votes = log === null ? null : createVoteLog(log, clock, () => recordsOf(state), hooks);
   const watchChanges = parts.createChangeWatchdog(operations, reconfiguration);
+  const durable = new LoggedState(log, recovered?.policyState);
+  const timers = new NodeTimers(clock);
   const kit = createKit({
     cache: options,
     resolved,
@@ -226,6 +231,9 @@ export function createNode(
     host: quorumCallHost,
     keep: writeAhead?.keep ?? ((record, done) => done(store.apply(record) ? "kept" : "full")),
     keepPromise: promises.keep,
+    durable,
+    timers,
+    pullHost,
     votes,
     operations,
     hints,
@@ -288,7 +296,10 @@ export function createNode(
   });
   const background = startBackground(policy.background, kit, repair, parts.processes);
   operations.onEnd(() => background.stop());
-  operations.onEnd(() => steps.stop());
+  operations.onEnd(() => {
+    steps.stop();
+    timers.stop();
+  });
   operations.onEnd(() => arrival.stop());
   operations.onEnd(() => near?.stop());
   if (isRelative) for (const peer of peers) ping(peer);
@@ -308,7 +319,8 @@ export function createNode(
     for (const { key } of records) watches.forget(key);
   });
   reportMoves(knowledge, log, emit);
-  if (log !== null && votes !== null) operations.onEnd(attachLog(log, knowledge, rpc, promises, votes, emit));
+  if (log !== null && votes !== null)
+    operations.onEnd(attachLog(log, knowledge, rpc, promises, votes, durable, emit));
 
   return {
     self,
@@ -356,6 +368,7 @@ export function createNode(
     },
     fetched: () => fetched,
     retire() {
+      policyNode.retire?.();
       isRetired = true;
     },
     takeFrom(peer, onTaken) {

@@ -127,7 +127,7 @@ export async function openNode(
   const { members } = membership.configuration;
   const ownsAll = members.length <= resolved.replication && members.some(({ id }) => id === transport.self);
   const records = ownsAll ? found.records : await found.records.only(isOurs, clock.giveWay);
-  const { forgotten = 0, promised } = life ?? {};
+  const { forgotten = 0, promised, policyState } = life ?? {};
   const known = life?.known.filter(({ node }) => node !== transport.self) ?? [];
   if (mustCatchUp) await forgetVotes(records, clock);
   const ownLife = {
@@ -138,6 +138,7 @@ export async function openNode(
     membership,
     forgotten,
     promised,
+    policyState,
   };
   const started = await startRecordLog(
     {
@@ -158,7 +159,7 @@ export async function openNode(
   const log = options.hooks?.journal?.watch(started, ownLife) ?? started;
   // A log of the release before does not tell them apart.
   const promisedUpTo = Math.max(forgotten, promised ?? 0);
-  const recovered = { records, forgotten, promised, promisedUpTo, known, membership, log };
+  const recovered = { records, forgotten, promised, promisedUpTo, known, membership, policyState, log };
   const node = createNode(options, resolved, recovered, parts);
   node.emit({
     type: "cache.disk.opened",

@@ -241,7 +241,7 @@ export interface PolicyNode {
    */
   readonly update?: <Result>(operation: Operation, change: ChangeValue<Result>) => Promise<Result>;
   readonly alone?: PolicyAlone;
-  /** Answers a request of a peer at once. Null sends no answer. */
+  /** Answers a request of a peer at once. Null sends no answer, or leaves it to `PolicyMessages.answerLater`. */
   readonly answer: (from: string, request: DataRequest) => ReplyMessage | null;
   /**
    * Returns false for a record that must not be stored. `answer` must refuse it too. By default all records
@@ -253,6 +253,11 @@ export interface PolicyNode {
    * Nodes that catch up from this one, or take over from it, find it in `Store.promisedUpTo`.
    */
   readonly promised?: () => number;
+  /**
+   * The node is about to end: it must not vote or acknowledge any more, and a leader can hand over. A policy with this function still
+   * gets its own messages. Without it, `answer` is not called any more.
+   */
+  readonly retire?: () => void;
 }
 
 export interface Policy extends PolicyCard {

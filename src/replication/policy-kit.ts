@@ -1,4 +1,8 @@
 /** What a node gives to its policy and to its background work: time, messages, storage, placement, audit log and limits. */
+import type { DurableState } from "../storage/wal/durable-state.ts";
+import type { PolicyMessages } from "./policy-messages.ts";
+import type { PolicyTimers } from "./policy-timers.ts";
+import type { CopyFrom } from "./repair/copy-from.ts";
 import type { InFlight } from "../base/in-flight.ts";
 import type { FailStop } from "../base/fail-stop.ts";
 import type { Atom } from "@phyxius/atom";
@@ -52,11 +56,25 @@ export interface PolicyKit {
    * once.
    */
   readonly keep: KeepRecord;
+  /** The same for a batch, with one write to the log. False if the store or the disk did not take all of it. */
+  readonly keepAll: (records: readonly CacheRecord[], done: (isWhole: boolean) => void) => void;
+  /** State transfer from a peer. */
+  readonly copyFrom: CopyFrom;
+  /** The policy's own state that survives a crash. */
+  readonly durable: DurableState;
+  /** One-way messages, requests outside of operations, and answers that come later. */
+  readonly messages: PolicyMessages;
+  readonly timers: PolicyTimers;
   /** Calls back when this node will remember even after a crash that it made a promise up to this counter. */
   readonly keepPromise: KeepPromise;
   /** With a journal: for which records this node has voted, in earlier lives too. */
   readonly votes: Pick<VoteLog, "has" | "add"> | null;
   readonly placement: Placement;
+  /**
+   * The members that the cluster has agreed on: all nodes in one `epoch` have the same `configuration`, and the same `ownersOf` each
+   * key. `onMove` reports a new epoch before any of its messages arrive. While members change, `quorumsOf` has two groups, the old
+   * owners and the new ones. A failed node stays a member until it is removed; `state` says whether this node suspects it.
+   */
   readonly membership: Membership;
   readonly handover: HandoverWatch;
   readonly rpc: Rpc;

@@ -157,7 +157,13 @@ export function readMessage(reader: FrameReader): Message {
       const kind = reader.text();
       const key = reader.text();
       const record = readMaybeRecord(reader);
-      return { type: "policy", incarnation, request, kind, key, record, body: readJson(reader) };
+      const body = readJson(reader);
+      if (reader.remaining() === 0) return { type: "policy", incarnation, request, kind, key, record, body };
+      const records: CacheRecord[] = [];
+      for (let left = readCount(reader); left > 0; left--) records.push(readRecord(reader));
+      if (records.length === 0)
+        throw new WireError("malformed", "an empty batch after the end of the message");
+      return { type: "policy", incarnation, request, kind, key, record, body, records };
     }
     case TYPE_BYTES["policy-reply"]: {
       const requester = reader.varint();

@@ -132,6 +132,9 @@ export function writeMessage(writer: FrameWriter, message: Message): void {
       writer.text(message.key);
       writeMaybeRecord(writer, message.record);
       writer.text(JSON.stringify(message.body));
+      if (message.records === undefined || message.records.length === 0) break;
+      writer.varint(message.records.length);
+      for (const record of message.records) writeRecord(writer, record);
       break;
     case "policy-reply":
       writeReply(writer, message);

@@ -43,6 +43,8 @@ export interface Clock {
    * timers and sockets have their turn. Left out where a turn of the event loop takes no time.
    */
   readonly giveWay?: (() => Promise<void> | null) | undefined;
+  /** Calls back when the event loop has handled the input that is ready now. Left out where `giveWay` is. */
+  readonly nextTurn?: ((callback: () => void) => void) | undefined;
 }
 
 /** The clock for work that nobody waits for: a process that has nothing else to do may end. */

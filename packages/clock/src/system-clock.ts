@@ -112,6 +112,10 @@ export function createSystemClock(options: SystemClockOptions = {}): Clock {
     return moment;
   }
 
-  const own = { giveWay: createGiveWay(time), ...(options.standsStill === true && { now: nowInOneGo }) };
+  const own = {
+    giveWay: createGiveWay(time),
+    nextTurn: time.nextTurn,
+    ...(options.standsStill === true && { now: nowInOneGo }),
+  };
   return { ...clockOf(true), ...own, background: { ...clockOf(false), ...own } };
 }

@@ -301,7 +301,7 @@ export function parametersOf(
   { thresholds = {}, policy, cluster: { replication } }: Pick<Plan, "thresholds" | "policy" | "cluster">,
   parameters: Policy["parameters"] = [],
 ): PolicyParameters {
-  const named = parsePolicy(policy)?.parameters ?? {};
+  const named = parsePolicy(policy, parameters)?.parameters ?? {};
   const { read } = thresholds;
   const hasOwnQuorums = named["read"] !== undefined || named["write"] !== undefined;
   const readers = read === undefined || hasOwnQuorums ? undefined : Math.min(read, replication);

@@ -17,6 +17,7 @@ const policySchema = z.looseObject({
       z.looseObject({
         name: z.string().regex(/^[A-Za-z][A-Za-z0-9]{0,63}$/, "expected a name of letters and digits"),
         summary: z.string().min(1).max(1000),
+        names: names.optional(),
         min: z.number(),
         maxFor: aFunction,
         usualFor: aFunction,

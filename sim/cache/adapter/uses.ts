@@ -52,5 +52,9 @@ export function findsAll(plan: Plan, card: Policy): boolean {
 
 /** Whether no read finds anything older than what was confirmed before, whatever happens. */
 export function isRegular({ policy, cluster }: Plan, card: Policy): boolean {
-  return promisesOf(card, parsePolicy(policy)?.parameters ?? {}, cluster.replication).includes("regular");
+  return promisesOf(
+    card,
+    parsePolicy(policy, card.parameters)?.parameters ?? {},
+    cluster.replication,
+  ).includes("regular");
 }

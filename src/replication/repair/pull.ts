@@ -58,6 +58,11 @@ export class PullSession implements PendingCall {
     rpc.expect(this.request.request, this);
   }
 
+  /** Grows while the pull gets anywhere. */
+  progress(): number {
+    return this.request.request + (this.byTrees?.answered ?? 0);
+  }
+
   /** Sends the current request, for the first time or again. */
   send(): void {
     if (this.isComparing) this.byTrees?.urge();

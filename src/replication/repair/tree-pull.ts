@@ -24,6 +24,8 @@ export function firstRangesFor(host: Pick<PullHost, "others">, peer: string): Tr
 }
 
 export class TreePull implements PendingCall {
+  /** How many requests were answered. */
+  answered = 0;
   private readonly host: PullHost;
   private readonly peer: string;
   private readonly onEnd: (isWhole: boolean) => void;
@@ -72,6 +74,7 @@ export class TreePull implements PendingCall {
     if (reply.type === "tree-reply" && request?.type === "tree") this.follow(reply, request);
     else if (reply.type === "pull-reply" && request?.type === "fetch") this.take(reply, request);
     else return;
+    this.answered++;
     this.asked.delete(reply.request);
     this.host.rpc.forget(reply.request);
     this.goOn();

@@ -18,6 +18,10 @@ export function restate(message: Message, times: Restating): Message {
     case "policy":
     case "policy-reply": {
       const { record } = message;
+      if (message.type === "policy" && message.records !== undefined) {
+        const records = message.records.map((each) => restated(each, times));
+        return { ...message, record: record && restated(record, times), records };
+      }
       return record === null ? message : { ...message, record: restated(record, times) };
     }
     case "pull-reply":

@@ -18,8 +18,10 @@ import type { KnownIncarnation } from "../../base/messages.ts";
 import { WireError } from "../../wire/wire-error.ts";
 import { keyText } from "../../base/key-names.ts";
 
-/** The latest that can be read. Written where something was promised: then records may name changes. */
-const LOG_VERSION = 6;
+/** The latest that can be read. Written where the policy has saved state of its own. */
+const LOG_VERSION = 7;
+/** Written where something was promised: then records may name changes. */
+const LOG_VERSION_PROMISED = 6;
 /** Written where something was forgotten. The release before reads it too, so that a node can go back to that one. */
 const LOG_VERSION_FORGOTTEN = 4;
 /** The last one without a highest counter that was forgotten. Written where there is none. */
@@ -45,6 +47,8 @@ export interface Life {
   readonly promised?: number | undefined;
   /** Of records that stand before it: those that the node has voted for, as `signOf` says it. Only where something was promised. */
   readonly votes?: readonly number[] | undefined;
+  /** JSON text: see `durable-state.ts`. */
+  readonly policyState?: string | undefined;
 }
 
 export type LogEntry =
@@ -115,19 +119,32 @@ export function createLogFormat(): LogFormat {
       known: readKnown(reader),
       membership: version === LOG_VERSION_FIRST ? null : readMembership(reader),
       forgotten: reader.remaining() > 0 ? reader.varint() : 0,
+      ...(version > LOG_VERSION_PROMISED && { policyState: reader.text() }),
     };
     reader.close();
     return { type: "life", life: withPromised(life) };
   }
 
   return {
-    life({ node, incarnation, isWhole, known, membership, forgotten, promised = 0, votes = [] }) {
+    life({
+      node,
+      incarnation,
+      isWhole,
+      known,
+      membership,
+      forgotten,
+      promised = 0,
+      votes = [],
+      policyState,
+    }) {
       const counter = Math.max(forgotten, promised);
-      const withCounter = promised === 0 ? LOG_VERSION_FORGOTTEN : LOG_VERSION;
+      const withCounter = promised === 0 ? LOG_VERSION_FORGOTTEN : LOG_VERSION_PROMISED;
       const withMembers = counter === 0 ? LOG_VERSION_REVISIONS : withCounter;
       writer.begin();
       writer.byte(LIFE);
-      writer.varint(membership === null ? LOG_VERSION_FIRST : withMembers);
+      writer.varint(
+        membership === null ? LOG_VERSION_FIRST : policyState === undefined ? withMembers : LOG_VERSION,
+      );
       writer.text(node);
       writer.varint(incarnation);
       writer.byte(isWhole ? 1 : 0);
@@ -141,7 +158,8 @@ export function createLogFormat(): LogFormat {
       if (membership !== null) {
         writeConfiguration(writer, membership.configuration);
         writeVotes(writer, membership.votes);
-        if (counter > 0) writer.varint(counter);
+        if (counter > 0 || policyState !== undefined) writer.varint(counter);
+        if (policyState !== undefined) writer.text(policyState);
       }
       return prefixed(writer);
     },

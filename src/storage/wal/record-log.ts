@@ -370,7 +370,7 @@ function failureOf(work: Promise<unknown>): Promise<{ readonly reason: unknown }
 /** Of one node: everything but its name and number may change. */
 function isSame(a: Life, b: Life | null): boolean {
   // A change of membership makes a new object.
-  if (b === null || a.membership !== b.membership) return false;
+  if (b === null || a.membership !== b.membership || a.policyState !== b.policyState) return false;
   if (a.isWhole !== b.isWhole || a.promised !== b.promised || a.known.length !== b.known.length) return false;
   return a.known.every(({ node, incarnation }, place) => {
     const other = b.known[place];

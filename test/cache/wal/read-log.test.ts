@@ -156,10 +156,10 @@ describe("a log", () => {
   test("of a later version is left alone", async () => {
     const entry = format.life(life()).slice();
     // The version is the second byte of the frame.
-    entry[9] = 7;
+    entry[9] = 8;
     new DataView(entry.buffer).setUint32(entry.length - 4, checksumOf(entry, 8, entry.length - 4), true);
     await expect(read(entry)).rejects.toThrow(InvalidArgumentError);
-    await expect(read(entry)).rejects.toThrow(/its log has version 7, and this release knows 6/);
+    await expect(read(entry)).rejects.toThrow(/its log has version 8, and this release knows 7/);
   });
 
   describe("of version 1, as an early release wrote it", () => {

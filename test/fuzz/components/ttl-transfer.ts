@@ -123,7 +123,8 @@ function decoded(decode: () => Message): Message | WireError {
 /** The same message, in which every value ends at that time. */
 function endingAt(message: Message, expireAtMs: number, remainingMs: number): Message {
   const ending = (record: CacheRecord) => ({ ...record, expireAtMs });
-  if ("records" in message) return { ...message, records: message.records.map(ending) };
+  if ("records" in message && message.records !== undefined)
+    return { ...message, records: message.records.map(ending) };
   if ("record" in message && message.record !== null) {
     return { ...message, record: ending(message.record) };
   }
@@ -133,7 +134,8 @@ function endingAt(message: Message, expireAtMs: number, remainingMs: number): Me
 }
 
 function endsOf(message: Message): readonly number[] {
-  if ("records" in message) return message.records.map(({ expireAtMs }) => expireAtMs);
+  if ("records" in message && message.records !== undefined)
+    return message.records.map(({ expireAtMs }) => expireAtMs);
   return "record" in message && message.record !== null ? [message.record.expireAtMs] : [];
 }
 

@@ -28,6 +28,11 @@ export class Gate {
 }
 
 export function carries(message: Message, value: string): boolean {
-  const records = "records" in message ? message.records : "record" in message ? [message.record] : [];
+  const records =
+    "records" in message && message.records !== undefined
+      ? message.records
+      : "record" in message
+        ? [message.record]
+        : [];
   return records.some((record) => record?.value?.includes(value));
 }

@@ -1,0 +1,34 @@
+/** A policy's own state in the write-ahead log. It is written whole each time, so keep it small: a term, a vote, a view. */
+import type { Json } from "../../base/messages.ts";
+import type { RecordLog, WriteEnd } from "./record-log.ts";
+
+/** One JSON value that survives a crash if the node has a journal. */
+export interface DurableState {
+  /**
+   * What was saved last, in an earlier incarnation too; null for nothing. A node that starts without a whole journal may find an older
+   * value or none, and `catchUp.isDone()` is false then.
+   */
+  readonly value: Json;
+  /** Replaces `value` at once, and calls back when it is synced: at once without a journal. Tell others of it only after `kept`. */
+  save(value: Json, done: (end: WriteEnd) => void): void;
+}
+
+export class LoggedState implements DurableState {
+  value: Json;
+  /** The value as the log has it. */
+  text: string | undefined;
+  private readonly log: Pick<RecordLog, "keepLife"> | null;
+
+  constructor(log: Pick<RecordLog, "keepLife"> | null, text: string | undefined) {
+    this.log = log;
+    this.text = text;
+    this.value = text === undefined ? null : (JSON.parse(text) as Json);
+  }
+
+  save(value: Json, done: (end: WriteEnd) => void): void {
+    this.text = value === null ? undefined : JSON.stringify(value);
+    this.value = value;
+    if (this.log === null) done("kept");
+    else this.log.keepLife(done);
+  }
+}

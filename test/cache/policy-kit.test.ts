@@ -1,0 +1,103 @@
+import { createControlledClock } from "@phyxius/clock";
+import { expect, test, vi } from "vitest";
+import {
+  type CacheRecord,
+  createInMemoryNetwork,
+  openCache,
+  type PolicyKit,
+  type PolicyRequest,
+} from "../../src/index.ts";
+import { abd } from "../../src/policies/abd.ts";
+import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
+
+const records: CacheRecord[] = ["x", "y"].map((key) => ({
+  key,
+  version: { counter: 1, node: "a", incarnation: 1 },
+  value: "1",
+  expireAtMs: 60_000,
+  operation: 1,
+}));
+
+async function pair(disk = new FakeDisk()) {
+  const clock = createControlledClock(0);
+  const network = createInMemoryNetwork({ nodes: ["a", "b"] });
+  async function open(name: string, own: FakeDisk) {
+    const kits: PolicyKit[] = [];
+    const heard: PolicyRequest[] = [];
+    const cache = await openCache({
+      transport: network.join(name),
+      clock,
+      durability: "journal",
+      disk: own,
+      policy: {
+        ...abd,
+        create(kit) {
+          kits.push(kit);
+          return {
+            ...abd.create(kit),
+            answer(_from, request) {
+              heard.push(request as PolicyRequest);
+              return null;
+            },
+          };
+        },
+      },
+    });
+    return { cache, heard, ...(kits[0] as PolicyKit) };
+  }
+  return { clock, a: await open("a", disk), b: await open("b", new FakeDisk()) };
+}
+
+test.each(["a", "b"] as const)("a one-way message carries a batch from a to %s", async (to) => {
+  const nodes = await pair();
+  nodes.a.messages.send(to, { kind: "batch", body: [1], records });
+  await nodes.clock.flush();
+  expect(nodes[to].heard).toMatchObject([{ kind: "batch", body: [1], records }]);
+});
+
+test("a late answer arrives, unless the epoch has changed", async () => {
+  const { clock, a, b } = await pair();
+  const bodies: unknown[] = [];
+  a.messages.open({ kind: "ask" }, (_from, { body }) => void bodies.push(body)).send("b");
+  await clock.flush();
+  const answer = b.messages.answerLater("a", b.heard[0] as PolicyRequest);
+  answer("in time");
+  b.membership.adopt({ ...b.membership.configuration, epoch: 3 });
+  answer("too late");
+  await clock.flush();
+  expect(bodies).toEqual(["in time"]);
+});
+
+test("timers end with the node", async () => {
+  const { clock, a, b } = await pair();
+  const rung: string[] = [];
+  a.timers.after(15, () => void rung.push("after"));
+  a.timers.every(10, () => void rung.push("every"));
+  a.timers.soon(() => void rung.push("soon"));
+  for (let step = 0; step < 7; step++) {
+    await clock.flush();
+    clock.advanceBy(5);
+  }
+  await Promise.all([a.cache.stop(), b.cache.stop()]);
+  a.timers.every(1, () => {});
+  expect(rung).toEqual(["soon", "every", "after", "every", "every"]);
+  expect(clock.getPendingTimerCount()).toBe(0);
+});
+
+test("saved state and a kept batch survive restarts, and a peer can copy the batch", async () => {
+  const disk = new FakeDisk();
+  const first = await pair(disk);
+  const done = vi.fn<(end: unknown) => void>();
+  first.a.durable.save({ view: 7 }, done);
+  first.a.keepAll(records, done);
+  expect(done).not.toHaveBeenCalled();
+  await first.clock.flush();
+  await first.a.cache.stop();
+  await (await pair(disk)).a.cache.stop();
+  const { clock, a, b } = await pair(disk);
+  b.copyFrom("a", done);
+  await clock.flush();
+  expect(done.mock.calls).toEqual([["kept"], [true], [true]]);
+  expect([a.durable.value, b.durable.value]).toEqual([{ view: 7 }, null]);
+  expect(records.map(({ key }) => b.store.get(key))).toEqual(records);
+});
