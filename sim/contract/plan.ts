@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { cpuCostsSchema } from "../world/machines/cpu-costs.ts";
 import type { FaultyCluster } from "../world/faults/fault-kind.ts";
 import { faultSchema } from "../world/faults/index.ts";
 import { changeWhenSchema } from "../world/faults/when.ts";
@@ -147,6 +148,8 @@ export const planSchema = z.strictObject({
   releases: z.record(releaseName, releaseSchema).optional(),
   /** The latency of a sync of the machines' disks. Default: 1 ms. */
   disk: z.strictObject({ sync: latencySchema }).optional(),
+  /** The CPU time that machines need. Default: none. */
+  cpu: cpuCostsSchema.optional(),
   network: networkSchema,
   clients: z.array(z.strictObject({ id: clientName, machine: name })).max(CLIENTS_MAX),
   /**

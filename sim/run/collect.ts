@@ -79,6 +79,9 @@ export function collectStatistics({ plan, kernel, world }: Simulation, record: R
     operations: countResults(record),
     network: { ...world.network.statistics },
     arrivals: world.network.arrivals(),
+    ...(plan.cpu !== undefined && {
+      cpuUs: Object.fromEntries(world.machines.map((id) => [id, world.machine(id).processor.usedUs])),
+    }),
     recoveryUs: recoveryUs(record.history, plan),
     probes: [...world.hooks.reached.keys()].sort(),
     disk: { ...world.diskStatistics },

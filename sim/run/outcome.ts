@@ -21,6 +21,8 @@ export interface RunStatistics {
   readonly network: Readonly<NetworkStatistics>;
   /** How many messages each machine received. */
   readonly arrivals: Readonly<Record<string, number>>;
+  /** The CPU time of each machine. Only if the plan has CPU costs. */
+  readonly cpuUs?: Readonly<Record<string, number>>;
   /**
    * How long clients were still affected after the last fault. Null if they were until the end. See
    * `recoveryUs`.

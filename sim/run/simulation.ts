@@ -7,6 +7,7 @@ import {
 } from "../kernel/choices.ts";
 import { createKernel, type Kernel, type KernelOptions } from "../kernel/kernel.ts";
 import { createTripwire, type Tripwire } from "../kernel/tripwire.ts";
+import { chargedPort } from "../world/machines/cpu-costs.ts";
 import { MachineStopped } from "../world/machines/hooks.ts";
 import { machinesByLane } from "../world/machines/lanes.ts";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
@@ -72,6 +73,11 @@ const EVENTS_MAX = 50_000_000;
 /** No machine has started when this returns. */
 export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
   const { system } = options;
+  if (plan.cpu !== undefined && system.host !== undefined) {
+    throw new RangeError(
+      `${plan.scenario}: "cpu" does not apply to Node.js programs or real processes; take it out, or use the fault slow-cpu`,
+    );
+  }
   const host = system.host?.(plan, options.calls, options);
   const { kernel, tripwire, planChooser } = buildKernel(plan, options, host);
   const nodes = new Map<string, SystemNode>();
@@ -134,6 +140,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
       hooks: { detours: plan.detours ?? {}, untilUs: Math.round(plan.phases.healMs * 1000) },
       kindOf: (frame) => system.kindOf?.(frame) ?? null,
       syncLatency: plan.disk?.sync,
+      cpu: plan.cpu,
       hasStrictSyncs: hasRule(plan, "strict-syncs"),
       uptimesMs: plan.cluster.uptimesMs,
       clocksStopMs: plan.cluster.clocksStopMs,
@@ -151,7 +158,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
     enter(machine, work) {
       const clientMachine = host === undefined ? machine : host.clientMachine;
       if (clientMachine === null) work();
-      else world.machine(clientMachine).enter(work);
+      else world.machine(clientMachine).enter(work, plan.cpu?.operationUs);
     },
     failed(machine, error) {
       if (error instanceof MachineStopped) return;
@@ -177,7 +184,9 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
   function connected(env: MachineEnv): MachineEnv {
     const port = system.connect?.(env, plan);
     if (port === undefined) return env;
-    return changedEnv(env, { network: world.network.watchConnected(world.machine(env.id), port) });
+    const machine = world.machine(env.id);
+    const charged = plan.cpu === undefined ? port : chargedPort(port, plan.cpu, machine.processor);
+    return changedEnv(env, { network: world.network.watchConnected(machine, charged) });
   }
 }
 

@@ -11,6 +11,7 @@ import type { Registry } from "../registry/registry.ts";
 import type { Scenario } from "../plan/scenario/scenario.ts";
 import type { System } from "../contract/system.ts";
 import { type Promised, promisedBy } from "./promised.ts";
+import { type RegionSamples, samplesByRegion } from "./regions.ts";
 
 /** A scenario under a policy, with some seeds. A worker runs one at a time. */
 export interface CellTask {
@@ -39,6 +40,8 @@ export interface SeedResult {
   /** The broken invariants. Promised ones come first. */
   readonly broken: readonly BrokenInvariant[];
   readonly curves: Curves;
+  /** Only if the network has regions. */
+  readonly regions?: readonly RegionSamples[];
   /** Why the run could not be finished. Its figures are then meaningless. */
   readonly error: string | null;
 }
@@ -125,6 +128,7 @@ async function runSeed(
         .map((each) => ({ name: each, isPromised: promised.has(each) && !ended.has(each) }))
         .sort((a, b) => Number(b.isPromised) - Number(a.isPromised)),
       curves: curvesOf(outcome),
+      ...(scenario.network.regions !== undefined && { regions: samplesByRegion(outcome) }),
       error: null,
     };
   } catch (error) {

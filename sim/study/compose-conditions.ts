@@ -3,7 +3,8 @@ import { type KnownNames, problem } from "../plan/load/load-names.ts";
 import type { ContentProblem, Path } from "../plan/load/load-problem.ts";
 import { checkScenario } from "../plan/scenario/scenario-check.ts";
 import { type Scenario, scenarioSchema } from "../plan/scenario/scenario.ts";
-import { type Condition, type ConditionParts, namesOf, ONLY, type StudyInput } from "./study.ts";
+import { type Condition, namesOf, ONLY, type StudyInput } from "./study.ts";
+import { pointsOf } from "./sweep.ts";
 
 /**
  * Combines the axes of a study, and creates a scenario for every combination. Problems are reported at the
@@ -17,7 +18,7 @@ export function composeConditions(
   const findings = new Map<string, ContentProblem>();
   const entries = (axis: StudyInput["clusters"]): Entries =>
     namesOf(axis).map((entry) => [entry, axis?.[entry]] as const);
-  for (const axis of ["settings", "clusters", "networks", "faults", "workloads"] as const) {
+  for (const axis of ["settings", "clusters", "networks", "faults", "workloads", "sweeps"] as const) {
     if (axes[axis] !== undefined && Object.keys(axes[axis]).length === 0) {
       findings.set(
         axis,
@@ -31,16 +32,17 @@ export function composeConditions(
     entries(axes.networks),
     entries(axes.faults),
     entries(axes.workloads),
-  );
+  ).flatMap((combination) => sweptBy(axes.sweeps).map((swept) => [...combination, swept] as const));
   for (const [
     [cluster, clusterPart],
     [network, networkPart],
     [faults, faultsPart],
     [workload, workloadPart],
+    { parts, layers },
   ] of combined) {
     const scenarios = new Map<string, Scenario>();
     for (const [setting, settingPart] of settings) {
-      const composed = {
+      const unswept = {
         // Detours and missing faults would distort the costs of a policy.
         swarm: false,
         detours: { share: 0 },
@@ -51,6 +53,7 @@ export function composeConditions(
         ...(faultsPart !== undefined && { faults: faultsPart }),
         ...(workloadPart !== undefined && { workload: merged(scenario["workload"], workloadPart) }),
       };
+      const composed = layers.reduce<Fields>((sofar, { changes }) => changed(sofar, changes), unswept);
       const parsed = scenarioSchema.safeParse(composed);
       const wrong = parsed.success
         ? checkScenario(parsed.data, known)
@@ -63,15 +66,42 @@ export function composeConditions(
         workload: [workload, workloadPart],
       };
       for (const finding of wrong) {
-        const path = pathInStudy(finding.path, origins);
+        const layer = layers.findLast(({ changes }) => says(changes, finding.path.slice(0, 2)));
+        const path =
+          layer === undefined ? pathInStudy(finding.path, origins) : [...layer.path, ...finding.path];
         findings.set(`${path.join("/")} ${finding.message}`, { ...finding, path });
       }
       if (parsed.success) scenarios.set(setting, parsed.data);
     }
     if (scenarios.size === settings.length)
-      conditions.push({ cluster, network, faults, workload, scenarios });
+      conditions.push({ cluster, network, faults, workload, ...parts, scenarios });
   }
   return { conditions, findings: [...findings.values()] };
+}
+
+/** A point of a sweep: its names, and what it changes, with the place of that in the file. */
+interface Swept {
+  readonly parts: Pick<Condition, "sweep" | "point">;
+  readonly layers: readonly { readonly path: Path; readonly changes: Fields }[];
+}
+
+function sweptBy(sweeps: StudyInput["sweeps"]): Swept[] {
+  if (sweeps === undefined) return [{ parts: {}, layers: [] }];
+  return Object.entries(sweeps).flatMap(([sweep, input]) =>
+    pointsOf(input).map(([point, changes]) => ({
+      parts: { sweep, point },
+      layers: [
+        { path: ["sweeps", sweep, "scenario"], changes: input.scenario },
+        { path: ["sweeps", sweep, "points", point], changes },
+      ],
+    })),
+  );
+}
+
+/** Replaces single fields of sections, such as `workload.mix`, each as a whole. */
+function changed(scenario: Fields, changes: Fields): Fields {
+  const sections = Object.entries(changes).map(([name, part]) => [name, merged(scenario[name], part)]);
+  return { ...scenario, ...Object.fromEntries(sections) };
 }
 
 type Entry = readonly [name: string, part: unknown];
@@ -96,7 +126,7 @@ function combinations(
 type Fields = Readonly<Record<string, unknown>>;
 
 /** The fields of a scenario that settings may change, apart from those of `cluster`. */
-const BESIDE_CLUSTER: ReadonlySet<unknown> = new Set(["timing", "thresholds"]);
+const BESIDE_CLUSTER: ReadonlySet<unknown> = new Set(["timing", "thresholds", "cpu", "disk"]);
 
 /** Applies settings to a scenario. Fields that they do not mention stay the same. */
 function set(scenario: Fields, part: unknown): Fields {
@@ -121,7 +151,7 @@ function isMapping(value: unknown): value is Fields {
 }
 
 /** For each axis, the entry that the scenario contains. */
-type Origins = Readonly<Record<"setting" | keyof ConditionParts, Entry>>;
+type Origins = Readonly<Record<"setting" | "cluster" | "network" | "faults" | "workload", Entry>>;
 
 /**
  * The path in the study's file for a path in a composed scenario. If several parts set the field, the last

@@ -15,6 +15,8 @@ import {
   scenarioName,
   type Study,
 } from "./study.ts";
+import { latencyByRegion, type RegionLatency } from "./regions.ts";
+import type { Sweep } from "./sweep.ts";
 
 /**
  * The result of a study. It depends only on the study and not on the number of workers, unless the study was
@@ -32,6 +34,7 @@ export interface StudyReport {
   readonly policies: readonly string[];
   readonly conditions: readonly string[];
   readonly measures: readonly string[];
+  readonly sweeps?: readonly Sweep[];
   /** By condition, and within each condition by candidate. */
   readonly rows: readonly StudyRow[];
   readonly precision: ReachedPrecision | null;
@@ -58,6 +61,10 @@ export interface StudyRow {
     readonly first: { readonly seed: number; readonly why: string } | null;
   };
   readonly curves: Curves;
+  /** The time that `curves` cover. Older reports lack it. */
+  readonly durationMs?: number;
+  /** Only if the network has regions. */
+  readonly regions?: readonly RegionLatency[];
   /** Milliseconds at {@link LATENCY_QUANTILES}. Null if no operation was answered. */
   readonly readMs: readonly (number | null)[];
   readonly writeMs: readonly (number | null)[];
@@ -214,11 +221,13 @@ function reportOf(
       theirs.runs.every(({ error }) => error === null)
         ? figures(ours, index)
         : figures(ours, index).map((figure, run) => (theirs.runs[run]?.error === null ? figure : NOTHING));
-    const { cluster, network, faults, workload } = cell.condition;
+    const { scenarios, ...parts } = cell.condition;
     const { name, policy, setting } = cell.candidate;
+    const { phases } = scenarios.get(setting) as Scenario;
+    const regions = latencyByRegion(cell.runs.flatMap((run) => run.regions ?? []));
     return {
       condition: conditionName(cell.condition),
-      parts: { cluster, network, faults, workload },
+      parts,
       policy: name,
       ranAs: { policy, setting, under: scenarioName(setting, cell.condition) },
       promises: cell.promises,
@@ -231,6 +240,8 @@ function reportOf(
       broken: tallyBroken(cell.runs),
       failed: tallyFailed(cell.runs),
       curves: addCurves(cell.runs.map(({ curves }) => curves)),
+      durationMs: phases.safetyMs + phases.settleMs,
+      ...(regions.length > 0 && { regions }),
       readMs: latencies(figures(cell, names.indexOf("read-p50"))),
       writeMs: latencies(figures(cell, names.indexOf("write-p50"))),
     };
@@ -244,6 +255,7 @@ function reportOf(
     policies: study.candidates.map(({ name }) => name),
     conditions: study.conditions.map(conditionName),
     measures: study.measures,
+    ...(study.sweeps !== undefined && { sweeps: study.sweeps }),
     rows,
     precision: study.precision === null ? null : precisionOf(study, rows, study.precision),
     search: study.bounds.length === 0 ? null : searchCheapest(study, rows),

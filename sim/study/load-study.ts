@@ -30,6 +30,7 @@ import {
   type StudyInput,
   studySchema,
 } from "./study.ts";
+import { measuresOf, type Sweep, sweepOf } from "./sweep.ts";
 
 export const studyFile: FileKind = {
   what: "a study",
@@ -72,7 +73,9 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
   const wanted = isSaid
     ? input.measures
     : input.measures.filter((name) => whyNowhere(name, conditions) === null);
+  const sweeps = Object.entries(input.sweeps ?? {}).map(([name, sweep]) => sweepOf(name, sweep));
   const wrong = [
+    ...sweeps.flatMap((sweep) => checkPlots(sweep, conditions)),
     ...checkPolicies(input, policies, known, replication),
     ...(baseline === undefined ? checkBaseline(input, candidates) : []),
     ...checkMeasures({ ...input, measures: wanted }, conditions),
@@ -80,7 +83,12 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
     ...(input.precision === 0 ? [problem(["precision"], "expected more than 0%")] : []),
   ];
   if (wrong.length > 0) return refused(wrong);
-  const needed = new Set([...wanted, input.cost, ...bounds.bounds.map(({ measure }) => measure)]);
+  const needed = new Set([
+    ...wanted,
+    ...sweeps.flatMap(measuresOf),
+    input.cost,
+    ...bounds.bounds.map(({ measure }) => measure),
+  ]);
   const { name, story, seeds, cost } = input;
   return {
     ok: true,
@@ -89,6 +97,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
       story,
       candidates,
       conditions,
+      ...(sweeps.length > 0 && { sweeps }),
       measures: [...needed],
       baseline: (baseline as Candidate).name,
       seeds,
@@ -135,18 +144,34 @@ function checkMeasures(
   { measures: wanted, cost }: StudyInput,
   conditions: readonly Condition[],
 ): ContentProblem[] {
-  const names = measures.map(({ name }) => name);
-  const check = (path: Path, name: string): ContentProblem[] => {
-    const unknown = checkName(path, "measures", name, names);
-    const why = whyNowhere(name, conditions);
-    if (unknown.length > 0 || why === null) return unknown;
-    const message = `${name}: nothing to measure under any condition, since ${why}; take it out, or add some`;
-    return [problem(path, message)];
-  };
+  const check = (path: Path, name: string): ContentProblem[] => checkMeasure(path, name, conditions);
   const isGain = measures.find(({ name }) => name === cost)?.better === "more";
   const message = `${cost}: more of it is better: expected what a policy costs, such as messages or read-p99`;
   const wrongCost = isGain ? [problem(["cost"], message)] : check(["cost"], cost);
   return [...checkNames(["measures"], wanted, check), ...wrongCost];
+}
+
+function checkPlots({ name, plots }: Sweep, conditions: readonly Condition[]): ContentProblem[] {
+  const own = conditions.filter(({ sweep }) => sweep === name);
+  return plots.flatMap((plot, index) =>
+    measuresOf({ plots: [plot] }).flatMap((measure) =>
+      checkMeasure(["sweeps", name, "plots", index], measure, own),
+    ),
+  );
+}
+
+function checkMeasure(path: Path, name: string, conditions: readonly Condition[]): ContentProblem[] {
+  const unknown = checkName(
+    path,
+    "measures",
+    name,
+    measures.map((measure) => measure.name),
+  );
+  const why = whyNowhere(name, conditions);
+  if (unknown.length > 0 || why === null) return unknown;
+  return [
+    problem(path, `${name}: nothing to measure under any condition, since ${why}; take it out, or add some`),
+  ];
 }
 
 /** Why a measure has no value under any condition. Null if it has one under some. */
@@ -161,7 +186,13 @@ function boundsOf(
 ): { bounds: Bound[]; findings: ContentProblem[] } {
   const parts = [
     ...new Set(
-      conditions.flatMap(({ cluster, network, faults, workload }) => [cluster, network, faults, workload]),
+      conditions.flatMap(({ cluster, network, faults, workload, sweep = ONLY }) => [
+        cluster,
+        network,
+        faults,
+        workload,
+        sweep,
+      ]),
     ),
   ].filter((part) => part !== ONLY);
   const findings: ContentProblem[] = [];
@@ -197,13 +228,15 @@ function checkSize({
   networks,
   faults,
   workloads,
+  sweeps = {},
 }: StudyInput): ContentProblem[] {
   const product = (factors: readonly number[]): number => factors.reduce((all, each) => all * each, 1);
   const policyCount = policies
     .map((policy) => (Object.hasOwn(grid, policy) ? Object.values(grid[policy] ?? {}) : []))
     .reduce((sum, values) => sum + product(values.map(({ length }) => length)), 0);
   const axes = [settings, clusters, networks, faults, workloads].map((axis) => namesOf(axis).length);
-  const cells = policyCount * product(axes);
+  const points = Object.values(sweeps).flatMap((sweep) => Object.keys(sweep.points));
+  const cells = policyCount * product(axes) * Math.max(1, points.length);
   if (cells <= CELLS_MAX) return [];
   return [problem(["policies"], `${cells} combinations: expected at most ${CELLS_MAX}; take some out`)];
 }

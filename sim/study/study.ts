@@ -3,6 +3,7 @@ import type { Scenario } from "../plan/scenario/scenario.ts";
 import { nameSchema } from "../contract/plan.ts";
 import { share } from "../world/quantities/quantity.ts";
 import type { Bound } from "../check/measures/bounds.ts";
+import { type Sweep, sweepSchema } from "./sweep.ts";
 
 /**
  * A study compares policies under the same networks, faults and workloads. It runs every combination with the
@@ -36,11 +37,11 @@ export const studySchema = z.strictObject({
       "For policies of the list: values of their parameters, of which every combination is compared.",
     ),
   settings: axis.describe(
-    "Ways to set the system, to choose from, by name: `timing`, `thresholds` and fields of a scenario's `cluster`. Every policy " +
+    "Ways to set the system, to choose from, by name: `timing`, `thresholds`, `cpu`, `disk` and fields of a scenario's `cluster`. Every policy " +
       "is compared with each of them.",
   ),
   clusters: axis.describe(
-    "Clusters by name, each as a scenario's `cluster`, with `timing` and `thresholds` besides; fields that are not there " +
+    "Clusters by name, each as a scenario's `cluster`, with `timing`, `thresholds`, `cpu` and `disk` besides; fields that are not there " +
       "are those of `scenario`.",
   ),
   networks: axis.describe("Networks by name, each as a scenario's `network`. Default: that of `scenario`."),
@@ -48,6 +49,10 @@ export const studySchema = z.strictObject({
     "Profiles of faults by name, each as a scenario's `faults`. Default: those of `scenario`.",
   ),
   workloads: axis.describe("Workloads by name; fields that are not there are those of `scenario`."),
+  sweeps: z
+    .record(nameSchema, sweepSchema)
+    .optional()
+    .describe("Series of conditions by name, each with its plots."),
   measures: z
     .array(z.string().min(1).max(64))
     .min(1)
@@ -101,6 +106,9 @@ export interface Condition {
   readonly network: string;
   readonly faults: string;
   readonly workload: string;
+  /** Only in a study with sweeps. */
+  readonly sweep?: string;
+  readonly point?: string;
   /** One for each setting, by its name. */
   readonly scenarios: ReadonlyMap<string, Scenario>;
 }
@@ -111,6 +119,7 @@ export interface Study {
   readonly story: string;
   readonly candidates: readonly Candidate[];
   readonly conditions: readonly Condition[];
+  readonly sweeps?: readonly Sweep[];
   readonly measures: readonly string[];
   /** The name of a candidate. */
   readonly baseline: string;
@@ -121,16 +130,19 @@ export interface Study {
 }
 
 /** The names of the entries that make up a condition. */
-export type ConditionParts = Pick<Condition, "cluster" | "network" | "faults" | "workload">;
+export type ConditionParts = Omit<Condition, "scenarios">;
 
 /** Whether a bound applies to a condition. */
-export function isAbout({ within }: Bound, { cluster, network, faults, workload }: ConditionParts): boolean {
-  return within === null || [cluster, network, faults, workload].includes(within);
+export function isAbout(
+  { within }: Bound,
+  { cluster, network, faults, workload, sweep }: ConditionParts,
+): boolean {
+  return within === null || [cluster, network, faults, workload, sweep].includes(within);
 }
 
 /** The name of a condition: the names of its parts, without those that all conditions share. */
-export function conditionName({ cluster, network, faults, workload }: ConditionParts): string {
-  return named([cluster, network, faults, workload]);
+export function conditionName(parts: ConditionParts): string {
+  return scenarioName(ONLY, parts);
 }
 
 /** The name of a candidate. */
@@ -141,9 +153,16 @@ export function candidateName(policy: string, setting: string): string {
 /** The name of a condition together with the settings. It identifies a scenario. */
 export function scenarioName(
   setting: string,
-  { cluster, network, faults, workload }: ConditionParts,
+  { cluster, network, faults, workload, sweep, point }: ConditionParts,
 ): string {
-  return named([setting, cluster, network, faults, workload]);
+  return named([
+    setting,
+    cluster,
+    network,
+    faults,
+    workload,
+    sweep === undefined ? ONLY : `${sweep} ${point}`,
+  ]);
 }
 
 /** Every scenario of a study, by its name. */

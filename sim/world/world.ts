@@ -8,6 +8,7 @@ import {
   type SimulatedDisk,
 } from "./disks/disk.ts";
 import { createHookBoard, type HookBoard, type HookOptions } from "./machines/hooks.ts";
+import type { CpuCosts } from "./machines/cpu-costs.ts";
 import { lanesOf } from "./machines/lanes.ts";
 import { createJourneys, type KindOf } from "./network/journeys.ts";
 import type { LatencyModel } from "./network/latency.ts";
@@ -64,6 +65,8 @@ export interface WorldOptions {
   readonly kindOf?: KindOf | undefined;
   /** The latency of a sync of the disks. */
   readonly syncLatency?: LatencyModel | undefined;
+  /** Default: work takes no time. */
+  readonly cpu?: CpuCosts | undefined;
   /** See `FileTree.isStrict`. */
   readonly hasStrictSyncs?: boolean | undefined;
   /**
@@ -96,6 +99,7 @@ export function createWorld(
     kindOf = () => null,
     syncLatency = DEFAULT_SYNC_LATENCY,
     hasStrictSyncs = false,
+    cpu,
     uptimesMs,
     clocksStopMs = Infinity,
     release = PRESENT,
@@ -124,6 +128,7 @@ export function createWorld(
       stillFromUs: Math.round(clocksStopMs * 1000),
       release,
       createProcessor: processorOf,
+      cpu,
     }),
   );
   const byId = new Map(machines.map((machine) => [machine.id, machine]));

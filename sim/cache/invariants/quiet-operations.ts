@@ -14,7 +14,7 @@ export interface QuietOperations {
 
 /**
  * Returns null if the plan does not say how long operations may take: messages take random times, writes wait for
- * disks, or members change.
+ * disks, work takes CPU time, or members change.
  *
  * A start and a fault may leave copies that differ, or another leader. So an operation is quiet if it begins when the
  * machines have had the plan's time to recover from their start, and ends before the first fault. It must have its key for
@@ -22,9 +22,12 @@ export interface QuietOperations {
  */
 export function quietOperationsOf({ plan, history }: RunRecord): QuietOperations | null {
   const journeyUs = journeyUsOf(plan.network);
-  const { cluster, detours, changes, protocol, phases } = plan;
+  const { cluster, cpu, detours, changes, protocol, phases } = plan;
   const isOther =
-    detours !== undefined || changes !== undefined || (protocol !== undefined && protocol !== "many");
+    cpu !== undefined ||
+    detours !== undefined ||
+    changes !== undefined ||
+    (protocol !== undefined && protocol !== "many");
   if (isOther || journeyUs === null || journeyUs === 0 || cluster.durability === "journal") return null;
   const fromUs = Math.round((phases.settleMs - phases.healMs) * 1000);
   const untilUs = Math.min(...disturbancesOf(plan).map((disturbance) => disturbance.fromUs));

@@ -7,7 +7,7 @@ import { measureByName } from "./index.ts";
 import type { Measure, Need } from "./measure.ts";
 
 /** What of a scenario decides which of its bounds can be measured. */
-export type Measured = Pick<Scenario, "faults" | "policies" | "workload">;
+export type Measured = Pick<Scenario, "faults" | "policies" | "workload" | "cpu">;
 
 /**
  * What is wrong with one of a scenario's bounds; null when nothing is. A bound that no run could ever say anything of
@@ -91,6 +91,7 @@ const NEEDS: Readonly<Record<Need, { why: string; isMet: (scenario: Measured) =>
     isMet: ({ workload: { clients, operations } }) => clients > 0 && operations > 0,
   },
   faults: { why: "the scenario has no faults", isMet: ({ faults }) => faults.length > 0 },
+  cpu: { why: "the scenario has no CPU costs (cpu)", isMet: ({ cpu }) => cpu !== undefined },
   crashes: {
     why: "the scenario has no faults that end a machine's life",
     isMet: ({ faults }) => faults.some(({ kind }) => CRASHES.has(kind)),

@@ -7,6 +7,8 @@ import {
   writeAvailability,
 } from "./availability.ts";
 import { bytesPerOperation, loadSkew, messagesPerOperation, recordsHeld, recordsPeak } from "./cost.ts";
+import { failoverGap, hasEndlessGap } from "./failover.ts";
+import { cpuSkew, syncsPerOperation, throughput } from "./load.ts";
 import { hitRatio } from "./hits.ts";
 import { readLatency, writeLatency } from "./latency.ts";
 import { brokenKeys, expiredKeys, lostWrites } from "./losses.ts";
@@ -230,6 +232,41 @@ export const measures: readonly Measure[] = [
     figure: writeOutage,
     isOfRun: true,
     needs: ["crashes"],
+  },
+  {
+    name: "failover-gap",
+    summary:
+      "The longest wait for the first write of a key after a fault began; in studies the mean over runs.",
+    unit: "ms",
+    better: "less",
+    figure: failoverGap,
+    isOfRun: true,
+    needs: ["faults", ...WRITES],
+    isEndless: hasEndlessGap,
+  },
+  {
+    name: "throughput",
+    summary: "Answered operations per second, from the first call to the last answer.",
+    unit: "ops/s",
+    better: "more",
+    figure: throughput,
+    needs: ["operations"],
+  },
+  {
+    name: "cpu-skew",
+    summary: "The CPU time of the busiest machine, over the mean of all.",
+    unit: "times",
+    better: "less",
+    figure: cpuSkew,
+    isOfRun: true,
+    needs: ["cpu"],
+  },
+  {
+    name: "syncs",
+    summary: "Syncs of all disks for each operation, background work included.",
+    unit: "syncs",
+    better: "less",
+    figure: syncsPerOperation,
   },
 ];
 

@@ -1,7 +1,17 @@
 import type { Outcome } from "../../run/outcome.ts";
 import type { Figure } from "./figure.ts";
 
-export type Unit = "ms" | "share" | "per thousand" | "versions" | "messages" | "bytes" | "records" | "times";
+export type Unit =
+  | "ms"
+  | "share"
+  | "per thousand"
+  | "versions"
+  | "messages"
+  | "bytes"
+  | "records"
+  | "times"
+  | "ops/s"
+  | "syncs";
 
 /** Something that policies can be compared by: which figure of a run, and what of it. */
 export interface Measure {
@@ -25,7 +35,7 @@ export interface Measure {
   readonly isEndless?: (outcome: Outcome) => boolean;
 }
 
-export type Need = "operations" | "faults" | "crashes" | "partitions" | "reads" | "writes";
+export type Need = "operations" | "faults" | "crashes" | "partitions" | "reads" | "writes" | "cpu";
 
 /** What a measure of one or several runs together is, in the unit of the measure; null when they say nothing of it. */
 export function estimate({ quantile = 0.5, unit }: Measure, figures: readonly Figure[]): number | null {

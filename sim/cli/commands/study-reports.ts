@@ -1,6 +1,9 @@
 import { access, constants, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { studyCsv, studyJson, studyMarkdown } from "../../report/study/exports.ts";
+import { chartFile } from "../../report/study/draw-chart.ts";
+import { plotsOf } from "../../report/study/plots.ts";
+import { seriesOf } from "../../report/study/series.ts";
 import { studyPage } from "../../report/study/page.ts";
 import type { Plan } from "../../contract/plan.ts";
 import { type BrokenRun, replayOf, runsToShow } from "../../report/study/violations.ts";
@@ -59,6 +62,9 @@ export async function writeStudyReports(
   };
   const write = (extension: string, text: string): Promise<boolean> =>
     writeText(`${study.name}.${extension}`, text);
+  for (const plot of seriesOf(report).flatMap(plotsOf)) {
+    await writeText(`${study.name}-plots/${plot.file}`, chartFile(plot));
+  }
   await write("md", studyMarkdown(report, studyFile));
   await write("csv", studyCsv(report));
   await write("json", studyJson(report));

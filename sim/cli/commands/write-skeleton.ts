@@ -13,6 +13,7 @@ export async function writeSkeleton(
   name: string,
   example: string,
   skeleton: (name: string) => string,
+  extension = "ts",
 ): Promise<string> {
   if (!NAME.test(name)) {
     throw new UsageError([
@@ -21,7 +22,7 @@ export async function writeSkeleton(
       ),
     ]);
   }
-  const file = `${name}.ts`;
+  const file = `${name}.${extension}`;
   await writeNew(context, file, skeleton(name), "choose another name, or move the file");
   return file;
 }

@@ -4,6 +4,7 @@ import type { InitCiFlags } from "../commands/init-ci-command.ts";
 import type { CliContext } from "../context.ts";
 import type { HelpText } from "../help-text.ts";
 import { alternatives, didYouMean } from "../../text/suggest.ts";
+import { initStudy, initStudyHelp } from "./init-study.ts";
 import { policy, systemFile, variant } from "./parameters.ts";
 
 const initHelp: HelpText = {
@@ -12,6 +13,7 @@ const initHelp: HelpText = {
 cache-sim init COMMAND --help describes each.`,
   outro: `EXAMPLES
   cache-sim init policy my-policy
+  cache-sim init study my-study
   cache-sim init invariant my-invariant
   cache-sim init system my-system
   cache-sim init service ./src/server.ts
@@ -74,6 +76,7 @@ hour. In a Kubernetes cluster or on Slurm, a script starts four shards.`,
 export const initHelps: Readonly<Record<string, HelpText>> = {
   init: initHelp,
   "init policy": policyHelp,
+  "init study": initStudyHelp,
   "init invariant": invariantHelp,
   "init system": systemHelp,
   "init service": serviceHelp,
@@ -104,6 +107,7 @@ export const init = buildRouteMap({
       },
       loader: () => import("../commands/init-policy-command.ts"),
     }),
+    study: initStudy,
     invariant: buildCommand<object, [string], CliContext>({
       docs: {
         brief: "Write an invariant to start from",

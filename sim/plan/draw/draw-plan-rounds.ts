@@ -62,8 +62,9 @@ function drawHasty(operations: number, activeMs: number, burstMs: number, draw: 
 }
 
 /** If some links are slower than others, a burst is as long as they need. */
-function typicalDelayMs({ latency, crossZone }: Scenario["network"]): number {
-  const usualMs = middleMs(latency);
+function typicalDelayMs({ latency, crossZone, regions }: Scenario["network"]): number {
+  const roundTripsMs = Object.values(regions?.roundTrips ?? {}).flatMap((row) => Object.values(row));
+  const usualMs = Math.max(middleMs(latency), ...roundTripsMs.map((ms) => ms / 2));
   return crossZone?.latency === undefined ? usualMs : Math.max(usualMs, middleMs(crossZone.latency));
 }
 

@@ -19,6 +19,7 @@ import { drawStrategy, GUIDED } from "../strategy.ts";
 import { partsOf } from "../vary/varied-seed.ts";
 import { drawVaried } from "../vary/vary-plan.ts";
 import { minorityOf, type Scenario } from "../scenario/scenario.ts";
+import { withRegionLinks } from "../scenario/scenario-regions.ts";
 import { stepNamesOf, type System } from "../../contract/system.ts";
 
 export interface PlanChoice {
@@ -149,7 +150,8 @@ function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Pla
       ...(isRelative && { ttlMode: cluster.ttlMode, uptimesMs: drawUptimes(cluster, draw.at("uptime")) }),
     },
     ...(releases !== undefined && { releases: structuredClone(releases) }),
-    network: structuredClone(network),
+    network: structuredClone(withRegionLinks(network)),
+    ...(scenario.cpu !== undefined && { cpu: { ...scenario.cpu } }),
     ...(cluster.durability === "journal" && { disk: { sync: { ...disk.sync } } }),
     clients: [...clients, ...audit.clients],
     ...(isSpoken && { protocol }),

@@ -22,6 +22,7 @@ import { checkWhenSpec } from "../load/load-when-check.ts";
 import type { ContentProblem } from "../load/load-problem.ts";
 import { checkProtocol, checkThresholds, checkTiming } from "../load/load-settings-check.ts";
 import { checkLatency } from "./scenario-check-latency.ts";
+import { checkRegions } from "./scenario-check-regions.ts";
 import { roomProblem } from "./scenario-check-room.ts";
 import type { ScenarioTrace } from "./scenario-trace.ts";
 import { MACHINES_MAX } from "./scenario-cluster.ts";
@@ -43,6 +44,7 @@ export function checkScenario(scenario: Scenario, given: Omit<KnownNames, "syste
     ...checkCluster(scenario),
     ...checkTtlMode(scenario.cluster),
     ...checkTransport(scenario),
+    ...checkRegions(scenario),
     ...checkZones(scenario.cluster),
     ...checkNetwork(scenario.network, scenario.cluster, checkLatency),
     ...checkJourneys(scenario.network, scenario.cluster.machines, known, checkLatency),

@@ -1,10 +1,11 @@
 import { z } from "zod";
 import { bandwidth, size } from "../../world/quantities/byte-quantity.ts";
 import type { LatencyModel } from "../../world/network/latency.ts";
-import { LINK_RULES_MAX, type NetworkOptions } from "../../world/network/network-settings.ts";
+import { LINK_RULES_MAX } from "../../world/network/network-settings.ts";
 import { ANYWHERE } from "../../world/network/places.ts";
 import { exactDuration, share } from "../../world/quantities/quantity.ts";
 import { scenarioLatency } from "./scenario-latency.ts";
+import { type RegionalNetwork, scenarioRegions } from "./scenario-regions.ts";
 
 /** The network as a scenario writes it. */
 
@@ -39,6 +40,7 @@ export const scenarioNetwork = z
     duplicate: share.prefault(0).describe(DUPLICATE),
     reorder: share.prefault(0).describe(REORDER),
     ...narrow,
+    regions: scenarioRegions.optional(),
     crossZone: z
       .strictObject(overrides)
       .optional()
@@ -70,12 +72,13 @@ export const scenarioNetwork = z
       .optional()
       .describe("For each operation, chosen anew, one of these machines is near, and the others are far."),
   })
-  .transform(({ crossZone, links, ...input }): Omit<NetworkOptions, "zones"> => ({
+  .transform(({ crossZone, links, ...input }): RegionalNetwork => ({
     latency: input.latency,
     loss: input.loss,
     duplicate: input.duplicate,
     reorder: input.reorder,
     ...narrowness(input),
+    ...(input.regions !== undefined && { regions: input.regions }),
     ...(input.messages !== undefined && { messages: input.messages }),
     ...(input.near !== undefined && {
       near: { machines: input.near.machines, awayMs: input.near.away },

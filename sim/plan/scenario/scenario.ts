@@ -5,6 +5,8 @@ import type { Releases } from "../../contract/release.ts";
 import { STRATEGY, strategyProblem } from "../strategy.ts";
 import { checkedBy } from "./checked-text.ts";
 import { scenarioChange, scenarioCluster } from "./scenario-cluster.ts";
+import { scenarioCpu } from "./scenario-cpu.ts";
+import { inRegions } from "./scenario-regions.ts";
 import { scenarioFault, withLasts } from "./scenario-faults.ts";
 import { scenarioLatency } from "./scenario-latency.ts";
 import { scenarioNetwork } from "./scenario-network.ts";
@@ -100,6 +102,7 @@ export const scenarioSchema = z
     cluster: scenarioCluster.prefault({}),
     network: scenarioNetwork.prefault({}),
     disk: disk.prefault({}),
+    cpu: scenarioCpu.optional(),
     workload: scenarioWorkload.prefault({}),
     faults: z.array(scenarioFault).max(100).default([]).describe("What may go wrong."),
     changes: z
@@ -182,6 +185,7 @@ export const scenarioSchema = z
   })
   .transform((input) => ({
     ...input,
+    cluster: inRegions(input.cluster, input.network.regions),
     /** The releases that the scenario names, once their paths are known. */
     releases: undefined as Releases | undefined,
     faults: input.faults.map((spec) => withLasts(spec, input.phases.safety)),

@@ -1,4 +1,5 @@
 /** A scenario speaks of machines that are alike, and says how many there are. Here it happens to those of one system. */
+import { withRegionLinks } from "../../plan/scenario/scenario-regions.ts";
 import { type AnyFaultKind, faultKind } from "../../world/faults/index.ts";
 import type { StopsSpec } from "../../world/faults/kept-kernel.ts";
 import type { System } from "../../contract/system.ts";
@@ -59,7 +60,14 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
     };
   }
 
-  const { messages: _messages, near: _near, corrupt: _corrupt, crossZone, links = [], ...base } = network;
+  const {
+    messages: _messages,
+    near: _near,
+    corrupt: _corrupt,
+    crossZone,
+    links = [],
+    ...base
+  } = withRegionLinks(network);
   return {
     ...scenario,
     cluster: {

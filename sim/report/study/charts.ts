@@ -1,32 +1,6 @@
 import { AGE_BINS, type Curves, TIME_BINS } from "../../study/cell.ts";
 import { LATENCY_QUANTILES, type StudyReport, type StudyRow } from "../../study/explore.ts";
-import { escapeHtml } from "../html/skeleton.ts";
-
-/** One line of a chart. Gaps are left where there is nothing. */
-interface Line {
-  readonly name: string;
-  readonly points: readonly (readonly [x: number, y: number] | null)[];
-}
-
-interface Chart {
-  readonly title: string;
-  readonly xLabel: string;
-  readonly yLabel: string;
-  readonly lines: readonly Line[];
-  /** From 0 to 1 along x, how strongly to shade: where faults were. */
-  readonly bands?: readonly number[];
-  readonly xTicks: readonly (readonly [x: number, text: string])[];
-  readonly yTicks: readonly (readonly [y: number, text: string])[];
-}
-
-const WIDTH = 640;
-const HEIGHT = 260;
-const LEFT = 52;
-const RIGHT = 34;
-const BOTTOM = 46;
-const TOP = 10;
-/** As many as there are colours and dashes to tell apart in the style. */
-export const LOOKS = 16;
+import { type Chart, chartFigure } from "./draw-chart.ts";
 
 /** The charts of one condition. */
 export function chartsOf(report: StudyReport, condition: string): string {
@@ -37,7 +11,7 @@ export function chartsOf(report: StudyReport, condition: string): string {
     visibilityChart(rows),
     ...duringRun(rows),
   ]
-    .map(drawChart)
+    .map(chartFigure)
     .join("\n");
 }
 
@@ -56,8 +30,8 @@ function latencyChart(
   const last = LATENCY_QUANTILES.length - 1;
   return {
     title,
-    xLabel: "share of operations",
-    yLabel: "ms",
+    xLabel: "percentile",
+    yLabel: "latency (ms, log scale)",
     lines: rows.map((row) => ({
       name: row.policy,
       points: of(row).map((ms, index) => (ms === null ? null : ([index / last, place(ms)] as const))),
@@ -74,8 +48,8 @@ function latencyChart(
 function visibilityChart(rows: readonly StudyRow[]): Chart {
   return {
     title: "Fresh hits by time since the last write",
-    xLabel: "ms since the last acknowledged write of the key",
-    yLabel: "right",
+    xLabel: "time since the last acknowledged write of the key (ms)",
+    yLabel: "fresh hits (%)",
     lines: rows.map(({ policy, curves }) => ({
       name: policy,
       points: curves.hits.map((hits, bin) =>
@@ -90,8 +64,14 @@ function visibilityChart(rows: readonly StudyRow[]): Chart {
 /** What happened by when in the run it was called; behind it when faults were. */
 function duringRun(rows: readonly StudyRow[]): Chart[] {
   return [
-    shareDuringRun("Answered operations during the run", "answered", rows, "called", "answered"),
-    shareDuringRun("Stale hits during the run", "stale", rows, "found", "foundStale"),
+    shareDuringRun(
+      "Answered operations during the run",
+      "answered operations (%)",
+      rows,
+      "called",
+      "answered",
+    ),
+    shareDuringRun("Stale hits during the run", "stale hits (%)", rows, "found", "foundStale"),
   ];
 }
 
@@ -103,6 +83,9 @@ function shareDuringRun(
   part: keyof Curves,
 ): Chart {
   const faulty = rows[0]?.curves.faulty ?? [];
+  const durationMs = rows[0]?.durationMs;
+  const timeText = (share: number): string =>
+    durationMs === undefined ? percent(share) : String(Number(((share * durationMs) / 1000).toPrecision(3)));
   const most = Math.max(1, ...faulty);
   const shares = rows.map(({ curves }) =>
     curves[whole].map((all, bin) => (all === 0 ? null : (curves[part][bin] ?? 0) / all)),
@@ -110,7 +93,7 @@ function shareDuringRun(
   const top = roundAbove(Math.max(...shares.flat().map((share) => share ?? 0)));
   return {
     title,
-    xLabel: "part of the run; shaded where faults were, darker in more runs",
+    xLabel: `time (${durationMs === undefined ? "% of the run" : "s"}); faults are shaded, darker in more runs`,
     yLabel,
     lines: rows.map(({ policy }, row) => ({
       name: policy,
@@ -119,7 +102,7 @@ function shareDuringRun(
       ),
     })),
     bands: faulty.map((runs) => runs / most),
-    xTicks: [0, 0.25, 0.5, 0.75, 1].map((share) => [share, `${share * 100}%`] as const),
+    xTicks: [0, 0.25, 0.5, 0.75, 1].map((share) => [share, timeText(share)] as const),
     yTicks: [0, 0.25, 0.5, 0.75, 1].map((share) => [share, percent(share * top)] as const),
   };
 }
@@ -134,48 +117,3 @@ function percent(share: number): string {
 }
 
 const SHARES: Chart["yTicks"] = [0, 0.25, 0.5, 0.75, 1].map((share) => [share, `${share * 100}%`] as const);
-
-function drawChart({ title, xLabel, yLabel, lines, bands = [], xTicks, yTicks }: Chart): string {
-  const x = (share: number): string => (LEFT + share * (WIDTH - LEFT - RIGHT)).toFixed(1);
-  const y = (share: number): string => (HEIGHT - BOTTOM - share * (HEIGHT - BOTTOM - TOP)).toFixed(1);
-  const bandWidth = (WIDTH - LEFT - RIGHT) / Math.max(1, bands.length);
-  const shades = bands.map((strength, bin) =>
-    strength === 0
-      ? ""
-      : `<rect class="band" x="${(LEFT + bin * bandWidth).toFixed(1)}" y="${TOP}" width="${(bandWidth + 0.5).toFixed(1)}" height="${HEIGHT - BOTTOM - TOP}" opacity="${(0.15 + 0.6 * strength).toFixed(2)}"/>`,
-  );
-  const grid = yTicks.map(
-    ([at, text]) =>
-      `<path class="grid" d="M${LEFT} ${y(at)}H${WIDTH - RIGHT}"/><text class="y" x="${LEFT - 6}" y="${y(at)}">${escapeHtml(text)}</text>`,
-  );
-  const feet = xTicks.map(
-    ([at, text]) => `<text class="x" x="${x(at)}" y="${HEIGHT - BOTTOM + 20}">${escapeHtml(text)}</text>`,
-  );
-  const curves = lines.map(({ name, points }, index) => {
-    let isDown = false;
-    const path = points
-      .map((point) => {
-        if (point === null) {
-          isDown = false;
-          return "";
-        }
-        const step = `${isDown ? "L" : "M"}${x(point[0])} ${y(point[1])}`;
-        isDown = true;
-        return step;
-      })
-      .join("");
-    return `<path class="line look-${index % LOOKS}" d="${path}"><title>${escapeHtml(name)}</title></path>`;
-  });
-  const keys = lines.map(
-    ({ name }, index) =>
-      `<li><svg class="key" viewBox="0 0 24 8" aria-hidden="true"><path class="line look-${index % LOOKS}" d="M0 4H24"/></svg>${escapeHtml(name)}</li>`,
-  );
-  return `<figure class="chart">
-<figcaption>${escapeHtml(title)}</figcaption>
-<svg viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="${escapeHtml(`${title}: ${yLabel} by ${xLabel}. The table has the figures.`)}">
-${shades.join("")}${grid.join("")}${feet.join("")}${curves.join("")}
-<text class="x" x="${WIDTH / 2}" y="${HEIGHT - 4}">${escapeHtml(xLabel)}</text>
-</svg>
-<ul class="keys">${keys.join("")}</ul>
-</figure>`;
-}

@@ -2,6 +2,8 @@ import { conductsOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { differenceWithInterval, withInterval } from "./figures.ts";
 import { OUTSIDE, promiseTexts } from "./promises.ts";
+import { plotsOf } from "./plots.ts";
+import { seriesOf, tablesOf } from "./series.ts";
 import { summaryOf } from "./summary.ts";
 import { legend } from "./table.ts";
 import { brokenRunOf, brokenTexts, replayOf } from "./violations.ts";
@@ -42,6 +44,17 @@ export function studyMarkdown(report: StudyReport, studyFile: string): string {
       ),
     "",
   ]);
+  const plotted = seriesOf(report).flatMap((series) => [
+    `## ${series.name}`,
+    "",
+    ...plotsOf(series).flatMap(({ yLabel, file }) => [`![${yLabel}](${report.name}-plots/${file})`, ""]),
+    ...tablesOf(series).flatMap(({ title, head, rows }) => [
+      `${title}:`,
+      "",
+      ...[head, head.map((_, index) => (index === 0 ? "---" : "---:")), ...rows].map(line),
+      "",
+    ]),
+  ]);
   const conducts = conductsOf(report);
   const { title, lines, remarks } = promiseTexts(conducts);
   const promiseTable = [
@@ -77,6 +90,7 @@ export function studyMarkdown(report: StudyReport, studyFile: string): string {
     "",
     ...summaryOf(report, conducts).map((sentence) => `- ${sentence}`),
     "",
+    ...plotted,
     ...tables,
     "## What breaks",
     "",
@@ -94,12 +108,14 @@ export function studyCsv(report: StudyReport): string {
     return /[",\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
   };
   const header =
-    "condition,cluster,network,faults,workload,policy,settings,measure,value,low,high,difference,difference_low,difference_high,seeds,unfinished";
+    "condition,cluster,network,faults,workload,policy,settings,measure,value,low,high,difference,difference_low,difference_high,seeds,unfinished" +
+    (report.sweeps === undefined ? "" : ",sweep,point");
   const lines = report.rows.flatMap((row) =>
     report.measures.map((measure, index) => {
       const estimate = row.estimates[index];
       const paired = row.differences[index];
-      const { cluster, network, faults, workload } = row.parts;
+      const { cluster, network, faults, workload, sweep, point = "" } = row.parts;
+      const swept = sweep === undefined ? [] : [sweep, point];
       const { policy, setting } = row.ranAs;
       const where = [row.condition, cluster, network, faults, workload, policy, setting, measure];
       const figures = [
@@ -110,7 +126,7 @@ export function studyCsv(report: StudyReport): string {
         paired?.low,
         paired?.high,
       ];
-      return [...where, ...figures.map((figure) => figure ?? null), report.seeds, row.failed.count]
+      return [...where, ...figures.map((figure) => figure ?? null), report.seeds, row.failed.count, ...swept]
         .map(field)
         .join(",");
     }),

@@ -7,6 +7,7 @@ export function measured(name: string, value: number | null): string {
   if (value === null || Number.isNaN(value)) return "-";
   const unit = measureByName(name)?.unit;
   if (unit === "share") return `${percentDigits(value)}%`;
+  if (unit === "ops/s") return `${digits(value)}/s`;
   return unit === "ms" ? `${digits(value)}ms` : digits(value);
 }
 

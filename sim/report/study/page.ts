@@ -4,7 +4,10 @@ import type { StudyReport, StudyRow } from "../../study/explore.ts";
 import { htmlDocument } from "../html/document.ts";
 import { escapeHtml } from "../html/skeleton.ts";
 import { type HtmlCell, type HtmlColumn, htmlTable, nameHtml } from "../html/table.ts";
-import { chartsOf, LOOKS } from "./charts.ts";
+import { chartsOf } from "./charts.ts";
+import { CHART_STYLE, chartFigure } from "./draw-chart.ts";
+import { plotsOf } from "./plots.ts";
+import { type Series, seriesOf, tablesOf } from "./series.ts";
 import { differenceWithInterval, withInterval } from "./figures.ts";
 import { OUTSIDE, promiseTexts, shortPromise } from "./promises.ts";
 import { summaryOf } from "./summary.ts";
@@ -33,11 +36,25 @@ export function studyPage(report: StudyReport, shown: ShownRuns): string {
     main: `<p>${escapeHtml(report.story)}</p>
 ${promisesSection(conducts)}
 <section class="card"><h2>Conclusions</h2><ul class="summary">${sentences.join("")}</ul></section>
-${frontSection(report)}
+${seriesOf(report).map(seriesSection).join("\n")}${frontSection(report)}
 ${report.conditions.map((condition) => conditionSection(report, condition)).join("\n")}
 ${brokenSection(report, shown)}
 <p class="quiet">${escapeHtml(legend(report))}</p>`,
   });
+}
+
+function seriesSection(series: Series): string {
+  const tables = tablesOf(series).map(({ title, head, rows }) => {
+    const columns = head.map((text, index): HtmlColumn => ({
+      title: text,
+      kind: index === 0 ? "text" : "fact",
+    }));
+    const cells = rows.map((row) => row.map(escapeHtml));
+    return `<h3>${escapeHtml(title)}</h3>${htmlTable({ label: `${series.name}: ${title}`, columns, rows: cells })}`;
+  });
+  return `<section class="card series"><h2>${escapeHtml(series.name)}</h2>
+<div class="charts">${plotsOf(series).map(chartFigure).join("\n")}</div>
+<details><summary>Figures</summary>${tables.join("\n")}</details></section>`;
 }
 
 function frontSection({ measures, conditions }: StudyReport): string {
@@ -89,7 +106,7 @@ function conditionSection(report: StudyReport, condition: string): string {
   });
   return `<section class="card"><h2>${escapeHtml(condition === "all" ? "Results" : condition)}</h2>
 ${table}
-<details class="curves" open><summary>Curves</summary><div class="charts">${chartsOf(report, condition)}</div></details></section>`;
+<details class="curves"${report.sweeps === undefined ? " open" : ""}><summary>Curves</summary><div class="charts">${chartsOf(report, condition)}</div></details></section>`;
 }
 
 function tableRow(report: StudyReport, row: StudyRow): HtmlCell[] {
@@ -152,30 +169,18 @@ function dataOf({ measures, rows }: StudyReport, conducts: readonly Conduct[]): 
   };
 }
 
-/** Each hue once with each of two kinds of dashes: neighbours differ in both. */
-function lookStyle(look: number): string {
-  const hue = HUES[look % HUES.length] ?? 0;
-  const dashes = DASHES[(look % 2) + 2 * Math.floor(look / HUES.length)] ?? "none";
-  return `.look-${look}{stroke:hsl(${hue} 60% 50%);stroke-dasharray:${dashes}}`;
-}
-
-const DASHES = ["none", "6 3", "2 2", "10 3 2 3"];
-const HUES = [220, 10, 150, 40, 280, 190, 330, 90];
-
 const STYLE = `
 .summary{margin-top:10px;padding-left:20px;display:grid;gap:4px}
 @media (min-width:641px){.sortable td .quiet{display:block;font-size:12px}.sortable td,.sortable th{padding:4px 7px}.sortable td,.sortable thead th{white-space:normal}.sortable thead button{text-align:left}.sortable td.text{min-width:110px}}
 section.card>h2+*{margin-top:8px}.card>.scroll+.quiet{margin-top:8px}
-.charts{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,480px),1fr));gap:16px}
+.charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,480px),1fr));gap:16px}
 .chart{margin:0}.chart>svg,#front svg{width:100%;height:auto;display:block}
 figcaption{font-weight:600;font-size:13px}
 .chart text,#front text{fill:var(--soft);font-size:11px}#front text{font-size:12px}
 #front svg{max-width:900px}#front ol{margin:4px 0 8px;padding-left:28px;font-size:13px;columns:auto 320px}
 @media (max-width:640px){.chart text{font-size:16px}}
-.x{text-anchor:middle}.y{text-anchor:end;dominant-baseline:middle}
 .grid{stroke:var(--line);fill:none}.band{fill:var(--fault)}
-.line{fill:none;stroke-width:2}
-${Array.from({ length: LOOKS }, (_, look) => lookStyle(look)).join("\n")}
+${CHART_STYLE}
 .keys{list-style:none;display:flex;flex-wrap:wrap;gap:4px 16px;font-size:12px}.key{width:24px;height:8px;margin-right:6px;vertical-align:middle}
 .dot{fill:var(--accent)}.dot.off{fill:var(--soft)}.bar-line{stroke:var(--soft)}
 .front-line{fill:none;stroke:var(--accent);stroke-dasharray:4 4;opacity:.6}#front text.policy{fill:var(--ink);font-weight:600}`;

@@ -3,6 +3,7 @@ import type { StudyReport } from "../../study/explore.ts";
 import { counted } from "../text/units.ts";
 import { cheapestTexts } from "./cheapest.ts";
 import { dominatedTexts } from "./dominated.ts";
+import { saturationTexts, seriesOf } from "./series.ts";
 
 /** Conclusions from the figures, in sentences that are made from them; how far they can be relied on comes first. */
 export function summaryOf(report: StudyReport, conducts: readonly Conduct[]): string[] {
@@ -10,6 +11,7 @@ export function summaryOf(report: StudyReport, conducts: readonly Conduct[]): st
     ...interruptedText(report),
     ...fewSeeds(report),
     ...unfinished(report),
+    ...seriesOf(report).flatMap(saturationTexts),
     ...cheapestTexts(report, conducts),
     ...dominatedTexts(report, conducts),
     ...precisionText(report),

@@ -7,6 +7,7 @@ import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
 import { difference, extremeOf, measured, valueText, withInterval } from "./figures.ts";
 import { OUTSIDE, type PromiseTexts, promiseTexts } from "./promises.ts";
+import { type Series, seriesOf, tablesOf } from "./series.ts";
 import { summaryOf } from "./summary.ts";
 import { brokenRunOf, replayOf } from "./violations.ts";
 
@@ -32,6 +33,7 @@ export function renderStudy(report: StudyReport, studyFile: string, page: Page):
     ]),
     ...wrap(legend(report), page.width).map(style.faint),
     "",
+    ...seriesOf(report).flatMap((series) => seriesLines(series, page)),
     ...summaryOf(report, conducts).flatMap((sentence) => wrap(visible(sentence), page.width)),
     ...broken.flatMap((run) => [
       "",
@@ -39,6 +41,27 @@ export function renderStudy(report: StudyReport, studyFile: string, page: Page):
       `  ${style.command(visible(replayOf(studyFile, run)))}`,
     ]),
   ];
+}
+
+function seriesLines(series: Series, { style, width }: Page): string[] {
+  return tablesOf(series).flatMap(({ title, head, rows }) => {
+    const [names = [], ...points] = head.map((text, column): Cell[] => [
+      { text: visible(text), set: style.faint },
+      ...rows.map((row) => ({ text: visible(row[column] ?? "") })),
+    ]);
+    const tables = beside(
+      widthOf(names),
+      points.map((column) => [column]),
+      width,
+    ).flatMap((columns) => {
+      const lines = names.map((name, line) => [
+        name,
+        ...columns.flat().map((column) => column[line] as Cell),
+      ]);
+      return [...alignedLines(lines, ["left", ...columns.map(() => "right" as const)]), ""];
+    });
+    return [style.strong(visible(`${series.name}: ${title}`)), ...tables];
+  });
 }
 
 /** Each policy with what is said of it behind its name, or below where names are long. */

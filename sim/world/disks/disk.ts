@@ -52,6 +52,8 @@ export interface DiskHost {
   readonly lane: number;
   /** Runs a function as soon as the machine is free. */
   enter(work: () => void): void;
+  /** Charges the machine for a sync. */
+  noteSync?(): void;
 }
 
 /** What a disk needs to know about the life of the machine that uses it. */
@@ -268,7 +270,7 @@ export class SimulatedDisk {
       const last = this.works.at(-1);
       const isJoining = last?.isSync === true && last.startUs > this.kernel.nowUs;
       const work = isJoining ? last : this.begin(call, true);
-      if (!isJoining) this.statistics.syncs++;
+      if (!isJoining) this.countSync();
       const { length } = this.file;
       this.complete(work, call, () => {
         if (work.isFailing) {
@@ -284,9 +286,14 @@ export class SimulatedDisk {
     });
   }
 
+  private countSync(): void {
+    this.statistics.syncs++;
+    this.host.noteSync?.();
+  }
+
   private syncNow(): BlockingSync {
     const { powerCut, failure } = this;
-    this.statistics.syncs++;
+    this.countSync();
     if (powerCut?.event === null) {
       powerCut.cut();
       return POWER_CUT;

@@ -14,6 +14,7 @@ import type { DiskPort } from "../disks/disk-port.ts";
 import { type ClockOwner, createMachineClock, createMachineTimers } from "../clocks/machine-clock.ts";
 import type { Endpoint, Network } from "../network/network.ts";
 import type { CreateProcessor, Processor } from "./processor.ts";
+import { type CpuCosts, frameCostUs } from "./cpu-costs.ts";
 import { lazyProperty } from "../lazy-property.ts";
 import { PRESENT } from "./release.ts";
 import type { SocketsPort } from "../sockets/port.ts";
@@ -72,7 +73,7 @@ export interface Machine extends Endpoint {
    */
   killProcess(process: string | null): void;
   /** Runs a function as soon as the machine is free. Use it for work that comes from outside the machine. */
-  enter(work: () => void): void;
+  enter(work: () => void, costUs?: number): void;
   /**
    * How much of a time span the machine could use, in microseconds of its own monotonic clock. Time in which
    * it was busy does not count.
@@ -110,6 +111,7 @@ export interface MachineOptions {
   /** The release that it runs at first. */
   readonly release: string;
   readonly createProcessor: CreateProcessor;
+  readonly cpu: CpuCosts | undefined;
 }
 
 export function createMachine(kernel: Kernel, options: MachineOptions): Machine {
@@ -133,6 +135,7 @@ class SimulatedMachine implements Machine {
   /** Whether each later life has a monotonic clock that begins at 0. */
   private readonly countsAnew: boolean;
   private readonly kernel: Kernel;
+  private readonly cpu: CpuCosts | undefined;
   private readonly peers: readonly string[];
   private readonly network: () => Network;
   private readonly stillFromUs: number;
@@ -167,6 +170,8 @@ class SimulatedMachine implements Machine {
     this.randomSite = site(`random/${id}`);
     this.killSite = site(`kill/${id}`);
     this.processor = options.createProcessor(kernel, id, lane);
+    this.cpu = options.cpu;
+    if (this.cpu !== undefined) this.processor.enableCosts();
     this.hardware = createHardwareClock(kernel, uptimeUs ?? 0);
     this.countsAnew = uptimeUs !== null;
   }
@@ -183,7 +188,11 @@ class SimulatedMachine implements Machine {
 
   receive(from: string, frame: Uint8Array): void {
     if (this.processor.isFree) this.handleFrame(from, frame);
-    else this.processor.enter(() => this.handleFrame(from, frame));
+    else this.processor.enter(() => this.handleFrame(from, frame), this.cpu && frameCostUs(this.cpu, frame));
+  }
+
+  noteSync(): void {
+    if (this.cpu !== undefined) this.processor.spend(this.cpu.syncUs);
   }
 
   reset(peer: string): void {
@@ -280,11 +289,11 @@ class SimulatedMachine implements Machine {
     });
   }
 
-  enter(work: () => void): void {
+  enter(work: () => void, costUs = 0): void {
     if (this.processor.isFree) {
       this.kernel.enterLane(this.lane);
       work();
-    } else this.processor.enter(work);
+    } else this.processor.enter(work, costUs);
   }
 
   ownTimeUs(fromUs: number, untilUs: number): number {
@@ -379,6 +388,7 @@ class SimulatedMachine implements Machine {
         self: id,
         peers,
         send: (to, frame) => {
+          if (this.cpu !== undefined && life.isAlive) this.processor.spend(frameCostUs(this.cpu, frame));
           if (life.isAlive) network().send(this, to, frame);
           else this.ghostCount++;
         },

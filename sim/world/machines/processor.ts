@@ -11,6 +11,9 @@ import type { TimeSpan } from "../../kernel/time-span.ts";
  * - A pause: nothing runs until it is over. Then everything in the queue runs at once, in order.
  * - A slow processor: each event takes effect at the end of the time that it costs. So the machine answers
  *   late even if it has nothing else to do.
+ *
+ * The CPU costs of a plan use the same queue. An arrival or a call takes effect at the end of its cost. What the
+ * machine then sends leaves at once, and delays the next event.
  */
 
 /** What keeps a processor busy. If there are several, any pause stops it, and the largest cost applies. */
@@ -42,6 +45,8 @@ const NEVER = Number.POSITIVE_INFINITY;
 export class Processor {
   /** True if there are no burdens, queued events or countdowns. Callers may then run their event directly. */
   isFree = true;
+  /** The CPU costs so far. Burdens do not count. */
+  usedUs = 0;
 
   private readonly kernel: Kernel;
   private readonly machine: string;
@@ -53,6 +58,10 @@ export class Processor {
   private next = 0;
   private isPaused = false;
   private costUs = 0;
+  /** What queued events cost besides. Null unless the plan has CPU costs. */
+  private ownCostsUs: Map<Scheduled, number> | null = null;
+  /** No event begins before this time. See `spend`. */
+  private spentUntilUs = 0;
   /** In a pause: the time that the first event in the queue still costs. */
   private leftUs = 0;
   /** Since when the machine has been busy without a break. Null while it is free. */
@@ -69,6 +78,21 @@ export class Processor {
   get busy(): readonly TimeSpan[] {
     if (this.busySinceUs === null) return this.pastBusy;
     return [...this.pastBusy, { fromUs: this.busySinceUs, untilUs: this.kernel.nowUs }];
+  }
+
+  /** From now on, `enter` and `spend` may be given costs. */
+  enableCosts(): void {
+    this.ownCostsUs = new Map();
+    this.isFree = false;
+  }
+
+  /** Charges for work that the running event has done. */
+  spend(us: number): void {
+    const { kernel } = this;
+    this.usedUs += us;
+    this.spentUntilUs = Math.max(kernel.nowUs, this.spentUntilUs) + us;
+    const event = this.first();
+    if (event !== undefined && event.due !== NEVER) kernel.reschedule(event, event.due + us);
   }
 
   impose(owner: object, burden: Burden): void {
@@ -94,11 +118,12 @@ export class Processor {
   /**
    * Runs a function as soon as the machine is free.
    *
+   * @param ownUs the CPU time that it needs first
    * @returns an event for `cancel` while the function waits, or null if it has run
    */
-  enter(work: () => void): Scheduled | null {
+  enter(work: () => void, ownUs = 0): Scheduled | null {
     const { kernel, lane } = this;
-    if (this.busySinceUs === null && this.costUs === 0) {
+    if (this.busySinceUs === null && this.costUs + ownUs === 0 && this.spentUntilUs <= kernel.nowUs) {
       kernel.enterLane(lane);
       this.perform(work);
       return null;
@@ -106,11 +131,14 @@ export class Processor {
     const cameUs = kernel.nowUs;
     const event = kernel.schedule(NEVER, mixInt(lane, cameUs), lane, kernel.cause, () => {
       if (kernel.isTracing) kernel.trace("machine.resume", this.machine, { waitedUs: kernel.nowUs - cameUs });
+      this.usedUs += ownUs;
+      this.ownCostsUs?.delete(event);
       this.perform(work);
-      this.serveNext(this.costUs);
+      this.serveNext();
     });
+    if (ownUs > 0) this.ownCostsUs?.set(event, ownUs);
     this.waiting.push(event);
-    if (this.first() === event) this.serveNext(this.costUs);
+    if (this.first() === event) this.serveNext();
     return event;
   }
 
@@ -122,13 +150,15 @@ export class Processor {
     }
     const isFirst = this.first() === event;
     this.kernel.cancel(event);
-    if (isFirst) this.serveNext(this.costUs);
+    if (isFirst) this.serveNext();
   }
 
   /** Empties the queue, because the machine has crashed. The burdens stay. */
   clear(): void {
     for (const event of this.waiting) this.kernel.cancel(event);
-    this.serveNext(0);
+    this.ownCostsUs?.clear();
+    this.spentUntilUs = 0;
+    this.serveNext();
   }
 
   private first(): Scheduled | undefined {
@@ -147,8 +177,8 @@ export class Processor {
     }
   }
 
-  /** Schedules the first event of the queue, which still costs `leftUs`. */
-  private serveNext(leftUs: number): void {
+  /** Schedules the first event of the queue, which costs at most `leftUsMax` if it has begun. */
+  private serveNext(leftUsMax = NEVER): void {
     const { kernel } = this;
     const event = this.first();
     if (event === undefined) {
@@ -159,15 +189,18 @@ export class Processor {
       return;
     }
     this.busySinceUs ??= kernel.nowUs;
-    this.leftUs = leftUs;
-    kernel.reschedule(event, this.isPaused ? NEVER : kernel.nowUs + leftUs);
+    this.leftUs = Math.min(leftUsMax, this.costUs + (this.ownCostsUs?.get(event) ?? 0));
+    kernel.reschedule(event, this.isPaused ? NEVER : Math.max(kernel.nowUs, this.spentUntilUs) + this.leftUs);
   }
 
   /** Applies the present burdens to the first event of the queue. */
   private reweigh(): void {
     const { kernel } = this;
     const event = this.first();
-    const leftUs = event === undefined || this.isPaused ? this.leftUs : event.due - kernel.nowUs;
+    const leftUs =
+      event === undefined || this.isPaused
+        ? this.leftUs
+        : event.due - Math.max(kernel.nowUs, this.spentUntilUs);
     this.isPaused = false;
     this.costUs = 0;
     for (const { isPaused = false, costUs = 0 } of this.burdens.values()) {
@@ -175,7 +208,7 @@ export class Processor {
       this.costUs = Math.max(this.costUs, costUs);
     }
     if (this.isPaused) this.busySinceUs ??= kernel.nowUs;
-    this.serveNext(Math.min(leftUs, this.costUs));
+    this.serveNext(leftUs);
   }
 
   private rest(): void {
@@ -186,6 +219,10 @@ export class Processor {
   }
 
   private relax(): void {
-    this.isFree = this.busySinceUs === null && this.costUs === 0 && this.countdowns.size === 0;
+    this.isFree =
+      this.busySinceUs === null &&
+      this.costUs === 0 &&
+      this.countdowns.size === 0 &&
+      this.ownCostsUs === null;
   }
 }

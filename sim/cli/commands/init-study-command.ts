@@ -1,0 +1,51 @@
+/** Writes a study to start from into `NAME.yaml`. */
+import { type CliContext, printLines, toAction } from "../context.ts";
+import { EXIT, type ExitCode } from "../exit-code.ts";
+import { writeSkeleton } from "./write-skeleton.ts";
+
+const skeleton = (name: string): string => `# Run it with: npx cache-sim explore ${name}.yaml --out reports
+name: "${name}"
+story: Which policy suits our load and our regions, and how long does a crash stop writes?
+# "npx cache-sim list" shows all policies. The path of your own file works too.
+policies: [abd, async-primary]
+seeds: 20
+measures: [availability, lost-writes] # besides those that are plotted
+# What all runs share. Replace the times with those of your machines.
+scenario:
+  cluster: { machines: 3 }
+  network: { latency: { kind: lognormal, median: 100us, p99: 300us } }
+  cpu: { operation: 15us, message: 5us, kilobyte: 10us }
+  workload: { clients: 3, operations: 20, keys: 20, mix: { get: 1, set: 1 }, begins: 2s }
+# Each point changes some fields of the scenario. "npx cache-sim explore --measures" lists what can be plotted.
+sweeps:
+  load:
+    label: clients
+    scenario: { workload: { think: 0ms } } # each client calls again as soon as it has an answer
+    points:
+      3: { workload: { clients: 3 } }
+      12: { workload: { clients: 12 } }
+      48: { workload: { clients: 48 } }
+    plots: [{ x: throughput, y: write-p99 }]
+  regions:
+    points:
+      one: {}
+      three: { network: { regions: { roundTrips: { us: { eu: 70ms, asia: 150ms }, eu: { asia: 200ms } } } } }
+    plots: [read-p50, write-p50]
+  failover:
+    label: fault
+    scenario: { workload: { operations: 100, keys: 3, mix: { set: 1 } } }
+    points:
+      crash: { faults: [{ kind: crash, count: 1, lasts: 4s, between: 3s..9s }] }
+    plots: [failover-gap]
+`;
+
+async function initStudy(context: CliContext, _flags: object, name: string): Promise<ExitCode> {
+  const file = await writeSkeleton(context, name, "my-study", skeleton, "yaml");
+  printLines(context.process.stdout, [
+    `${file} is a study that works: read it, change it, and run`,
+    `  npx cache-sim explore ${file} --seeds 2 --out reports`,
+  ]);
+  return EXIT.ok;
+}
+
+export default toAction(initStudy);

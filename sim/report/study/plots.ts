@@ -1,0 +1,70 @@
+/** The plots of a series: lines if its points are numbers or a measure is on both axes, otherwise bars. */
+import type { Chart, Point } from "./draw-chart.ts";
+import { measured } from "./figures.ts";
+import { scaleOf } from "./scale.ts";
+import type { Series } from "./series.ts";
+
+export interface Plot extends Chart {
+  /** The name of its SVG file. */
+  readonly file: string;
+}
+
+/** How much of its room a group of bars fills, and a bar of its own. */
+const FILLED = 0.8;
+
+export function plotsOf(series: Series): Plot[] {
+  return series.plots.map(({ x, y }) => plotOf(series, y, x));
+}
+
+function plotOf({ name, label, policies, points, at }: Series, y: string, x: string | undefined): Plot {
+  const valuesOf = (measure: string): number[] =>
+    policies
+      .flatMap((policy) => points.flatMap((point) => at(measure, policy, point) ?? []))
+      .flatMap(({ value, low, high }) => (value === null ? [] : [value, low, high]))
+      .filter(Number.isFinite);
+  const hasBars = x === undefined && !points.every((point) => /^\d/.test(point));
+  const up = scaleOf(y, valuesOf(y), !hasBars);
+  const across = x === undefined ? null : scaleOf(x, valuesOf(x), false);
+  const middleOf = (place: number): number => (place + 0.5) / points.length;
+  const barRoom = hasBars ? FILLED / points.length / policies.length : 0;
+
+  function pointOf(policy: string, point: string, left: number): Point | null {
+    const estimate = at(y, policy, point);
+    const other = x === undefined ? 0 : (at(x, policy, point)?.value ?? null);
+    // A mean without the runs that never ended would flatter the policy.
+    if (
+      estimate === undefined ||
+      estimate.value === null ||
+      other === null ||
+      estimate.endlessCount !== undefined
+    )
+      return null;
+    const { value } = estimate;
+    const end = (limit: number): number => up.place(Number.isFinite(limit) ? limit : value);
+    const text = `${policy}, ${point}: ${measured(y, value)}`;
+    return [
+      across?.place(other) ?? left,
+      up.place(value),
+      { low: end(estimate.low), high: end(estimate.high), text },
+    ];
+  }
+
+  return {
+    file: `${[name, y, x ?? []]
+      .flat()
+      .join("-")
+      .replaceAll(/[^\p{L}\p{N}_.]+/gu, "-")}.svg`,
+    title: `${y} by ${x ?? label}`,
+    xLabel: across === null ? label : `${across.label}; ${label}: ${points[0]} to ${points.at(-1)}`,
+    yLabel: up.label,
+    xTicks: across?.ticks ?? points.map((point, place) => [middleOf(place), point]),
+    yTicks: up.ticks,
+    ...(hasBars && { barWidth: FILLED * barRoom }),
+    lines: policies.map((policy, index) => ({
+      name: policy,
+      points: points.map((point, place) =>
+        pointOf(policy, point, middleOf(place) + (index - (policies.length - 1) / 2) * barRoom),
+      ),
+    })),
+  };
+}

@@ -1,0 +1,94 @@
+/** Figures of each policy along one axis: the points of a sweep, or the regions of a network. All formats show them. */
+import type { StudyReport } from "../../study/explore.ts";
+import type { Estimate } from "../../study/statistics.ts";
+import { conditionName } from "../../study/study.ts";
+import { measuresOf, type Sweep } from "../../study/sweep.ts";
+import { endlessText, measured, valueText } from "./figures.ts";
+
+export interface Series extends Sweep {
+  readonly policies: readonly string[];
+  readonly points: readonly string[];
+  readonly at: (measure: string, policy: string, point: string) => Estimate | undefined;
+}
+
+export function seriesOf(report: StudyReport): Series[] {
+  return [
+    ...(report.sweeps ?? []).flatMap((sweep) => alongSweep(report, sweep)),
+    ...report.conditions.flatMap((condition) => byRegion(report, condition)),
+  ];
+}
+
+/** One for each combination of the study's other axes. */
+function alongSweep({ rows, policies, measures }: StudyReport, sweep: Sweep): Series[] {
+  const named = rows
+    .filter(({ parts }) => parts.sweep === sweep.name)
+    .map((row) => ({ row, name: conditionName({ ...row.parts, point: "" }).trimEnd() }));
+  return [...new Set(named.map(({ name }) => name))].map((name) => {
+    const own = named.filter((each) => each.name === name).map(({ row }) => row);
+    return {
+      ...sweep,
+      name,
+      policies,
+      points: [...new Set(own.flatMap(({ parts }) => parts.point ?? []))],
+      at: (measure, policy, point) =>
+        own.find((row) => row.policy === policy && row.parts.point === point)?.estimates[
+          measures.indexOf(measure)
+        ],
+    };
+  });
+}
+
+function byRegion({ rows, policies }: StudyReport, condition: string): Series[] {
+  const own = rows.filter((row) => row.condition === condition);
+  const points = [...new Set(own.flatMap(({ regions = [] }) => regions.map(({ region }) => region)))];
+  if (points.length === 0) return [];
+  const at: Series["at"] = (measure, policy, point) => {
+    const found = own.find((row) => row.policy === policy)?.regions?.find(({ region }) => region === point);
+    const value = found?.[measure === "read-p50" ? "readMs" : "writeMs"] ?? null;
+    return value === null ? undefined : { value, low: value, high: value };
+  };
+  const plots = [{ y: "read-p50" }, { y: "write-p50" }];
+  return [{ name: `${condition}, by region`, label: "region of the client", plots, policies, points, at }];
+}
+
+export interface SeriesTable {
+  readonly title: string;
+  readonly head: readonly string[];
+  readonly rows: readonly (readonly string[])[];
+}
+
+/** One for each measure that is plotted. */
+export function tablesOf(series: Series): SeriesTable[] {
+  const { label, policies, points, at } = series;
+  return measuresOf(series).map((measure) => ({
+    title: `${measure} by ${label}`,
+    head: ["policy", ...points],
+    rows: policies.map((policy) => [
+      policy,
+      ...points.map((point) => cellText(measure, at(measure, policy, point))),
+    ]),
+  }));
+}
+
+function cellText(measure: string, estimate: Estimate | undefined): string {
+  if (estimate === undefined) return "-";
+  return estimate.endlessCount === undefined
+    ? valueText(measure, estimate)
+    : endlessText(estimate.endlessCount);
+}
+
+const SATURATED = 0.9;
+
+/** Where each policy saturates, if the series plots something against throughput. */
+export function saturationTexts({ name, label, plots, policies, points, at }: Series): string[] {
+  if (points.length < 2 || !plots.some(({ x }) => x === "throughput")) return [];
+  const texts = policies.map((policy) => {
+    const rates = points.map((point) => at("throughput", policy, point)?.value ?? 0);
+    const peak = Math.max(...rates);
+    const knee = rates.findIndex((rate) => rate >= SATURATED * peak);
+    return `${policy} ${measured("throughput", peak)} (${knee === points.length - 1 ? "still rising" : points[knee]})`;
+  });
+  return [
+    `Peak throughput in ${name}, with the ${label} at which ${SATURATED * 100}% of it is reached: ${texts.join(", ")}.`,
+  ];
+}
