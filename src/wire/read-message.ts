@@ -158,7 +158,8 @@ export function readMessage(reader: FrameReader): Message {
       const key = reader.text();
       const record = readMaybeRecord(reader);
       const body = readJson(reader);
-      if (reader.remaining() === 0) return { type: "policy", incarnation, request, kind, key, record, body };
+      // A batch has a count and a record. A single byte is left to the wire format, which reads or refuses it.
+      if (reader.remaining() <= 1) return { type: "policy", incarnation, request, kind, key, record, body };
       const records: CacheRecord[] = [];
       for (let left = readCount(reader); left > 0; left--) records.push(readRecord(reader));
       if (records.length === 0)
