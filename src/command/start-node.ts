@@ -1,4 +1,5 @@
 /** Makes of a server's settings a node: one alone, or one of a cluster. */
+import { policyOf } from "./policy-setting.ts";
 import { createSystemClock } from "@phyxius/clock";
 import type { Cache } from "../node/cache.ts";
 import type { ClusterOptions } from "../cluster/cluster-options.ts";
@@ -83,8 +84,8 @@ export async function startNode(
   } = settings;
   const isBounded = maxMemory > 0;
   const common = {
+    ...policyOf(policy),
     ...further,
-    policy,
     clock: createSystemClock({ standsStill: true }),
     limits: { ...LIMITS, ...(isBounded && { bytesMax: maxMemory }), ...further.limits },
     ...(isBounded && { eviction: "lru" as const }),

@@ -25,6 +25,8 @@ export function flusherOf(cache: object): Flusher | null {
 
 interface Parts extends Pick<OperationHost, "counts" | "steps" | "operations" | "questions"> {
   readonly reconfiguration: Reconfiguration;
+  /** See `PolicyNode.leaseMs`. */
+  readonly leaseMs: number;
 }
 
 const TOPIC = "cache.flush";
@@ -78,7 +80,7 @@ export class Flusher {
    * @throws UnavailableError, IndeterminateError
    */
   async flush(deadlineMs?: number): Promise<boolean> {
-    const { operations, reconfiguration } = this.parts;
+    const { operations, reconfiguration, leaseMs } = this.parts;
     const limitMs = deadlineMs ?? this.patienceMs(reconfiguration.isPending() ? "change" : "flush");
     let isProposed = false;
     try {
@@ -96,6 +98,8 @@ export class Flusher {
         limitMs,
       );
       if (isDone) operations.task((context) => reconfiguration.finish(context), null).catch(() => {});
+      if (isDone && leaseMs > 0)
+        await operations.task((context) => pause(this.kit.clock, context, leaseMs), null);
       return isDone;
     } catch (error) {
       if (!(error instanceof EffectTimeoutError || error instanceof EffectInterruptedError)) throw error;

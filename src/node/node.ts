@@ -252,7 +252,14 @@ export function createNode(
   const questions = parts.createQuestions(kit, operations, limits);
   const flusher: Flusher | null =
     policy.supportsFlush === true
-      ? new Flusher(kit, { counts: knowledge.counts, steps, operations, questions, reconfiguration })
+      ? new Flusher(kit, {
+          counts: knowledge.counts,
+          steps,
+          operations,
+          questions,
+          reconfiguration,
+          leaseMs: policyNode.leaseMs ?? 0,
+        })
       : null;
   const followChanges = createFollowing({
     clock,

@@ -4,11 +4,12 @@ import { asyncPrimary } from "./async-primary.ts";
 import { naive } from "./naive.ts";
 import { paxos } from "./paxos.ts";
 import { quorum } from "./quorum.ts";
+import { raft } from "./raft.ts";
 
 /** The name that `naive` had first: programs, plans and reports written before use it. */
 const seed: Policy = { ...naive, name: "seed" };
 
-const present = [naive, abd, quorum, asyncPrimary, paxos];
+const present = [naive, abd, quorum, asyncPrimary, paxos, raft];
 
 /** Those to choose from. */
 export const policyNames: readonly string[] = present.map(({ name }) => name);

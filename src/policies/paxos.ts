@@ -14,21 +14,19 @@
  * has it deleted.
  */
 import { sizeOf } from "../base/hooks.ts";
-import type { CacheRecord } from "../base/record.ts";
-import { isStale, isValue } from "../storage/store/stored-value.ts";
-import { compareMaybeVersions, compareVersions, formatVersion, type Version } from "../base/version.ts";
+import { compareMaybeVersions } from "../base/version.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
-import type { HitSource } from "../base/observe/events.ts";
 import type { Operation, PendingOperation } from "../replication/operation.ts";
 import { createAlone } from "./paxos/alone.ts";
 import { createBallots } from "./paxos/ballots.ts";
-import { ballotOf, lastChange, writeIn } from "../base/record-changes.ts";
+import { ballotOf } from "../base/record-changes.ts";
 import { readAnswer } from "./paxos/messages.ts";
 import { PAXOS_PARTS, type PaxosParts } from "./paxos/parts.ts";
-import { createPuts } from "./paxos/puts.ts";
-import { createRegister, type Decide } from "./paxos/register.ts";
+import { createChanges, foundIn, REGISTER_PROMISES } from "./register/changes.ts";
+import { createPuts } from "./register/puts.ts";
+import { createRegister } from "./paxos/register.ts";
 import { createSharedReads } from "./paxos/shared-reads.ts";
-import type { ChangeValue, Found, Policy, PolicyNode, PolicySwap } from "./policy.ts";
+import type { Found, Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { OWNERS_REACH } from "./reach.ts";
 import { requireFit } from "./capacity.ts";
@@ -38,27 +36,7 @@ export const paxos: Policy = {
   summary:
     "one register per key, whose replicas agree on each change by Paxos; no leader; linearizable, " +
     "compare-and-set included, while a majority of the key's replicas is up",
-  promises: [
-    "linearizable",
-    "regular",
-    "read-your-writes",
-    "monotonic-reads",
-    "monotonic-writes",
-    "writes-follow-reads",
-    "no-thin-air",
-    "no-resurrection",
-    "no-expired-hit",
-    "acknowledged-writes-survive",
-    "replicas-converge",
-    "replication-factor",
-    "single-flight",
-    "loads-are-stored",
-    "operations-end",
-    "audit-complete",
-    "statistics-add-up",
-    "bounds",
-    "no-leftovers",
-  ],
+  promises: REGISTER_PROMISES,
   faultBudget: {
     summary:
       "any minority of a key's replicas down, cut off or catching up at a time, for any time; any loss, duplication, and " +
@@ -94,8 +72,6 @@ export const paxos: Policy = {
   create: (kit) => createPaxos(kit, PAXOS_PARTS),
 };
 
-type Content = Pick<CacheRecord, "value" | "expireAtMs">;
-
 /** The policy of these parts. */
 export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   const { clock, hooks, membership, store, ttl } = kit;
@@ -109,9 +85,7 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   const alone = createAlone(kit, ballots, promises, register.isFree, parts);
   membership.onMove(() => promises.dropAll());
 
-  function isLive(record: CacheRecord | null): record is CacheRecord & { readonly value: string } {
-    return record !== null && isValue(record.value) && ttl.isServable(record, ttl.nowMs());
-  }
+  const { isLive, ending, updated, swapped, filled, touched } = createChanges(ttl);
 
   async function get(operation: Operation): Promise<Found | null> {
     for (;;) {
@@ -147,41 +121,6 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
     return foundIn(record, "local");
   }
 
-  function updated<Result>(operation: PendingOperation, change: ChangeValue<Result>): Decide<Result> {
-    return (held, { counter }) => {
-      const there = isLive(held) && !isStale(held, ttl.remainingMs(held)) ? held : null;
-      const leftMs = there === null ? 0 : ttl.remainingMs(there);
-      const version = there === null ? null : lastChange(there);
-      const { value, ttlMs, keepsEnd, result } = change(there?.value ?? null, counter, leftMs, version);
-      if (value === undefined) return { next: null, result };
-      if (value === null) return { next: { value, expireAtMs: operation.startedMs }, result };
-      if (!keepsEnd || there === null) return { next: ending(operation, value, ttlMs), result };
-      return { next: { value, expireAtMs: there.expireAtMs }, keepsEnd, result };
-    };
-  }
-
-  /** Only when it is made, a write says when it ends: meanwhile the clock may have been set back. */
-  function ending(operation: PendingOperation, value: string, ttlMs: number): Content {
-    return { value, expireAtMs: ttl.endMs(operation, ttlMs) };
-  }
-
-  function swap(
-    held: CacheRecord | null,
-    expected: string | null,
-    next: () => Content,
-    version: Version,
-  ): { readonly next: Content | null; readonly result: PolicySwap } {
-    const there = isLive(held) ? held : null;
-    const found = there === null ? null : formatVersion(lastChange(there));
-    // Whoever has looked found nothing if the value is stale.
-    const isNothing = there === null || isStale(there, ttl.remainingMs(there));
-    if (found === expected || (expected === null && isNothing)) {
-      return { next: next(), result: { isSet: true, version: formatVersion(version), value: null } };
-    }
-    const present = isNothing ? { version: null, value: null } : { version: found, value: there.value };
-    return { next: null, result: { isSet: false, ...present } };
-  }
-
   return {
     get,
     set(operation, value, ttlMs) {
@@ -191,29 +130,11 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
     },
     // Also where there is nothing: what is being loaded must not come after it.
     delete: (operation) => put(operation, () => ({ value: null, expireAtMs: operation.startedMs })),
-    fill(operation, value, ttlMs, seen) {
-      return register.change(operation, (held) => {
-        const last = held === null ? null : lastChange(held);
-        // A touch that came meanwhile has left the value that was met.
-        const isMet = last === null || (seen !== null && compareVersions(writeIn(last), seen) <= 0);
-        // An owner may still hold what the others had forgotten when they were asked.
-        const isForgotten = seen === null && last !== null && last.counter <= operation.forgotten;
-        if (!isMet && !isForgotten) return { next: null, result: false };
-        return { next: ending(operation, value, ttlMs), result: true };
-      });
-    },
-    touch(operation, ttlMs) {
-      return register.change(operation, (held) => {
-        if (!isLive(held)) return { next: null, result: false };
-        const expireAtMs = Math.max(held.expireAtMs, ttl.endMs(operation, ttlMs));
-        const keepsEnd = expireAtMs === held.expireAtMs;
-        return { next: { value: held.value, expireAtMs }, keepsEnd, isTouch: true, result: true };
-      });
-    },
-    compareAndSet(operation, expected, value, ttlMs) {
-      const next = () => ending(operation, value, ttlMs);
-      return register.change(operation, (held, version) => swap(held, expected, next, version));
-    },
+    fill: (operation, value, ttlMs, seen) =>
+      register.change(operation, filled(operation, value, ttlMs, seen)),
+    touch: (operation, ttlMs) => register.change(operation, touched(operation, ttlMs)),
+    compareAndSet: (operation, expected, value, ttlMs) =>
+      register.change(operation, swapped(operation, expected, value, ttlMs)),
     update: (operation, change) => register.change(operation, updated(operation, change)),
     alone: {
       peek(key) {
@@ -230,10 +151,4 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
     answer: (from, request) => (request.type === "policy" ? acceptor(from, request) : null),
     promised: promises.highest,
   };
-}
-
-function foundIn(record: CacheRecord, source: HitSource): Found {
-  const { version, expireAtMs } = record;
-  const change = formatVersion(lastChange(record));
-  return { value: record.value as string, source, version: change, heldAs: version, expireAtMs };
 }

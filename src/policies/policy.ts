@@ -258,6 +258,8 @@ export interface PolicyNode {
    * gets its own messages. Without it, `answer` is not called any more.
    */
   readonly retire?: () => void;
+  /** For how long a node may serve reads alone after the others have left its epoch. A flush waits so long. Default: 0. */
+  readonly leaseMs?: number;
 }
 
 export interface Policy extends PolicyCard {

@@ -16,14 +16,18 @@ export class LargeNode {
   longestTurnMs = 0;
   private readonly child: ChildProcess;
 
-  constructor(kind: "ours" | "redis", port: number, flags: readonly string[]) {
+  constructor(kind: "ours" | "redis", port: number, flags: readonly string[], { watchesTurns = true } = {}) {
     const words = ["--port", String(port), ...flags];
     this.child =
       kind === "redis"
         ? spawn("redis-server", [...words, "--bind", "127.0.0.1", "--save", ""], { stdio: "ignore" })
-        : spawn(process.execPath, ["--import", TURN_WATCH, "bin/phyxius-cache.js", ...words], {
-            stdio: ["ignore", "pipe", "pipe", "ipc"],
-          });
+        : spawn(
+            process.execPath,
+            [...(watchesTurns ? ["--import", TURN_WATCH] : []), "bin/phyxius-cache.js", ...words],
+            {
+              stdio: ["ignore", "pipe", "pipe", "ipc"],
+            },
+          );
     for (const stream of [this.child.stdout, this.child.stderr])
       stream?.on("data", (text) => (this.log += String(text)));
     this.child.on("message", (turnMs) => (this.longestTurnMs = Math.max(this.longestTurnMs, Number(turnMs))));
@@ -51,6 +55,10 @@ export class LargeNode {
 
   rssBytes(): number {
     return 1024 * Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${this.child.pid}/status`, "utf8"))?.[1]);
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    this.child.kill(signal);
   }
 
   async stop(signal: NodeJS.Signals): Promise<void> {

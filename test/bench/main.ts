@@ -8,6 +8,7 @@ import { clusterFigures } from "./cluster.ts";
 import { campaignRate, millionEventPlan, runPlan, scenario } from "./end-to-end.ts";
 import { memory as recordMemory, turns } from "./records.ts";
 import { installedFigures } from "./installed.ts";
+import { throughputFigures } from "./throughput.ts";
 import { largeFigures } from "./large.ts";
 import { figures, repeat, row } from "./measure.ts";
 import { nodeFigures } from "./node.ts";
@@ -102,6 +103,7 @@ else if (process.argv[2] === "installed") await installedFigures(print, process.
 else if (process.argv[2] === "world") await world(print);
 else if (process.argv[2] === "cache") await cacheFigures(print);
 else if (process.argv[2] === "records") await recordMemory(print);
+else if (process.argv[2] === "throughput") await throughputFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "large") await largeFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "programs") await programFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "turns") await turns(print);

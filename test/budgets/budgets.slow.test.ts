@@ -11,7 +11,7 @@ const PLANS = {
   "everything-quorum basic": { events: 2400, allocatedKb: 28_500 },
   "first-start-paxos basic": { events: 5250, allocatedKb: 78_000 },
 };
-const LOADED_KB = 3700;
+const LOADED_KB = 3850;
 
 /** Other versions of V8 have objects of other sizes. */
 const hasKnownSizes = process.versions.node.startsWith("20.");

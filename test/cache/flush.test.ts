@@ -32,7 +32,7 @@ async function filled(options: ManualOptions, { keys = 20, hasDisks = false } = 
   return { cluster, first, third, work, sizes, openAll };
 }
 
-describe.each(["paxos", "abd", "quorum", "async-primary"] as const)("a flush under %s", (policy) => {
+describe.each(["paxos", "raft", "abd", "quorum", "async-primary"] as const)("a flush under %s", (policy) => {
   test("touches no record, and fails no write that is under way", async () => {
     const { cluster, first, third, work, sizes } = await filled({ policy, latencyMs: 10 }, { keys: 100 });
     expect(await cluster.await(flush(first))).toBe(true);

@@ -36,10 +36,13 @@ function start(given: Partial<CacheOptions> & { create?: (setup: CacheSetup) => 
 }
 
 describe("a load that others are waited for", () => {
-  test.each(["abd", "quorum", "async-primary", "paxos"])(
+  test.each(["abd", "quorum", "async-primary", "paxos", "raft"])(
     "is one in the whole cluster, with %s",
     async (name) => {
       const { loads, load } = start({ policy: policyNamed(name) });
+      // The time of the load does not include the first election.
+      if (name === "raft")
+        await cluster.await(Promise.all(cluster.names.map((node) => cluster.node(node).get("k"))));
       const startedMs = cluster.clock.now().monoMs;
       const found = await cluster.await(
         Promise.all(cluster.names.flatMap((node) => [load(node), load(node)])),

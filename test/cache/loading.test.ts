@@ -20,7 +20,7 @@ function start(policyName = "abd"): Cache {
   return cluster.node("n1");
 }
 
-const FILLING = ["abd", "quorum", "async-primary", "paxos"];
+const FILLING = ["abd", "quorum", "async-primary", "paxos", "raft"];
 
 /** A loader that ends when told to. */
 function heldLoader<T>() {

@@ -11,7 +11,7 @@ function start(policyName = "abd"): Cache {
 }
 
 describe("what is left of a value's time", () => {
-  test.each(["abd", "quorum", "async-primary", "paxos"])("is told under %s", async (name) => {
+  test.each(["abd", "quorum", "async-primary", "paxos", "raft"])("is told under %s", async (name) => {
     const cache = start(name);
     const startMs = cluster.clock.now().monoMs;
     const left = async (key: string) => {

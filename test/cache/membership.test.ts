@@ -350,7 +350,7 @@ test("a node with a journal knows its configuration after a crash", async () => 
   await expectAllFrom("n3");
 });
 
-describe.each(["quorum", "async-primary", "paxos"])("with %s, a change of members", (policyName) => {
+describe.each(["quorum", "async-primary", "paxos", "raft"])("with %s, a change of members", (policyName) => {
   beforeEach(() => {
     for (const name of NAMES) {
       crash(name);

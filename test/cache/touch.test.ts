@@ -5,7 +5,7 @@ import { type Cluster, createCluster } from "./cluster.ts";
 let cluster: Cluster;
 afterEach(() => cluster.stop());
 
-describe.each(["abd", "quorum", "async-primary", "paxos"])("touch, with %s", (name) => {
+describe.each(["abd", "quorum", "async-primary", "paxos", "raft"])("touch, with %s", (name) => {
   function start(): Cache {
     cluster = createCluster(3, { latencyMs: 10, policy: policyNamed(name) });
     return cluster.node("n1");

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Operation } from "../../src/replication/operation.ts";
-import { createTurns } from "../../src/policies/paxos/turns.ts";
+import { createTurns } from "../../src/policies/register/turns.ts";
 
 /** As far as turns know it. */
 function operationOn(key: string) {

@@ -28,7 +28,7 @@ export const ways: readonly Way[] = [...policies, readOneWriteAll].flatMap((poli
 
 const scenarios = scenarioNames.map((name) => ({ name, loaded: loadedScenario(name) }));
 /** What carries messages does not depend on what they say, so these need not all carry those of every policy. */
-const ON_CONNECTIONS = new Set(["abd", "paxos"]);
+const ON_CONNECTIONS = new Set(["abd", "paxos", "raft"]);
 
 /** @param isMeant by the places of the way and the scenario among all */
 export function testKeptPromises(

@@ -49,7 +49,8 @@ export function createPerformers(
   );
 
   function performerWithout(cache: Cache): SystemNode["perform"] {
-    if (plan.protocol === "redis") return serve(machine, cache, policy.name === "paxos");
+    if (plan.protocol === "redis")
+      return serve(machine, cache, policy.name === "paxos" || policy.name === "raft");
     if (plan.protocol === "groups") {
       const performGrouped = createGroupedPerformer(cache, clock, hasNear);
       return (request) => performGrouped(request as CacheRequest);

@@ -11,12 +11,12 @@ import { inputOf } from "../workload/cache-input.ts";
 
 const CLUSTER_PORT = 7400;
 const SECRET = "known-to-this-run";
-/** The policy under which the server can change a value that depends on the present one. */
-const CHANGING = "paxos";
+/** The policies under which the server can change a value that depends on the present one. */
+const CHANGING: ReadonlySet<string> = new Set(["paxos", "raft"]);
 
 /** The operations that clients can do over Redis. */
 function ofRedis(policy: string): readonly string[] {
-  return policyName(policy) === CHANGING
+  return CHANGING.has(policyName(policy))
     ? ["get", "set", "delete", "touch", "compareAndSet"]
     : ["get", "set"];
 }
@@ -65,7 +65,7 @@ export const cachePrograms: Programs = {
       secret: SECRET,
       expect: members.length,
       replication,
-      policy: policyName(plan.policy),
+      policy: plan.policy,
       journal: durability === "journal" ? join(life.folder, "journal") : undefined,
       zone,
       log: "text",
@@ -99,7 +99,7 @@ export const cachePrograms: Programs = {
 };
 
 /** All policies but `naive`, whose members cannot change. */
-const SERVED: readonly string[] = ["abd", "quorum", "async-primary", "paxos"];
+const SERVED: readonly string[] = ["abd", "quorum", "async-primary", "paxos", "raft"];
 
 /** The settings of a server that the user runs are not for these. */
 function withoutSettings(): Record<string, undefined> {

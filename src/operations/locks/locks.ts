@@ -66,7 +66,9 @@ export function createLocks(
 
   function requireUpdates(): void {
     if (policy.update === undefined) {
-      throw new NotSupportedError(`the policy ${policyName} cannot keep locks; the policy paxos can`);
+      throw new NotSupportedError(
+        `the policy ${policyName} cannot keep locks; the policies paxos and raft can`,
+      );
     }
     if (eviction === "refuse") return;
     throw new NotSupportedError("a cache that evicts values cannot keep locks; use another one for them");

@@ -11,7 +11,7 @@ import type { PolicyKit } from "../../replication/policy-kit.ts";
 import type { Ballots } from "./ballots.ts";
 import type { PaxosParts } from "./parts.ts";
 import type { Promises } from "./promises.ts";
-import type { Decide } from "./register.ts";
+import type { Decide } from "../register/changes.ts";
 
 export interface Alone {
   /** What is held and was decided on; undefined if others have to be asked. */

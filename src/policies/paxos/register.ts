@@ -19,30 +19,10 @@ import type { Next } from "./own-records.ts";
 import type { PaxosParts } from "./parts.ts";
 import type { Proposer, Told } from "./proposer.ts";
 import { isShortOfRoom, requireRoom } from "./capacity.ts";
-import { createTurns } from "./turns.ts";
+import { createTurns } from "../register/turns.ts";
+import type { Change, Decide } from "../register/changes.ts";
 import { isVoteFor } from "./votes.ts";
 import { keyText } from "../../base/key-names.ts";
-
-/** What is to be there instead, if anything, and what the client is told then. */
-export interface Change<Result> {
-  readonly next:
-    | (Pick<CacheRecord, "value" | "expireAtMs"> & {
-        /** Whose write it is, if it was not asked for by the operation that makes the change. */
-        readonly operation?: number;
-      })
-    | null;
-  /** What is there instead ends when what was held would have. */
-  readonly keepsEnd?: boolean;
-  /** It is the value that was held, with more time. */
-  readonly isTouch?: boolean;
-  readonly result: Result;
-}
-
-/**
- * Decides on a change. It may be asked again, about something else, and only the last answer counts.
- * @param version that of the change, if it is made
- */
-export type Decide<Result> = (held: CacheRecord | null, version: Version) => Change<Result>;
 
 export interface Register {
   /** What a majority of the owners holds, live or not. */

@@ -19,7 +19,8 @@ import { checkEntries } from "./wal-entries.ts";
 import { FakeDisk } from "../harness/fake-disk.ts";
 import type { RandomInt } from "../harness/random.ts";
 
-const POLICIES = policies.filter(({ durability }) => durability.includes("journal"));
+/** Saved plans depend on this list. */
+const POLICIES = policies.filter(({ name }) => ["abd", "quorum", "async-primary", "paxos"].includes(name));
 const KEYS = ["one", "two", "caf\u00e9"];
 const LIVES = 3;
 const WRITES_PER_LIFE = 3;

@@ -89,7 +89,7 @@ describe("in a run", () => {
     async (policy) => {
       let apart = 0;
       let together = 0;
-      for (let seed = 1; seed <= 4; seed++) {
+      for (let seed = 1; seed <= 5; seed++) {
         apart += overlapsOf(await outcomeOf("stampede-with-loader.yaml", policy, seed));
         const outcome = await outcomeOf("stampede-with-loader.yaml", policy, seed, 500);
         together += overlapsOf(outcome);

@@ -6,7 +6,7 @@ import { CacheError, IndeterminateError, StoreFullError } from "../../base/error
 import type { Hooks } from "../../base/hooks.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { Operation } from "../../replication/operation.ts";
-import type { Register } from "./register.ts";
+import type { Decide } from "./changes.ts";
 import { keyText } from "../../base/key-names.ts";
 
 /**
@@ -35,7 +35,10 @@ interface Batch {
   chosen: Write | null;
 }
 
-export function createPuts({ change }: Pick<Register, "change">, hooks: Pick<Hooks, "holds"> = {}): Put {
+export function createPuts(
+  { change }: { readonly change: (operation: Operation, decide: Decide<void>) => Promise<void> },
+  hooks: Pick<Hooks, "holds"> = {},
+): Put {
   /** By key. */
   const open = new Map<string, Batch>();
   hooks.holds?.("writes that others may join", () => open.size);

@@ -1,0 +1,139 @@
+/**
+ * Consensus with a leader: one group for each set of replicas, whose leader orders writes and appends them in batches.
+ *
+ * Terms, pre-vote, appends, ReadIndex, leases, sessions and leadership transfer are Raft's (D. Ongaro, "Consensus: Bridging Theory and
+ * Practice", 2014). The log is not: the store takes its place, so a new leader recovers from a quorum as in Multi-Paxos, where Raft
+ * compares logs in the election. `docs/decisions/0049-raft.md` says why.
+ */
+import { ballotOf } from "../base/record-changes.ts";
+import { formatVersion } from "../base/version.ts";
+import { majorityOf } from "../replication/membership/placement.ts";
+import type { PolicyKit } from "../replication/policy-kit.ts";
+import { requireFit } from "./capacity.ts";
+import type { Policy, PolicyNode } from "./policy.ts";
+import { createClient } from "./raft/client.ts";
+import { Groups } from "./raft/groups.ts";
+import { OWNERS_REACH, type Reach } from "./reach.ts";
+import { createChanges, foundIn, REGISTER_PROMISES } from "./register/changes.ts";
+import { createPuts } from "./register/puts.ts";
+
+const READS = ["index", "lease"];
+/** These belong to `QuorumCall`. */
+const UNREACHED: ReadonlySet<Reach> = new Set([
+  "outdated-answer",
+  "outdated-quorum",
+  "skip-own-vote",
+  "after-own-store",
+]);
+
+export const raft: Policy = {
+  name: "raft",
+  summary:
+    "each set of replicas elects a leader, which orders writes and appends them in batches; linearizable, " +
+    "compare-and-set included, while a majority of the key's replicas is up",
+  promises: REGISTER_PROMISES,
+  parameters: [
+    {
+      name: "reads",
+      summary:
+        "index: a majority confirms the leader for each batch of reads; lease: the leader relies on clocks",
+      names: READS,
+      min: 0,
+      maxFor: () => READS.length - 1,
+      usualFor: () => 0,
+    },
+    {
+      name: "leaseMs",
+      summary: "how long a lease lasts, and so delays a failover",
+      min: 10,
+      maxFor: () => 10_000,
+      usualFor: () => 250,
+    },
+    {
+      name: "window",
+      summary: "how many batches of a group may be in flight",
+      min: 1,
+      maxFor: () => 256,
+      usualFor: () => 8,
+    },
+  ],
+  faultBudget: {
+    summary:
+      "any minority of a key's replicas down, cut off or catching up at a time, for any time; any loss, duplication, and " +
+      "delay below an eighth of the tombstone grace period (7.5 min); with a write-ahead log, any number of crashes at once, " +
+      "if the disks keep what they synced; with reads=lease, clocks whose rates are wrong by 10 % at most",
+    lossMax: 0.05,
+    ownersLost: (replication) => Math.ceil(replication / 2) - 1,
+  },
+  reach: [
+    ...OWNERS_REACH.filter((point) => !UNREACHED.has(point)),
+    "no-vote",
+    "deleted-read",
+    "outbid",
+    "changed-already",
+    "skip-counters",
+    "policy",
+    "policy-reply",
+  ],
+  background: ["expiry", "health", "statistics", "repair"],
+  durability: ["memory", "journal"],
+  ttlModes: ["absolute", "relative"],
+  honoursDeadlines: true,
+  hasFixedOwners: true,
+  endsWithOperations: true,
+  supportsFlush: true,
+  acknowledgedBy: majorityOf,
+  create: createRaft,
+};
+
+function createRaft(kit: PolicyKit): PolicyNode {
+  const { hooks, parameters, store, ttl } = kit;
+  const leaseMs = parameters["reads"] === READS.indexOf("lease") ? (parameters["leaseMs"] ?? 0) : 0;
+  const groups = new Groups(kit, leaseMs);
+  const { read, overwrite, change } = createClient(kit, groups);
+  const put = createPuts({ change: overwrite }, hooks);
+  const { isLive, ending, updated, swapped, filled, touched } = createChanges(ttl);
+
+  return {
+    async get(operation) {
+      for (;;) {
+        const held = store.get(operation.key)?.version.counter;
+        const record = await read(operation);
+        operation.seen = record === null ? null : ballotOf(record);
+        if (record?.value === null) hooks.sometimes("deleted-read");
+        if (record === null || record.value === null) return null;
+        if (ttl.isServable(record, ttl.nowMs()))
+          return foundIn(record, held === record.version.counter ? "local" : "remote");
+      }
+    },
+    set(operation, value, ttlMs) {
+      requireFit(store, operation, value);
+      return put(operation, () => ending(operation, value, ttlMs));
+    },
+    delete: (operation) => put(operation, () => ({ value: null, expireAtMs: operation.startedMs })),
+    fill: async (operation, value, ttlMs, seen) =>
+      (await change(operation, filled(operation, value, ttlMs, seen))).result,
+    touch: async (operation, ttlMs) => (await change(operation, touched(operation, ttlMs))).result,
+    update: async (operation, decide) => (await change(operation, updated(operation, decide))).result,
+    async compareAndSet(operation, expected, value, ttlMs) {
+      const { result, version } = await change(operation, swapped(operation, expected, value, ttlMs));
+      return version === null ? result : { ...result, version: formatVersion(version) };
+    },
+    alone: {
+      peek(key) {
+        const record = groups.of(key).replica?.leader?.peek(key) ?? null;
+        return isLive(record) ? foundIn(record, "local") : null;
+      },
+      get: () => undefined,
+      set: () => false,
+      update: () => undefined,
+    },
+    answer(from, request) {
+      if (request.type === "policy") groups.of(request.key).receive(from, request);
+      return null;
+    },
+    promised: () => groups.promised(),
+    retire: () => groups.retire(),
+    leaseMs,
+  };
+}

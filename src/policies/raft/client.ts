@@ -1,0 +1,174 @@
+/**
+ * Turns operations into commands. A function cannot travel, so a change that depends on the value is computed here, and the leader
+ * appends it only if the key is still as it was. A replica first tries that with its own record.
+ */
+import { IndeterminateError } from "../../base/errors.ts";
+import type { CacheRecord } from "../../base/record.ts";
+import type { Version } from "../../base/version.ts";
+import type { Operation } from "../../replication/operation.ts";
+import type { PolicyKit } from "../../replication/policy-kit.ts";
+import { noRoomError, requireFit } from "../capacity.ts";
+import type { Change, Decide } from "../register/changes.ts";
+import { createTurns } from "../register/turns.ts";
+import { baseOf, type Command, type Result } from "./commands.ts";
+import type { Request } from "./group.ts";
+import type { Groups } from "./groups.ts";
+import { sequenceAfter } from "./sessions.ts";
+
+export interface Changed<Told> {
+  readonly result: Told;
+  /** Null if nothing was written. */
+  readonly version: Version | null;
+}
+
+export interface Client {
+  /** The committed record. Its value, if it has one, was live a moment ago. */
+  readonly read: (operation: Operation) => Promise<CacheRecord | null>;
+  /** A change that does not look at what is held. */
+  readonly overwrite: <Told>(operation: Operation, decide: Decide<Told>) => Promise<Told>;
+  /** The counter that `decide` gets is not that of the write, but for an `update` it is above those of all earlier writes. */
+  readonly change: <Told>(operation: Operation, decide: Decide<Told>) => Promise<Changed<Told>>;
+}
+
+export function createClient(kit: PolicyKit, groups: Groups): Client {
+  const { self: node, incarnation, hooks, store, ttl, membership } = kit;
+  const turns = createTurns(hooks);
+  const versionAt = (counter: number): Version => ({ counter, node, incarnation });
+  let lastId = 0;
+  let lastSequence = 0;
+
+  function isOver(record: CacheRecord | null): boolean {
+    return record !== null && record.value !== null && !ttl.isServable(record, ttl.nowMs());
+  }
+
+  function plain(kind: Command["kind"], { key, startedMs }: Operation, base: string | null = null): Command {
+    return {
+      kind,
+      key,
+      value: null,
+      expireAtMs: startedMs,
+      operation: 0,
+      node,
+      incarnation,
+      sequence: 0,
+      base,
+      keepsEnd: false,
+    };
+  }
+
+  function submit(operation: Operation, command: Command): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      const id = ++lastId;
+      const { key, loadedIn: epoch } = operation;
+      let isOpen = true;
+      function done(result: Result, { terms }: Request): void {
+        isOpen = false;
+        if (result.outcome === "full" && terms > 1) {
+          return reject(
+            new IndeterminateError(
+              `${noRoomError(operation).message}. An earlier leader may have kept the write`,
+              null,
+            ),
+          );
+        }
+        if (result.outcome !== "written") operation.mayHaveHappened = false;
+        if (result.outcome === "full") reject(noRoomError(operation));
+        else resolve(result);
+      }
+      const setBackMs = command.value === null ? 0 : ttl.setBackMs();
+      groups
+        .of(key)
+        .submit({ id, operation, command, done, setBackMs, epoch, terms: 0, term: 0, beganMs: 0, sentMs: 0 });
+      operation.context.defer(() => void (isOpen && groups.of(key).requests.delete(id)));
+    });
+  }
+
+  function write(
+    operation: Operation,
+    { next, isTouch, keepsEnd = false }: Change<unknown>,
+    base: string | null,
+  ): Promise<Result> {
+    const { value, expireAtMs, operation: number = operation.number } = next as NonNullable<typeof next>;
+    const kind = isTouch === true ? "touch" : "write";
+    const sequence = (lastSequence = sequenceAfter(lastSequence, number));
+    hooks.crashpoint("before-store");
+    return submit(operation, {
+      kind,
+      key: operation.key,
+      value,
+      expireAtMs,
+      operation: number,
+      node,
+      incarnation,
+      sequence,
+      base,
+      keepsEnd,
+    });
+  }
+
+  /** Otherwise a node whose clock is behind could still build on a value after this one has found nothing. */
+  function expire(operation: Operation, record: CacheRecord | null): Promise<Result> {
+    hooks.sometimes("expired-read");
+    return submit(operation, plain("expire", operation, baseOf(record)));
+  }
+
+  function release(operation: Operation): void {
+    groups.of(operation.key).notify(++lastId, plain("release", operation));
+  }
+
+  function guess({ key, kind }: Operation): Result | null {
+    if (!membership.mayHold(key)) return null;
+    const log = groups.of(key).replica?.leader?.log;
+    const record = log === undefined ? (store.get(key) ?? null) : log.latest(key);
+    // Only a confirmed leader knows a counter above that of a forgotten record.
+    if (record === null && kind === "update") return null;
+    return { outcome: "holds", record, counter: record?.version.counter ?? 0 };
+  }
+
+  return {
+    async read(operation) {
+      let { record } = await submit(operation, plain("read", operation));
+      while (record !== null && isOver(record)) {
+        const found = await expire(operation, record);
+        if (found.outcome === "written") return { ...record, value: null };
+        release(operation);
+        ({ record } = found);
+      }
+      return record;
+    },
+
+    async overwrite(operation, decide) {
+      const turn = turns.take(operation);
+      if (turn !== null) await turn;
+      const change = decide(null, versionAt(0));
+      await write(operation, change, null);
+      hooks.crashpoint("before-acknowledge");
+      return change.result;
+    },
+
+    async change(operation, decide) {
+      const turn = turns.take(operation);
+      if (turn !== null) await turn;
+      const guessed = guess(operation);
+      let found = guessed ?? (await submit(operation, plain("reserve", operation)));
+      for (;;) {
+        const { record, counter } = found;
+        const change = decide(record, versionAt(counter + 1));
+        const { next, result } = change;
+        if (found === guessed && (next === null || !store.fits({ key: operation.key, value: next.value }))) {
+          found = await submit(operation, plain("reserve", operation));
+        } else if (next !== null) {
+          requireFit(store, operation, next.value);
+          found = await write(operation, change, baseOf(record));
+        } else if (isOver(record)) found = await expire(operation, record);
+        else {
+          release(operation);
+          return { result, version: null };
+        }
+        if (found.outcome !== "written") continue;
+        hooks.crashpoint("before-acknowledge");
+        return { result, version: next === null ? null : versionAt(found.counter) };
+      }
+    },
+  };
+}

@@ -1,0 +1,130 @@
+/** What a node asks of a leader for its clients, what the leader answers, and both as rows of a message. */
+import type { Json } from "../../base/messages.ts";
+import type { CacheRecord } from "../../base/record.ts";
+import { formatVersion } from "../../base/version.ts";
+import { isCount } from "../../replication/policy-bodies.ts";
+
+/**
+ * - `reserve` reads, and makes other nodes' writes wait until this node writes or sends `release`.
+ * - `expire` deletes a value whose time is over, without counting as a new write.
+ */
+const KINDS = ["read", "reserve", "release", "write", "touch", "expire"] as const;
+const OUTCOMES = ["holds", "written", "full"] as const;
+
+export interface Command extends Pick<CacheRecord, "key" | "value" | "expireAtMs" | "operation"> {
+  readonly kind: (typeof KINDS)[number];
+  /** The node that has the client. */
+  readonly node: string;
+  readonly incarnation: number;
+  /** See `sessions.ts`. */
+  readonly sequence: number;
+  /** The write happens only if the key is still in this state, as `baseOf` names it, and is a `reserve` otherwise. Null: in any state. */
+  readonly base: string | null;
+  readonly keepsEnd: boolean;
+}
+
+export interface Result {
+  readonly outcome: (typeof OUTCOMES)[number];
+  /** With `holds`, the committed record. */
+  readonly record: CacheRecord | null;
+  /** With `written`, the position of the write. Otherwise a position that no earlier write of the key is beyond. */
+  readonly counter: number;
+}
+
+/** A part of a batch. Its record travels apart. */
+export interface Row {
+  readonly fields: readonly Json[];
+  readonly record: CacheRecord | null;
+}
+
+/** A batch ends with the record that reaches this. As UTF-8, the others fit into the spare room of a frame. */
+export const BATCH_CHARACTERS = 65_536;
+
+export function charactersOf(record: CacheRecord | null): number {
+  return record === null
+    ? 128
+    : 128 * (record.changes?.length ?? 1) + record.key.length + (record.value?.length ?? 0);
+}
+
+export function isWrite({ kind }: Command): boolean {
+  return kind === "write" || kind === "touch" || kind === "expire";
+}
+
+/** Eviction takes the value and leaves the version. */
+export function baseOf(record: CacheRecord | null): string {
+  return record === null ? "" : (record.value === null ? "-" : "") + formatVersion(record.version);
+}
+
+export function writeCommand(id: number, command: Command): Row {
+  const { kind, key, value, expireAtMs, operation, incarnation, sequence, base, keepsEnd } = command;
+  const fields = [id, KINDS.indexOf(kind), base, keepsEnd];
+  return {
+    fields,
+    record: { key, value, expireAtMs, operation, version: { counter: sequence, node: "", incarnation } },
+  };
+}
+
+/** Calls `take` with each command that is well formed. */
+export function readCommands(
+  node: string,
+  rows: Json | undefined,
+  records: readonly CacheRecord[],
+  take: (id: number, command: Command) => void,
+): void {
+  for (const [place, { key, value, expireAtMs, operation, version }] of records.entries()) {
+    const [id, code, base, keepsEnd] = listOf(listOf(rows)[place]);
+    const kind = isCount(code) ? KINDS[code] : undefined;
+    if (!isCount(id) || kind === undefined || (base !== null && typeof base !== "string")) continue;
+    const { counter: sequence, incarnation } = version;
+    take(id, {
+      kind,
+      key,
+      value,
+      expireAtMs,
+      operation,
+      node,
+      incarnation,
+      sequence,
+      base,
+      keepsEnd: keepsEnd === true,
+    });
+  }
+}
+
+export function writeResult(id: number, { outcome, record, counter }: Result): Row {
+  return { fields: [id, OUTCOMES.indexOf(outcome), record === null ? counter : null], record };
+}
+
+export function readResults(
+  rows: Json | undefined,
+  records: readonly CacheRecord[],
+  take: (id: number, result: Result) => void,
+): void {
+  let next = 0;
+  for (const row of listOf(rows)) {
+    const [id, code, told] = listOf(row);
+    const record = told === null ? (records[next++] ?? null) : null;
+    const counter = record?.version.counter ?? told;
+    const outcome = isCount(code) ? OUTCOMES[code] : undefined;
+    if (isCount(id) && outcome !== undefined && isCount(counter)) take(id, { outcome, record, counter });
+  }
+}
+
+/** Cuts rows into batches that fit into a frame. */
+export function inBatches(all: readonly Row[], send: (rows: Json[], records: CacheRecord[]) => void): void {
+  for (let next = 0; next < all.length;) {
+    const rows: Json[] = [];
+    const records: CacheRecord[] = [];
+    for (let characters = 0; next < all.length && characters < BATCH_CHARACTERS; next++) {
+      const { fields, record } = all[next] as Row;
+      rows.push(fields);
+      if (record !== null) records.push(record);
+      characters += charactersOf(record);
+    }
+    send(rows, records);
+  }
+}
+
+export function listOf(value: Json | undefined): readonly Json[] {
+  return Array.isArray(value) ? (value as readonly Json[]) : [];
+}

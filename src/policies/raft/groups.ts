@@ -1,0 +1,107 @@
+/** The groups of one node, and their common timer. A new epoch of the membership replaces them all. */
+import type { TimerHandle } from "@phyxius/clock";
+import { oldestOf } from "../../base/in-flight.ts";
+import type { PolicyKit } from "../../replication/policy-kit.ts";
+import { Group, type Standing } from "./group.ts";
+import { Commits, startOf } from "./terms.ts";
+
+const TICKS_PER_RETRY = 4;
+
+export class Groups implements Standing {
+  isRetired = false;
+  private readonly kit: PolicyKit;
+  private readonly leaseMs: number;
+  private readonly byName = new Map<string, Group>();
+  /** The group of all keys, if there is only one. */
+  private only: Group | null = null;
+  private readonly busy = new Set<Group>();
+  private timer: TimerHandle | null = null;
+  private sinceMs: number;
+  private hasMoved = false;
+
+  constructor(kit: PolicyKit, leaseMs: number) {
+    this.kit = kit;
+    this.leaseMs = leaseMs;
+    this.sinceMs = kit.clock.now().monoMs;
+    kit.membership.onMove(() => this.move());
+    kit.catchUp.onProgress(() => {
+      for (const group of this.busy) kit.timers.soon(() => group.review());
+    });
+    kit.underWay.include(() => oldestOf(this.byName.values(), (group) => group.oldestMs()));
+    kit.hooks.holds?.("commands that wait for a leader", () =>
+      [...this.byName.values()].reduce((sum, { requests }) => sum + requests.size, 0),
+    );
+    kit.onStop(() => {
+      for (const group of this.byName.values()) group.close();
+    });
+  }
+
+  of(key: string): Group {
+    if (this.only !== null) return this.only;
+    const { kit, leaseMs, byName } = this;
+    const owners = kit.membership.quorumsOf(key);
+    const name = JSON.stringify(
+      owners.groups.map((places) => places.map((place) => owners.nodes[place] as string).sort()),
+    );
+    const group: Group =
+      byName.get(name) ??
+      new Group({ kit, key, owners, leaseMs, commits: new Commits(), wake: () => this.wake(group) }, this);
+    byName.set(name, group);
+    if (kit.membership.commonOwners !== null) this.only = group;
+    return group;
+  }
+
+  /** A lease of an earlier incarnation or epoch may last until then. */
+  quietUntilMs(): number {
+    const { catchUp, membership } = this.kit;
+    return catchUp.isFirst() && !this.hasMoved && membership.epoch === 1
+      ? -Infinity
+      : this.sinceMs + this.leaseMs;
+  }
+
+  /** See `PolicyNode.promised`. */
+  promised(): number {
+    let term = 0;
+    for (const { replica } of this.byName.values())
+      term = Math.max(term, replica?.term ?? 0, replica?.sought ?? 0);
+    return startOf(term);
+  }
+
+  retire(): void {
+    this.isRetired = true;
+    for (const { replica } of this.byName.values()) {
+      replica?.transfer();
+      replica?.close();
+    }
+  }
+
+  private move(): void {
+    const { store, clock } = this.kit;
+    const ended = [...this.byName.values()];
+    store.notePromised(this.promised());
+    this.sinceMs = clock.now().monoMs;
+    this.hasMoved = true;
+    this.only = null;
+    this.byName.clear();
+    this.busy.clear();
+    for (const group of ended) group.close();
+    for (const request of ended.flatMap(({ requests }) => [...requests.values()])) {
+      this.kit.hooks.sometimes("moved-on");
+      this.of(request.command.key).submit(request);
+    }
+  }
+
+  private wake(group: Group): void {
+    const { timers, timing } = this.kit;
+    this.busy.add(group);
+    this.timer ??= timers.every(timing.retryMs / TICKS_PER_RETRY, () => this.tick());
+  }
+
+  private tick(): void {
+    const { monoMs } = this.kit.clock.now();
+    for (const group of this.busy) if (!group.tick(monoMs)) this.busy.delete(group);
+    if (this.busy.size > 0) return;
+    this.timer?.cancel();
+    this.timer = null;
+  }
+}

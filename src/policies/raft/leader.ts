@@ -1,0 +1,250 @@
+/** Executes commands, for one term. Commands that are open when it ends get no result: their nodes repeat them to the next leader. */
+import { oldestOf } from "../../base/in-flight.ts";
+import { sameChanges, touchOf } from "../../base/record-changes.ts";
+import { type CacheRecord, isNewer } from "../../base/record.ts";
+import { isLarger } from "../../base/records/record-bytes.ts";
+import { baseOf, type Command, isWrite, type Result } from "./commands.ts";
+import { Log, type Resignation } from "./log.ts";
+import { type GroupKit, Round } from "./round.ts";
+import { changesAfter, positionOf } from "./sessions.ts";
+import { startOf, termOf } from "./terms.ts";
+
+export interface Job {
+  readonly command: Command;
+  /** Ascends with the commands of one node. */
+  readonly id: number;
+  readonly done: (result: Result) => void;
+}
+
+/** Jobs that wait while their key is fetched from a quorum. */
+interface Fetch {
+  readonly round: Round;
+  readonly jobs: Job[];
+}
+
+/** Keeps a remote read-modify-write from starving on a hot key. No guarantee depends on it. */
+interface Reservation {
+  readonly holder: Job;
+  readonly jobs: Job[];
+  readonly sinceMs: number;
+  untilMs: number;
+}
+
+export class Leader {
+  readonly log: Log;
+  private readonly group: GroupKit;
+  private readonly resign: (why: Resignation) => void;
+  private readonly fetches = new Map<string, Fetch>();
+  private readonly reservations = new Map<string, Reservation>();
+  /** By node, its last job that got a reservation. Duplicates get none. */
+  private readonly reserved = new Map<string, Job>();
+  /** By node, its last write that found no room. A duplicate must not succeed after the client was told so. */
+  private readonly refused = new Map<string, Job>();
+  private readonly isKnown: (node: string) => boolean;
+  private isOver = false;
+
+  constructor(group: GroupKit, term: number, election: Round, resign: Leader["resign"]) {
+    const { self, state } = group.kit;
+    this.group = group;
+    this.resign = resign;
+    this.log = new Log(group, term, election, resign);
+    this.isKnown = (node) => node === self || state.deref().nodes.has(node);
+  }
+
+  /** @param fetched the newest record of a quorum, if that was just asked */
+  execute(job: Job, fetched?: CacheRecord | null): void {
+    const { log, reservations } = this;
+    const { key, kind, node } = job.command;
+    if (this.isOver) return;
+    const reservation = kind === "read" || reservations.size === 0 ? undefined : reservations.get(key);
+    const isHolder = reservation?.holder.command.node === node;
+    if (kind !== "release") {
+      if (reservation !== undefined && !isHolder) return void reservation.jobs.push(job);
+      const held = newerOf(log.latest(key), fetched ?? null);
+      if (held !== null && held.version.counter > log.last) return this.resign(termOf(held.version.counter));
+      if (fetched === undefined && !log.recovery.isComplete && !log.owns(held)) return this.fetch(job);
+      if (isWrite(job.command)) this.write(job, held);
+      else this.read(job, held);
+    }
+    if (isHolder && job.id > reservation.holder.id) this.release(key, reservation);
+  }
+
+  /** The record, if it may be served without asking anybody. */
+  peek(key: string): CacheRecord | null {
+    const { log } = this;
+    const held = log.hasLease() ? log.latest(key) : null;
+    const isNewest = held !== null && (log.recovery.isComplete || log.owns(held));
+    return isNewest && this.group.commits.has(held.version.counter) ? held : null;
+  }
+
+  /** When the oldest unfinished work began; Infinity for none. */
+  oldestMs(): number {
+    return Math.min(
+      this.log.oldestMs(),
+      oldestOf(this.fetches.values(), ({ round }) => round.began.monoMs),
+      oldestOf(this.reservations.values(), ({ sinceMs }) => sinceMs),
+    );
+  }
+
+  tick(nowMs: number): void {
+    if (!this.log.isAlive(this.oldestMs(), nowMs)) return this.resign("no-quorum");
+    this.log.tick(nowMs);
+    for (const { round } of this.fetches.values()) round.tick(nowMs);
+    for (const [key, reservation] of this.reservations)
+      if (nowMs >= reservation.untilMs) this.release(key, reservation);
+  }
+
+  close(): void {
+    this.isOver = true;
+    this.log.close();
+    for (const { round } of this.fetches.values()) round.close();
+    this.fetches.clear();
+  }
+
+  private read(job: Job, record: CacheRecord | null): void {
+    const done = job.command.kind === "read" ? job.done : this.reserve(job);
+    const counter = record?.version.counter ?? this.log.last;
+    this.settle(record, (settled) => done({ outcome: "holds", record: settled, counter }));
+  }
+
+  /** Calls back when the record is committed, and was the newest one at the time of this call. */
+  private settle(record: CacheRecord | null, done: (settled: CacheRecord | null) => void): void {
+    const { log, group } = this;
+    if (record === null || group.commits.has(record.version.counter)) log.confirm(() => done(record));
+    else if (log.owns(record)) log.drain(() => done(record));
+    else {
+      // Counting replicas never commits an entry of an earlier term (figure 8 of the Raft paper).
+      const again = this.renewed(record);
+      this.append(again, () => done(again));
+    }
+  }
+
+  private write(job: Job, held: CacheRecord | null): void {
+    const { command, done } = job;
+    const position = command.kind === "expire" ? null : positionOf(command, held);
+    if (position === "outdated") return;
+    if (position !== null) {
+      this.group.kit.hooks.sometimes("changed-already");
+      return this.settle(held, () => done({ outcome: "written", record: null, counter: position }));
+    }
+    if (command.base !== null && command.base !== baseOf(held))
+      return this.read(job, this.fence(command, held));
+    const record = this.entryOf(command, held);
+    const { counter } = record.version;
+    if (this.admits(job, record, held))
+      this.append(record, () => done({ outcome: "written", record: null, counter }));
+    else this.log.drain(() => done({ outcome: "full", record: null, counter }));
+  }
+
+  /** An earlier leader may have left the refused write at some replica. An entry of this term keeps it from coming back. */
+  private fence({ key, base }: Command, held: CacheRecord | null): CacheRecord | null {
+    // Nor may a duplicate of it match once this node has evicted the value too.
+    if (held !== null && this.log.owns(held) && base !== baseOf({ ...held, value: null })) return held;
+    const { self, incarnation, ttl } = this.group.kit;
+    const version = { counter: this.log.last + 1, node: self, incarnation };
+    const record =
+      held === null
+        ? { key, version, value: null, expireAtMs: ttl.nowMs(), operation: 0 }
+        : this.renewed(held);
+    this.append(record, () => {});
+    return record;
+  }
+
+  /** The same write as the next entry. */
+  private renewed(record: CacheRecord): CacheRecord {
+    const { self, incarnation } = this.group.kit;
+    return {
+      ...record,
+      version: { counter: this.log.last + 1, node: self, incarnation },
+      changes: sameChanges(record),
+    };
+  }
+
+  private entryOf(command: Command, held: CacheRecord | null): CacheRecord {
+    const { kind, key, value, node, incarnation, operation } = command;
+    const { expireAtMs } = command.keepsEnd && held !== null ? held : command;
+    if (kind === "expire" && held !== null) return { ...this.renewed(held), value: null, expireAtMs };
+    const version = { counter: this.log.last + 1, node, incarnation };
+    const change = kind === "touch" && held !== null ? touchOf(held, version) : version;
+    const changes = changesAfter(held, change, command, this.isKnown);
+    return changes === undefined
+      ? { key, version, value, expireAtMs, operation }
+      : { key, version, value, expireAtMs, operation, changes };
+  }
+
+  private admits(job: Job, record: CacheRecord, held: CacheRecord | null): boolean {
+    const { store, self } = this.group.kit;
+    const { node, kind } = job.command;
+    if (kind === "expire") return true;
+    if (!isAfter(job, this.refused.get(node))) return false;
+    const isBlocked =
+      held === null ? this.log.isBlocked("isFull") : this.log.isBlocked("isShort") && isLarger(record, held);
+    if (record.value === null ? store.wants(record) : !isBlocked && store.hasRoomFor(record)) return true;
+    if (node !== self) this.refused.set(node, job);
+    return false;
+  }
+
+  private append(record: CacheRecord, done: () => void): void {
+    const { log } = this;
+    log.append(record, done);
+    if (log.last + 1 < startOf(log.term + 1) && !this.group.kit.hooks.maybe("skip-counters")) return;
+    this.isOver = true;
+    log.drain(() => this.resign("used-up"));
+  }
+
+  private fetch(job: Job): void {
+    const { fetches, log } = this;
+    const { key } = job.command;
+    const open = fetches.get(key);
+    if (open !== undefined) return void open.jobs.push(job);
+    const jobs = [job];
+    const round: Round = new Round(
+      this.group,
+      { kind: "recover", key, body: { term: log.term } },
+      (from, answer) => {
+        log.hear(from, answer);
+        if (!round.isAgreed) return;
+        round.close();
+        fetches.delete(key);
+        const newest = Array.from(round.answers.values(), ({ record }) => record).reduce(newerOf);
+        for (const each of jobs) this.execute(each, newest);
+      },
+    );
+    fetches.set(key, { round, jobs });
+    round.send();
+    round.agree();
+  }
+
+  /** Returns the job's `done`, which starts the time of the reservation. */
+  private reserve(job: Job): Job["done"] {
+    const { clock, timing } = this.group.kit;
+    const { key, node } = job.command;
+    if (this.reservations.has(key) || !isAfter(job, this.reserved.get(node))) return job.done;
+    const reservation: Reservation = {
+      holder: job,
+      jobs: [],
+      sinceMs: clock.now().monoMs,
+      untilMs: Infinity,
+    };
+    this.reserved.set(node, job);
+    this.reservations.set(key, reservation);
+    this.group.wake();
+    return (result) => {
+      reservation.untilMs = clock.now().monoMs + timing.retryMs;
+      job.done(result);
+    };
+  }
+
+  private release(key: string, { jobs }: Reservation): void {
+    this.reservations.delete(key);
+    for (const job of jobs) this.execute(job);
+  }
+}
+
+function isAfter(job: Job, other: Job | undefined): boolean {
+  return other?.command.incarnation !== job.command.incarnation || job.id > other.id;
+}
+
+function newerOf(one: CacheRecord | null, other: CacheRecord | null): CacheRecord | null {
+  return one === null || (other !== null && isNewer(other, one)) ? other : one;
+}

@@ -1,0 +1,166 @@
+/**
+ * The log of one term, at its leader. An entry is the whole new record of a key, and replicas put it into their stores when it arrives.
+ * So the store is the compacted log, and only entries on their way to it are kept here.
+ */
+import { IN_FLIGHT } from "../../base/in-flight.ts";
+import type { CacheRecord } from "../../base/record.ts";
+import { isCount } from "../../replication/policy-bodies.ts";
+import { Appends, type AppendsOwner } from "./appends.ts";
+import { Recovery } from "./recovery.ts";
+import { type Answer, type Body, type GroupKit, isQuorum, type Round } from "./round.ts";
+import { startOf } from "./terms.ts";
+
+/** Why a leader steps down: it has heard of that term, cannot reach a quorum, cannot store entries, or has used up its term. */
+export type Resignation = number | "no-quorum" | "unfit" | "used-up";
+
+/** A leader trusts this share of a lease. That is safe while the rate of each clock is wrong by 10 % at most. */
+const LEASE_SHARE = 0.8;
+/** In units of `retryMs`. */
+const SILENCE_MAX = 4;
+
+export class Log {
+  readonly term: number;
+  readonly recovery: Recovery;
+  /** The position of the last entry. */
+  last: number;
+  /** The follower that has answered last. */
+  successor: string | null = null;
+  private committed: number;
+  private readonly group: GroupKit;
+  private readonly resign: (why: Resignation) => void;
+  private readonly writes: Appends;
+  /** Apart from writes, so that reads wait for no disk. */
+  private readonly heartbeats: Appends;
+  private readonly unstored = new Map<string, CacheRecord>();
+  private readonly reports = new Map<string, Body>();
+  private readonly silenceMsMax: number;
+  private heardMs = -Infinity;
+  private leasedMs = -Infinity;
+  private leasedWallMs = -Infinity;
+
+  constructor(group: GroupKit, term: number, election: Round, resign: Log["resign"]) {
+    const { clock, timing } = group.kit;
+    this.group = group;
+    this.term = term;
+    this.resign = resign;
+    this.last = this.committed = startOf(term);
+    this.recovery = new Recovery(group);
+    this.silenceMsMax = SILENCE_MAX * timing.retryMs + 2 * (clock.now().monoMs - election.began.monoMs);
+    const owner: AppendsOwner = {
+      header: () => ({ term, commit: this.committed }),
+      keep: (records, done) => this.keep(records, done),
+      onAnswer: (from, answer) => this.hear(from, answer),
+      onCommit: (records, round) => this.commit(records, round),
+    };
+    this.writes = new Appends(group, owner);
+    this.heartbeats = new Appends(group, owner);
+  }
+
+  /** The newest record that this node has of the key, committed or not. */
+  latest(key: string): CacheRecord | null {
+    return this.unstored.get(key) ?? this.group.kit.store.get(key) ?? null;
+  }
+
+  isStored(): boolean {
+    return this.unstored.size === 0;
+  }
+
+  /** Whether it is an entry of this term. */
+  owns(record: CacheRecord | null): boolean {
+    return record !== null && record.version.counter > startOf(this.term);
+  }
+
+  append(record: CacheRecord, done: () => void): void {
+    const { store, isDurable } = this.group.kit;
+    this.last = record.version.counter;
+    this.unstored.set(record.key, record);
+    // Near the limits, the next write must see what room this one has taken.
+    if (!isDurable && store.freeShare() < 0.5) store.apply(record);
+    this.writes.add(record, done);
+  }
+
+  /** Calls back when all entries so far have committed. */
+  drain(done: () => void): void {
+    this.writes.add(null, done);
+  }
+
+  /** Calls back when it is certain that this node was still the leader at the time of the call (ReadIndex). */
+  confirm(done: () => void): void {
+    if (this.hasLease()) done();
+    else this.heartbeats.add(null, done);
+  }
+
+  /** Renews it when half of it is used. */
+  hasLease(): boolean {
+    const { kit, leaseMs, owners } = this.group;
+    if (owners.nodes.length === 1) return true;
+    if (leaseMs === 0) return false;
+    const { monoMs, wallMs } = kit.clock.now();
+    // The monotonic clock may stop while the machine sleeps.
+    const used = Math.max(monoMs - this.leasedMs, wallMs - this.leasedWallMs) / (LEASE_SHARE * leaseMs);
+    if (used > 0.5 && this.heartbeats.oldestMs() === Infinity) this.heartbeats.add(null, () => {});
+    return used < 1;
+  }
+
+  /** Whether too many followers have said last that they have no room: for a new key, or for a larger value. */
+  isBlocked(lack: "isFull" | "isShort"): boolean {
+    const { reports } = this;
+    return reports.size > 0 && !isQuorum(this.group.owners, (node) => reports.get(node)?.[lack] !== true);
+  }
+
+  hear(from: string, { body }: Answer): void {
+    const { self, clock } = this.group.kit;
+    const { ok, term, isFull } = body;
+    if (from === self) return;
+    if (isCount(term)) return this.resign(term);
+    this.heardMs = clock.now().monoMs;
+    if (ok === true) this.successor = from;
+    if (isFull === true) this.reports.set(from, body);
+    else this.reports.delete(from);
+  }
+
+  oldestMs(): number {
+    return Math.min(this.writes.oldestMs(), this.heartbeats.oldestMs());
+  }
+
+  /** CheckQuorum: whether what has waited since then is still worth waiting for. */
+  isAlive(sinceMs: number, nowMs: number): boolean {
+    const { kit, owners } = this.group;
+    const { deadlineMs, graceMs } = kit.timing;
+    if (nowMs - sinceMs > graceMs * IN_FLIGHT.operation) return false;
+    if (owners.nodes.length === 1) return true;
+    return (
+      nowMs - Math.max(sinceMs, this.heardMs) < this.silenceMsMax &&
+      nowMs - sinceMs < this.silenceMsMax + deadlineMs
+    );
+  }
+
+  tick(nowMs: number): void {
+    this.writes.tick(nowMs);
+    this.heartbeats.tick(nowMs);
+  }
+
+  close(): void {
+    this.writes.close();
+    this.heartbeats.close();
+  }
+
+  private keep(records: readonly CacheRecord[], done: () => void): void {
+    const { unstored } = this;
+    this.group.kit.keepAll(records, (isWhole) => {
+      if (!isWhole) return this.resign("unfit");
+      for (const record of records) if (unstored.get(record.key) === record) unstored.delete(record.key);
+      done();
+    });
+  }
+
+  private commit(records: readonly CacheRecord[], { answers, began }: Round): void {
+    const { commits, kit } = this.group;
+    const { witness } = kit.hooks;
+    this.committed = records.at(-1)?.version.counter ?? this.committed;
+    commits.note(this.committed);
+    if (witness !== undefined) for (const record of records) witness.confirmed(record);
+    if (began.monoMs > this.leasedMs) ({ monoMs: this.leasedMs, wallMs: this.leasedWallMs } = began);
+    this.recovery.advance(answers);
+  }
+}

@@ -1,0 +1,47 @@
+/**
+ * Leader completeness. A new leader copies what a quorum of its followers holds, which includes every committed entry of earlier terms.
+ * It serves meanwhile, and asks a quorum for each key that it needs.
+ */
+import { type Answer, type GroupKit, hasAnswered, isQuorum } from "./round.ts";
+
+export class Recovery {
+  isComplete = false;
+  private readonly group: GroupKit;
+  private readonly copied = new Map<string, Answer>();
+  private copying = 0;
+  private pauseMs = 0;
+  private notBeforeMs = -Infinity;
+
+  constructor(group: GroupKit) {
+    this.group = group;
+  }
+
+  /** @param followers a quorum that has accepted this term, and so acknowledges no earlier one any more */
+  advance(followers: ReadonlyMap<string, Answer>): void {
+    const { kit, owners } = this.group;
+    // While members change, the handover copies records, and the group ends when that is done.
+    if (this.isComplete || this.copying > 0 || owners.groups.length > 1) return;
+    if (kit.clock.now().monoMs < this.notBeforeMs) return;
+    for (const [node, answer] of followers) {
+      if (node === kit.self || answer.body["isEmpty"] === true) this.note(node, answer);
+      else if (!hasAnswered(kit, this.copied, node)) this.copy(node, answer);
+    }
+  }
+
+  private copy(node: string, answer: Answer): void {
+    const { clock, copyFrom, timing } = this.group.kit;
+    this.copying++;
+    copyFrom(node, (isWhole) => {
+      this.copying--;
+      if (isWhole) return this.note(node, answer);
+      this.pauseMs = 2 * this.pauseMs + timing.repairMs;
+      this.notBeforeMs = clock.now().monoMs + this.pauseMs;
+    });
+  }
+
+  private note(node: string, answer: Answer): void {
+    const { kit, owners } = this.group;
+    this.copied.set(node, answer);
+    this.isComplete ||= isQuorum(owners, (each) => hasAnswered(kit, this.copied, each));
+  }
+}

@@ -1,0 +1,289 @@
+/**
+ * One voting member of a group: follower, candidate or leader. It exists only once its node has caught up, and until it retires.
+ *
+ * Only the highest term of all groups is durable, as the node's promise (`promise-log.ts`). Peers hand that number on with their
+ * records. A new replica takes part only in later terms, so it needs no memory of whom it has voted for.
+ */
+import type { Json, PolicyRequest } from "../../base/messages.ts";
+import type { CacheRecord } from "../../base/record.ts";
+import { recordsOf } from "../../base/state.ts";
+import { isCount } from "../../replication/policy-bodies.ts";
+import { listOf } from "./commands.ts";
+import { Leader } from "./leader.ts";
+import type { Resignation } from "./log.ts";
+import { type Body, type GroupKit, Round } from "./round.ts";
+import { startOf, termAt, termOf } from "./terms.ts";
+
+/** The latest leader that a node knows of. */
+export interface View {
+  readonly leader: string | null;
+  readonly term: number;
+}
+
+export interface ReplicaOwner {
+  readonly view: View;
+  learn(leader: Json | undefined, term: Json | undefined): void;
+  /** A leader, or a candidate that has this node's vote, is alive. */
+  hear(): void;
+  /** There may be no leader any more. */
+  review(): void;
+}
+
+type Reply = (body: Json, record?: CacheRecord | null) => void;
+
+interface Campaign {
+  readonly beganMs: number;
+  /** Null while the term goes to the disk. */
+  round: Round | null;
+  untilMs: number;
+}
+
+/** In units of `retryMs`: for how long after an append a follower refuses pre-votes. */
+const LOYALTY = 2;
+/** Stands for any value that is held. */
+const HELD: CacheRecord = {
+  key: "",
+  version: { counter: 0, node: "", incarnation: 1 },
+  value: "",
+  expireAtMs: 0,
+  operation: 0,
+};
+
+export class Replica {
+  term: number;
+  /** The highest term for which it has begun to run. The disk may have it. */
+  sought = 0;
+  leader: Leader | null = null;
+  /** The leader of this term, or the candidate that has this node's vote. */
+  followed: string | null = null;
+  private readonly group: GroupKit;
+  private readonly owner: ReplicaOwner;
+  /** This node may have voted in terms up to this one, in another incarnation or epoch. */
+  private readonly floor: number;
+  /** Until then, a lease from that time may last. */
+  private readonly quietUntilMs: number;
+  private votedIn: number;
+  private campaign: Campaign | null = null;
+  private lastAppend = { from: "", term: 0, atMs: -Infinity };
+  private abstainsUntilMs = -Infinity;
+  private isClosed = false;
+
+  constructor(group: GroupKit, owner: ReplicaOwner, quietUntilMs: number) {
+    this.group = group;
+    this.owner = owner;
+    this.quietUntilMs = quietUntilMs;
+    this.term = this.floor = this.votedIn = termOf(group.kit.store.promisedUpTo());
+  }
+
+  answer(from: string, request: PolicyRequest, term: number, body: Body): void {
+    const reply = this.group.kit.messages.answerLater(from, request);
+    const { kind } = request;
+    if (kind === "pre-vote") reply(this.preVote(from, term));
+    else if (kind === "vote") this.vote(from, term, body["after"], reply);
+    else if (kind === "append" || kind === "recover") this.follow(from, term, request, reply);
+    else if (kind === "timeout-now" && term === this.term && this.isFit()) this.stand(term + 1, term);
+  }
+
+  /** Asks whether it could win, which changes no term and so disturbs no leader (pre-vote). */
+  run(): void {
+    const { group, owner } = this;
+    if (this.leader !== null || this.campaign !== null || !this.isFit() || this.isBound(group.kit.self))
+      return;
+    const campaign = this.begin();
+    let highest = this.highest();
+    const round: Round = new Round(
+      group,
+      { kind: "pre-vote", key: group.key, body: { term: owner.view.term } },
+      (_from, { body }) => {
+        if (isCount(body["highest"])) highest = Math.max(highest, body["highest"]);
+        owner.learn(body["leader"], body["term"]);
+        if (this.campaign === campaign && round.isAgreed) this.stand(Math.max(highest, this.term) + 1, null);
+      },
+    );
+    campaign.round = round;
+    round.send();
+    round.agree();
+  }
+
+  /** Gives up a campaign that a leader of this term makes needless. */
+  defer(leader: string, term: number): void {
+    if (term < this.term || leader === this.group.kit.self) return;
+    this.enter(term);
+    this.followed = leader;
+    this.votedIn = term;
+  }
+
+  /** Somebody knows a leader of that term. */
+  supersede(term: number): void {
+    if (term > this.term) this.enter(term);
+  }
+
+  oldestMs(): number {
+    return this.leader?.oldestMs() ?? this.campaign?.beganMs ?? Infinity;
+  }
+
+  tick(nowMs: number): void {
+    this.leader?.tick(nowMs);
+    if (this.campaign === null) return;
+    if (nowMs < this.campaign.untilMs) this.campaign.round?.tick(nowMs);
+    else this.enter(this.term);
+  }
+
+  /** Steps down, and tells a follower to take over at once (leadership transfer). */
+  transfer(): void {
+    const { kit, key } = this.group;
+    const successor = this.leader?.log.successor ?? null;
+    this.enter(this.term);
+    if (successor !== null)
+      kit.messages.send(successor, { kind: "timeout-now", key, body: { term: this.term } });
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.enter(this.term);
+  }
+
+  /** Becomes a follower. */
+  private enter(term: number): void {
+    if (term > this.term || this.followed === this.group.kit.self) this.followed = null;
+    this.term = Math.max(this.term, term);
+    this.leader?.close();
+    this.leader = null;
+    this.campaign?.round?.close();
+    this.campaign = null;
+  }
+
+  private nowMs(): number {
+    return this.group.kit.clock.now().monoMs;
+  }
+
+  private isFit(): boolean {
+    return this.nowMs() >= this.abstainsUntilMs;
+  }
+
+  /** The next term must be above this, also above records that another policy has written. */
+  private highest(): number {
+    const { store, state, clock } = this.group.kit;
+    const counter = Math.max(store.promisedUpTo(), store.forgotten(), recordsOf(state).counterMax);
+    return Math.max(this.term, termOf(counter), termAt(clock.now().wallMs));
+  }
+
+  /** Whether another node may hold a lease from this one. @param after a term whose leader has stepped down */
+  private isBound(candidate: string, after: Json = null): boolean {
+    const { from, term, atMs } = this.lastAppend;
+    const nowMs = this.nowMs();
+    return (
+      nowMs < this.quietUntilMs || (from !== candidate && term !== after && nowMs < atMs + this.group.leaseMs)
+    );
+  }
+
+  /** @param known the term of the last leader that the candidate knows */
+  private preVote(from: string, known: number): Body {
+    const { incarnations, timing } = this.group.kit;
+    const { leader, term } = this.owner.view;
+    const isThere =
+      leader !== null && leader === this.followed && leader !== from && !incarnations.isDown(leader);
+    const isRecent = this.nowMs() < this.lastAppend.atMs + LOYALTY * timing.retryMs;
+    if (this.leader !== null || (isThere && (term > known || isRecent))) return { leader, term };
+    return { ok: !this.isBound(from), highest: this.highest() };
+  }
+
+  private vote(from: string, term: number, after: Json | undefined, reply: Reply): void {
+    const { kit, commits } = this.group;
+    // Only a candidate counts its own vote, so it may withdraw and vote again. That settles most split votes.
+    const withdraws = this.followed === kit.self && this.leader === null && from < kit.self;
+    if (
+      term < this.term ||
+      (term <= this.votedIn && this.followed !== from && !withdraws) ||
+      term <= this.floor
+    )
+      return reply({ term: this.term });
+    if (this.isBound(from, after)) return;
+    this.defer(from, term);
+    this.owner.hear();
+    kit.keepPromise(startOf(term), () => {
+      if (!this.isClosed)
+        reply({ ok: true, commits: commits.all(), isEmpty: kit.state.deref().records.size === 0 });
+    });
+  }
+
+  private follow(from: string, term: number, { kind, key, records }: PolicyRequest, reply: Reply): void {
+    const { store, hooks, keepPromise, keepAll } = this.group.kit;
+    if (term < this.term || term <= this.floor) return reply({ term: this.term });
+    this.defer(from, term);
+    this.lastAppend = { from, term, atMs: this.nowMs() };
+    this.owner.hear();
+    const acknowledge = (ok: boolean): void => {
+      if (this.isClosed) return;
+      // A later leader may have looked at the store while the entries were on their way to the disk.
+      if (term < this.term) return reply({ term: this.term });
+      if (records !== undefined) hooks.crashpoint("before-confirm");
+      const body = store.isFull() ? { ok, isFull: true, isShort: store.isFull(HELD) } : { ok };
+      reply(body, kind === "recover" ? store.get(key) : null);
+    };
+    keepPromise(startOf(term), () => {
+      if (records === undefined || this.isClosed || term < this.term) acknowledge(true);
+      else keepAll(records, acknowledge);
+    });
+  }
+
+  private begin(): Campaign {
+    const { timing, random } = this.group.kit;
+    const beganMs = this.nowMs();
+    this.enter(this.term);
+    this.group.wake();
+    return (this.campaign = { beganMs, round: null, untilMs: beganMs + timing.deadlineMs * (1 + random()) });
+  }
+
+  /** @param isComplete this node has led the term before, and holds all that is committed */
+  private stand(term: number, after: number | null, isComplete = false): void {
+    const { group } = this;
+    const { self, keepPromise, timing, random, hooks } = group.kit;
+    const campaign = this.begin();
+    this.sought = Math.max(this.sought, term);
+    // First, so that a node with a broken disk deposes nobody.
+    keepPromise(startOf(term), () => {
+      if (this.campaign !== campaign || this.isBound(self, after)) return;
+      this.term = this.votedIn = term;
+      this.followed = self;
+      const round: Round = new Round(
+        group,
+        { kind: "vote", key: group.key, body: { term, after } },
+        (_from, { body }) => {
+          for (const counter of listOf(body["commits"])) group.commits.note(counter);
+          if (round.isAgreed) return this.lead(round, isComplete);
+          if (!isCount(body["term"])) return;
+          hooks.sometimes("outbid");
+          campaign.untilMs = Math.min(campaign.untilMs, this.nowMs() + timing.retryMs * random());
+        },
+      );
+      campaign.round = round;
+      round.send();
+      round.agree();
+    });
+  }
+
+  private lead(election: Round, isComplete: boolean): void {
+    const { group, term } = this;
+    election.close();
+    this.campaign = null;
+    const leader: Leader = new Leader(group, term, election, (why) => {
+      if (this.leader === leader) this.resign(leader, why);
+    });
+    this.leader = leader;
+    leader.log.recovery.isComplete = isComplete;
+    leader.log.recovery.advance(election.answers);
+    leader.log.drain(() => {});
+    this.owner.learn(group.kit.self, term);
+  }
+
+  private resign({ log }: Leader, why: Resignation): void {
+    if (why === "used-up")
+      return this.stand(this.term + 1, this.term, log.recovery.isComplete && log.isStored());
+    if (why === "unfit") {
+      this.abstainsUntilMs = this.nowMs() + LOYALTY * this.group.kit.timing.retryMs;
+      this.transfer();
+    } else this.enter(why === "no-quorum" ? this.term : why);
+    this.owner.review();
+  }
+}

@@ -1,0 +1,121 @@
+/** The replicas of one group, and a request to them that is repeated until a quorum has agreed. */
+import type { Instant } from "@phyxius/clock";
+import type { Owners } from "../../base/configuration.ts";
+import type { Json } from "../../base/messages.ts";
+import type { Timing } from "../../base/options.ts";
+import type { CacheRecord } from "../../base/record.ts";
+import { majorityOf } from "../../replication/membership/placement.ts";
+import { isObject } from "../../replication/policy-bodies.ts";
+import type { PolicyKit } from "../../replication/policy-kit.ts";
+import type { PolicyCall, PolicyMessage } from "../../replication/policy-messages.ts";
+import type { Commits } from "./terms.ts";
+
+/** What the parts of a group share. A group is all keys with the same replicas, and ends with its epoch of the membership. */
+export interface GroupKit {
+  readonly kit: PolicyKit;
+  /** Any of its keys, which names it in messages. */
+  readonly key: string;
+  readonly owners: Owners;
+  readonly commits: Commits;
+  /** For how long a follower elects nobody else after an append. 0 without leases. */
+  readonly leaseMs: number;
+  /** Starts the ticks, which go on while the group is busy. */
+  readonly wake: () => void;
+}
+
+export type Body = { readonly [name: string]: Json };
+
+export interface Answer {
+  readonly incarnation: number;
+  readonly body: Body;
+  readonly record: CacheRecord | null;
+}
+
+/** While members change, that takes a majority of the old replicas and one of the new. */
+export function isQuorum({ nodes, groups }: Owners, counts: (node: string) => boolean): boolean {
+  return groups.every((places) => {
+    let count = 0;
+    for (const place of places) if (counts(nodes[place] as string)) count++;
+    return count >= majorityOf(places.length);
+  });
+}
+
+/** An answer stops counting when its replica is known to have restarted: see `docs/decisions/0004-crash-consistent-quorums.md`. */
+export function hasAnswered(
+  { incarnations }: PolicyKit,
+  answers: ReadonlyMap<string, Answer>,
+  node: string,
+): boolean {
+  return (answers.get(node)?.incarnation ?? 0) >= incarnations.latestOf(node);
+}
+
+/** Whether it is time to send again. Pauses grow with the time that has passed. */
+export function isDue(
+  { retryMs, retryMsMax }: Timing,
+  beganMs: number,
+  sentMs: number,
+  nowMs: number,
+): boolean {
+  return nowMs - sentMs >= Math.max(retryMs, Math.min(retryMsMax, (sentMs - beganMs) / 4));
+}
+
+export class Round {
+  /** Of those who have agreed. */
+  readonly answers = new Map<string, Answer>();
+  readonly began: Instant;
+  isAgreed = false;
+  private sentMs: number;
+  private readonly group: GroupKit;
+  private readonly call: PolicyCall;
+  private readonly onAnswer: (from: string, answer: Answer) => void;
+
+  /** @param onAnswer told of refusals too, and after the quorum, until the round is closed */
+  constructor(group: GroupKit, message: PolicyMessage, onAnswer: Round["onAnswer"]) {
+    const { clock, messages } = group.kit;
+    this.group = group;
+    this.onAnswer = onAnswer;
+    this.began = clock.now();
+    this.sentMs = this.began.monoMs;
+    this.call = messages.open(message, (from, { incarnation, body, record }) => {
+      if (isObject(body)) this.take(from, { incarnation, body, record });
+    });
+    group.wake();
+  }
+
+  /** To the peers that have not agreed. */
+  send(): void {
+    const { kit, owners } = this.group;
+    for (const node of owners.nodes) {
+      if (node === kit.self || hasAnswered(kit, this.answers, node)) continue;
+      this.call.send(node);
+      if (kit.hooks.maybe("send-twice")) this.call.send(node);
+    }
+  }
+
+  /** Adds this node's own vote. */
+  agree(): void {
+    const { self, rpc } = this.group.kit;
+    this.take(self, { incarnation: rpc.incarnation, body: { ok: true }, record: null });
+  }
+
+  tick(nowMs: number): void {
+    const { timing, hooks } = this.group.kit;
+    if (this.isAgreed || !isDue(timing, this.began.monoMs, this.sentMs, nowMs)) return;
+    hooks.sometimes("asked-again");
+    this.sentMs = nowMs;
+    this.send();
+  }
+
+  close(): void {
+    this.call.close();
+  }
+
+  private take(from: string, answer: Answer): void {
+    const { kit, owners } = this.group;
+    if (answer.body["ok"] === true) {
+      this.answers.set(from, answer);
+      this.isAgreed ||= isQuorum(owners, (node) => hasAnswered(kit, this.answers, node));
+    }
+    this.onAnswer(from, answer);
+  }
+}

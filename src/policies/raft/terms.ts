@@ -1,0 +1,43 @@
+/** The position of an entry in the log is the counter of its record's version: the term in the high bits, the index in the low ones. */
+import type { Json } from "../../base/messages.ts";
+import { isCount } from "../../replication/policy-bodies.ts";
+
+/** A leader that has used them up starts the next term. */
+export const ENTRIES_PER_TERM = 1_048_576;
+/** Wall clocks that show more are not followed, so that counters stay exact. */
+const WALL_MS_MAX = 4_000_000_000_000;
+const TERMS_MAX = 32;
+
+export function termOf(counter: number): number {
+  return Math.floor(counter / ENTRIES_PER_TERM);
+}
+
+/** The position before the first entry. */
+export function startOf(term: number): number {
+  return term * ENTRIES_PER_TERM;
+}
+
+/** Terms follow the wall clock, on the scale of the ballots of `paxos`. So versions grow even if all nodes lose their memory. */
+export function termAt(wallMs: number): number {
+  return termOf(Math.min(wallMs, WALL_MS_MAX) * 1024);
+}
+
+/** The commit index of each recent term of one group, as far as this node knows. Knowing less only costs writes. */
+export class Commits {
+  private readonly byTerm = new Map<number, number>();
+
+  has(counter: number): boolean {
+    return counter <= (this.byTerm.get(termOf(counter)) ?? -1);
+  }
+
+  note(counter: Json | undefined): void {
+    const { byTerm } = this;
+    if (!isCount(counter) || counter % ENTRIES_PER_TERM === 0 || this.has(counter)) return;
+    byTerm.set(termOf(counter), counter);
+    if (byTerm.size > TERMS_MAX) byTerm.delete(Math.min(...byTerm.keys()));
+  }
+
+  all(): number[] {
+    return [...this.byTerm.values()];
+  }
+}

@@ -1,0 +1,150 @@
+import { afterEach, describe, expect, test } from "vitest";
+import { policyOf } from "../../src/command/policy-setting.ts";
+import {
+  createCache,
+  createCodec,
+  IndeterminateError,
+  type PolicyNode,
+  type PolicyRequest,
+} from "../../src/index.ts";
+import { raft } from "../../src/policies/raft.ts";
+import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
+import { createCluster, createManualCluster, type ManualCluster, type ManualOptions } from "./cluster.ts";
+
+const codec = createCodec({ frameBytesMax: 10_000_000 });
+let cluster: ManualCluster;
+afterEach(() => cluster.stop());
+
+/** Three nodes, of which n1 leads, and "k" is 0. */
+async function start(options: ManualOptions = {}) {
+  const sent: PolicyRequest[] = [];
+  const lost = new Set<string>();
+  const policies: PolicyNode[] = [];
+  cluster = createCluster(3, {
+    policy: { ...raft, create: (kit) => (policies[policies.length] = raft.create(kit)) },
+    latencyMs: 10,
+    connect: (transport) => ({
+      ...transport,
+      send(to, frame) {
+        const message = codec.decode(frame);
+        if (message.type === "policy") sent.push(message);
+        if (message.type !== "policy" || !lost.has(message.kind)) transport.send(to, frame);
+      },
+    }),
+    ...options,
+  });
+  const [n1, n2, n3] = [cluster.node("n1"), cluster.node("n2"), cluster.node("n3")];
+  await cluster.await(n1.set("k", 0));
+  sent.length = 0;
+  return { n1, n2, n3, lost, policies, sent: (kind: string) => sent.filter((each) => each.kind === kind) };
+}
+
+test("the writes of one turn are one append, the reads one heartbeat, and an idle group is silent", async () => {
+  const { n2, sent } = await start();
+  const keys = Array.from({ length: 50 }, (_, index) => `key${index}`);
+  await cluster.await(Promise.all(keys.map((key) => n2.set(key, key))));
+  expect(await cluster.await(Promise.all(keys.map((key) => n2.get(key))))).toEqual(keys);
+  await cluster.pass(2000);
+  expect(sent("append").map(({ records = [] }) => records.length)).toEqual([50, 50, 0, 0]);
+  expect(sent("commands")).toHaveLength(2);
+});
+
+test("a lease serves reads without a message", async () => {
+  const { n1, sent } = await start({ policyOptions: { reads: "lease" } });
+  expect([await n1.get("k"), await n1.get("absent"), sent("append")]).toEqual([0, undefined, []]);
+});
+
+test("parameters have names, also in the server's setting", async () => {
+  await start(policyOf("Raft(reads = lease, window=2)"));
+  expect(() => createCache(policyOf("raft(reads=leese)"))).toThrow(/must be index or lease, got leese/);
+  expect(() => policyOf("raft(lease)")).toThrow(/such as raft\(reads=lease\)/);
+});
+
+describe.each([{ reads: "index" }, { reads: "lease", leaseMs: 600 }])("with %o", (policyOptions) => {
+  test("a leader that is cut off serves nothing outdated", async () => {
+    const { n1, n2 } = await start({ policyOptions });
+    cluster.network.cut(["n1"], ["n2", "n3"]);
+    await cluster.await(n2.set("k", 1));
+    expect(await cluster.await(n1.lookup("k"))).toMatchObject({ status: "unavailable" });
+  });
+
+  test("a node that cannot reach the leader is relayed, and deposes nobody", async () => {
+    const { n3, sent } = await start({ policyOptions });
+    cluster.network.cut(["n1"], ["n3"]);
+    expect(await cluster.await(n3.increment("k"))).toBe(1);
+    cluster.network.cut(["n2"], ["n3"]);
+    await cluster.await(n3.lookup("k"));
+    cluster.network.heal();
+    expect(await cluster.await(n3.get("k"))).toBe(1);
+    expect(sent("pre-vote")).not.toEqual([]);
+    expect(sent("vote")).toEqual([]);
+  });
+
+  test("an increment whose result was lost with the leader happens once", async () => {
+    const { n1, n2, n3, lost } = await start({ policyOptions });
+    lost.add("results");
+    const counting = n2.increment("k");
+    await cluster.pass(40);
+    expect(await cluster.await(n1.increment("k"))).toBe(2);
+    cluster.crash("n1");
+    lost.clear();
+    expect([await cluster.await(counting), await cluster.await(n3.get("k"))]).toEqual([1, 2]);
+  });
+
+  test("a leader that retires hands over before any timeout, and still serves its clients", async () => {
+    const { n1, policies, sent } = await start({ policyOptions });
+    const counting = n1.increment("k", 1, undefined, { deadlineMs: 200 });
+    policies[0]?.retire?.();
+    expect(await cluster.await(counting)).toBe(1);
+    expect(sent("pre-vote")).toEqual([]);
+  });
+});
+
+test("followers get their turn at a key that the leader changes all the time", async () => {
+  const { n1, n2, n3 } = await start();
+  const busy = Array.from({ length: 60 }, () => n1.increment("k", 1, undefined, { deadlineMs: 5000 }));
+  await cluster.await(
+    Promise.all([n2, n3].map((node) => node.increment("k", 1, undefined, { deadlineMs: 400 }))),
+  );
+  expect(Math.max(...(await cluster.await(Promise.all(busy))))).toBe(62);
+});
+
+test("an uncommitted entry does not replace what a later leader has served", async () => {
+  const { n1, n2, n3, lost } = await start({ timing: { repairMs: 60_000 } });
+  // Its heartbeat tells the followers that 0 is committed.
+  await cluster.await(n1.get("k"));
+  cluster.network.cut(["n1"], ["n2", "n3"]);
+  await expect(cluster.await(n1.increment("k", 10))).rejects.toThrow(IndeterminateError);
+  expect(await cluster.await(n2.get("k"))).toBe(0);
+  lost.add("append");
+  const second = n2.increment("k", 100, undefined, { deadlineMs: 50 });
+  await expect(cluster.await(second)).rejects.toThrow(IndeterminateError);
+  cluster.network.heal();
+  cluster.network.cut(["n2"], ["n1", "n3"]);
+  lost.clear();
+  const served = await cluster.await(n3.get("k"));
+  cluster.network.heal();
+  cluster.crash("n3");
+  expect([served, await cluster.await(n2.get("k"))]).toEqual([10, 10]);
+});
+
+test.each([
+  ["paxos", "raft", "paxos"],
+  ["abd", "raft"],
+])("journals move from %s to %s", async (...names) => {
+  cluster = createManualCluster(3, {});
+  const disks = cluster.names.map(() => new FakeDisk());
+  for (const [round, policy] of names.entries()) {
+    const nodes = await Promise.all(
+      cluster.names.map((name, index) =>
+        cluster.open(name, { policy, disk: disks[index], hidesStarts: true }),
+      ),
+    );
+    for (const [index, node] of nodes.entries()) {
+      const count = 3 * round + index;
+      expect((await cluster.await(node.get("k"))) ?? 0).toBe(count);
+      await cluster.await(node.set("k", count + 1));
+    }
+    await cluster.stop();
+  }
+});
