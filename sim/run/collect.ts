@@ -35,7 +35,7 @@ export function collectRecord(
     owners: (key) => system.owners(key, made),
     ownersLost: card?.faultBudget?.ownersLost?.(
       plan.cluster.replication,
-      system.parametersOf?.(plan) ?? parsePolicy(plan.policy)?.parameters,
+      system.parametersOf?.(plan) ?? parsePolicy(plan.policy, card.parameters)?.parameters,
     ),
     roundTrips: card?.roundTrips,
     rejections,
@@ -79,6 +79,9 @@ export function collectStatistics({ plan, kernel, world }: Simulation, record: R
     operations: countResults(record),
     network: { ...world.network.statistics },
     arrivals: world.network.arrivals(),
+    ...(plan.cpu !== undefined && {
+      cpuUs: Object.fromEntries(world.machines.map((id) => [id, world.machine(id).processor.usedUs])),
+    }),
     recoveryUs: recoveryUs(record.history, plan),
     probes: [...world.hooks.reached.keys()].sort(),
     disk: { ...world.diskStatistics },

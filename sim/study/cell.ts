@@ -11,6 +11,7 @@ import type { Registry } from "../registry/registry.ts";
 import type { Scenario } from "../plan/scenario/scenario.ts";
 import type { System } from "../contract/system.ts";
 import { type Promised, promisedBy } from "./promised.ts";
+import { type RegionSamples, samplesByRegion } from "./regions.ts";
 
 /** A scenario under a policy, with some seeds. A worker runs one at a time. */
 export interface CellTask {
@@ -39,6 +40,8 @@ export interface SeedResult {
   /** The broken invariants. Promised ones come first. */
   readonly broken: readonly BrokenInvariant[];
   readonly curves: Curves;
+  /** Only if the network has regions. */
+  readonly regions?: readonly RegionSamples[];
   /** Why the run could not be finished. Its figures are then meaningless. */
   readonly error: string | null;
 }
@@ -85,12 +88,13 @@ export function judgedBy(
   { scenario, policy }: Pick<CellTask, "scenario" | "policy">,
   registry: Registry,
 ): Judged {
-  const { name, parameters = {} } = parsePolicy(policy) ?? {};
+  const { name } = parsePolicy(policy) ?? {};
   const system = registry.systems.find(({ policies }) => policies.some((card) => card.name === name));
   const card = system?.policies.find((each) => each.name === name);
   if (system === undefined || card === undefined) throw new RangeError(`no policy is called "${policy}"`);
   const known = system.invariants ?? registry.invariants;
   const checked = known.filter((invariant) => scenario.invariants?.includes(invariant.name) ?? true);
+  const { parameters = {} } = parsePolicy(policy, card.parameters) ?? {};
   const promises = promisedBy(card, parameters, scenario.cluster.replication, checked);
   return { system, checked, promises };
 }
@@ -124,6 +128,7 @@ async function runSeed(
         .map((each) => ({ name: each, isPromised: promised.has(each) && !ended.has(each) }))
         .sort((a, b) => Number(b.isPromised) - Number(a.isPromised)),
       curves: curvesOf(outcome),
+      ...(scenario.network.regions !== undefined && { regions: samplesByRegion(outcome) }),
       error: null,
     };
   } catch (error) {
