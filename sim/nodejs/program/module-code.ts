@@ -6,7 +6,7 @@ import type { ModuleFiles } from "./resolve/module-files.ts";
 import { isInstalled, packageAround } from "./resolve/packages.ts";
 import { resolveInProject } from "./resolve/resolve.ts";
 import { isTypeScript } from "./resolve/tsconfig.ts";
-import { compileScoped, OPENING, type Scoped } from "./scope.ts";
+import { compileScoped, openingOf, type Scoped } from "./scope.ts";
 import { cached } from "./transform/disk-cache.ts";
 import type { Edited } from "./transform/edits.ts";
 import { type ModuleFunction, type ModuleShape, transformModule } from "./transform/es-module.ts";
@@ -162,7 +162,7 @@ function compileBody<T>(source: Source, head: string, { code, shifts }: Edited, 
     return compileScoped(file, head, code, tail);
   }
   // Debuggers take a script with a line offset for part of an HTML file, and apply its source map a line off.
-  const moved = [1, 0, OPENING.length + head.length, ...shifts];
+  const moved = [1, 0, openingOf(code).length + head.length, ...shifts];
   placesByFile.set(file, { shifts: moved, mappings });
   const map = isInstalled(file) && mappings === undefined ? "" : sourceMapComment(source, moved);
   return compileScoped(file, head, code, map + tail, "in line 1");

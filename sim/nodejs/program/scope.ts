@@ -30,8 +30,18 @@ export interface Scoped<T> {
 
 const PARAMETERS = [IMPORT, "Function", ...SCOPED_NAMES];
 
-/** Stands before the head. */
-export const OPENING = "return [(";
+/** Such as `Promise = require("bluebird")`. It only says where to look, so a match in a comment does no harm. */
+const ASSIGNED = /^(?:Promise|Date|fetch|crypto|performance|console|setImmediate)(?= ?=[^=])/gm;
+
+const assignedIn = (code: string): readonly string[] => code.match(ASSIGNED) ?? [];
+
+/** Stands before the head. A parameter would keep an assignment from other modules, so such a name leads to the global object. */
+export function openingOf(code: string, assigned = assignedIn(code)): string {
+  const accessors = assigned.map(
+    (name) => `get ${name}() { return globalThis.${name}; }, set ${name}($) { globalThis.${name} = $; }`,
+  );
+  return `${assigned.length === 0 ? "" : `with ({ __proto__: null, ${accessors.join()} }) `}return [(`;
+}
 
 /** @param code lies between `head` and `tail`, and begins in line 1 */
 export function compileScoped<T>(
@@ -42,7 +52,9 @@ export function compileScoped<T>(
   headIs: "above" | "in line 1" = "above",
 ): Scoped<T> {
   const [gap, lineOffset] = headIs === "above" ? ["\n", -1] : ["", 0];
-  const text = `${OPENING}${head}${gap}${code}\n${tail}), ($) => { [${SCOPED_NAMES.join()}] = $; }];`;
+  const assigned = assignedIn(code);
+  const refreshed = SCOPED_NAMES.map((name) => (assigned.includes(name) ? "" : name));
+  const text = `${openingOf(code, assigned)}${head}${gap}${code}\n${tail}), ($) => { [${refreshed.join()}] = $; }];`;
   return {
     make: compileFunction(text, PARAMETERS, { filename, lineOffset }) as Scoped<T>["make"],
     makesFunctions: /\bFunction\s*(?:\(|\.(?:apply|call)\()/.test(code),

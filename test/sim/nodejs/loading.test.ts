@@ -173,3 +173,17 @@ test("the command of a package is found behind the shell script of pnpm", () => 
   });
   expect(machine?.file).toBe(join(folder, "node_modules/@a/b/bin/run"));
 });
+
+test("an assignment to the bare name of a global holds for all modules of that program", async () => {
+  const folder = writeProject({
+    "main.cjs":
+      'const name = require("./name.cjs");\nPromise = class Own extends Promise {};\nconsole.log(Promise.name, name());',
+    "name.cjs": "module.exports = () => Promise.name;",
+    "other.cjs": "console.log(Promise.name);",
+  });
+  const [n1, n2] = [
+    await loadProgram(join(folder, "main.cjs")),
+    await loadProgram(join(folder, "other.cjs")),
+  ];
+  expect(await printedBy({ n1, n2 })).toBe("Own Own\nPromise\n");
+});
