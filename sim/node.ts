@@ -54,6 +54,8 @@ export {
   tests,
   type TestsSettings,
 } from "./workloads/declarations.ts";
+export { passwordLogin, type PasswordLoginSettings } from "./workloads/password-login.ts";
+export { routes, type Shape } from "./workloads/route-table.ts";
 export type { Setup, SetupProgram } from "./backends/installed/setup.ts";
 export type { Data, Operation } from "./contract/history.ts";
 export type { Fact, LogLine } from "./contract/program-reports.ts";

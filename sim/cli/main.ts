@@ -12,7 +12,12 @@ import { EXIT } from "./exit-code.ts";
 export async function main(process: NodeJS.Process, takeOver: () => void): Promise<void> {
   endQuietlyWhenNobodyReads(process);
   compileLess();
-  await run(app, process.argv.slice(2), { process: process as CliProcess, takeOver });
+  const args = process.argv.slice(2);
+  // A default command of the parser would take a mistyped command for a file.
+  await run(app, args.join(" ") === "init" ? ["init", "service"] : args, {
+    process: process as CliProcess,
+    takeOver,
+  });
   const code = documentedExitCode(process.exitCode);
   await Promise.all([process.stdout, process.stderr].map(written));
   process.exit(code);

@@ -8,6 +8,7 @@ import { AsyncResource } from "node:async_hooks";
 import type { Program } from "./program/program.ts";
 import type { Socket } from "node:net";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
+import type { Addressing } from "./net/addressing.ts";
 import type { Reporter } from "./assertions/reporter.ts";
 import type { EndOfProgram, Ending } from "./process/end-of-program.ts";
 import type { Watch } from "./time/watch.ts";
@@ -25,9 +26,10 @@ export interface ProgramInstance {
   readonly reporter: Reporter;
   /** What the program finds in `process.env`, and may change. */
   readonly env: Record<string, string | undefined>;
-  /** Where the program is. */
-  readonly home: string;
-  /** Where it works: paths begin here. It begins in its home, and may go elsewhere. */
+  readonly addressing?: Addressing | undefined;
+  /** Where the program is, and where it was started. */
+  readonly homes: readonly string[];
+  /** Where it works: paths begin here. It may go elsewhere. */
   folder: string;
   /** What others may not do with the files that it makes. */
   umask: number;

@@ -8,6 +8,8 @@ export interface OpenapiSettings {
   readonly login?: (call: {
     readonly url: string;
     readonly signal: AbortSignal;
+    /** The same as the global `fetch` of the machine file. */
+    readonly fetch: typeof fetch;
   }) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>;
   /** Default: `PORT` in the `env` of the first service, or else 80. */
   readonly port?: number;

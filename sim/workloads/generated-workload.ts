@@ -60,8 +60,17 @@ export interface GeneratedWorkload {
   /** What the run without faults has shown, one line each. */
   readonly notes: readonly string[];
   readonly planning: Pick<Workload, "complete" | "shrinkInput">;
-  /** Begins a run. The function returns the output of an operation, or throws if its result is unknown. */
-  start(client: Client, variant: string, plan: Plan): (call: WorkloadCall) => Promise<unknown>;
+  /**
+   * Called for each start of the clients' machine. The function returns the output of an operation, or throws if its result is unknown.
+   *
+   * @param memory empty at first, and the same for the whole run
+   */
+  start(
+    client: Client,
+    variant: string,
+    plan: Plan,
+    memory: object,
+  ): (call: WorkloadCall) => Promise<unknown>;
 }
 
 /** The run ends soon after this operation. */

@@ -29,14 +29,14 @@ test("an express service is tested with two commands, and what it loses in a cra
 
   const written = await cli(["init", "service", "./bookings.mjs"], { cwd });
   expect(written).toMatchObject({ code: 0, stderr: "" });
-  expect(written.stdout).toContain("npx cache-sim run crash-restart --system ./bookings.sim.ts");
+  expect(written.stdout).toContain("npx cache-sim run --system ./bookings.sim.ts");
   expect(readFileSync(join(cwd, "bookings.sim.ts"), "utf8")).toContain(
-    'bookings: program("./bookings.mjs", { env: { PORT: 80 } })',
+    '"POST /bookings": { guest: "string", nights: "string" }',
   );
 
   const system = ["--system", "./bookings.sim.ts"];
   const ran = await cli(["run", "crash-restart", ...system, "--seeds", "1..4", "--workers", "2"], { cwd });
-  expect(ran.stdout).toMatch(/c\d#\d+ was confirmed, and is lost/);
+  expect(ran.stdout).toMatch(/POST \/bookings was acknowledged with 201 \(c\d#\d+\), but/);
   expect(ran.stdout).toContain("1 UNEXPECTED problem");
   expect(ran.code).toBe(1);
 
@@ -52,7 +52,7 @@ test("an express service is tested with two commands, and what it loses in a cra
   // As some editors save it.
   writeFileSync(join(cwd, "package.json"), '\uFEFF{ "name": "@hotel/desk", "type": "module" }');
   writeFileSync(join(cwd, "index.mjs"), SERVER);
-  const named = await cli(["init", "service", "./index.mjs"], { cwd });
+  const named = await cli(["init"], { cwd });
   expect(named).toMatchObject({
     code: 0,
     stdout: expect.stringContaining("desk.sim.ts runs ./index.mjs") as string,

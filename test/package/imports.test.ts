@@ -43,6 +43,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "scenarios/bugs": ["packages", "src", ...SIMULATOR, "sim/cache"],
   "test/fuzz": ["packages", "src", "sim"],
   "sim/library": ["packages", ...SIMULATOR, "sim/cache"],
+  "sim/init": ["packages", ...SIMULATOR, "sim/cache"],
   "sim/cli": ["packages", "sim"],
   "sim/index.ts": ["packages", "sim"],
   "sim/vitest.ts": ["packages", "sim"],
@@ -113,7 +114,7 @@ describe("the cache is one system among others", () => {
 
   test("and no layer before its own speaks of it", () => {
     const rooms = files.filter(
-      (file) => /^sim\/(?!cache|library|cli|nodejs)[^/]+\//.test(file) && file !== CREDITED,
+      (file) => /^sim\/(?!cache|library|init|cli|nodejs)[^/]+\//.test(file) && file !== CREDITED,
     );
     expect(rooms.length).toBeGreaterThan(300);
     const wrong = rooms.flatMap((file) =>

@@ -6,7 +6,7 @@ import { stripVTControlCharacters } from "node:util";
 import { suspendGuards } from "../../kernel/guards.ts";
 import { createMachines } from "../../nodejs/machines.ts";
 import type { LoadSettings } from "../../nodejs/program/modules.ts";
-import { loadProgram } from "../../nodejs/program/program.ts";
+import { loadProgram, type Program } from "../../nodejs/program/program.ts";
 import { takeTurn } from "../../run/turn.ts";
 import { WALL_START_MS } from "../../world/clocks/machine-clock.ts";
 import { ShelfError } from "../shelf-error.ts";
@@ -23,6 +23,7 @@ export interface SetupStep {
   readonly env: Readonly<Record<string, string>>;
   readonly folder: string;
   readonly loadSettings: LoadSettings;
+  readonly addressing?: Program["addressing"];
   readonly isReal: boolean;
 }
 
@@ -68,7 +69,7 @@ async function runSimulated(
   seed: number,
 ): Promise<string | null> {
   const { file, loadSettings, env, args, folder } = step;
-  const program = await loadProgram(file, loadSettings, env);
+  const program = { ...(await loadProgram(file, loadSettings, env)), addressing: step.addressing };
   const problems: string[] = [];
   const server = serverProgram((surroundings, instance) => {
     const gateway = new Gateway(

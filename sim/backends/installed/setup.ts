@@ -5,6 +5,8 @@ export interface SetupProgram {
   readonly program: string;
   readonly args?: readonly string[];
   readonly env?: Readonly<Record<string, string | number | boolean>>;
+  readonly envFile?: string | readonly string[];
+  readonly forward?: Readonly<Record<string, string>>;
   /** From the system's own file. By default the folder of that file. */
   readonly cwd?: string;
   readonly replace?: Readonly<Record<string, string>>;

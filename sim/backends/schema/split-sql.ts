@@ -19,7 +19,7 @@ const UP = [
   /^up\s+migration\b/, // node-pg-migrate
   /^!ups$/, // Play
 ];
-const DOWN = [
+export const DOWN = [
   /^migrate:down\b/,
   /^\+(?:goose|migrate)\s+down\b/,
   /^down\s+migration$/,

@@ -59,7 +59,7 @@ const NEXT: Readonly<Record<CiServer, readonly string[]>> = {
 
 const NOTHING_FOUND = [
   "This project has no system, policy or scenario yet, so the jobs test only the cache that comes with cache-sim.",
-  "To test your code, run `npx cache-sim init service FILE`, and then this command with --force.",
+  "To test your code, run `npx cache-sim init`, and then this command with --force.",
 ];
 
 /** Writes jobs that test what the project has, or what the flags name. */

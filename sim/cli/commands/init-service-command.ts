@@ -1,117 +1,114 @@
-import { existsSync, readFileSync } from "node:fs";
-import { basename, dirname, extname, join, relative, resolve, sep } from "node:path";
+/** `init` and `init service`: writes a machine file for the project in this folder, and tries it. */
+import { existsSync } from "node:fs";
+import { extname, join, resolve, sep } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import { UnreadableError } from "../../files/env-file.ts";
 import { shippedFile } from "../../files/shipped-files.ts";
+import { discover, type Discovery } from "../../init/discover.ts";
+import { InitError, isFile } from "../../init/draft.ts";
+import { machineFile } from "../../init/machine-file.ts";
+import { backendCall, programOf } from "../../init/machines.ts";
+import { requireInstalled } from "../../init/project/manifest.ts";
+import { readProject } from "../../init/project/read-project.ts";
+import { prove } from "../../init/prove.ts";
 import { ProgramError } from "../../nodejs/program/program-error.ts";
-import { sourcesOf } from "../../nodejs/program/sources.ts";
+import { SystemFileError } from "../../registry/custom/own-system.ts";
 import { counted } from "../../report/text/units.ts";
 import { visible } from "../../report/text/visible.ts";
+import { Secrets } from "../../text/secrets.ts";
+import { shortened } from "../../text/shortened.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import { readDotenv } from "../service/dotenv-file.ts";
-import { listeningIn, variablesIn } from "../service/environment.ts";
-import { findSchema } from "../service/find-schema.ts";
-import { outsideIn } from "../service/outside.ts";
-import { routesIn } from "../service/routes.ts";
-import { serviceSkeleton } from "../service/skeleton.ts";
+import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { writeNew } from "./write-skeleton.ts";
 
-/** What many programs are called, and none is known by. */
-const NAMELESS = /^(index|main|server|app|start|bin|www|src)$/;
+const LINE_LENGTH_MAX = 1200;
 
-/** Writes `NAME.sim.ts` with all that is found in the program's text. */
-async function initService(context: CliContext, _flags: object, program: string): Promise<ExitCode> {
-  const cwd = context.process.cwd();
-  const path = resolve(cwd, shippedFile(program, cwd) ?? program);
-  if (!existsSync(path)) {
-    throw new UsageError([visible(`FILE ${program}: there is no such file; paths start at ${cwd}`)]);
-  }
-  if (!/^$|^\.[cm]?[jt]sx?$/.test(extname(path))) {
-    const expected = "expected the file with which a Node.js program begins, such as src/server.ts";
-    throw new UsageError([visible(`FILE ${program}: ${expected}`)]);
-  }
-  const sources = await sourcesOf(path).catch((error: unknown) => {
-    throw error instanceof ProgramError ? new UsageError([visible(error.message)]) : error;
-  });
-  const texts = [...sources.values()];
-  const folder = startFolder(path, cwd);
-  const { values, warning } = readDotenv(join(folder, ".env"), texts);
-  if (warning !== undefined) printLines(context.process.stderr, [visible(`warning: ${warning}`)]);
-  const variables = variablesIn(texts).map(({ name, usual }) => ({ name, usual: values[name] ?? usual }));
-  const listening = listeningIn(texts, variables);
-  const name = nameOf(path, cwd);
-  const file = `${name}.sim.ts`;
-  const routes = routesIn(sources);
-  const found = {
-    name,
-    program: importPath(relative(cwd, path)),
-    folder: folder === dirname(path) ? null : relative(cwd, folder) || ".",
-    listening,
-    variables,
-    outside: outsideIn(texts),
-    texts,
-    schema: findSchema(folder, cwd, texts),
-    routes,
-  };
-  await writeNew(context, file, serviceSkeleton(file, found));
-  const port = listening.variable === null ? `port ${listening.port}` : `the port in ${listening.variable}`;
-  printLines(context.process.stdout, [
-    `${file} runs ${found.program} on a simulated machine: ${counted(routes.length, "route")} on ${port}. Read it, and run`,
-    `  npx cache-sim run crash-restart --system ./${file}`,
-  ]);
-  return EXIT.ok;
-}
-
-function importPath(path: string): string {
-  const parts = path.split(sep);
-  return (parts[0] === ".." ? parts : [".", ...parts]).join("/");
-}
-
-/** The name of the program, or else that of its package or of its folder. */
-function nameOf(path: string, cwd: string): string {
-  const own = basename(path).replace(/\.[cm]?[jt]sx?$/, "");
-  const candidates = [
-    own,
-    packageName(dirname(path), cwd),
-    basename(dirname(path)),
-    basename(cwd),
-    "service",
-  ];
-  const usable = candidates
-    .map((name) =>
-      name
-        .toLowerCase()
-        .replaceAll(/[^a-z0-9]+/g, "-")
-        .replaceAll(/^[-0-9]+|-+$/g, "")
-        .slice(0, 40),
-    )
-    .find(
-      (name) => name !== "" && !NAMELESS.test(name) && !["clients", "cluster", "localhost"].includes(name),
+async function initService(context: CliContext, program: string | undefined): Promise<ExitCode> {
+  const { stdout, stderr } = context.process;
+  const root = context.process.cwd();
+  const { draft, file, read } = readProject(root, program === undefined ? undefined : entryOf(program, root));
+  if (existsSync(join(root, file))) throw new UsageError([`${file} exists: move it, or change it by hand`]);
+  requireInstalled(draft.apps[0].folder);
+  const secrets = new Secrets(draft.apps.map((app) => app.secrets));
+  const shown = (line: string): string =>
+    visible(
+      shortened(
+        secrets
+          .hide(stripVTControlCharacters(line))
+          .replaceAll(root + sep, "")
+          .replaceAll(/\s*\n\s*/g, " "),
+        LINE_LENGTH_MAX,
+      ),
     );
-  return usable ?? "service";
+  const print = (...lines: string[]): void => printLines(stdout, lines.map(shown));
+  const items = (lines: Iterable<string>): string[] => [...lines].map((line) => `  - ${line}`);
+  if (read.length > 0) print(`Read ${read.join(", ")}.`);
+
+  const status = createStatusLine(stderr);
+  const discovery = await discover(draft, join(root, file), (count) =>
+    status.show(`Boot ${count} in the simulator`),
+  ).finally(status.clear);
+  await writeNew(context, file, machineFile(file, discovery));
+  const { notes } = discovery.draft;
+  print(...summaryOf(file, discovery), ...(notes.size === 0 ? [] : ["", "To check:", ...items(notes)]), "");
+
+  status.show("A run without faults");
+  const proof =
+    discovery.problem === undefined ? await prove(`./${file}`) : { share: 0, lines: [discovery.problem] };
+  status.clear();
+  const works = proof.share > 0;
+  print(
+    proof.share >= 0.5 ? "It works:" : works ? "It works in part:" : "It does not work yet:",
+    ...items(proof.lines),
+    "",
+  );
+  if (works)
+    print(
+      "Next, look for bugs under crashes, partitions and delays:",
+      `  npx cache-sim run --system ./${file} --time-budget 2m`,
+    );
+  else
+    print(
+      `Correct the project or its example of .env, delete ${file} and run this again. Or edit the file, and try it:`,
+      `  npx cache-sim run calm --system ./${file} --seed 1`,
+    );
+  // With FILE, 0 has always meant that the file is written.
+  return works || program !== undefined ? EXIT.ok : EXIT.violation;
 }
 
-/** Where `npm start` starts it, or else whoever is here. Programs of others are started anywhere. */
-function startFolder(path: string, cwd: string): string {
-  if (/^\.\.|\bnode_modules\b/.test(relative(cwd, path))) return dirname(path);
-  let folder = dirname(path);
-  while (folder !== cwd && !existsSync(join(folder, "package.json"))) {
-    if (dirname(folder) === folder) return dirname(path);
-    folder = dirname(folder);
-  }
-  return folder;
+function entryOf(program: string, root: string): string {
+  const path = resolve(root, shippedFile(program, root) ?? program);
+  if (!existsSync(path))
+    throw new InitError(`FILE ${program}: there is no such file; paths start at ${root}`);
+  if (isFile(path) && /^$|^\.[cm]?[jt]sx?$/.test(extname(path))) return path;
+  throw new InitError(
+    `FILE ${program}: expected the file with which a Node.js program begins, such as src/server.ts`,
+  );
 }
 
-function packageName(folder: string, cwd: string): string {
-  const file = join(folder, "package.json");
-  if (existsSync(file)) {
-    // Some editors begin a file with a mark.
-    const { name } = JSON.parse(readFileSync(file, "utf8").replace(/^\uFEFF/, "")) as {
-      readonly name?: unknown;
-    };
-    return typeof name === "string" ? name.replace(/^@[^/]*\//, "") : "";
-  }
-  return folder === cwd || dirname(folder) === folder ? "" : packageName(dirname(folder), cwd);
+function summaryOf(file: string, { draft, api }: Discovery): string[] {
+  const [first, ...others] = draft.apps;
+  const machines = [
+    ...others.map((app) => `${app.name} (${programOf(draft, app).program})`),
+    ...draft.backends
+      .filter(({ leftOut }) => leftOut === undefined)
+      .map((backend) => `${backend.name} (${backendCall(draft, backend).maker})`),
+  ];
+  const source = api?.description === undefined ? "" : ` from ${api.description.source}`;
+  const routes = api === undefined ? "" : `: ${counted(api.count, "route")}${source} on port ${api.port}`;
+  return [
+    `${file} runs ${programOf(draft, first).program} on a simulated machine${routes}.`,
+    ...(machines.length === 0 ? [] : [`Other machines: ${machines.join(", ")}.`]),
+  ];
 }
 
-export default toAction(initService);
+export default toAction((context, _flags: object, program?: string) =>
+  initService(context, program).catch((error: unknown) => {
+    const isOfUser = [InitError, UnreadableError, ProgramError, SystemFileError].some(
+      (kind) => error instanceof kind,
+    );
+    throw isOfUser ? new UsageError([visible((error as Error).message)]) : error;
+  }),
+);

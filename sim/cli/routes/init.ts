@@ -10,8 +10,12 @@ import { policy, systemFile, variant } from "./parameters.ts";
 const initHelp: HelpText = {
   intro: `Writes files to start from, into the current folder.
 
+Without a command, it is cache-sim init service: run it in the root of a Node.js
+backend, and it writes a machine file and tries it.
+
 cache-sim init COMMAND --help describes each.`,
   outro: `EXAMPLES
+  cache-sim init
   cache-sim init policy my-policy
   cache-sim init study my-study
   cache-sim init invariant my-invariant
@@ -51,12 +55,19 @@ cache-sim init service.`,
 };
 
 const serviceHelp: HelpText = {
-  intro: `Reads a Node.js program as you deploy it, and writes NAME.sim.ts with its
-machines, its routes and its environment variables. --system takes the path of
-the written file.`,
+  intro: `Writes NAME.sim.ts for the Node.js backend in this folder, and tries it in a run
+without faults. --system takes the path of the written file.
+
+It reads the Compose file, the Dockerfile, package.json and .env.example. Then
+it boots the program in the simulator, to see its port, its routes and the hosts
+that it calls. It replaces no file, reaches no real host, and copies no secret
+from .env.
+
+Without FILE, it exits with 1 if the written file does not work yet.`,
   outro: `EXAMPLES
+  cache-sim init
   cache-sim init service ./src/orders.ts
-  cache-sim run crash-restart --system ./orders.sim.ts`,
+  cache-sim run --system ./orders.sim.ts`,
 };
 
 const ciHelp: HelpText = {
@@ -136,16 +147,18 @@ export const init = buildRouteMap({
       },
       loader: () => import("../commands/init-system-command.ts"),
     }),
-    service: buildCommand<object, [string], CliContext>({
+    service: buildCommand<object, [string?], CliContext>({
       docs: {
         brief: "Write a system file for your Node.js service",
         fullDescription: serviceHelp.intro,
-        customUsage: ["FILE"],
+        customUsage: ["[FILE]"],
       },
       parameters: {
         positional: {
           kind: "tuple",
-          parameters: [{ parse: String, placeholder: "FILE", brief: "Entry point of the program" }],
+          parameters: [
+            { parse: String, placeholder: "FILE", brief: "Entry point of the program", optional: true },
+          ],
         },
       },
       loader: () => import("../commands/init-service-command.ts"),

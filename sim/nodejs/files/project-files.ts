@@ -55,14 +55,14 @@ export interface ProjectFiles {
   list(path: string): readonly string[];
 }
 
-/** @param folder where the program is */
-export function createProjectFiles(folder: string): ProjectFiles {
+/** @param folders where the program is, and where it was started */
+export function createProjectFiles(folders: readonly string[]): ProjectFiles {
   const hidden = new Set([tmpdir(), "/tmp"]);
   const isSeen = (path: string): boolean =>
     [...hidden].every((temporary) => {
       const inside = partsBelow(temporary, path);
       // A program may stand there itself, with what belongs to it.
-      return inside.length === 0 || partsBelow(temporary, folder)[0] === inside[0];
+      return inside.length === 0 || folders.some((folder) => partsBelow(temporary, folder)[0] === inside[0]);
     });
   return {
     find: (path) => (isSeen(path) ? (fs.statSync(path, { throwIfNoEntry: false }) ?? null) : null),

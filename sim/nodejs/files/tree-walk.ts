@@ -36,7 +36,7 @@ export const isNothing = (place: Place | FileProblem): boolean =>
 
 export function createTreeWalk(instance: ProgramInstance): TreeWalk {
   const tree = instance.machine.disk.files;
-  const project = createProjectFiles(instance.home);
+  const project = createProjectFiles(instance.homes);
   const output = instance.env[OUTPUT_VARIABLE] ?? "";
   const capturePath = output === "" ? "" : resolve(instance.folder, output, CAPTURE_FILE);
 

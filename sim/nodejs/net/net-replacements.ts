@@ -38,7 +38,11 @@ export const netReplacements: readonly Replacement[] = [
       if (instance === null) return Reflect.apply(original, this, args);
       const [first] = args;
       const normalized = isNormalized(first) ? first : normalizeArguments(args);
-      const [options] = normalized;
+      const { host, port, path } = normalized[0] as { host?: string; port?: unknown; path?: string };
+      const forwarded = path
+        ? undefined
+        : instance.addressing?.connecting({ host: host || "localhost", port: Number(port) });
+      const options = forwarded === undefined ? normalized[0] : { ...normalized[0], ...forwarded };
       normalized[0] = { ...withAllAddresses(instance, this, options) };
       if (this.destroyed || this._handle === null) {
         // A socket may be used again after its end.
@@ -61,7 +65,7 @@ export const netReplacements: readonly Replacement[] = [
         return Reflect.apply(original, this, args);
       }
       clusterWorkers.get(instance)?.adopt(this);
-      const address = given ?? ANY_6;
+      const address = instance.addressing?.listening(given, port) ?? given ?? ANY_6;
       const isPath = port === -1;
       this._handle ??= isPath
         ? new PathServerHandle(instance, address)

@@ -1,4 +1,5 @@
 /** A program as each of its instances runs it: compiled once, with modules of its own each time. */
+import type { Addressing } from "../net/addressing.ts";
 import { checkProgram } from "./check-program.ts";
 import { codeOf, isEsModule } from "./module-code.ts";
 import type { LoadSettings, Modules } from "./modules.ts";
@@ -11,6 +12,7 @@ export interface Program {
   readonly isCommon?: boolean;
   /** Its threads load their modules with the same. */
   readonly settings?: LoadSettings;
+  readonly addressing?: Addressing | undefined;
   /** @returns what it exports, when its modules are evaluated, top-level awaits included */
   start(modules: Modules): Promise<object>;
 }

@@ -7,20 +7,22 @@ import { resolveInProject } from "./resolve/resolve.ts";
 import { type Node, oxc, parse, walk } from "./transform/syntax.ts";
 
 /**
- * The texts of a program's own files, by their paths, and not of the packages that it uses.
+ * The string literals in a program's own files, and not in the packages that it uses.
  *
  * @param file where it begins, absolute
  * @throws ProgramError
  */
-export async function sourcesOf(file: string): Promise<ReadonlyMap<string, string>> {
+export function textsIn(file: string): readonly string[] {
   requireFile(file);
-  const sources = new Map<string, string>();
+  const sources = new Set<string>();
+  const texts = new Set<string>();
   function add(path: string): void {
     const text = projectFiles.read(path);
-    sources.set(path, text);
+    sources.add(path);
     if (path.endsWith(".json")) return;
     const isModule = oxc().parseSync(path, text, { sourceType: "unambiguous" }).module.hasModuleSyntax;
     walk(parse(path, text, { sourceType: isModule ? "module" : "commonjs" }).program, (node) => {
+      if (node.type === "Literal" && typeof node.value === "string") texts.add(node.value);
       const specifier = specifierIn(node);
       const found = specifier?.type === "Literal" ? resolveInProject(String(specifier.value), path) : null;
       if (found === null || !isAbsolute(found) || found.endsWith(".node")) return;
@@ -32,7 +34,7 @@ export async function sourcesOf(file: string): Promise<ReadonlyMap<string, strin
   } catch (error) {
     throw explainLoading(file, error);
   }
-  return sources;
+  return [...texts];
 }
 
 function specifierIn(node: Node): Node | null | undefined {

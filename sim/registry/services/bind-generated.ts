@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { programTroubles } from "../../check/invariants/program-troubles.ts";
 import { CLIENTS } from "../../contract/program-steps.ts";
-import type { Invariant } from "../../contract/invariant.ts";
+import type { Invariant, RunRecord } from "../../contract/invariant.ts";
 import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../contract/plan.ts";
 import { policyName } from "../../contract/policy-text.ts";
 import type { System } from "../../contract/system.ts";
@@ -50,7 +50,7 @@ export async function bindGenerated(
       ? new SystemFileError(`${file}: system.operations: ${error.message}`)
       : error;
   }
-  const generated: Deployment["generated"] = (instance, plan) => {
+  const generated: Deployment["generated"] = (instance, plan, memory) => {
     let perform: ReturnType<GeneratedWorkload["start"]> | undefined;
     return (call, declared) => {
       if (!Object.hasOwn(workload.operations, call.f)) return undefined;
@@ -63,6 +63,7 @@ export async function bindGenerated(
         clientOf(instance, declared),
         policyName(plan.policy).slice(file.length + 1),
         plan,
+        memory,
       );
       return perform(call as WorkloadCall);
     };
@@ -122,8 +123,7 @@ function contextOf(
   async function withoutFaults<T>(name: string, work: (client: Client) => Promise<T>): Promise<T> {
     let result: { readonly value: T } | undefined;
     let problem = "the run without faults did not end within an hour of virtual time";
-    const generated: Deployment["generated"] = (instance) => async (_call, declared) => {
-      const client = clientOf(instance, declared);
+    const record = await runWithoutFaults(services, deployment, assemble, name, async (client) => {
       try {
         if (await waitUntilListening(client, first, port)) result = { value: await work(client) };
         else
@@ -131,14 +131,6 @@ function contextOf(
       } catch (error) {
         problem = error instanceof Error ? error.message : String(error);
       }
-    };
-    const system = assemble(
-      { machines: services.machines, operations: { baseline: { run() {} } } },
-      { ...deployment, generated },
-    );
-    const { record } = await run(baselinePlan(deployment, name, first), {
-      system: { ...system, workload: { ...system.workload, endsWith: FINAL_ID } },
-      invariants: [],
     });
     if (result !== undefined) return result.value;
     throw new WorkloadError(problem + programTroubles(record, { callUs: 0, returnUs: Infinity }));
@@ -154,7 +146,27 @@ function contextOf(
   };
 }
 
-function baselinePlan({ file, machines }: Deployment, variant: string, machine: string): Plan {
+/** Starts the system, and does `work` on the machine of the clients, for at most an hour of virtual time. */
+export async function runWithoutFaults(
+  { machines }: ServiceSystem,
+  deployment: Deployment,
+  assemble: Assemble,
+  variant: string,
+  work: (client: Client) => Promise<void>,
+): Promise<RunRecord> {
+  const system = assemble(
+    { machines, operations: { baseline: { run() {} } } },
+    { ...deployment, generated: (instance) => (_call, declared) => work(clientOf(instance, declared)) },
+  );
+  const { record } = await run(baselinePlan(deployment, variant), {
+    system: { ...system, workload: { ...system.workload, endsWith: FINAL_ID } },
+    invariants: [],
+  });
+  return record;
+}
+
+function baselinePlan({ file, machines }: Deployment, variant: string): Plan {
+  const machine = machines[0]?.name ?? "";
   return {
     format: PLAN_FORMAT,
     version: PLAN_VERSION,

@@ -22,7 +22,7 @@ import { installedServerOf, setupStepsOf } from "./installed-servers.ts";
 import { readDefinition } from "./service-definition.ts";
 import { createServiceHost, type Deployment } from "./service-host.ts";
 import { createServicePrograms } from "./service-programs.ts";
-import { loadSettingsOf, machinesOf, type ServiceMachine } from "./service-machines.ts";
+import { addressingOf, loadSettingsOf, machinesOf, type ServiceMachine } from "./service-machines.ts";
 import { ownSystemFrom, servicesOf } from "./service-shape.ts";
 import type { Machine, ServiceSystem } from "./service-system.ts";
 import { failingChecks } from "../../contract/built-in-checks.ts";
@@ -51,15 +51,10 @@ async function bindServices(file: string): Promise<System> {
   const services = servicesOf(file, module);
   const machines = machinesOf(file, services);
   const shelf = await loadShelf(file, services, program, machines);
-  const programs = new Map<string, Program>();
-  for (const { service, file: main, settings } of machines) {
-    if (main === null || programs.has(service)) continue;
-    programs.set(service, await loadProgram(main, loadSettingsOf(file, settings), settings.env));
-  }
   const deployment: Deployment = {
     file,
     machines,
-    programs,
+    programs: await loadPrograms(file, machines),
     clients: program,
     shelf,
     checks: services.checks ?? {},
@@ -72,7 +67,21 @@ async function bindServices(file: string): Promise<System> {
   return (await import("./bind-generated.ts")).bindGenerated(services, deployment, assemble);
 }
 
-function assemble(
+/** By the name of their service. @throws ProgramError */
+export async function loadPrograms(
+  file: string,
+  machines: readonly ServiceMachine[],
+): Promise<Map<string, Program>> {
+  const programs = new Map<string, Program>();
+  for (const { service, file: main, settings } of machines) {
+    if (main === null || programs.has(service)) continue;
+    const program = await loadProgram(main, loadSettingsOf(file, settings), settings.env);
+    programs.set(service, { ...program, addressing: addressingOf(settings) });
+  }
+  return programs;
+}
+
+export function assemble(
   services: ServiceSystem,
   deployment: Deployment,
   builtIn: readonly Invariant[] = [],
@@ -123,7 +132,7 @@ function assemble(
 }
 
 /** @param definition the program of the system's own file */
-async function loadShelf(
+export async function loadShelf(
   file: string,
   { machines }: ServiceSystem,
   definition: Program,

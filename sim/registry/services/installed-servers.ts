@@ -7,7 +7,7 @@ import { mysqlServer } from "../../backends/installed/servers/mysql.ts";
 import { postgresServer } from "../../backends/installed/servers/postgres.ts";
 import { redisServer } from "../../backends/installed/servers/redis.ts";
 import type { Setup } from "../../backends/installed/setup.ts";
-import { loadSettingsOf, locateProgram, textsOf } from "./service-machines.ts";
+import { addressingOf, environmentOf, loadSettingsOf, locateProgram, textsOf } from "./service-machines.ts";
 import type { Machine } from "./service-system.ts";
 
 /**
@@ -31,14 +31,15 @@ export function installedServerOf(
 export function setupStepsOf(file: string, service: string, machine: Machine): readonly SetupStep[] {
   const [{ setup = [] }] = Object.values(machine) as [{ readonly setup?: Setup }];
   return [setup].flat().map((settings) => {
-    const { program, args = [], env = {}, real = false, cwd = "." } = settings;
+    const { program, args = [], real = false, cwd = "." } = settings;
     const found = locateProgram(file, `${service}.setup`, { ...settings, cwd });
     return {
       name: program,
       file: found.file,
       folder: found.folder as string,
       args,
-      env: textsOf(env),
+      env: textsOf(environmentOf(file, `${service}.setup`, settings)),
+      addressing: addressingOf(settings),
       loadSettings: loadSettingsOf(file, settings),
       isReal: real,
     };

@@ -41,7 +41,8 @@ export interface Deployment {
   readonly programs: ReadonlyMap<string, Program>;
   /** The system's own file. */
   readonly clients: Program;
-  readonly generated?: (clients: StartedInstance, plan: Plan) => Generated;
+  /** @param memory lasts for the run, whereas the machine of the clients restarts after a power loss */
+  readonly generated?: (clients: StartedInstance, plan: Plan, memory: object) => Generated;
   /** What comes from the shelf, by the name of its service. */
   readonly shelf: ReadonlyMap<string, ShelfMachine>;
   readonly recordsCalls: boolean;
@@ -65,6 +66,7 @@ export function createServiceHost(
   let nowUs = (): number => 0;
   const endings = createEndings(() => nowUs());
   let clients: ClientMachine | null = null;
+  const clientMemory = {};
   let supervisor: Supervisor | null = null;
   let held: readonly BackendContents[] = [];
   const kept = new Map<string, KeptDatabase>();
@@ -173,7 +175,7 @@ export function createServiceHost(
     boot(env) {
       const instance = start(env);
       if (env.id === CLIENTS)
-        clients = createClientMachine(instance, audit, deployment.generated?.(instance, plan));
+        clients = createClientMachine(instance, audit, deployment.generated?.(instance, plan, clientMemory));
       return SILENT;
     },
     terminate(machine) {

@@ -3,6 +3,8 @@ import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSyn
 import { isBuiltin } from "node:module";
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { readEnvFile } from "../../files/env-file.ts";
+import { type Addressing, createAddressing } from "../../nodejs/net/addressing.ts";
 import { packageFile } from "../../files/package-files.ts";
 import type { LoadSettings } from "../../nodejs/program/modules.ts";
 import { firstOf, resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
@@ -36,7 +38,7 @@ export function machinesOf(file: string, { machines }: ServiceSystem): readonly 
       name: count === 1 ? service : `${service}-${index + 1}`,
       service,
       ...located,
-      settings: settings ?? {},
+      settings: settings === null ? {} : { ...settings, env: environmentOf(file, service, settings) },
       port: "named" in machine ? (machine.port ?? null) : null,
     }));
   });
@@ -74,6 +76,24 @@ export function locateProgram(
     );
   }
   return { file: found, folder };
+}
+
+/** @throws SystemFileError */
+export function environmentOf(
+  file: string,
+  service: string,
+  { envFile = [], env }: ServiceProgram,
+): Environment {
+  try {
+    const read = [envFile].flat().map((name) => readEnvFile(resolve(dirname(file), name), name));
+    return Object.assign({}, ...read, env) as Environment;
+  } catch (error) {
+    throw new SystemFileError(`${file}: system.machines.${service}.envFile: ${(error as Error).message}`);
+  }
+}
+
+export function addressingOf({ forward, expose }: ServiceMachine["settings"]): Addressing | undefined {
+  return forward === undefined && expose !== true ? undefined : createAddressing(forward, expose);
 }
 
 export function textsOf(variables: Environment): Record<string, string> {

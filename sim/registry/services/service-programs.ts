@@ -9,7 +9,7 @@ import { builtModule } from "../../files/package-files.ts";
 import type { InstalledServer } from "../../backends/installed/installed-server.ts";
 import { findProgram } from "../../backends/installed/software.ts";
 import type { Deployment } from "./service-host.ts";
-import { loadSettingsOf } from "./service-machines.ts";
+import { addressingOf, loadSettingsOf } from "./service-machines.ts";
 import type { Environment } from "./service-system.ts";
 
 /** @param servers those that the machines need */
@@ -29,6 +29,8 @@ export function createServicePrograms(
     problem() {
       if (servers.some(({ replication }) => replication !== undefined))
         return `${file}: failover works only in simulated runs: leave out replica`;
+      if (machines.some(({ settings }) => addressingOf(settings) !== undefined))
+        return `${file}: forward and expose work only in simulated runs: set the addresses in env`;
       try {
         for (const { software } of servers) findProgram(software);
         return null;

@@ -27,6 +27,8 @@ const hostName = z
 
 const environment = z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]));
 
+const hostPort = z.string().regex(/^[^\s/]+:\d{1,5}$/, 'expected a host and a port, such as "db:5432"');
+
 const count = z.int().min(1).max(MACHINES_MAX).optional();
 
 const programSchema = z.strictObject(
@@ -35,6 +37,9 @@ const programSchema = z.strictObject(
     count,
     args: z.array(z.string()).optional(),
     env: environment.optional(),
+    envFile: z.union([z.string(), z.array(z.string())], "expected a path, or a list of paths").optional(),
+    forward: z.record(hostPort, hostPort).optional(),
+    expose: z.boolean().optional(),
     cwd: z.string().min(1).max(1024).optional(),
     replace: z.record(z.string().min(1), z.string().min(1)).optional(),
     restart: z.enum(["always", "on-failure", "no"]).optional(),
@@ -44,7 +49,11 @@ const programSchema = z.strictObject(
 
 const setupProgram = programSchema
   .omit({ count: true, restart: true })
-  .extend({ real: z.boolean().optional() });
+  .extend({ real: z.boolean().optional() })
+  .refine(
+    ({ real, forward }) => real !== true || forward === undefined,
+    "forward does not apply to a real process",
+  );
 
 /** What all installed servers take. */
 const installed = {
@@ -99,6 +108,7 @@ const SHELF = {
     ...installed,
   }),
   mongodb: z.strictObject({
+    users: z.record(z.string(), z.string()).optional(),
     replicaSet: z
       .string()
       .regex(/^[\w-]+$/, 'expected a name, such as "rs0"')

@@ -46,6 +46,12 @@ export interface ServiceProgram {
   readonly count?: number;
   readonly args?: readonly string[];
   readonly env?: Environment;
+  /** Files of variables, such as `.env.example`, from the system's own file. Later files win, and `env` wins over all. */
+  readonly envFile?: string | readonly string[];
+  /** Redirects connections to addresses that are fixed in its code: `{ "localhost:5432": "db:5432" }`. */
+  readonly forward?: Readonly<Record<string, string>>;
+  /** Lets other machines reach a program that listens only on localhost, as a reverse proxy would. */
+  readonly expose?: boolean;
   /** The folder in which it is started, as `process.cwd()`, from the system's own file. By default that of the program. */
   readonly cwd?: string;
   /**

@@ -7,6 +7,7 @@ import { waitUntilListening } from "../listening.ts";
 import { answerText, type Exchange, isFailure, isSuccess } from "./exchange.ts";
 import { expectationsOf } from "./expectations.ts";
 import { drawInput, type Input } from "./inputs.ts";
+import { hasLists, listedRoutes } from "./lists.ts";
 import { isMissing, logIn, read, readBack, type Reader, type Reading, send } from "./read-back.ts";
 import type { Route } from "./routes.ts";
 import type { Session } from "./session.ts";
@@ -18,6 +19,8 @@ export interface Baseline {
   /** The routes whose resources have stayed readable, and those whose resources have stayed deleted. */
   readonly durable: ReadonlySet<Route>;
   readonly deletable: ReadonlySet<Route>;
+  /** The routes whose entries have all stayed in their list. */
+  readonly inLists: ReadonlySet<Route>;
   /** The labels of routes with a response that has not fit its schema. */
   readonly mismatched: ReadonlySet<string>;
   readonly logsInAgain: boolean;
@@ -62,13 +65,14 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
     }
   }
   const expectations = expectationsOf(exchanges, () => true);
-  if (expectations.length > 0) await client.sleep(WAIT_MS);
+  if (expectations.length > 0 || hasLists(session)) await client.sleep(WAIT_MS);
   const secondRefusal = await logIn(reader);
   // With one machine, so that replicas that disagree are a finding.
   const readings = await readBack(
     { ...reader, session: { ...session, api: { ...api, machines: [reader.machine] } } },
     expectations,
   );
+  const inLists = await listedRoutes(reader);
 
   const callsOf = (route: Route) => calls.filter((each) => each.route === route);
   const succeeded = api.routes.filter((route) => callsOf(route).some(isSuccess));
@@ -84,8 +88,8 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
       ),
   );
   const deletable = judge(readings.filter(({ deletion }) => deletion !== undefined));
-  const labels = (routes: ReadonlySet<Route>): string =>
-    listed([...routes].map(({ label }) => label)) || "no operation";
+  const creations = (routes: readonly Route[]): string =>
+    routes.length === 0 ? "nothing" : `what ${listed(routes.map(({ label }) => label))} creates`;
   const note = (text: string, items: readonly string[]): string[] =>
     items.length === 0 ? [] : [`${text}: ${listed(items)}`];
   return {
@@ -102,6 +106,7 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
     ),
     durable: durable.routes,
     deletable: deletable.routes,
+    inLists,
     mismatched: new Set(
       exchanges.flatMap(({ mismatch, route }) => (mismatch === undefined ? [] : route.label)),
     ),
@@ -118,7 +123,7 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
       ...(secondRefusal === null
         ? []
         : [`a second ${secondRefusal}; exclude operations that change the account`]),
-      `checked for loss: what ${labels(durable.routes)} creates; for return after deletion: what ${labels(deletable.routes)} creates`,
+      `checked for loss: ${creations([...durable.routes, ...inLists])}; for return after deletion: ${creations([...deletable.routes])}`,
     ],
   };
 }

@@ -7,6 +7,7 @@ import type { Baseline } from "./baseline.ts";
 import { answerText, type Created, type Exchange, isFailure, isSuccess } from "./exchange.ts";
 import { expectationsOf } from "./expectations.ts";
 import { leavesOf } from "./json.ts";
+import { lostEntry } from "./lists.ts";
 import { isMissing, logIn, read, readBack, type Reader, type Reading, retried, send } from "./read-back.ts";
 import type { Session } from "./session.ts";
 
@@ -71,6 +72,10 @@ async function check(reader: Reader, baseline: Baseline, checked: Checked): Prom
     reported.add(key);
   }
   if (readings.some(({ verdict }) => verdict === "failed")) return;
+  for (const route of baseline.inLists) {
+    const lost = await lostEntry(reader, route, baseline.inLists);
+    if (lost !== undefined) problems.push(unlisted(lost.post, lost.answer));
+  }
 
   for (const machine of session.api.machines) {
     for (const [route, inputs] of baseline.healthy) {
@@ -141,6 +146,16 @@ function broken({ creation, deletion, answer }: Reading): Problem {
     summary: `${requestText(write)} was acknowledged with ${write.status} (${write.operation}), but at the end ${requestText(answer)} ${end}`,
     note: lastAnswer(answer),
     operations: [creation.operation, write.operation],
+  };
+}
+
+function unlisted(post: Exchange, answer: Exchange): Problem {
+  return {
+    check: "created-stays-readable",
+    route: post.route.label,
+    summary: `${requestText(post)} was acknowledged with ${post.status} (${post.operation}), but at the end ${requestText(answer)} does not list it`,
+    note: lastAnswer(answer),
+    operations: [post.operation],
   };
 }
 

@@ -102,8 +102,8 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
           await shrinkInput(route, values, fieldsOf(input), (simpler) => stillFails(simpler as Data));
       },
     },
-    start(client, variant) {
-      const session = createSession(api, client);
+    start(client, variant, _plan, memory) {
+      const session = createSession(api, client, memory);
       const baseline = baselines.get(variant) as Baseline;
       return async (call) => {
         const route = byName.get(call.f);

@@ -36,10 +36,20 @@ export interface Session {
   send(route: Route, input: Input, caller: Caller): Promise<Exchange>;
 }
 
-export function createSession(api: Api, client: Client): Session {
+/** What clients have seen. A power loss must not take it, or nobody would miss what the service has lost. */
+interface Memory {
+  ids?: KnownIds;
+  exchanges?: Exchange[];
+  lastMs?: number;
+}
+
+export function createSession(api: Api, client: Client, memory: Memory = {}): Session {
   const { login } = (client.declared as { readonly $openapi: OpenapiSettings }).$openapi;
-  const ids = createKnownIds(new Set(api.values.keys()));
-  const exchanges: Exchange[] = [];
+  const ids = (memory.ids ??= createKnownIds(new Set(api.values.keys())));
+  const exchanges = (memory.exchanges ??= []);
+  // The monotonic clock begins again with the machine.
+  const earlierMs = (memory.lastMs ?? 0) + 1 - client.nowMs();
+  const nowMs = (): number => (memory.lastMs = earlierMs + client.nowMs());
   const urlOf = ({ machine }: Caller): string => `http://${machine}:${api.port}`;
   let credentials: [string, string][] | undefined = login === undefined ? [] : undefined;
   let loggingIn: { readonly done: Promise<void>; readonly signal: AbortSignal } | undefined;
@@ -49,7 +59,9 @@ export function createSession(api: Api, client: Client): Session {
   async function callLogin(caller: Caller): Promise<void> {
     try {
       const headers: unknown =
-        login === undefined ? {} : await login({ url: urlOf(caller), signal: caller.signal });
+        login === undefined
+          ? {}
+          : await login({ url: urlOf(caller), signal: caller.signal, fetch: client.fetch });
       const entries =
         Symbol.iterator in fieldsOf(headers) ? [...(headers as Headers)] : Object.entries(fieldsOf(headers));
       if (!isObject(headers) || "ok" in headers)
@@ -80,7 +92,7 @@ export function createSession(api: Api, client: Client): Session {
       route,
       input,
       path: pathOf(route, input),
-      startMs: client.nowMs(),
+      startMs: nowMs(),
       endMs: Infinity,
       status: 0,
       body: "",
@@ -101,8 +113,7 @@ export function createSession(api: Api, client: Client): Session {
     }
     const wasNotSent = exchange.status === 0 && exchange.body === "ECONNREFUSED";
     if (wasNotSent) exchanges.splice(exchanges.indexOf(exchange), 1);
-    if (!isFailure(exchange) && exchange.status !== 202 && exchange.status !== 408)
-      exchange.endMs = client.nowMs();
+    if (!isFailure(exchange) && exchange.status !== 202 && exchange.status !== 408) exchange.endMs = nowMs();
     ids.learn(exchange);
     return exchange;
   }

@@ -3,7 +3,6 @@ import { describe, expect, test } from "vitest";
 import { onOwnDatabase } from "../../../sim/backends/schema/one-database.ts";
 import { readSchema } from "../../../sim/backends/schema/read-schema.ts";
 import { splitSql, type Statement } from "../../../sim/backends/schema/split-sql.ts";
-import { findSchema } from "../../../sim/cli/service/find-schema.ts";
 import { folderOf } from "../../support/folder-of.ts";
 
 type Files = Parameters<typeof folderOf>[0];
@@ -191,14 +190,4 @@ describe("files", () => {
   ])("%j is refused with the cause", (files, schema, problem) => {
     expect(() => read(files, schema)).toThrow(problem);
   });
-});
-
-test.each([
-  [["prisma/migrations/0_init/migration.sql", "schema.sql"], "", "./prisma/migrations", null],
-  [["migrations/1_a.js", "db/schema.sql"], "", "./db/schema.sql", null],
-  [["migrations/1_a.js"], "", "./migrations", expect.stringContaining("are programs") as string],
-  [["drizzle/0.sql"], "await migrate(db)", "./drizzle", "the program seems to run it by itself"],
-])("init service finds a schema among %j", (names, text, path, obstacle) => {
-  const folder = folderOf(empty(names));
-  expect(findSchema(folder, folder, [text])).toEqual({ path, obstacle });
 });

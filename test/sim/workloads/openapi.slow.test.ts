@@ -111,3 +111,31 @@ test.each([
 ])("%s is refused with the cause", async (operations, message) => {
   await expect(load(systemWith(operations))).rejects.toThrow(message);
 });
+
+test.each([
+  ["all", "crash-restart", ["created-stays-readable"]],
+  ["all", "power-loss", ["created-stays-readable"]],
+  ["all.slice(-20)", "calm", []],
+  ["all.slice(0, 20)", "calm", []],
+])("a list of %s in %s breaks %j", async (page, scenario, broken) => {
+  fileOf(
+    `list-${++count}.cjs`,
+    `const all = [];
+    require("http").createServer(async (q, s) => {
+      if (q.method === "POST") all.push(await require("stream/consumers").json(q));
+      s.setHeader("content-type", "application/json").end(JSON.stringify(${page}));
+    }).listen(process.env.PORT, "localhost");`,
+  );
+  fileOf("list.env", "PORT=81");
+  const system = fileOf(
+    `list-${count}.mjs`,
+    `import { program, routes } from "cache-sim/node";
+    export const system = {
+      machines: { web: program("./list-${count}.cjs", { envFile: "list.env", expose: true }) },
+      operations: routes({ "POST /notes": { text: "string" }, "GET /notes": null }),
+    };`,
+  );
+  const { plan, options } = await drawn(system, scenario);
+  expect(options.system.notes?.join()).toContain("checked for loss: what POST /notes creates");
+  expect((await run(plan, options)).violations.map(({ invariant }) => invariant)).toEqual(broken);
+});

@@ -4,6 +4,8 @@ import type { Setup } from "../setup.ts";
 export interface MongodbSettings {
   /** The name of a replica set with this one member. Transactions, change streams and retryable writes need one. */
   readonly replicaSet?: string;
+  /** Passwords by name, for programs that log in. These users are in the database `admin`. Not with `replicaSet`. */
+  readonly users?: Readonly<Record<string, string>>;
   /** Server parameters, as `{ ttlMonitorSleepSecs: 1 }`. */
   readonly config?: Readonly<Record<string, string | number>>;
   readonly setup?: Setup;

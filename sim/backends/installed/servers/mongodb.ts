@@ -11,7 +11,10 @@ const WIRED_TIGER =
 const PARAMETERS = { diagnosticDataCollectionEnabled: false };
 
 /** @param host the name of its machine */
-export function mongodbServer(host: string, { replicaSet, config }: MongodbSettings): InstalledServer {
+export function mongodbServer(
+  host: string,
+  { replicaSet, config, users = {} }: MongodbSettings,
+): InstalledServer {
   return {
     kind: "mongodb",
     software: {
@@ -40,6 +43,13 @@ export function mongodbServer(host: string, { replicaSet, config }: MongodbSetti
       ),
     ],
     prepare(connect) {
+      for (const [createUser, pwd] of Object.entries(users)) {
+        if (replicaSet !== undefined) throw new ShelfError("users: with replicaSet, create them in setup");
+        const connection = connect();
+        const { errmsg } = askMongodb(connection, "admin", { createUser, pwd, roles: ["root"] });
+        connection.close();
+        if (errmsg !== undefined) throw new ShelfError(`users: ${errmsg}`);
+      }
       if (replicaSet === undefined) return Promise.resolve([]);
       const connection = connect();
       const members = [{ _id: 0, host: `${host}:${PORT}` }];

@@ -2,7 +2,7 @@
 import type { Setup } from "../setup.ts";
 
 export interface MysqlSettings {
-  /** What is there at the beginning of each run: SQL, or the path of a `.sql` file such as a dump. */
+  /** What is there at the beginning of each run: SQL, or the path of a `.sql` file such as a dump, or of a folder of migrations. */
   readonly schema?: string;
   /** The database in which `schema` runs, `app` by default. Any other is created, empty, when a client logs in to it. */
   readonly database?: string;

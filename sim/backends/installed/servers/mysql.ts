@@ -1,6 +1,8 @@
 /** The MariaDB or MySQL of this computer. */
-import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { findMigrations } from "../../schema/migration-folder.ts";
+import { DOWN } from "../../schema/split-sql.ts";
 import { ShelfError } from "../../shelf-error.ts";
 import type { InstalledServer } from "../installed-server.ts";
 import { createDatabase, quoted, runScripts } from "./mysql-client.ts";
@@ -76,7 +78,7 @@ export function mysqlServer(
       const scripts = [
         createDatabase(database),
         `use ${quoted(database)}`,
-        ...splitAtDelimiters(readSql(file, schema)),
+        ...readSql(file, schema).flatMap(splitAtDelimiters),
       ];
       const error = runScripts(connect(), scripts, true);
       if (error !== null) throw new ShelfError(`schema: ${error}`);
@@ -87,13 +89,28 @@ export function mysqlServer(
   };
 }
 
-function readSql(file: string, schema: string): string {
-  if (!/^(?:\S+|\.{1,2}\/.*)$/.test(schema)) return schema;
+function readSql(file: string, schema: string): string[] {
+  if (!/^(?:\S+|\.{1,2}\/.*)$/.test(schema)) return [schema];
   const path = resolve(dirname(file), schema);
   if (!existsSync(path))
     throw new ShelfError(`schema: there is no ${path}; paths start at the folder of this file`);
-  if (!path.endsWith(".sql"))
-    throw new ShelfError(`schema: ${schema} is no .sql file: run migrations with setup`);
+  if (statSync(path).isDirectory()) {
+    const read = (name: string): string => readText(join(path, name), join(schema, name));
+    const { files } = findMigrations(path, read);
+    if (files.length > 0) return files.map((name) => upSection(read(name)));
+  } else if (path.endsWith(".sql")) return [readText(path, schema)];
+  throw new ShelfError(`schema: ${schema} is no .sql file, or folder of them: run migrations with setup`);
+}
+
+/** Also without Drizzle's separators, which are no comments to MySQL. */
+function upSection(sql: string): string {
+  const down = [...sql.matchAll(/^--(.*)/gm)].find(([, comment = ""]) =>
+    DOWN.some((marker) => marker.test(comment.trim().toLowerCase())),
+  );
+  return sql.slice(0, down?.index).replaceAll("--> statement-breakpoint", "");
+}
+
+function readText(path: string, schema: string): string {
   try {
     return new TextDecoder("utf8", { fatal: true }).decode(readFileSync(path));
   } catch (error) {

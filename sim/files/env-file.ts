@@ -1,0 +1,34 @@
+/** Reads files of environment variables, such as `.env.example`. */
+import { readFileSync } from "node:fs";
+import { decodeText, TextError } from "@phyxius/text";
+import { parse } from "dotenv";
+
+export class UnreadableError extends Error {
+  override readonly name = "UnreadableError";
+}
+
+/** @param name for the message, which shows nothing of the content @throws UnreadableError */
+export function readUserText(path: string, name: string): string {
+  try {
+    return decodeText(readFileSync(path));
+  } catch (error) {
+    throw new UnreadableError(
+      error instanceof TextError
+        ? error.describe(name)
+        : `cannot read ${name} (${(error as NodeJS.ErrnoException).code})`,
+    );
+  }
+}
+
+/** `${NAME}` stands for another variable of the file. Any other `$` stays, since passwords have them. @throws UnreadableError */
+export function readEnvFile(path: string, name: string): Record<string, string> {
+  const values = new Map(Object.entries(parse(readUserText(path, name))));
+  for (const [key, value] of values) {
+    const expand = (whole: string, other: string, fallback?: string): string => {
+      const found = other === key ? undefined : values.get(other);
+      return found || (fallback ?? found ?? whole);
+    };
+    values.set(key, value.replaceAll(/\$\{(\w+)(?::-([^{}]*))?\}/g, expand));
+  }
+  return Object.fromEntries(values);
+}

@@ -1,0 +1,108 @@
+/** What `init` knows of a system so far. It starts from the project's files, and each boot corrects it. */
+import { statSync } from "node:fs";
+import { relative, sep } from "node:path";
+
+/** The message says what is wrong with the project, and what to do. */
+export class InitError extends Error {
+  override readonly name = "InitError";
+}
+
+export type Variables = Record<string, string>;
+
+/** A start of a Node.js program. */
+export interface Launch {
+  /** An absolute path, or the command of a package. */
+  readonly program: string;
+  readonly args: readonly string[];
+  readonly env: Readonly<Variables>;
+}
+
+export interface App {
+  readonly name: string;
+  /** Where it starts, absolute. */
+  readonly folder: string;
+  readonly launch: Launch;
+  readonly envFiles: readonly string[];
+  /** What these files hold, and the `.env` that the program may load by itself. */
+  readonly fromFiles: Readonly<Variables>;
+  /** The part of it that is not from an example. It must never reach the machine file. */
+  readonly secrets: Readonly<Variables>;
+  /** What the machine file sets. */
+  readonly env: Variables;
+  readonly forward: Record<string, string>;
+  expose: boolean;
+  /** Its other names in Compose. */
+  readonly aliases: readonly string[];
+  readonly healthPath?: string | undefined;
+}
+
+export type Kind = "postgres" | "mysql" | "mongodb" | "redis" | "smtp" | "s3" | "http";
+
+export interface Backend {
+  readonly name: string;
+  readonly kind: Kind;
+  readonly aliases: string[];
+  /** The ports under which Compose publishes it on localhost. */
+  readonly published: readonly number[];
+  readonly settings: {
+    port?: number;
+    password?: string;
+    database?: string;
+    replicaSet?: string;
+    persistence?: string;
+    buckets?: string[];
+    users?: Variables;
+  };
+  /** Ways to create its tables: a path of SQL, or programs. The first is used, and dropped if it fails. */
+  migrations: (string | readonly Launch[])[];
+  seeds: readonly Launch[];
+  /** The users that Compose creates. */
+  users?: Variables;
+  /** What a stand-in was asked, such as `POST /charges`. */
+  readonly routes: Set<string>;
+  /** What a stand-in stands in for. */
+  standsFor?: string;
+  /** Why it is commented out. */
+  leftOut?: string | undefined;
+}
+
+export interface Draft {
+  /** The folder of the machine file. */
+  readonly root: string;
+  /** Clients go to the first. */
+  readonly apps: [App, ...App[]];
+  readonly backends: Backend[];
+  /** What the user has to know or do, a sentence each. */
+  readonly notes: Set<string>;
+}
+
+export const variablesOf = ({ fromFiles, env }: App): Variables => ({ ...fromFiles, ...env });
+export const isSecret = ({ secrets, env }: App, name: string): boolean => name in secrets && !(name in env);
+
+export function isFile(path: string): boolean {
+  try {
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+/** As the machine file writes it: `./src/server.ts`. */
+export function pathFrom(root: string, path: string): string {
+  const parts = relative(root, path).split(sep).filter(Boolean);
+  return (parts[0] === ".." ? parts : [".", ...parts]).join("/");
+}
+
+/** A valid name of a machine, as near to `wanted` as possible. */
+export function freeName(wanted: string, taken: readonly { readonly name: string }[]): string {
+  const plain =
+    wanted
+      .toLowerCase()
+      .replaceAll(/[^a-z\d.]+|\.(?![a-z])/g, "-")
+      .slice(0, 56)
+      .replaceAll(/^[^a-z]+|[-.]+$/g, "") || "service";
+  const names = new Set(["clients", "cluster", "localhost", ...taken.map(({ name }) => name)]);
+  let name = plain;
+  for (let count = 2; names.has(name); count++) name = `${plain}${count}`;
+  return name;
+}

@@ -1,0 +1,109 @@
+/** Sends the requests with which `init` explores a simulated program. They are drawn and encoded as those of `routes()` will be. */
+import type { Client } from "../../workloads/generated-workload.ts";
+import { waitUntilListening } from "../../workloads/listening.ts";
+import { encodeRequest, pathOf } from "../../workloads/openapi/encode-request.ts";
+import { drawInput } from "../../workloads/openapi/inputs.ts";
+import { createKnownIds } from "../../workloads/openapi/known-ids.ts";
+import { type Route, routesOf } from "../../workloads/openapi/routes.ts";
+import { descriptionOf, type Shape } from "../../workloads/route-table.ts";
+import { MARK } from "./body-reads.ts";
+import type { Answer } from "./learn-body.ts";
+
+export interface Caller {
+  readonly client: Client;
+  readonly url: string;
+  /** Sent with each request. */
+  credentials: Readonly<Record<string, string>>;
+  /** All but the successful ones. */
+  readonly refusals: readonly Answer[];
+  get(path: string): Promise<Answer>;
+  /** @param shape of the body, in place of the route's own */
+  call(route: Route, shape?: Shape): Promise<Answer>;
+  /** A new value of a shape. */
+  draw(shape: Shape): unknown;
+}
+
+export const TIMEOUT_MS = 3000;
+/** All waits for rate limits together. A boot lasts an hour at most. */
+const WAIT_MS_MAX = 35 * 60_000;
+/** A restart loads all modules again, so a route that kills the program or hangs gets few requests. */
+const SILENCES_MAX = 4;
+
+const postOf = (shape: Shape): Route => routesOf(descriptionOf({ "POST /": shape }))[0] as Route;
+
+export function createCaller(client: Client, machine: string, port: number, reads: Set<string>): Caller {
+  const ids = createKnownIds(new Set());
+  const refusals: Answer[] = [];
+  const silences = new Map<string, number>();
+  let [seed, waitedMs] = [0, 0];
+
+  async function send(
+    target: string,
+    init: { method?: string; headers?: object; body?: string | null },
+  ): Promise<Answer> {
+    reads.clear();
+    let answer = { status: 0, text: "" };
+    let waitMs = 0;
+    try {
+      const headers = { ...init.headers, ...caller.credentials };
+      const response = await client.fetch(caller.url + target, {
+        ...init,
+        headers,
+        redirect: "manual",
+        signal: client.timeout(TIMEOUT_MS),
+      });
+      answer = { status: response.status, text: await response.text() };
+      if (response.status === 429) waitMs = 1000 * (Number(response.headers.get("retry-after")) || 60);
+    } catch {
+      await waitUntilListening(client, machine, port);
+    }
+    if (answer.status === 0 || answer.status >= 400) refusals.push({ ...answer, reads: [] });
+    if (waitMs <= 0 || waitedMs + waitMs > WAIT_MS_MAX) return { ...answer, reads: [...reads] };
+    waitedMs += waitMs;
+    await client.sleep(waitMs);
+    return send(target, init);
+  }
+
+  const caller: Caller = {
+    client,
+    url: `http://${machine}:${port}`,
+    credentials: {},
+    refusals,
+    get: (path) => send(path, {}),
+    draw: (shape) => drawInput(postOf(shape), new Map(), (seed += 4)).body,
+    async call(given, shape) {
+      const silent = silences.get(given.label) ?? 0;
+      if (silent >= SILENCES_MAX) return { status: 0, text: "", reads: [] };
+      const route = shape === undefined ? given : { ...given, body: postOf(shape).body };
+      const operation = String((seed += 4));
+      const input = ids.fill(route, drawInput(route, new Map(), seed), operation);
+      const { target, headers, body } = encodeRequest(route, input);
+      const answer = await send(target, {
+        method: route.method,
+        headers,
+        body: shape && body !== null ? body + MARK : body,
+      });
+      if (answer.status === 0) silences.set(given.label, silent + 1);
+      ids.learn({
+        operation,
+        route,
+        input,
+        path: pathOf(route, input),
+        startMs: 0,
+        endMs: 0,
+        status: answer.status,
+        body: jsonOf(answer.text),
+      });
+      return answer;
+    },
+  };
+  return caller;
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
+}

@@ -1,0 +1,189 @@
+/** Finds a body that a route accepts: adds the fields that the program reads or asks for, and changes those that it complains of. */
+import { fieldsOf, isObject, listOf, mapFields, textOf } from "../../workloads/openapi/json.ts";
+import { partsOf } from "../../workloads/openapi/schema-arbitrary.ts";
+import { FORMATS, type Shape } from "../../workloads/route-table.ts";
+
+export interface Answer {
+  /** 0 without one. */
+  readonly status: number;
+  readonly text: string;
+  /** See `withBodyReads`. */
+  readonly reads: readonly string[];
+}
+
+export const isAccepted = ({ status }: Answer): boolean => status >= 200 && status < 300;
+const isAboutBody = ({ status }: Answer): boolean => [0, 400, 406, 409, 412, 422, 500].includes(status);
+
+const REQUESTS_MAX = 50;
+const DEPTH_MAX = 4;
+export const PASSWORD = "Simulated-1!";
+
+/** How Joi, Yup, class-validator, Mongoose, Ajv, express-validator, Sequelize and the databases name a field. */
+const COMPLAINTS = [
+  /["'`]([a-z][\w.]*)["'`]? (?:is (?:a )?required|is missing|must |should |cannot be|can't be|doesn't have a default)/g,
+  /(?:required property|null value in column) ["'](\w+)/g,
+  /"(?:param|path|field|property)":\[?"([a-z][\w.]*)"/g,
+  /\b[A-Z]\w*\.(\w+) cannot be null/g,
+];
+const CHOICES =
+  /(?:one of(?: the following values)?:?|enum value\. Expected) \[?((?:["']?[\w-]+["']?(?:, ?| ?\| ?))+["']?[\w-]+)/g;
+
+const BY_NAME: readonly (readonly [RegExp, Shape])[] = [
+  // The same in a field and in its confirmation.
+  [/password/i, PASSWORD],
+  [/(?:^|_)(?:amount|price|count|quantity|qty|total|age|cents|stock|year|rating|score|id)$/, "integer"],
+  [/^(?:is|has)_|^(?:done|completed|published|active|enabled)$/, "boolean"],
+  [/_ids$/, ["integer"]],
+  [/^tags$|_list$/, ["string"]],
+];
+const OTHERS: readonly (Shape | undefined)[] = [
+  "string",
+  "integer",
+  "boolean",
+  {},
+  ["string"],
+  [{}],
+  "text",
+  "uuid",
+  "date-time",
+  "email",
+  "url",
+  undefined,
+];
+
+function guess(path: string): Shape {
+  const name = path
+    .replace(/.*\./, "")
+    .replaceAll(/(?<=[a-z])(?=[A-Z])/g, "_")
+    .toLowerCase();
+  return BY_NAME.find(([test]) => test.test(name))?.[1] ?? "string";
+}
+
+/** Undefined removes the field. */
+function withField(
+  shape: Shape | undefined,
+  [name, ...rest]: readonly string[],
+  field: Shape | undefined,
+): Shape | undefined {
+  if (name === undefined) return field;
+  if (Array.isArray(shape)) return [withField(shape[0] as Shape, rest, field) ?? {}];
+  const fields = { ...fieldsOf(shape), [name]: withField(fieldsOf(shape)[name] as Shape, rest, field) };
+  return Object.fromEntries(Object.entries(fields).filter(([, each]) => each !== undefined)) as Shape;
+}
+
+function pathsIn(shape: unknown, prefix = ""): string[] {
+  if (Array.isArray(shape)) return pathsIn(shape[0], `${prefix}0.`);
+  return Object.entries(fieldsOf(shape)).flatMap(([name, each]) => [
+    prefix + name,
+    ...pathsIn(each, `${prefix}${name}.`),
+  ]);
+}
+
+const lastName = (path: string): string => path.replace(/.*\./, "");
+/** Without escapes, and without a stack trace, whose names are no fields. */
+const plain = ({ text }: Answer): string =>
+  text.replaceAll(/\\+"|&quot;|&#39;/g, '"').replaceAll(/(?:\\n|\n|<br>)(?: |&nbsp;)+at [^"\n]*/g, "");
+const mentions = (answer: Answer, path: string): boolean =>
+  plain(answer).toLowerCase().split(/\W+/).includes(lastName(path).toLowerCase());
+
+export async function learnBody(
+  start: Shape,
+  ask: (body: Shape) => Promise<Answer>,
+): Promise<{ shape: Shape; answer: Answer }> {
+  let requests = 0;
+  const attempt = async (shape: Shape = {}) => (requests++, { shape, answer: await ask(shape) });
+  const known = new Set(pathsIn(start));
+  const varied = new Set<string>();
+
+  function missingIn(answer: Answer): string[] {
+    const names = new Set([...known, ...answer.reads].map(lastName));
+    const named = (isAboutBody(answer) ? COMPLAINTS : [])
+      .flatMap((pattern) =>
+        [...plain(answer).matchAll(pattern)].map(([, path = ""]) => path.replace(/^body\./, "")),
+      )
+      .filter((path) => !names.has(lastName(path)) && !/^(?:body|value|params|query)\b/.test(path));
+    return [...answer.reads, ...named].filter(
+      (path) => !known.has(path) && path.split(".").length <= DEPTH_MAX,
+    );
+  }
+
+  let now = await attempt(start);
+  let accepted: typeof now | undefined;
+  for (;;) {
+    const { shape, answer } = now;
+    if (isAccepted(answer)) accepted = now;
+    const missing = missingIn(answer);
+    if (requests >= REQUESTS_MAX) break;
+    if (missing.length > 0) {
+      for (const path of missing) known.add(path);
+      now = await attempt(
+        missing.reduce<Shape | undefined>((all, path) => withField(all, path.split("."), guess(path)), shape),
+      );
+      continue;
+    }
+    const paths = pathsIn(shape);
+    const open = paths.filter(
+      (path) => !varied.has(path) && !paths.some((each) => each.startsWith(`${path}.`)),
+    );
+    const path = open.find((each) => mentions(answer, each)) ?? open[0];
+    if (!isAboutBody(answer) || path === undefined) break;
+    varied.add(path);
+    const isNamed = mentions(answer, path);
+    const choices = [...plain(answer).matchAll(CHOICES)].map(([, list = ""]) =>
+      list
+        .replace(/, received.*|",".*/, "")
+        .match(/[\w-]+/g)
+        ?.join("|"),
+    );
+    // Without a hint, only the likeliest are worth a request. A body with one field is often an envelope.
+    for (const field of [
+      ...choices,
+      ...(isNamed ? OTHERS : ["integer", ...(paths.length === 1 ? [{}] : []), undefined]),
+    ]) {
+      const next = await attempt(withField(shape, path.split("."), field));
+      const isSolved =
+        isNamed &&
+        !mentions(next.answer, path) &&
+        next.answer.status !== 0 &&
+        next.answer.status <= Math.max(499, answer.status);
+      if (
+        isAccepted(next.answer) ||
+        isSolved ||
+        missingIn(next.answer).some((each) => each.startsWith(`${path}.`))
+      ) {
+        now = next;
+        break;
+      }
+    }
+  }
+  return accepted ?? now;
+}
+
+/** The required part of a JSON schema, or all of it if nothing is required. */
+export function shapeOf(schema: unknown, name = "", depth = 0): Shape {
+  const parts = partsOf(schema);
+  const {
+    type,
+    format,
+    items,
+    enum: words,
+    anyOf,
+    oneOf,
+    const: only,
+  } = fieldsOf(Object.assign({}, ...parts));
+  const [first] = listOf(anyOf ?? oneOf);
+  if (depth > DEPTH_MAX) return {};
+  if (only !== undefined) return only as Shape;
+  if (first !== undefined) return shapeOf(first, name, depth + 1);
+  if (Array.isArray(words)) return typeof words[0] === "string" ? words.join("|") : (words[0] as Shape);
+  if (type === "array") return [shapeOf(items, name, depth + 1)];
+  if (type === "number" || type === "integer") return "integer";
+  if (type === "boolean") return type;
+  if (depth > 0 && type !== "object")
+    return FORMATS.includes(textOf(format)) ? textOf(format) : guess(name) === PASSWORD ? PASSWORD : "string";
+  const required = parts.flatMap((part) => listOf(part["required"]));
+  const fields = parts
+    .flatMap(({ properties }) => Object.entries(fieldsOf(properties)))
+    .filter(([key, each]) => isObject(each) && (required.length === 0 || required.includes(key)));
+  return mapFields(Object.fromEntries(fields), (each, key) => shapeOf(each, key, depth + 1));
+}

@@ -1,0 +1,105 @@
+/** Notes where a simulated program listens and connects, and which variables it misses. */
+import { plainHost } from "../../nodejs/net/addressing.ts";
+import type { Program } from "../../nodejs/program/program.ts";
+import { runningInstance } from "../../nodejs/program-instance.ts";
+import type { Target } from "../addresses.ts";
+import type { Kind } from "../draft.ts";
+import { kindAt, kindBy } from "../kinds.ts";
+import { type Registered, watchFrameworks } from "./frameworks.ts";
+
+export interface Seen {
+  starts: number;
+  isRunning: () => boolean;
+  /** The address for each port. Null is every address. */
+  readonly listening: Map<number, string | null>;
+  readonly targets: Map<string, Target>;
+  /** Variables that were read and had no value. True if the project's own code asked. */
+  readonly unset: Map<string, boolean>;
+  routes: () => Registered[];
+}
+
+const FRAMES_MAX = 30;
+/** These read variables on behalf of the project. */
+const CONFIGURATION = /^(?:@nestjs\/config|lodash|envalid|envsafe|env-var|zod|valibot|convict|@t3-oss\/.*)$/;
+
+/** Innermost first, from the caller of `callee`. */
+function framesAbove(callee: (...args: never[]) => unknown): string[] {
+  const [holder, limit] = [{ stack: "" }, Error.stackTraceLimit];
+  Error.stackTraceLimit = FRAMES_MAX;
+  Error.captureStackTrace(holder, callee);
+  Error.stackTraceLimit = limit;
+  return String(holder.stack).replaceAll("\\", "/").split("\n").slice(1);
+}
+
+const packageOf = (frame: string): string => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(frame)?.[1] ?? "";
+
+/** Nobody answers yet, and MySQL and SMTP clients wait for the server. So the protocol is told by the client that connects. */
+function kindOf(frames: readonly string[], host: string, port: number): Kind | undefined {
+  const kind = frames.map((frame) => kindBy("client", packageOf(frame))).find(Boolean);
+  if (/(?:^|\.)s3[.-].*amazonaws\.com$/.test(host)) return "s3";
+  return kind ?? (frames.some((frame) => /undici|node:_?http/.test(frame)) ? "http" : kindAt(port));
+}
+
+export function watchProgram(program: Program): { program: Program; seen: Seen } {
+  const seen: Seen = {
+    starts: 0,
+    isRunning: () => true,
+    listening: new Map(),
+    targets: new Map(),
+    unset: new Map(),
+    routes: () => [],
+  };
+  const { addressing } = program;
+
+  function get(env: NodeJS.ProcessEnv, name: string | symbol): unknown {
+    const value: unknown = Reflect.get(env, name);
+    if (
+      !value &&
+      typeof name === "string" &&
+      /^[A-Z][A-Z\d_]+$/.test(name) &&
+      seen.unset.get(name) !== true
+    ) {
+      const [frame = ""] = framesAbove(get);
+      seen.unset.set(
+        name,
+        packageOf(frame) === ""
+          ? /[( ](?:\w:)?\//.test(frame) && !frame.includes("/dist/bundle/")
+          : CONFIGURATION.test(packageOf(frame)),
+      );
+    }
+    return value;
+  }
+
+  const watched: Program = {
+    ...program,
+    addressing: {
+      connecting: function connecting(to) {
+        const forwarded = addressing?.connecting(to);
+        const [host, { port }] = [plainHost(to.host), to];
+        if (forwarded === undefined && port > 0 && !seen.targets.has(`${host}:${port}`))
+          seen.targets.set(`${host}:${port}`, {
+            host,
+            port,
+            kind: kindOf(framesAbove(connecting), host, port),
+          });
+        return forwarded;
+      },
+      listening(given, port) {
+        const address = addressing?.listening(given, port) ?? given;
+        if (port > 0) seen.listening.set(port, address);
+        return address;
+      },
+    },
+    start(modules) {
+      const process = modules.builtIn("process") as NodeJS.Process;
+      process.env = new Proxy(process.env, { get, set: (env, name, value) => Reflect.set(env, name, value) });
+      const instance = runningInstance();
+      // The simulator recognizes `process.env` by its identity.
+      Object.assign(instance ?? {}, { env: process.env });
+      const { ready, routes } = watchFrameworks(modules, program.file);
+      Object.assign(seen, { routes, starts: seen.starts + 1, isRunning: () => instance?.isOver === false });
+      return ready?.then(() => program.start(modules)) ?? program.start(modules);
+    },
+  };
+  return { program: watched, seen };
+}

@@ -1,0 +1,38 @@
+/** How a project creates and fills its tables. These are candidates: a boot shows which one works. */
+import { existsSync } from "node:fs";
+import { readSchema } from "../../backends/schema/read-schema.ts";
+import { ShelfError } from "../../backends/shelf-error.ts";
+import type { Backend, Kind, Launch } from "../draft.ts";
+import { launchesOf } from "./commands.ts";
+import { readManifest } from "./manifest.ts";
+import { findNamed } from "./own-files.ts";
+
+/** Migrations come first: a dump beside them may be out of date, and lacks the rows that they insert. */
+const PLACES = [/^supabase$/, /^migrations?$/, /^drizzle$/, /^(?:schema|structure|init|database|db)\.sql$/];
+const NOT_FORWARD =
+  /^(?:pre|post)|gen|create|make|new|revert|undo|down|rollback|reset|drop|fresh|status|show|list|test/;
+const SCRIPTS_MAX = 2;
+
+/** The project's own tool comes first, since it also records what it has applied. */
+export function findMigrations(folder: string, kind: Kind): Pick<Backend, "migrations" | "seeds"> {
+  const scripts = (wanted: RegExp): Launch[][] =>
+    [...readManifest(folder).scripts.keys()]
+      .filter((name) => wanted.test(name) && !NOT_FORWARD.test(name))
+      .map((name) => launchesOf(["npm", "run", name], folder))
+      .filter((launches) => launches.length > 0);
+  const sql = kind === "mongodb" ? [] : PLACES.flatMap((place) => findNamed(folder, place)).filter(hasSql);
+  return {
+    migrations: [...scripts(/migrat|^db:(?:init|setup)$/).slice(0, SCRIPTS_MAX), ...sql.slice(0, 1)],
+    seeds: scripts(/seed/)[0] ?? [],
+  };
+}
+
+export function hasSql(path: string): boolean {
+  if (!existsSync(path)) return false;
+  try {
+    return path.endsWith(".sql") || readSchema(path, path).scripts.length > 0;
+  } catch (error) {
+    if (error instanceof ShelfError) return false;
+    throw error;
+  }
+}

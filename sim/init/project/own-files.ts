@@ -1,0 +1,28 @@
+/** Lists what a project has written itself. */
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+
+const SKIPPED = /^\.|^(?:node_modules|dist|build|coverage|tests?|examples?|fixtures|vendor)$/;
+const DEPTH_MAX = 5;
+
+/** The files and folders with such a name, the outermost first. */
+export function findNamed(folder: string, wanted: RegExp): string[] {
+  const found: string[] = [];
+  const queue = [{ path: folder, depth: 0 }];
+  for (const { path, depth } of queue) {
+    try {
+      const entries = readdirSync(path, { withFileTypes: true }).toSorted((a, b) =>
+        a.name < b.name ? -1 : 1,
+      );
+      if (depth > 0 && entries.some(({ name }) => name === "package.json")) continue;
+      for (const entry of entries.filter(({ name }) => !SKIPPED.test(name))) {
+        if (wanted.test(entry.name)) found.push(join(path, entry.name));
+        if (entry.isDirectory() && depth < DEPTH_MAX)
+          queue.push({ path: join(path, entry.name), depth: depth + 1 });
+      }
+    } catch {
+      // The volume of a container often belongs to another user.
+    }
+  }
+  return found;
+}

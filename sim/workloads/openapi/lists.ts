@@ -1,0 +1,75 @@
+/** Finds lost entries of a collection that has only `POST /notes` and `GET /notes`, by the texts that were sent. */
+import { type Exchange, isSuccess } from "./exchange.ts";
+import { leavesOf } from "./json.ts";
+import { type Reader, retried, send } from "./read-back.ts";
+import type { Route } from "./routes.ts";
+import type { Session } from "./session.ts";
+
+const MARK_LENGTH_MIN = 8;
+
+const textsIn = (data: unknown): string[] => leavesOf(data).map(([, value]) => String(value));
+
+/** Undefined unless the route posts to a collection that nothing else below its path changes. */
+function listOf(route: Route, { api: { routes } }: Session): Route | undefined {
+  if (route.method !== "POST" || route.slots.length > 0 || route.creates?.read !== undefined)
+    return undefined;
+  if (routes.some((each) => each !== route && each.method !== "GET" && each.path.startsWith(route.path)))
+    return undefined;
+  return routes.find(({ method, path }) => method === "GET" && path === route.path);
+}
+
+/** The acknowledged posts that have a text of their own, and that no write of another kind can have removed. */
+function entriesOf(route: Route, { exchanges }: Session, mayRemove: (route: Route) => boolean) {
+  const writes = exchanges.filter((each) => each.route.method !== "GET");
+  const sent = writes.flatMap(({ input }) => textsIn(input.body));
+  return writes.flatMap((post) => {
+    if (post.route !== route || !isSuccess(post) || post.endMs === Infinity) return [];
+    if (writes.some((each) => each.endMs >= post.startMs && mayRemove(each.route))) return [];
+    const marks = textsIn(post.input.body).filter(
+      (text) => text.length >= MARK_LENGTH_MIN && sent.indexOf(text) === sent.lastIndexOf(text),
+    );
+    const isIn = ({ body }: Exchange): boolean => marks.some((mark) => JSON.stringify(body).includes(mark));
+    return marks.length === 0 ? [] : [{ post, isIn }];
+  });
+}
+
+/** The routes of which the list shows every entry, after a run without faults. */
+export async function listedRoutes(reader: Reader): Promise<Set<Route>> {
+  const listed = new Set<Route>();
+  for (const route of reader.session.api.routes) {
+    const list = listOf(route, reader.session);
+    const entries = list === undefined ? [] : entriesOf(route, reader.session, () => false);
+    if (list === undefined || entries.length < 2) continue;
+    const answer = await send(reader, list, {});
+    if (entries.every(({ isIn }) => isIn(answer))) listed.add(route);
+  }
+  return listed;
+}
+
+export const hasLists = (session: Session): boolean =>
+  session.api.routes.some((route) => listOf(route, session) !== undefined);
+
+/** A list may be one page, or filtered. So an entry is lost only if the same request now adds it to the list, and displaces nothing. */
+export async function lostEntry(
+  reader: Reader,
+  route: Route,
+  listed: ReadonlySet<Route>,
+): Promise<{ readonly post: Exchange; readonly answer: Exchange } | undefined> {
+  const entries = entriesOf(route, reader.session, (each) => !listed.has(each) && each.creates === undefined);
+  if (entries.length === 0) return undefined;
+  const list = (): Promise<Exchange> => send(reader, listOf(route, reader.session) as Route, {});
+  const answer = await retried(reader, list, (each) => entries.every(({ isIn }) => isIn(each)));
+  const missing = entries.find(({ isIn }) => !isIn(answer));
+  if (missing === undefined || !isSuccess(answer)) return undefined;
+  await send(reader, route, missing.post.input);
+  const after = await list();
+  return missing.isIn(after) && lengthOf(after.body) === lengthOf(answer.body) + 1
+    ? { post: missing.post, answer }
+    : undefined;
+}
+
+/** Also inside an envelope such as `{ data: [] }`. */
+function lengthOf(body: unknown): number {
+  if (Array.isArray(body)) return body.length;
+  return typeof body === "object" && body !== null ? Math.max(0, ...Object.values(body).map(lengthOf)) : 0;
+}

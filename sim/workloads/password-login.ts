@@ -1,0 +1,68 @@
+/** The most common `login`: post a password, and send back the token or the cookies of the response. */
+import type { OpenapiSettings } from "./declarations.ts";
+import { leavesOf } from "./openapi/json.ts";
+
+export interface PasswordLoginSettings {
+  /** The path to post to, and the JSON body. */
+  readonly signIn: readonly [path: string, body: object];
+  /** Creates the account if signing in fails. Without it, seed the account in the database's `setup`. */
+  readonly signUp?: readonly [path: string, body: object];
+  /** The header for the token, which takes the place of `*`. Default: `authorization: Bearer *`. */
+  readonly header?: string;
+}
+
+/** In the order of preference. */
+const TOKENS = [/^access_?(?:token)?$/i, /^(?!refresh|csrf|xsrf).*(?:token|jwt)$/i];
+const JWT = /^(?:\w+ )?eyJ[\w-]+\.[\w-]+\.[\w-]*$/;
+
+/** A `login` for `openapi()` and `routes()`. */
+export function passwordLogin({
+  signIn,
+  signUp,
+  header = "authorization: Bearer *",
+}: PasswordLoginSettings): NonNullable<OpenapiSettings["login"]> {
+  return async ({ url, signal, fetch }) => {
+    async function post([path, body]: PasswordLoginSettings["signIn"]) {
+      const headers = { "content-type": "application/json" };
+      const response = await fetch(url + path, {
+        method: "POST",
+        headers,
+        body: JSON.stringify(body),
+        signal,
+      });
+      const text = await response.text();
+      const credentials = response.ok ? credentialsIn(response.headers, text, header) : [];
+      return { credentials, told: `POST ${path} got HTTP ${response.status} ${text.slice(0, 200)}`.trim() };
+    }
+    let last = await post(signIn);
+    let before = "";
+    if (last.credentials.length === 0 && signUp !== undefined) {
+      before = `${(await post(signUp)).told}, then `;
+      last = await post(signIn);
+    }
+    if (last.credentials.length === 0) throw new Error(`${before}${last.told}, without a token or cookie`);
+    return Object.fromEntries(last.credentials);
+  };
+}
+
+function credentialsIn(headers: Headers, text: string, header: string): [string, string][] {
+  let body: unknown = text;
+  try {
+    body = JSON.parse(text);
+  } catch {
+    // It may be the bare token.
+  }
+  const leaves = leavesOf([body, { token: headers.get("authorization") }]);
+  const [token] = [
+    ...TOKENS.flatMap((wanted) => leaves.filter(([name]) => wanted.test(name))),
+    ...leaves.filter(([, value]) => JWT.test(String(value))),
+  ].map(([, value]) => String(value).replace(/^\w+ /, ""));
+  const [name = "", form = "*"] = header.split(/: */);
+  return Object.entries({
+    cookie: headers
+      .getSetCookie()
+      .map((each) => each.split(";")[0])
+      .join("; "),
+    [name]: token === undefined ? "" : form.replace("*", () => token),
+  }).filter(([, value]) => value !== "");
+}

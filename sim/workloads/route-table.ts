@@ -1,0 +1,67 @@
+/** `routes()`: a short table in place of an OpenAPI description. */
+import { type GeneratedOperations, openapi, type OpenapiSettings } from "./declarations.ts";
+
+/**
+ * What a JSON value looks like. `"string"`, `"text"` (longer), `"integer"`, `"boolean"`, `"email"`, `"url"`, `"uuid"`, `"date"` and
+ * `"date-time"` are drawn. `"low|high"` is one of these words, and any other value stands for itself.
+ */
+export type Shape = null | string | number | boolean | readonly Shape[] | { readonly [field: string]: Shape };
+
+export const FORMATS = ["email", "url", "uuid", "date", "date-time"];
+export const TEXT_LENGTH = 30;
+const REQUEST = /^(GET|POST|PUT|PATCH|DELETE) (\/[^\s?]*)(?:\?(\S+))?$/;
+
+/**
+ * The operations and checks of `openapi()`, for a service without a description.
+ *
+ * @param table the body of each request, or null: `{ "POST /notes": { title: "string" }, "GET /notes/:id": null }`. A query has
+ *   shapes too: `GET /notes?page=integer`
+ */
+export function routes(
+  table: Readonly<Record<string, Shape>>,
+  settings: OpenapiSettings = {},
+): GeneratedOperations {
+  return openapi(descriptionOf(table), settings);
+}
+
+export function descriptionOf(table: Readonly<Record<string, Shape>>): Record<string, unknown> {
+  const paths: Record<string, Record<string, object>> = {};
+  for (const [request, body] of Object.entries(table)) {
+    const [, method, path = "", query = ""] = REQUEST.exec(request) ?? [];
+    if (method === undefined)
+      throw new TypeError(
+        `routes: expected a method and a path, such as "GET /notes/:id", got ${JSON.stringify(request)}`,
+      );
+    const inPath = [...path.matchAll(/:(\w+)/g)].map(([, name = ""]) => ({
+      name,
+      in: "path",
+      schema: schemaOf(/(?<!uu)id$/i.test(name) ? "integer" : "string"),
+    }));
+    const inQuery = [...new URLSearchParams(query)].map(([name, shape]) => ({
+      name,
+      in: "query",
+      required: true,
+      schema: schemaOf(shape),
+    }));
+    (paths[path.replaceAll(/:(\w+)/g, "{$1}")] ??= {})[method.toLowerCase()] = {
+      parameters: [...inPath, ...inQuery],
+      ...(body !== null && { requestBody: { content: { "application/json": { schema: schemaOf(body) } } } }),
+    };
+  }
+  return { openapi: "3.1.0", paths };
+}
+
+function schemaOf(shape: Shape): object {
+  if (typeof shape === "string") {
+    if (["string", "integer", "boolean"].includes(shape)) return { type: shape };
+    if (shape === "text") return { type: "string", minLength: TEXT_LENGTH };
+    return FORMATS.includes(shape) ? { type: "string", format: shape } : { enum: shape.split("|") };
+  }
+  if (typeof shape !== "object" || shape === null) return { const: shape };
+  if (Array.isArray(shape))
+    return shape.length === 0 ? { const: [] } : { type: "array", items: { anyOf: shape.map(schemaOf) } };
+  const properties = Object.fromEntries(
+    Object.entries(shape).map(([name, field]) => [name, schemaOf(field)]),
+  );
+  return { type: "object", properties, required: Object.keys(shape) };
+}

@@ -1,0 +1,96 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { cli } from "../support/cli.ts";
+import { projectOf } from "../support/user-project.ts";
+
+async function init(files: Parameters<typeof projectOf>[0]) {
+  const cwd = projectOf({ "package.json": { name: "shop" }, ...files }, "test/clients");
+  const ended = await cli(["init"], { cwd });
+  expect(ended.stderr).toBe("");
+  return { ...ended, text: readFileSync(join(cwd, "shop.sim.ts"), "utf8") };
+}
+
+test.each(
+  Object.entries({
+    "Fastify, on localhost": `import fastify from "fastify";
+    fastify().register(async (notes) => notes.post("/notes", async ({ body }) => [body.title]), { prefix: "/v1" }).listen({ port: 81 });`,
+    Hono: `import { Hono } from "hono"; import { serve } from "@hono/node-server";
+    const notes = new Hono().post("/notes", async (c) => c.json([(await c.req.json()).title]));
+    serve({ fetch: new Hono().route("/v1", notes).fetch, port: 81 });`,
+    Koa: `import Koa from "koa"; import Router from "@koa/router"; import { text } from "node:stream/consumers";
+    const notes = new Router().post("/notes", async (c) => (c.body = [JSON.parse(await text(c.req)).title]));
+    new Koa().use(new Router().use("/v1", notes.routes()).routes()).listen(81);`,
+    "node:http": `import { createServer } from "node:http"; import { text } from "node:stream/consumers";
+    createServer(async (q, r) => q.method === "POST" && q.url === "/v1/notes" ? r.end(JSON.parse(await text(q)).title) : r.writeHead(404).end("/other")).listen(81);`,
+  }),
+)("init sees the routes of %s", async (_, server) => {
+  const { stdout, text } = await init({ "server.mjs": server });
+  expect(text).toContain('"POST /v1/notes": { title: "string" }');
+  expect(stdout).toContain("1 of 1 operations succeed");
+});
+
+test("init adds the database, the migrations, the provider and the login that a program needs", async () => {
+  const { code, stdout, text } = await init({
+    "package.json": { name: "shop", scripts: { migrate: "knex migrate:latest" } },
+    "knexfile.js": 'module.exports = { client: "pg", connection: "postgres://app@127.0.0.1:5433/app" };',
+    "migrations/1.js":
+      'exports.up = exports.down = (db) => db.raw("create table notes (id serial, stars int not null)");',
+    "server.js": `
+      if (!process.env.APP_SECRET) throw new Error("set APP_SECRET");
+      const express = require("express");
+      const db = require("knex")(require("./knexfile"));
+      const users = new Map();
+      const notes = express.Router()
+        .use((q, r, next) => (q.get("authorization") === "Token sesame" ? next() : r.sendStatus(401)))
+        .get("/:id", async (q, r) => r.json((await db("notes").where({ id: q.params.id }).first()) ?? null))
+        .post("/", async (q, r) => {
+          const [note] = await db("notes").insert({ stars: q.body.stars }, "*");
+          r.status((await fetch("https://hooks.example/events", { method: "POST" })).status).json(note);
+        });
+      express().use(express.json()).use("/api/notes", notes)
+        .post("/signup", ({ body }, r) => r.json(users.set(body.email, body.password)))
+        .post("/login", ({ body }, r) => (users.has(body.email) && users.get(body.email) === body.password ? r.json({ token: "sesame" }) : r.sendStatus(401)))
+        .listen(80);`,
+  });
+  for (const part of [
+    'forward: { "localhost:5433": "postgres:5432" }',
+    'program("knex"',
+    '"POST /events"',
+    '"POST /api/notes": { stars: "integer" }',
+    "Token *",
+  ])
+    expect(text).toContain(part);
+  expect(stdout).toContain("checked for loss: what POST /api/notes creates");
+  expect(code).toBe(0);
+});
+
+test("init finds where the routes of a description are mounted", async () => {
+  const { text } = await init({
+    "docs/openapi.yaml": "openapi: 3.0.0\npaths: { /notes: { get: {} } }",
+    "server.js": 'require("express")().get("/api/notes", (q, r) => r.json([])).listen(80);',
+  });
+  expect(text).toContain('openapi("./docs/openapi.yaml", { basePath: "/api" })');
+});
+
+test("init says why a program does not start", async () => {
+  const { code, stdout } = await init({ "server.js": 'throw new Error("no licence");' });
+  expect(stdout).toMatch(/does not work yet:\n.*no licence at server\.js:1/);
+  expect(code).toBe(1);
+});
+
+test("init gives MySQL a folder of migrations, and MongoDB the user of Compose", async () => {
+  const { stdout } = await init({
+    "compose.yaml":
+      "services: { mongo: { image: mongo, environment: [MONGO_INITDB_ROOT_USERNAME=ann, MONGO_INITDB_ROOT_PASSWORD=pw] } }",
+    ".env.example": "SQL=mysql://root@localhost/shop",
+    "migrations/1.sql":
+      "create table a (id int);--> statement-breakpoint\ncreate table b (id int);\n-- migrate:down\ndrop table b;",
+    "server.js": `const sql = require("mysql2/promise").createPool(process.env.SQL);
+      const mongo = new (require("mongodb").MongoClient)("mongodb://ann:pw@mongo");
+      require("express")()
+        .get("/sql", async (q, r) => r.json((await sql.query("select * from a, b"))[0]))
+        .get("/mongo", async (q, r) => r.json(await mongo.db().collection("a").findOne())).listen(80);`,
+  });
+  expect(stdout).toContain("2 of 2 operations succeed");
+});
