@@ -4,6 +4,7 @@
  *
  * Commands that wait for the same key become one operation of the cache, so they share its round trips and its sync.
  */
+import { BriefMap } from "../base/brief-map.ts";
 import type { Clock } from "@phyxius/clock";
 import {
   InvalidArgumentError,
@@ -61,7 +62,7 @@ export class KeyQueues {
   private readonly database: number;
   private readonly parts: KeyQueuesParts;
   /** The jobs that wait, for each key with an operation in flight. */
-  private readonly queues = new Map<string, Job[]>();
+  private readonly queues = new BriefMap<string, Job[]>();
 
   constructor(database: number, parts: KeyQueuesParts) {
     this.database = database;

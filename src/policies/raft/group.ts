@@ -4,6 +4,7 @@
  *
  * An idle group sends nothing and has no timer. The election timeout runs only while a command waits.
  */
+import { BriefMap } from "../../base/brief-map.ts";
 import { IN_FLIGHT, oldestOf } from "../../base/in-flight.ts";
 import type { Json, PolicyRequest } from "../../base/messages.ts";
 import type { Operation } from "../../replication/operation.ts";
@@ -53,7 +54,7 @@ const DEMAND = 2.5;
 export class Group implements ReplicaOwner {
   view: View = { leader: null, term: 0 };
   replica: Replica | null = null;
-  readonly requests = new Map<number, Request>();
+  readonly requests = new BriefMap<number, Request>();
   private readonly shared: GroupKit;
   private readonly standing: Standing;
   /** Who has brought the last results: the leader, or a relay. */

@@ -179,10 +179,16 @@ export class Leader {
     if (!isAfter(job, this.refused.get(node))) return false;
     const isBlocked =
       held === null ? this.log.isBlocked("isFull") : this.log.isBlocked("isShort") && isLarger(record, held);
-    if (record.value === null ? store.wants(record) : !isBlocked && store.hasRoomFor(record)) return true;
+    if (record.value === null ? store.wants(record) : !isBlocked && this.hasRoomFor(record)) return true;
     if (node !== self) this.refused.set(node, job);
     return false;
   }
+
+/** Spares the lookup while the store is not full. */
+private hasRoomFor(record: CacheRecord): boolean {
+const { store } = this.group.kit;
+return store.isFull() ? store.hasRoomFor(record) : store.fits(record);
+}
 
   private append(record: CacheRecord, done: () => void): void {
     const { log } = this;

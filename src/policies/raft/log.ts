@@ -2,6 +2,7 @@
  * The log of one term, at its leader. An entry is the whole new record of a key, and replicas put it into their stores when it arrives.
  * So the store is the compacted log, and only entries on their way to it are kept here.
  */
+import { BriefMap } from "../../base/brief-map.ts";
 import { IN_FLIGHT } from "../../base/in-flight.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
@@ -31,7 +32,7 @@ export class Log {
   private readonly writes: Appends;
   /** Apart from writes, so that reads wait for no disk. */
   private readonly heartbeats: Appends;
-  private readonly unstored = new Map<string, CacheRecord>();
+  private readonly unstored = new BriefMap<string, CacheRecord>();
   private readonly reports = new Map<string, Body>();
   private readonly silenceMsMax: number;
   private heardMs = -Infinity;
@@ -60,6 +61,11 @@ export class Log {
   latest(key: string): CacheRecord | null {
     return this.unstored.get(key) ?? this.group.kit.store.get(key) ?? null;
   }
+
+/** Whether the store has the newest record of the key. */
+hasStored(key: string): boolean {
+return this.recovery.isComplete && !this.unstored.has(key);
+}
 
   isStored(): boolean {
     return this.unstored.size === 0;
@@ -98,7 +104,7 @@ export class Log {
     const { monoMs, wallMs } = kit.clock.now();
     // The monotonic clock may stop while the machine sleeps.
     const used = Math.max(monoMs - this.leasedMs, wallMs - this.leasedWallMs) / (LEASE_SHARE * leaseMs);
-    if (used > 0.5 && this.heartbeats.oldestMs() === Infinity) this.heartbeats.add(null, () => {});
+    if (used > 0.5) this.beat();
     return used < 1;
   }
 
@@ -136,6 +142,8 @@ export class Log {
   }
 
   tick(nowMs: number): void {
+// Followers whose disks are slow still answer heartbeats.
+if (nowMs - Math.max(this.writes.oldestMs(), this.heardMs) > this.silenceMsMax / 2) this.beat();
     this.writes.tick(nowMs);
     this.heartbeats.tick(nowMs);
   }
@@ -144,6 +152,10 @@ export class Log {
     this.writes.close();
     this.heartbeats.close();
   }
+
+private beat(): void {
+if (this.heartbeats.oldestMs() === Infinity) this.heartbeats.add(null, () => {});
+}
 
   private keep(records: readonly CacheRecord[], done: () => void): void {
     const { unstored } = this;

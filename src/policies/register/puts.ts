@@ -2,6 +2,7 @@
  * Writes that do not depend on what is there. Those that wait for the same key at the same node are decided on together: the last
  * one is stored, and the others are over with it, as if each had been made just before the next.
  */
+import { BriefMap } from "../../base/brief-map.ts";
 import { CacheError, IndeterminateError, StoreFullError } from "../../base/errors.ts";
 import type { Hooks } from "../../base/hooks.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -40,7 +41,7 @@ export function createPuts(
   hooks: Pick<Hooks, "holds"> = {},
 ): Put {
   /** By key. */
-  const open = new Map<string, Batch>();
+  const open = new BriefMap<string, Batch>();
   hooks.holds?.("writes that others may join", () => open.size);
 
   function follow(batch: Batch, { operation, next }: Write): Promise<void> {

@@ -1,3 +1,4 @@
+import { BriefMap } from "../../base/brief-map.ts";
 import type { Hooks } from "../../base/hooks.ts";
 import type { Operation } from "../../replication/operation.ts";
 
@@ -22,7 +23,7 @@ interface Line {
 }
 
 export function createTurns(hooks: Pick<Hooks, "holds"> = {}): Turns {
-  const lines = new Map<string, Line>();
+  const lines = new BriefMap<string, Line>();
   hooks.holds?.("keys that are being changed", () => lines.size);
 
   function pass(key: string): void {
