@@ -97,12 +97,15 @@ function createRaft(kit: PolicyKit): PolicyNode {
   return {
     async get(operation) {
       for (;;) {
-                const record = await read(operation);
+        const record = await read(operation);
         operation.seen = record === null ? null : ballotOf(record);
         if (record?.value === null) hooks.sometimes("deleted-read");
         if (record === null || record.value === null) return null;
         if (ttl.isServable(record, ttl.nowMs()))
-          return foundIn(record, groups.of(record.key).replica?.leader?.log.hasStored(record.key) === true ? "local" : "remote");
+          return foundIn(
+            record,
+            groups.of(record.key).replica?.leader?.log.hasStored(record.key) === true ? "local" : "remote",
+          );
       }
     },
     set(operation, value, ttlMs) {

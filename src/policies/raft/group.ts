@@ -23,6 +23,7 @@ import {
 import type { Job, Leader } from "./leader.ts";
 import { Replica, type ReplicaOwner, type View } from "./replica.ts";
 import { type Body, type GroupKit, isDue, isQuorum } from "./round.ts";
+import { Stalls } from "./stalls.ts";
 
 /** A command of this node that waits for its result. */
 export interface Request {
@@ -55,6 +56,7 @@ export class Group implements ReplicaOwner {
   view: View = { leader: null, term: 0 };
   replica: Replica | null = null;
   readonly requests = new BriefMap<number, Request>();
+  readonly stalls: Stalls;
   private readonly shared: GroupKit;
   private readonly standing: Standing;
   /** Who has brought the last results: the leader, or a relay. */
@@ -71,6 +73,7 @@ export class Group implements ReplicaOwner {
   constructor(shared: GroupKit, standing: Standing) {
     this.shared = shared;
     this.standing = standing;
+    this.stalls = new Stalls(shared);
   }
 
   submit(request: Request): void {
@@ -128,7 +131,12 @@ export class Group implements ReplicaOwner {
     const followed = replica === null ? this.view.leader : replica.followed;
     const isGone = followed === null || kit.incarnations.isDown(followed);
     if (replica !== null) {
-      if (isGone || nowMs - this.silentSinceMs >= ELECTION_TIMEOUT * kit.timing.retryMs) replica.run();
+      if (
+        isGone ||
+        this.stalls.has(replica.term) ||
+        nowMs - this.silentSinceMs >= ELECTION_TIMEOUT * kit.timing.retryMs
+      )
+        replica.run();
     } else if (isGone && this.requests.size > 0 && nowMs - this.soughtMs >= kit.timing.retryMs) {
       this.soughtMs = nowMs;
       this.forward(owners.nodes, []);
@@ -140,7 +148,7 @@ export class Group implements ReplicaOwner {
     const { kit, owners } = this.shared;
     this.replica?.tick(nowMs);
     const rows: Row[] = [];
-    let isLate = false;
+    let waitedMs = 0;
     for (const request of this.requests.values()) {
       if (
         !this.mayGoOn(request, nowMs) ||
@@ -148,18 +156,22 @@ export class Group implements ReplicaOwner {
         !isDue(kit.timing, request.beganMs, request.sentMs, nowMs)
       )
         continue;
-      isLate = true;
+      waitedMs = Math.max(waitedMs, nowMs - request.beganMs);
       request.sentMs = nowMs;
       if (this.hasRoute()) rows.push(writeCommand(request.id, this.marked(request)));
     }
     // The direct way may work again.
     if (nowMs - this.relayedMs > kit.timing.repairMs) this.via = this.view.leader;
-    if (isLate) this.relayedMs = nowMs;
-    if (isLate)
+    if (waitedMs > 0) {
+      const isOverdue = this.stalls.isOverdue(waitedMs, this.view.leader);
+      if (isOverdue) this.stalls.note(this.view.term);
+      this.relayedMs = nowMs;
       this.forward(
         owners.nodes.filter((node) => node !== kit.self),
         rows,
+        isOverdue,
       );
+    }
     this.review();
     if (this.isNeeded(nowMs)) return true;
     // Somebody who retries slowly must still reach the election timeout.
@@ -251,9 +263,14 @@ export class Group implements ReplicaOwner {
   }
 
   /** Commands are valid in one term only. Without any, the message asks who leads. */
-  private forward(nodes: readonly string[], all: readonly Row[]): void {
+  private forward(nodes: readonly string[], all: readonly Row[], isOverdue = false): void {
     const { kit, key } = this.shared;
-    const head = { term: this.view.term, node: kit.self, life: kit.rpc.incarnation };
+    const head = {
+      term: this.view.term,
+      node: kit.self,
+      life: kit.rpc.incarnation,
+      ...(isOverdue && { isOverdue }),
+    };
     const post = (rows: Json, records: PolicyRequest["records"]): void => {
       for (const node of nodes)
         kit.messages.send(node, { kind: "commands", key, body: { ...head, rows }, records });
@@ -299,6 +316,7 @@ export class Group implements ReplicaOwner {
       });
     if (term > view.term) this.replica?.supersede(term);
     if (this.replica?.leader) return;
+    if (body["isOverdue"] === true && term === view.term) this.stalls.note(term);
     this.askers.add(from);
     this.askedUntilMs = kit.clock.now().monoMs + DEMAND * kit.timing.retryMs;
     this.review();

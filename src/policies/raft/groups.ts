@@ -17,8 +17,8 @@ export class Groups implements Standing {
   private readonly busy = new Set<Group>();
   private timer: TimerHandle | null = null;
   private sinceMs: number;
-private tickedMs = 0;
-private hasSkipped = false;
+  private tickedMs = 0;
+  private hasSkipped = false;
   private hasMoved = false;
 
   constructor(kit: PolicyKit, leaseMs: number) {
@@ -96,17 +96,17 @@ private hasSkipped = false;
   private wake(group: Group): void {
     const { timers, timing } = this.kit;
     this.busy.add(group);
-if (this.timer !== null) return;
-this.tickedMs = this.kit.clock.now().monoMs;
+    if (this.timer !== null) return;
+    this.tickedMs = this.kit.clock.now().monoMs;
     this.timer = timers.every(timing.retryMs / TICKS_PER_RETRY, () => this.tick());
   }
 
   private tick(): void {
     const { monoMs } = this.kit.clock.now();
-// After this process has stood still, answers wait in its sockets, and it must not take its peers for silent.
-this.hasSkipped = !this.hasSkipped && monoMs - this.tickedMs > this.kit.timing.retryMs;
-this.tickedMs = monoMs;
-if (this.hasSkipped) return;
+    // After this process has stood still, answers wait in its sockets, and it must not take its peers for silent.
+    this.hasSkipped = !this.hasSkipped && monoMs - this.tickedMs > this.kit.timing.retryMs;
+    this.tickedMs = monoMs;
+    if (this.hasSkipped) return;
     for (const group of this.busy) if (!group.tick(monoMs)) this.busy.delete(group);
     if (this.busy.size > 0) return;
     this.timer?.cancel();

@@ -142,10 +142,7 @@ export class Leader {
     if (held !== null && this.log.owns(held) && base !== baseOf({ ...held, value: null })) return held;
     const { self, incarnation, ttl } = this.group.kit;
     const version = { counter: this.log.last + 1, node: self, incarnation };
-    const record =
-      held === null
-        ? { key, version, value: null, expireAtMs: ttl.nowMs(), operation: 0 }
-        : this.renewed(held);
+    const record = this.renewed(held ?? { key, version, value: null, expireAtMs: ttl.nowMs(), operation: 0 });
     this.append(record, () => {});
     return record;
   }
@@ -184,11 +181,11 @@ export class Leader {
     return false;
   }
 
-/** Spares the lookup while the store is not full. */
-private hasRoomFor(record: CacheRecord): boolean {
-const { store } = this.group.kit;
-return store.isFull() ? store.hasRoomFor(record) : store.fits(record);
-}
+  /** Spares the lookup while the store is not full. */
+  private hasRoomFor(record: CacheRecord): boolean {
+    const { store } = this.group.kit;
+    return store.isFull() ? store.hasRoomFor(record) : store.fits(record);
+  }
 
   private append(record: CacheRecord, done: () => void): void {
     const { log } = this;

@@ -62,10 +62,10 @@ export class Log {
     return this.unstored.get(key) ?? this.group.kit.store.get(key) ?? null;
   }
 
-/** Whether the store has the newest record of the key. */
-hasStored(key: string): boolean {
-return this.recovery.isComplete && !this.unstored.has(key);
-}
+  /** Whether the store has the newest record of the key. */
+  hasStored(key: string): boolean {
+    return this.recovery.isComplete && !this.unstored.has(key);
+  }
 
   isStored(): boolean {
     return this.unstored.size === 0;
@@ -142,8 +142,8 @@ return this.recovery.isComplete && !this.unstored.has(key);
   }
 
   tick(nowMs: number): void {
-// Followers whose disks are slow still answer heartbeats.
-if (nowMs - Math.max(this.writes.oldestMs(), this.heardMs) > this.silenceMsMax / 2) this.beat();
+    // Followers whose disks are slow still answer heartbeats.
+    if (nowMs - Math.max(this.writes.oldestMs(), this.heardMs) > this.silenceMsMax / 2) this.beat();
     this.writes.tick(nowMs);
     this.heartbeats.tick(nowMs);
   }
@@ -153,9 +153,9 @@ if (nowMs - Math.max(this.writes.oldestMs(), this.heardMs) > this.silenceMsMax /
     this.heartbeats.close();
   }
 
-private beat(): void {
-if (this.heartbeats.oldestMs() === Infinity) this.heartbeats.add(null, () => {});
-}
+  private beat(): void {
+    if (this.heartbeats.oldestMs() === Infinity) this.heartbeats.add(null, () => {});
+  }
 
   private keep(records: readonly CacheRecord[], done: () => void): void {
     const { unstored } = this;

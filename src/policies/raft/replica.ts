@@ -12,6 +12,7 @@ import { listOf } from "./commands.ts";
 import { Leader } from "./leader.ts";
 import type { Resignation } from "./log.ts";
 import { type Body, type GroupKit, Round } from "./round.ts";
+import type { Stalls } from "./stalls.ts";
 import { startOf, termAt, termOf } from "./terms.ts";
 
 /** The latest leader that a node knows of. */
@@ -22,6 +23,7 @@ export interface View {
 
 export interface ReplicaOwner {
   readonly view: View;
+  readonly stalls: Stalls;
   learn(leader: Json | undefined, term: Json | undefined): void;
   /** A leader, or a candidate that has this node's vote, is alive. */
   hear(): void;
@@ -183,7 +185,8 @@ export class Replica {
     const { leader, term } = this.owner.view;
     const isThere =
       leader !== null && leader === this.followed && leader !== from && !incarnations.isDown(leader);
-    const isRecent = this.nowMs() < this.lastAppend.atMs + LOYALTY * timing.retryMs;
+    const isRecent =
+      this.nowMs() < this.lastAppend.atMs + LOYALTY * timing.retryMs && !this.owner.stalls.has(term);
     if (this.leader !== null || (isThere && (term > known || isRecent))) return { leader, term };
     return { ok: !this.isBound(from), highest: this.highest() };
   }
@@ -210,6 +213,7 @@ export class Replica {
   private follow(from: string, term: number, { kind, key, records }: PolicyRequest, reply: Reply): void {
     const { store, hooks, keepPromise, keepAll } = this.group.kit;
     if (term < this.term || term <= this.floor) return reply({ term: this.term });
+    if (this.owner.stalls.has(term)) return;
     this.defer(from, term);
     this.lastAppend = { from, term, atMs: this.nowMs() };
     this.owner.hear();

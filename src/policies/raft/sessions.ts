@@ -42,7 +42,8 @@ export function positionOf(
   { node, incarnation, sequence }: Command,
   record: CacheRecord | null,
 ): number | "outdated" | null {
-if (record?.changes === undefined && (record?.operation ?? 0) * SEQUENCES_PER_OPERATION < sequence) return null;
+  if (record?.changes === undefined && (record?.operation ?? 0) * SEQUENCES_PER_OPERATION < sequence)
+    return null;
   const own = record === null ? undefined : sessionsOf(record).find((each) => each.node === node);
   const last = own?.revision?.number ?? 0;
   if (own?.incarnation !== incarnation || last < sequence) return null;

@@ -22,7 +22,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const FOLDER = "/journal";
 const FILE = "/values";
-const LATEST_VERSION = 6;
+const LATEST_VERSION = 7;
 /** An entry has a prefix, and then a frame that ends with a checksum. In an incarnation, the version follows the type. */
 const [FRAME_AT, VERSION_AT, CHECKSUM_BYTES] = [8, 9, 4];
 /** The first release wrote these: an incarnation, a value, and a touched value that later releases cannot place among other writes. */
@@ -59,7 +59,8 @@ async function readVersions(pick: RandomInt, trail: string[]): Promise<void> {
   for (let version = 1; version <= LATEST_VERSION + 1; version++) {
     trail.push(`a journal of version ${version}`);
     const format = createLogFormat();
-    const life = version === 1 ? { ...plain, membership: null } : plain;
+    const life =
+      version === 1 ? { ...plain, membership: null } : version < 7 ? plain : { ...plain, policyState: "1" };
     const head = version === 1 ? format.life(life) : inVersion(format.life(life), version);
     const { value, error } = await endOf(
       readLog(new FakeDisk(Buffer.concat([head, format.record(record)])), format),

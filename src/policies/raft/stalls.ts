@@ -1,0 +1,44 @@
+/**
+ * Detects a leader that is alive, but too slow to serve: a gray failure, which appends hide from the election timeout. A node whose
+ * commands are overdue says so when it repeats them. A follower that hears this twice ignores the leader, for the time of an election.
+ */
+import type { GroupKit } from "./round.ts";
+
+/** In units of `retryMs`. The pause keeps an overloaded group from electing all the time. */
+const TIMES = { overdue: 2, repeatedMin: 0.75, repeatedMax: 2, election: 3, pause: 10 };
+const ROUND_TRIPS = 4;
+
+export class Stalls {
+  private readonly group: GroupKit;
+  private firstMs = -Infinity;
+  private untilMs = -Infinity;
+  private term = 0;
+
+  constructor(group: GroupKit) {
+    this.group = group;
+  }
+
+  /** Judged by the distance of the other replicas, since one of them would take over. */
+  isOverdue(waitedMs: number, leader: string | null): boolean {
+    const { kit, owners } = this.group;
+    const { nodes } = kit.state.deref();
+    const pingsMs = owners.nodes.map((node) => (node === leader ? 0 : (nodes.get(node)?.avgLatencyMs ?? 0)));
+    return waitedMs >= Math.max(TIMES.overdue * kit.timing.retryMs, ROUND_TRIPS * Math.max(...pingsMs));
+  }
+
+  /** Commands to the leader of that term are overdue. */
+  note(term: number): void {
+    const { kit, leaseMs } = this.group;
+    const { retryMs } = kit.timing;
+    const nowMs = kit.clock.now().monoMs;
+    if (nowMs < this.untilMs + TIMES.pause * retryMs) return;
+    if (term !== this.term || nowMs > this.firstMs + TIMES.repeatedMax * retryMs) this.firstMs = nowMs;
+    else if (nowMs >= this.firstMs + TIMES.repeatedMin * retryMs)
+      this.untilMs = nowMs + leaseMs + TIMES.election * retryMs;
+    this.term = term;
+  }
+
+  has(term: number): boolean {
+    return term === this.term && this.group.kit.clock.now().monoMs < this.untilMs;
+  }
+}
