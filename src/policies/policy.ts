@@ -174,7 +174,7 @@ export function leave<Result>(result: Result): PolicyUpdate<Result> {
 }
 
 /**
- * Performs operations at once if no other node owns the key. Each does the same as in `PolicyNode`. It
+ * Performs operations at once if no other node owns the key; `get` also under a lease. Each does the same as in `PolicyNode`. It
  * returns undefined or false if it did nothing and other nodes must be asked.
  */
 export interface PolicyAlone {

@@ -6,6 +6,7 @@
  * compares logs in the election. `docs/decisions/0049-raft.md` says why.
  */
 import { ballotOf } from "../base/record-changes.ts";
+import type { CacheRecord } from "../base/record.ts";
 import { formatVersion } from "../base/version.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
@@ -94,6 +95,12 @@ function createRaft(kit: PolicyKit): PolicyNode {
   const put = createPuts({ change: overwrite }, hooks);
   const { isLive, ending, updated, swapped, filled, touched } = createChanges(ttl);
 
+  /** The live value, if this node may serve it without asking. */
+  function leased(key: string): CacheRecord | null {
+    const record = groups.of(key).replica?.leader?.peek(key) ?? null;
+    return isLive(record) ? record : null;
+  }
+
   return {
     async get(operation) {
       for (;;) {
@@ -123,10 +130,15 @@ function createRaft(kit: PolicyKit): PolicyNode {
     },
     alone: {
       peek(key) {
-        const record = groups.of(key).replica?.leader?.peek(key) ?? null;
-        return isLive(record) ? foundIn(record, "local") : null;
+        const record = !kit.isDurable && kit.membership.others.length === 0 ? leased(key) : null;
+        return record && foundIn(record, "local");
       },
-      get: () => undefined,
+      get(operation) {
+        const record = leased(operation.key);
+        if (record === null) return undefined;
+        operation.seen = ballotOf(record);
+        return foundIn(record, "local");
+      },
       set: () => false,
       update: () => undefined,
     },

@@ -30,6 +30,9 @@ interface Reservation {
   untilMs: number;
 }
 
+/** Commands are valid in one term only, so the next term may forget them. */
+const REFUSED_MAX = 65_536;
+
 export class Leader {
   readonly log: Log;
   private readonly group: GroupKit;
@@ -38,8 +41,8 @@ export class Leader {
   private readonly reservations = new Map<string, Reservation>();
   /** By node, its last job that got a reservation. Duplicates get none. */
   private readonly reserved = new Map<string, Job>();
-  /** By node, its last write that found no room. A duplicate must not succeed after the client was told so. */
-  private readonly refused = new Map<string, Job>();
+  /** The writes of other nodes that found no room. A duplicate must not succeed after the client was told so. */
+  private readonly refused = new Set<string>();
   private readonly isKnown: (node: string) => boolean;
   private isOver = false;
 
@@ -133,7 +136,10 @@ export class Leader {
     const { counter } = record.version;
     if (this.admits(job, record, held))
       this.append(record, () => done({ outcome: "written", record: null, counter }));
-    else this.log.drain(() => done({ outcome: "full", record: null, counter }));
+    else {
+      this.log.drain(() => done({ outcome: "full", record: null, counter }));
+      if (this.refused.size >= REFUSED_MAX) this.endTerm();
+    }
   }
 
   /** An earlier leader may have left the refused write at some replica. An entry of this term keeps it from coming back. */
@@ -173,11 +179,11 @@ export class Leader {
     const { store, self } = this.group.kit;
     const { node, kind } = job.command;
     if (kind === "expire") return true;
-    if (!isAfter(job, this.refused.get(node))) return false;
+    if (this.refused.size > 0 && this.refused.has(nameOf(job))) return false;
     const isBlocked =
       held === null ? this.log.isBlocked("isFull") : this.log.isBlocked("isShort") && isLarger(record, held);
     if (record.value === null ? store.wants(record) : !isBlocked && this.hasRoomFor(record)) return true;
-    if (node !== self) this.refused.set(node, job);
+    if (node !== self) this.refused.add(nameOf(job));
     return false;
   }
 
@@ -190,9 +196,12 @@ export class Leader {
   private append(record: CacheRecord, done: () => void): void {
     const { log } = this;
     log.append(record, done);
-    if (log.last + 1 < startOf(log.term + 1) && !this.group.kit.hooks.maybe("skip-counters")) return;
+    if (log.last + 1 === startOf(log.term + 1) || this.group.kit.hooks.maybe("skip-counters")) this.endTerm();
+  }
+
+  private endTerm(): void {
     this.isOver = true;
-    log.drain(() => this.resign("used-up"));
+    this.log.drain(() => this.resign("used-up"));
   }
 
   private fetch(job: Job): void {
@@ -242,6 +251,10 @@ export class Leader {
     this.reservations.delete(key);
     for (const job of jobs) this.execute(job);
   }
+}
+
+function nameOf({ id, command }: Job): string {
+  return `${id} ${command.incarnation} ${command.node}`;
 }
 
 function isAfter(job: Job, other: Job | undefined): boolean {

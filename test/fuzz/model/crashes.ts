@@ -78,6 +78,8 @@ export async function crampedRestart(session: Session, draw: Draw): Promise<stri
 export async function fullRestart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock } = session;
   if (hasPrimary(session) || !mayRestart(session) || world.room === "tight") return null;
+  // An election must write.
+  if (world.policy === "raft") return null;
   // Under `paxos`, a read must write if an owner has only a copy. Nothing here writes generations anew.
   const hasGenerations = session.happened.has("clear") || session.happened.has("deleteTag");
   if (world.policy === "paxos" && hasGenerations) return null;

@@ -1,4 +1,5 @@
 /** Several clients of a cluster that is compared with a model meet at one key, which no other step uses. */
+import { hasConsensus } from "./consensus.ts";
 import { ms } from "@phyxius/clock";
 import type { KeyedOperations } from "../../../src/index.ts";
 import type { Draw } from "../../../sim/kernel/draw.ts";
@@ -15,7 +16,7 @@ const STEPS = [1, -3, 0.5, -0.25, 1e12];
 
 /** Whatever has happened since its last holder, a lock is free, keeps others out, and has a higher token. */
 export async function passLock(session: Session, draw: Draw): Promise<void> {
-  if (session.world.policy !== "paxos") return;
+  if (!hasConsensus(session.world.policy)) return;
   const [holder, other] = [drawNode(session, draw), drawNode(session, draw.at("other"))];
   session.trail.push(`lock at ${holder.self}`);
   const lock = await holder.lock("lock");
@@ -47,7 +48,7 @@ export async function crowd(session: Session, draw: Draw): Promise<void> {
   const callers = Array.from({ length: draw.int("callers", 2, 6) }, (_, place) => place);
   session.trail.push(`${callers.length} callers of "${key}" at ${cache.self}`);
   const before = cache.getStats();
-  const swaps = policy === "paxos" || hasPrimary(session) ? callers : [];
+  const swaps = hasConsensus(policy) || hasPrimary(session) ? callers : [];
   const swapped = await Promise.all(swaps.map((value) => part.compareAndSet(key, null, value, KEPT_MS)));
   const winners = swapped.filter(({ isSet }) => isSet).length;
   must(winners === Math.min(1, swaps.length), `${winners} of ${swaps.length} set a key that had no value`);
@@ -59,7 +60,7 @@ export async function crowd(session: Session, draw: Draw): Promise<void> {
   await Promise.all(calls);
   await readTogether(session, draw.at("reads"), part, key);
   await part.delete(key);
-  const steps = policy === "paxos" ? callers.map((place) => draw.at(place).pick("by", STEPS)) : [];
+  const steps = hasConsensus(policy) ? callers.map((place) => draw.at(place).pick("by", STEPS)) : [];
   await Promise.all(steps.map((by) => part.increment(key, by, KEPT_MS)));
   const [{ value: sum = 0 }, expected] = [
     await part.read<number>(key),
@@ -82,7 +83,7 @@ export async function timeLeft(session: Session, draw: Draw): Promise<void> {
   session.trail.push(`load "${key}" at ${cache.self}`);
   await part.getOrLoad(key, () => "loaded", { ttlMs: KEPT_MS, staleMs: 2 * KEPT_MS });
   const timesMs = [await part.remainingMs(key), (await part.read(key)).remainingMs];
-  if (session.world.policy === "paxos") {
+  if (hasConsensus(session.world.policy)) {
     timesMs.push(await part.updateEntry(key, (entry) => ({ result: entry?.remainingMs })));
     await part.update(key, () => "updated");
     timesMs.push(await part.remainingMs(key));

@@ -1,4 +1,5 @@
 /** What clients do to single keys of a cluster that is compared with a model. Each operation checks its answer, and tells the model. */
+import { hasConsensus } from "./consensus.ts";
 import { ms } from "@phyxius/clock";
 import { type Cache, IndeterminateError, UnavailableError } from "../../../src/index.ts";
 import type { Draw } from "../../../sim/kernel/draw.ts";
@@ -33,7 +34,7 @@ async function peek({ session, cache, part, key }: Call): Promise<boolean> {
 async function compareAndSet(call: Call): Promise<boolean> {
   const { session, draw, cache, part, key, value, ttlMs } = call;
   const version = await readVersion(call);
-  if (!["paxos", "async-primary"].includes(session.world.policy)) return false;
+  if (!["paxos", "raft", "async-primary"].includes(session.world.policy)) return false;
   const expected = draw.pick("expected", [version, version, null, NO_VERSION]);
   const [swap, span] = await ask(call, (limit) => part.compareAndSet(key, expected, value, ttlMs, limit));
   const presence = session.model.presenceOf(key, span);
@@ -76,7 +77,7 @@ async function remaining(call: Call): Promise<boolean> {
 async function update(call: Call): Promise<boolean> {
   const { session, draw, cache, part, key } = call;
   const { world, model } = session;
-  if (world.policy !== "paxos") return set(call);
+  if (!hasConsensus(world.policy)) return set(call);
   const way = draw.pick("update", ["replaces", "replaces", "keeps the time", "deletes"] as const);
   const value = way === "deletes" ? undefined : call.value;
   const ttlMs = way === "keeps the time" ? undefined : call.ttlMs;

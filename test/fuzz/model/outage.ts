@@ -2,6 +2,7 @@
  * For a moment anything may go wrong in a cluster that is compared with a model, while clients with little time use it. Calls may
  * fail then. Each must end in time, and a write must not have happened unless its error says that it may have.
  */
+import { hasConsensus } from "./consensus.ts";
 import { ms } from "@phyxius/clock";
 import { type CacheError, IndeterminateError } from "../../../src/index.ts";
 import type { Draw } from "../../../sim/kernel/draw.ts";
@@ -157,7 +158,7 @@ export async function outage(session: Session, draw: Draw): Promise<string> {
   await recover(session);
   const doubted = new Set<string>();
   const [checkSum] = await Promise.all([
-    world.policy === "paxos" ? countTogether(session, draw.at("count")) : null,
+    hasConsensus(world.policy) ? countTogether(session, draw.at("count")) : null,
     goWrong(session, draw.at("wrong")),
     useAll(session, draw.at("use"), doubted),
   ]);

@@ -1,4 +1,5 @@
 /** Writes reach only some owners in a cluster that is compared with a model. Clients must agree on whether they have happened. */
+import { hasConsensus } from "./consensus.ts";
 import { IndeterminateError, type KeyedOperations } from "../../../src/index.ts";
 import type { Draw } from "../../../sim/kernel/draw.ts";
 import { endOf, failKnown, must } from "../../../sim/cache/workload/api/api-call.ts";
@@ -26,7 +27,7 @@ async function writeHalf(session: Session, draw: Draw, key: string, isDeleted: b
   if (isDeleted) await partOf(session, drawNode(session, draw.at("first"))).set(key, "old", KEPT_MS);
   await awaitCopies(session);
   // Under `paxos`, questions look like writes from outside.
-  let left = draw.int("messages", 0, world.policy === "paxos" ? 2 * world.replication : 1);
+  let left = draw.int("messages", 0, hasConsensus(world.policy) ? 2 * world.replication : 1);
   cluster.linkDelays = (from, _to, type) => {
     const isWrite = from === writer.self && (type === "store" || type === "policy");
     return isWrite && left-- <= 0 ? [] : [0];
@@ -71,7 +72,7 @@ async function lookAtHalf(session: Session, draw: Draw): Promise<void> {
 
 export async function halfWrites(session: Session, draw: Draw): Promise<string | null> {
   const { world } = session;
-  if (world.replication < 3 || !["abd", "paxos"].includes(world.policy)) return null;
+  if (world.replication < 3 || !["abd", "paxos", "raft"].includes(world.policy)) return null;
   await recover(session);
   // Where room is tight, what has not ended yet must leave some.
   for (let count = world.room === "tight" ? 1 : HALF_WRITES; count > 0; count--)

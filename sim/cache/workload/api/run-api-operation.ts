@@ -125,7 +125,7 @@ export async function runApiOperation(
 }
 
 /** The model knows what these promise, and which faults they tolerate. */
-const MODELLED_POLICIES = ["abd", "quorum", "async-primary", "paxos"];
+const MODELLED_POLICIES = ["abd", "quorum", "async-primary", "paxos", "raft"];
 
 function suitsModel({ policy, isUndisturbed }: ApiSurroundings, deadlineMs: number): boolean {
   return (
