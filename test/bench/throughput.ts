@@ -17,6 +17,8 @@ import { VALUE, whole } from "./large-phases.ts";
 
 const KEYS = 100_000;
 const ROUNDS = 3;
+const ROUND_SECONDS = 1;
+const WARM_UP = 10_000;
 const LOADS = [
   { name: "SET", test: "set", depth: 1 },
   { name: "GET", test: "get", depth: 1 },
@@ -98,18 +100,21 @@ async function compare(print: Print, nodes: readonly LargeNode[], redis: LargeNo
   await fill(nodes[0] as LargeNode);
   for (const [index, through] of ["first", "second"].entries()) {
     for (const load of LOADS) {
+      const node = nodes[index] as LargeNode;
+      const count = Math.ceil(ROUND_SECONDS * (await rateOf(node, load, WARM_UP)));
+      const theirCount = Math.ceil(ROUND_SECONDS * (await rateOf(redis, load, WARM_UP)));
       const rounds = [];
       const beforeMs = cpuMs();
       for (let round = 0; round < ROUNDS; round++)
         rounds.push({
-          ours: await rateOf(nodes[index] as LargeNode, load, KEYS),
-          theirs: await rateOf(redis, load, KEYS * Math.sqrt(load.depth)),
+          ours: await rateOf(node, load, count),
+          theirs: await rateOf(redis, load, theirCount),
         });
       const [ours, theirs] = [
         medianOf(rounds.map((each) => each.ours)),
         medianOf(rounds.map((each) => each.theirs)),
       ];
-      const cpuUs = (1000 * (cpuMs() - beforeMs)) / (ROUNDS * KEYS);
+      const cpuUs = (1000 * (cpuMs() - beforeMs)) / (ROUNDS * count);
       print(
         `  ${`${load.name}, ${through} node`.padEnd(34)}${whole(ours).padStart(8)}/s  ${(ours / theirs).toFixed(2)} of ${whole(theirs)}/s  CPU ${cpuUs.toFixed(1)} µs`,
       );

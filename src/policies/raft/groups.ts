@@ -3,9 +3,8 @@ import type { TimerHandle } from "@phyxius/clock";
 import { oldestOf } from "../../base/in-flight.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { Group, type Standing } from "./group.ts";
+import { TICKS_PER_RETRY } from "./round.ts";
 import { Commits, startOf } from "./terms.ts";
-
-const TICKS_PER_RETRY = 4;
 
 export class Groups implements Standing {
   isRetired = false;

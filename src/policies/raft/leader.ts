@@ -14,6 +14,8 @@ export interface Job {
   /** Ascends with the commands of one node. */
   readonly id: number;
   readonly done: (result: Result) => void;
+  /** What followers have said of their room may be old, so they are asked once more before a write is refused. */
+  readonly hasAskedForRoom?: boolean;
 }
 
 /** Jobs that wait while their key is fetched from a quorum. */
@@ -134,6 +136,8 @@ export class Leader {
       return this.read(job, this.fence(command, held));
     const record = this.entryOf(command, held);
     const { counter } = record.version;
+    if (job.hasAskedForRoom !== true && this.isBlocked(record, held))
+      return this.log.drain(() => this.execute({ ...job, hasAskedForRoom: true }));
     if (this.admits(job, record, held))
       this.append(record, () => done({ outcome: "written", record: null, counter }));
     else {
@@ -180,11 +184,19 @@ export class Leader {
     const { node, kind } = job.command;
     if (kind === "expire") return true;
     if (this.refused.size > 0 && this.refused.has(nameOf(job))) return false;
-    const isBlocked =
-      held === null ? this.log.isBlocked("isFull") : this.log.isBlocked("isShort") && isLarger(record, held);
-    if (record.value === null ? store.wants(record) : !isBlocked && this.hasRoomFor(record)) return true;
+    if (
+      record.value === null ? store.wants(record) : !this.isBlocked(record, held) && this.hasRoomFor(record)
+    )
+      return true;
     if (node !== self) this.refused.add(nameOf(job));
     return false;
+  }
+
+  private isBlocked(record: CacheRecord, held: CacheRecord | null): boolean {
+    if (record.value === null) return false;
+    return held === null
+      ? this.log.isBlocked("isFull")
+      : this.log.isBlocked("isShort") && isLarger(record, held);
   }
 
   /** Spares the lookup while the store is not full. */

@@ -49,14 +49,19 @@ export function hasAnswered(
   return (answers.get(node)?.incarnation ?? 0) >= incarnations.latestOf(node);
 }
 
-/** Whether it is time to send again. Pauses grow with the time that has passed. */
+export const TICKS_PER_RETRY = 4;
+
+/** Whether the next tick would be too late to send again. Pauses grow with the time that has passed. */
 export function isDue(
   { retryMs, retryMsMax }: Timing,
   beganMs: number,
   sentMs: number,
   nowMs: number,
 ): boolean {
-  return nowMs - sentMs >= Math.max(retryMs, Math.min(retryMsMax, (sentMs - beganMs) / 4));
+  return (
+    nowMs - sentMs + retryMs / TICKS_PER_RETRY >
+    Math.max(retryMs, Math.min(retryMsMax, (sentMs - beganMs) / 4))
+  );
 }
 
 export class Round {

@@ -5,7 +5,7 @@
 import type { GroupKit } from "./round.ts";
 
 /** In units of `retryMs`. The pause keeps an overloaded group from electing all the time. */
-const TIMES = { overdue: 2, repeatedMin: 0.75, repeatedMax: 2, election: 3, pause: 10 };
+const TIMES = { overdue: 1.75, repeatedMin: 0.75, repeatedMax: 2, election: 3, pause: 10 };
 const ROUND_TRIPS = 4;
 
 export class Stalls {
