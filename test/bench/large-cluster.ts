@@ -51,6 +51,7 @@ class Members {
     const name = `n${index}`;
     return {
       name,
+      policy: process.env["PHYXIUS_POLICY"] ?? "paxos",
       listen: addresses[index],
       members: addresses.slice(0, 3),
       journal: join(this.bench.folder, name),
