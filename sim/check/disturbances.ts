@@ -1,5 +1,6 @@
 import type { Operation } from "../contract/history.ts";
 import type { RunRecord } from "../contract/invariant.ts";
+import { movesMachines } from "../contract/members.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { TimeSpan } from "../kernel/time-span.ts";
 import { steadyLoss } from "../run/loss-budget.ts";
@@ -60,6 +61,7 @@ export function isServed(
   disturbances: readonly Disturbance[],
   { plan, owners, ownersLost = 0 }: RunRecord,
 ): boolean {
+  if (ownersLost === 0 && meetsLostMember(plan, callUs, returnUs)) return false;
   const hindered = new Set<string>();
   for (const { fromUs, untilUs, machines } of disturbances) {
     if (untilUs <= callUs || fromUs > returnUs) continue;
@@ -70,6 +72,18 @@ export function isServed(
   const needed = plan.protocol === undefined && plan.changes === undefined ? owners(key) : null;
   const lost = needed?.filter((owner) => hindered.has(owner)).length ?? hindered.size;
   return lost <= ownersLost;
+}
+
+/** Where machines come and go, a removed one crashes first. A policy that can spare no owner has to recover from that. */
+function meetsLostMember(plan: Plan, callUs: number, returnUs: number): boolean {
+  const { changes = [], phases } = plan;
+  return (
+    movesMachines(plan) &&
+    changes.some(({ remove = [], atMs }) => {
+      const { fromUs, untilUs } = span(atMs, atMs + phases.settleMs - phases.healMs, remove);
+      return remove.length > 0 && fromUs <= returnUs && callUs < untilUs;
+    })
+  );
 }
 
 /**

@@ -204,6 +204,7 @@ export function createNode(
       for (const peer of handover.missing()) if (peer !== self) pulls.urge(peer);
     },
     ...knowledge,
+    mayComplete: (): boolean => policyNode.mayCompleteChange?.() ?? true,
   });
   const reconfiguration = parts.createReconfiguration({
     self,

@@ -180,6 +180,7 @@ export function createClientOperations(
       // Something else may have been written before the tag was deleted, and then there never was nothing.
       const again = operations.begin("get", key, leftMs());
       again.waitsForGone = waitsForGone;
+      again.precedesLoad = operation.precedesLoad;
       let next: Found | null;
       try {
         next = await operations.run(again, policy.get);

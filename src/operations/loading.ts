@@ -96,6 +96,7 @@ export function createLoading(
       await loadTurns.take(key, waitForOthersMs);
       const again = client.begin("get", key, operationMs);
       again.waitsForGone = false;
+      again.precedesLoad = true;
       const found = await client.look(again).catch(() => undefined);
       if (found === undefined) return await fly(request, looked, next);
       if (found !== null && isReadable(found.value)) {
@@ -232,6 +233,7 @@ export function createLoading(
       try {
         const operation = client.begin("get", key, Math.min(operationMs, deadlineMs));
         operation.waitsForGone = request.whenUnavailable === "fail";
+        operation.precedesLoad = true;
         const reading = client.read<T>(operation, true);
         const found = await (signal === undefined ? reading : aborts.within(signal, key, reading));
         request.count(endOf(found.status));

@@ -1,6 +1,7 @@
 import { abd } from "./abd.ts";
 import type { Policy } from "./policy.ts";
 import { asyncPrimary } from "./async-primary.ts";
+import { chain } from "./chain.ts";
 import { naive } from "./naive.ts";
 import { paxos } from "./paxos.ts";
 import { quorum } from "./quorum.ts";
@@ -9,7 +10,7 @@ import { raft } from "./raft.ts";
 /** The name that `naive` had first: programs, plans and reports written before use it. */
 const seed: Policy = { ...naive, name: "seed" };
 
-const present = [naive, abd, quorum, asyncPrimary, paxos, raft];
+const present = [naive, abd, quorum, asyncPrimary, paxos, raft, chain];
 
 /** Those to choose from. */
 export const policyNames: readonly string[] = present.map(({ name }) => name);

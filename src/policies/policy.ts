@@ -241,6 +241,8 @@ export interface PolicyNode {
    */
   readonly update?: <Result>(operation: Operation, change: ChangeValue<Result>) => Promise<Result>;
   readonly alone?: PolicyAlone;
+  /** While it returns false, this node does not report that it has taken over in a change of members. Default: true. */
+  readonly mayCompleteChange?: () => boolean;
   /** Answers a request of a peer at once. Null sends no answer, or leaves it to `PolicyMessages.answerLater`. */
   readonly answer: (from: string, request: DataRequest) => ReplyMessage | null;
   /**

@@ -32,6 +32,8 @@ export interface Operation {
   remainingMs: number | null;
   /** Of a get that met nothing, and of the load that follows: up to which counter the key is forgotten (`Revisions`). */
   forgotten: number;
+  /** Of a get: a miss leads to a load, which needs `forgotten`. */
+  precedesLoad?: boolean | undefined;
   /** Of a load: the epoch in which its loader was called. */
   loadedIn?: number;
   /** What it waits for at the moment, or waited for last. */

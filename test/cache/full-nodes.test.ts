@@ -3,7 +3,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { type Cache, type CacheOptions, createPlacement, policyNamed } from "../../src/index.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
 
-const POLICIES = ["abd", "quorum", "paxos", "raft", "async-primary"];
+const POLICIES = ["abd", "quorum", "paxos", "raft", "chain", "async-primary"];
 
 let cluster: Cluster;
 afterEach(() => cluster.stop());

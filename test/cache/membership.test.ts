@@ -350,41 +350,44 @@ test("a node with a journal knows its configuration after a crash", async () => 
   await expectAllFrom("n3");
 });
 
-describe.each(["quorum", "async-primary", "paxos", "raft"])("with %s, a change of members", (policyName) => {
-  beforeEach(() => {
-    for (const name of NAMES) {
-      crash(name);
-      boot(name, { policy: policyNamed(policyName) });
-    }
-  });
+describe.each(["quorum", "async-primary", "paxos", "raft", "chain"])(
+  "with %s, a change of members",
+  (policyName) => {
+    beforeEach(() => {
+      for (const name of NAMES) {
+        crash(name);
+        boot(name, { policy: policyNamed(policyName) });
+      }
+    });
 
-  test("keeps what was there before, whoever owns it now, and goes on from it", async () => {
-    await fill();
-    await settled(node("n1").changeMembers({ add: ["n4", "n5"] }));
-    for (const reader of NAMES) await expectAllFrom(reader);
-    for (const key of KEYS) await settled(node("n5").set(key, `${key} again`));
-    await settled(node("n2").changeMembers({ drain: ["n1", "n2"] }));
-    for (const key of KEYS) {
-      expect(await settled(node("n3").get(key))).toBe(`${key} again`);
-      expect(await settled(node("n1").get(key))).toBe(`${key} again`);
-    }
-  });
+    test("keeps what was there before, whoever owns it now, and goes on from it", async () => {
+      await fill();
+      await settled(node("n1").changeMembers({ add: ["n4", "n5"] }));
+      for (const reader of NAMES) await expectAllFrom(reader);
+      for (const key of KEYS) await settled(node("n5").set(key, `${key} again`));
+      await settled(node("n2").changeMembers({ drain: ["n1", "n2"] }));
+      for (const key of KEYS) {
+        expect(await settled(node("n3").get(key))).toBe(`${key} again`);
+        expect(await settled(node("n1").get(key))).toBe(`${key} again`);
+      }
+    });
 
-  test("loses nothing that is written while it is under way", async () => {
-    await fill();
-    const changing = node("n1").changeMembers({ add: ["n4", "n5"], remove: ["n2"] });
-    for (const [place, key] of KEYS.entries()) {
-      await pass(10);
-      const writer = NAMES[place % NAMES.length] as string;
-      await settled(node(writer).set(key, `${key} by ${writer}`));
-    }
-    await settled(changing);
-    for (const [place, key] of KEYS.entries()) {
-      const value = `${key} by ${NAMES[place % NAMES.length]}`;
-      for (const reader of NAMES) expect(await settled(node(reader).get(key))).toBe(value);
-    }
-  });
-});
+    test("loses nothing that is written while it is under way", async () => {
+      await fill();
+      const changing = node("n1").changeMembers({ add: ["n4", "n5"], remove: ["n2"] });
+      for (const [place, key] of KEYS.entries()) {
+        await pass(10);
+        const writer = NAMES[place % NAMES.length] as string;
+        await settled(node(writer).set(key, `${key} by ${writer}`));
+      }
+      await settled(changing);
+      for (const [place, key] of KEYS.entries()) {
+        const value = `${key} by ${NAMES[place % NAMES.length]}`;
+        for (const reader of NAMES) expect(await settled(node(reader).get(key))).toBe(value);
+      }
+    });
+  },
+);
 
 describe("with a primary for each key", () => {
   beforeEach(() => {

@@ -7,7 +7,7 @@ import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
 /** Nodes with journals, each of which is the only owner of its keys. */
 
 const MINUTE_MS = 60_000;
-const POLICIES = ["abd", "quorum", "async-primary", "paxos", "raft"];
+const POLICIES = ["abd", "quorum", "async-primary", "paxos", "raft", "chain"];
 
 function createMachines(policy: string, nodes: readonly string[]) {
   const clock = createControlledClock({ initialTime: 1_700_000_000_000 });

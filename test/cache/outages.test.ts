@@ -36,7 +36,7 @@ const OUTAGES: readonly [string, (cluster: Cluster) => Promise<void>][] = [
   ],
 ];
 
-describe.each(["abd", "quorum", "async-primary", "paxos", "raft"])(
+describe.each(["abd", "quorum", "async-primary", "paxos", "raft", "chain"])(
   "%s: while the peers of a node",
   (name) => {
     test.each(OUTAGES)("%s, a loader is asked at once", async (_outage, happen) => {

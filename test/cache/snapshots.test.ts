@@ -37,7 +37,7 @@ function start(options: Partial<CacheOptions> = {}): Cluster {
 }
 
 describe("a snapshot", () => {
-  test.each(["abd", "quorum", "async-primary", "paxos", "raft"])(
+  test.each(["abd", "quorum", "async-primary", "paxos", "raft", "chain"])(
     "takes the values of one cluster to the next, with the time that they have left, with %s",
     async (name) => {
       const old = start({ policy: policyNamed(name) });

@@ -13,7 +13,7 @@ function start(options: Partial<CacheOptions> = {}) {
 const ada = { tags: ["user:ada", "all"] };
 
 describe("deleting a tag", () => {
-  test.each(["abd", "quorum", "async-primary", "paxos", "raft"])(
+  test.each(["abd", "quorum", "async-primary", "paxos", "raft", "chain"])(
     "deletes the values that have it, in all namespaces, with %s",
     async (name) => {
       const [here, there] = start({ policy: policyNamed(name) });

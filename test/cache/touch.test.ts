@@ -5,7 +5,7 @@ import { type Cluster, createCluster } from "./cluster.ts";
 let cluster: Cluster;
 afterEach(() => cluster.stop());
 
-describe.each(["abd", "quorum", "async-primary", "paxos", "raft"])("touch, with %s", (name) => {
+describe.each(["abd", "quorum", "async-primary", "paxos", "raft", "chain"])("touch, with %s", (name) => {
   function start(): Cache {
     cluster = createCluster(3, { latencyMs: 10, policy: policyNamed(name) });
     return cluster.node("n1");
@@ -50,7 +50,8 @@ describe.each(["abd", "quorum", "async-primary", "paxos", "raft"])("touch, with 
     expect((await cluster.await(cluster.node("n3").lookup("k"))).status).toBe("miss");
   });
 
-  test("reaches a replica that missed it, by repair", async () => {
+  // No replica of a chain misses a write.
+  test.skipIf(name === "chain")("reaches a replica that missed it, by repair", async () => {
     start();
     // The last of its owners: without the first, a primary would be missing.
     const [first = "", second = "", last = ""] = createPlacement({

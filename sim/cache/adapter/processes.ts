@@ -99,7 +99,7 @@ export const cachePrograms: Programs = {
 };
 
 /** All policies but `naive`, whose members cannot change. */
-const SERVED: readonly string[] = ["abd", "quorum", "async-primary", "paxos", "raft"];
+const SERVED: readonly string[] = ["abd", "quorum", "async-primary", "paxos", "raft", "chain"];
 
 /** The settings of a server that the user runs are not for these. */
 function withoutSettings(): Record<string, undefined> {

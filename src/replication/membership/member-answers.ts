@@ -19,6 +19,8 @@ export interface MemberAnswersOptions {
   readonly handover: HandoverWatch;
   /** Somebody waits for this node to take over what it lacks. */
   readonly onAwaited: () => void;
+  /** See `PolicyNode.mayCompleteChange`. */
+  readonly mayComplete?: () => boolean;
 }
 
 /** What it gives must not leave the node before what it rests on is kept; null says nothing. */
@@ -57,7 +59,7 @@ export function createMemberAnswers(
     // Whoever asks is ahead: this node is about to learn of it.
     if (request.epoch > membership.epoch) return null;
     if (request.type === "vote") return vote(request);
-    if (handover.hasTakenOver()) return tell(request);
+    if (handover.hasTakenOver() && options.mayComplete?.() !== false) return tell(request);
     onAwaited();
     return null;
   };

@@ -34,6 +34,8 @@ export interface Granted {
 export interface QuorumCallOptions {
   /** The replicas to ask, which may include this node. Default: the present owners of the key. */
   readonly targets?: readonly string[] | undefined;
+  /** Further replicas to which the targets pass the request on. All of them are needed, so errors name them too. */
+  readonly passesThrough?: readonly string[] | undefined;
   /** How many must answer. During a change of members, each of the two groups of owners needs this many. */
   readonly needed: number;
   readonly request: QuorumRequest;
@@ -102,6 +104,7 @@ export class QuorumCall implements PendingCall {
   whenMoved: (() => void) | null = null;
   /** If a flush deletes the key, the call does not start again, and the operation with this context ends. */
   endsWithFlush: RunContext | null = null;
+  private readonly passesThrough: readonly string[];
   private readonly lingers: boolean;
   private readonly refuses: (reply: ReplyMessage) => boolean;
   private readonly says: QuorumCallOptions["says"];
@@ -123,6 +126,7 @@ export class QuorumCall implements PendingCall {
     this.hasOwnTargets = targets !== undefined;
     this.needed = options.needed;
     this.request = request;
+    this.passesThrough = options.passesThrough ?? NONE;
     this.lingers = options.lingers === true;
     this.refuses = options.refuses ?? isRefusal;
     this.says = options.says;
@@ -204,7 +208,10 @@ export class QuorumCall implements PendingCall {
   }
 
   answers(): ReplicaAnswers {
-    const { targets, replies, needed, request, says } = this;
+    const { passesThrough, request, says } = this;
+    const targets = [...this.targets, ...passesThrough];
+    const replies = [...this.replies, ...passesThrough.map(() => null)];
+    const needed = this.needed + passesThrough.length;
     const wantsRecord = request.type === "read" && request.wants === "record";
     const saidIn = (reply: ReplyMessage | null | undefined): ReplicaAnswer["said"] =>
       reply?.type === "policy-reply" ? (says?.(reply) ?? null) : saidBy(reply, wantsRecord);
@@ -295,7 +302,10 @@ export class QuorumCall implements PendingCall {
 
   /** Whether enough replicas have answered or may still do so. */
   canComplete(mayAnswer: (target: string) => boolean): boolean {
-    return canHaveQuorum(this, (place) => mayAnswer(this.targets[place] as string));
+    return (
+      this.passesThrough.every(mayAnswer) &&
+      canHaveQuorum(this, (place) => mayAnswer(this.targets[place] as string))
+    );
   }
 
   private askSelf(): void {

@@ -10,7 +10,7 @@ const [LOADED, DELETED] = Array.from({ length: 20 }, (_, index) => `k${index}`).
   (key) => placement.ownersOf(key)[0] === "n2",
 ) as [string, string];
 
-test.each(["abd", "quorum", "async-primary", "paxos", "raft"] as const)(
+test.each(["abd", "quorum", "async-primary", "paxos", "raft", "chain"] as const)(
   "under %s, a load does not replace a later write when the owner restarts, who had forgotten a deletion",
   async (name) => {
     cluster = createDurableCluster(2, {

@@ -30,7 +30,7 @@ function reachableOf(file: string, policy: string): string[] {
 }
 
 /** Names that a policy was not declared to come to would be missing from what a campaign should have seen. */
-test.each(["naive", "abd", "quorum", "async-primary", "paxos", "raft"])(
+test.each(["naive", "abd", "quorum", "async-primary", "paxos", "raft", "chain"])(
   "all that %s comes to is declared",
   async (policy) => {
     for (const file of ["worst-moment.yaml", "ttl-expiry.yaml", "replace-dead-node.yaml"]) {

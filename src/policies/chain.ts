@@ -1,0 +1,86 @@
+/**
+ * Chain replication: a write passes through all owners of its key, from the head to the tail, and a read asks only one.
+ *
+ * R. van Renesse, F. Schneider, "Chain Replication for Supporting High Throughput and Availability" (OSDI 2004); with `craq=1`,
+ * J. Terrace, M. Freedman, "Object Storage on CRAQ" (USENIX ATC 2009).
+ *
+ * A version is committed when every owner holds it or a newer one. So an owner whose own record is committed has the newest
+ * committed one, and may serve it. `docs/decisions/0052-chain.md` says where this differs from the papers.
+ */
+import { majorityOf } from "../replication/membership/placement.ts";
+import { createCoordinator } from "./chain/coordinator.ts";
+import { createLeases, EXPIRY_MS } from "./chain/leases.ts";
+import { createReplica } from "./chain/replica.ts";
+import { createRequests } from "./chain/requests.ts";
+import type { Policy } from "./policy.ts";
+import { OWNERS_REACH } from "./reach.ts";
+
+export const chain: Policy = {
+  name: "chain",
+  summary:
+    "chain replication: writes pass through all replicas, and one answers a read; linearizable; writes wait until a " +
+    "failed replica is back or removed",
+  promises: [
+    "linearizable",
+    "regular",
+    "read-your-writes",
+    "monotonic-reads",
+    "monotonic-writes",
+    "writes-follow-reads",
+    "no-thin-air",
+    "no-resurrection",
+    "no-expired-hit",
+    "acknowledged-writes-survive",
+    "replicas-converge",
+    "replication-factor",
+    "single-flight",
+    "loads-are-stored",
+    "operations-end",
+    "audit-complete",
+    "statistics-add-up",
+    "bounds",
+    "no-leftovers",
+  ],
+  parameters: [
+    {
+      name: "craq",
+      summary: "1: every replica answers reads; 0: only the tail",
+      min: 0,
+      maxFor: () => 1,
+      usualFor: () => 0,
+    },
+  ],
+  faultBudget: {
+    summary:
+      "a key takes no writes while one of its replicas is down, cut off or catching up; nothing is lost while a majority " +
+      "of them remembers; removing a member that is cut off needs monotonic clocks whose rates are right within 20 %",
+    lossMax: 0.01,
+    ownersLost: () => 0,
+  },
+  reach: [...OWNERS_REACH, "policy", "policy-reply", "no-vote", "deleted-read", "read-again"],
+  background: ["expiry", "health", "statistics", "repair"],
+  durability: ["memory", "journal"],
+  ttlModes: ["absolute", "relative"],
+  honoursDeadlines: true,
+  hasFixedOwners: true,
+  endsWithOperations: true,
+  supportsFlush: true,
+  heapBytesPerKey: 160,
+  // All owners store a write. But near copies and listings have no lease, so they must not rely on a single one.
+  acknowledgedBy: majorityOf,
+  create(kit) {
+    const leases = createLeases(kit);
+    const requests = createRequests(kit);
+    const replica = createReplica(kit, leases, requests.onEnd);
+    return {
+      ...createCoordinator(kit, requests),
+      leaseMs: EXPIRY_MS,
+      mayCompleteChange: leases.haveOldEnded,
+      answer(from, request) {
+        if (request.type !== "policy") return null;
+        leases.receive(from, request);
+        return replica.answer(from, request);
+      },
+    };
+  },
+};

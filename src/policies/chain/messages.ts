@@ -1,0 +1,69 @@
+/** The order of a chain, and the bodies of its messages. Readers return null for a malformed one. */
+import type { Json, ReplyMessage } from "../../base/messages.ts";
+import type { CacheRecord } from "../../base/record.ts";
+import type { Placement } from "../../replication/membership/placement.ts";
+import { isCount } from "../../replication/policy-bodies.ts";
+
+/** The head comes first. While members change, these are the new owners. */
+export function chainOf(placement: Placement, key: string): readonly string[] {
+  const { nodes, groups } = placement.quorumsOf(key);
+  return groups[1]?.map((place) => nodes[place] as string) ?? nodes;
+}
+
+/** What an owner says of a key. */
+export interface Held {
+  /** In the answer to `version`, only if the owner is full. */
+  readonly record: CacheRecord | null;
+  /** Also true if there is no record. */
+  readonly isCommitted: boolean;
+  /** To `version`: what a write must exceed. To `get`: up to where versions are forgotten. */
+  readonly counter: number;
+  readonly isFull: boolean;
+  /** Whether the answer counts alone: see `state-transfer.ts`. */
+  readonly isWhole: boolean;
+}
+
+export function writeHeld({ counter, isCommitted, isFull, isWhole }: Held): Json {
+  return [counter, Number(isCommitted), Number(isFull), Number(isWhole)];
+}
+
+export function readHeld(reply: ReplyMessage | null): Held | null {
+  if (reply?.type !== "policy-reply") return null;
+  const [counter, committed, full, whole] = itemsOf(reply.body);
+  return isCount(counter)
+    ? {
+        record: reply.record,
+        counter,
+        isCommitted: committed === 1,
+        isFull: full === 1,
+        isWhole: whole === 1,
+      }
+    : null;
+}
+
+/** A write on its way. */
+export interface Write {
+  /** The coordinator, its incarnation, and the number of its request. */
+  readonly origin: string;
+  readonly incarnation: number;
+  readonly request: number;
+  /** The incarnations of the owners that it has passed. */
+  readonly passed: readonly number[];
+  /** Whether all of them hold at least the record that this message carries. */
+  readonly isSame: boolean;
+}
+
+export function writeWrite({ origin, incarnation, request, isSame, passed }: Write): Json {
+  return [origin, incarnation, request, Number(isSame), ...passed];
+}
+
+export function readWrite(body: Json): Write | null {
+  const [origin, incarnation, request, same, ...passed] = itemsOf(body);
+  return typeof origin === "string" && isCount(incarnation) && isCount(request) && passed.every(isCount)
+    ? { origin, incarnation, request, passed, isSame: same === 1 }
+    : null;
+}
+
+export function itemsOf(body: Json): readonly Json[] {
+  return Array.isArray(body) ? body : [];
+}

@@ -1,0 +1,91 @@
+/** The two steps of which operations consist: ask owners what they hold, and commit a record. Both start again in a new epoch. */
+import type { PolicyRequest } from "../../base/messages.ts";
+import type { CacheRecord } from "../../base/record.ts";
+import { majorityOf } from "../../replication/membership/placement.ts";
+import type { Operation } from "../../replication/operation.ts";
+import type { PolicyKit } from "../../replication/policy-kit.ts";
+import type { QuorumCall } from "../../replication/quorum/quorum-call.ts";
+import { fullError } from "../capacity.ts";
+import { chainOf, type Held, readHeld } from "./messages.ts";
+
+type WriteEnd = "commit" | "full";
+
+export type Choose = (chain: readonly string[]) => string;
+
+export interface Requests {
+  /** Asks the one owner that `choose` picks, or all. During a change of members and just after it, a majority stands in for the one. */
+  readonly ask: (operation: Operation, kind: "get" | "version", choose: Choose | "all") => Promise<Held[]>;
+  /** Resolves when all owners hold the record or a newer one. */
+  readonly commit: (operation: Operation, record: CacheRecord) => Promise<void>;
+  /** The tail has acknowledged a write of this node, or an owner has refused it. */
+  readonly onEnd: (request: number, end: WriteEnd) => void;
+}
+
+export function createRequests(kit: PolicyKit): Requests {
+  const { incarnation, membership, rpc } = kit;
+  const open = new Map<number, (end: WriteEnd) => void>();
+  kit.hooks.holds?.("writes in a chain", () => open.size);
+
+  function requestOf(kind: string, key: string, record: CacheRecord | null): PolicyRequest {
+    return {
+      type: "policy",
+      incarnation,
+      request: rpc.nextRequest(),
+      kind,
+      key,
+      record,
+      body: membership.epoch,
+    };
+  }
+
+  return {
+    async ask(operation, kind, choose) {
+      const { key } = operation;
+      for (let needsMajority = false; ;) {
+        needsMajority ||= membership.configuration.previous !== null;
+        const chain = chainOf(membership, key);
+        const targets = choose === "all" ? chain : needsMajority ? undefined : [choose(chain)];
+        const needed = targets?.length ?? majorityOf(membership.replication);
+        const call = kit.gather(operation, {
+          targets,
+          needed,
+          request: requestOf(kind, key, null),
+          refuses: (reply) => readHeld(reply) === null,
+        });
+        if ((await unlessMoved(call, call.ended)) !== "complete") continue;
+        const answers = call.replies.flatMap((reply) => readHeld(reply) ?? []);
+        if (choose === "all" || needsMajority || answers.every(({ isWhole }) => isWhole)) return answers;
+        needsMajority = true;
+      }
+    },
+    async commit(operation, record) {
+      const { key, context } = operation;
+      for (;;) {
+        const chain = chainOf(membership, key);
+        const request = requestOf("write", key, record);
+        const ended = new Promise<WriteEnd>((resolve) => open.set(request.request, resolve));
+        context.defer(() => void open.delete(request.request));
+        const call = kit.gather(operation, {
+          targets: chain.slice(0, 1),
+          passesThrough: chain.slice(1),
+          needed: 1,
+          request,
+        });
+        const end = await unlessMoved(call, ended);
+        if (end === "full") throw fullError(operation, call);
+        if (end === "commit") return kit.hooks.crashpoint("before-acknowledge");
+      }
+    },
+    onEnd: (request, end) => open.get(request)?.(end),
+  };
+}
+
+/** Ends the call, with null if the epoch has changed first. */
+async function unlessMoved<End>(call: QuorumCall, ended: Promise<End>): Promise<End | null> {
+  const end = await new Promise<End | null>((resolve) => {
+    call.whenMoved = () => resolve(null);
+    void ended.then(resolve);
+  });
+  call.abandon();
+  return end;
+}

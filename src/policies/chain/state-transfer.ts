@@ -1,0 +1,34 @@
+/**
+ * A change of members is complete when a majority of each key's new owners has its records, so that a node that dies meanwhile cannot
+ * block it. The others may lack what was committed before. They answer only as part of a majority, until they have copied from one.
+ */
+import { majorityOf } from "../../replication/membership/placement.ts";
+import type { PolicyKit } from "../../replication/policy-kit.ts";
+
+/** Returns a function that says whether this node has all writes of earlier epochs, and starts to copy them if not. */
+export function createStateTransfer(kit: PolicyKit): () => boolean {
+  const { membership, catchUp, clock } = kit;
+  const spare = membership.replication - majorityOf(membership.replication);
+  /** By peer: from when another copy may begin. */
+  const nextMs = new Map<string, number>();
+  let isWhole = membership.epoch === 1;
+
+  membership.onLeave((next) => {
+    isWhole = next.epoch === membership.epoch + 1 && kit.handover.hasTakenOver();
+    nextMs.clear();
+  });
+
+  function copyFrom(peer: string): void {
+    if (clock.now().monoMs < (nextMs.get(peer) ?? -Infinity)) return;
+    nextMs.set(peer, Infinity);
+    kit.copyFrom(peer, () => nextMs.set(peer, clock.now().monoMs + kit.timing.repairMs));
+  }
+
+  return () => {
+    if (isWhole || membership.configuration.previous !== null || !catchUp.isDone()) return isWhole;
+    const missing = membership.others.filter((peer) => catchUp.lastGift(peer)?.missing.length !== 0);
+    isWhole = missing.length <= spare;
+    if (!isWhole) for (const peer of missing) copyFrom(peer);
+    return isWhole;
+  };
+}
