@@ -176,6 +176,8 @@ export const planSchema = z.strictObject({
    * The detours in the system's code that are switched on until all faults end, and how often each is taken.
    */
   detours: z.record(z.string().min(1).max(128), probability).optional(),
+  /** Latency, throughput and availability leave out operations that are called earlier. */
+  measuredFromMs: millis.optional(),
   phases: z.strictObject({
     /** Faults may be active until this time. Then all of them end. */
     healMs: millis,

@@ -16,6 +16,7 @@ import { panning } from "./page.ts";
 import { policyFigures } from "./policies.ts";
 import { primitives } from "./primitives.ts";
 import { programFigures } from "./programs.ts";
+import { realityFigures } from "./reality.ts";
 import { repair } from "./repair.ts";
 import { serverFigures } from "./server.ts";
 import { shrinking } from "./shrink.ts";
@@ -98,6 +99,7 @@ else if (process.argv[2] === "check") {
 else if (process.argv[2] === "page") await panning(print);
 else if (process.argv[2] === "campaign") await campaigns(print);
 else if (process.argv[2] === "study") studies(print);
+else if (process.argv[2] === "reality") await realityFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "shrink") await shrinking(print);
 else if (process.argv[2] === "installed") await installedFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "world") await world(print);

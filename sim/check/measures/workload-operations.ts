@@ -7,7 +7,8 @@ import type { RunRecord } from "../../contract/invariant.ts";
  */
 export function workloadOperations({ history, plan }: RunRecord): readonly Operation[] {
   const settleUs = Math.round(plan.phases.settleMs * 1000);
-  return history.filter(({ callUs }) => callUs < settleUs);
+  const fromUs = Math.round((plan.measuredFromMs ?? 0) * 1000);
+  return history.filter(({ callUs }) => callUs >= fromUs && callUs < settleUs);
 }
 
 /** The same run without the calls of a system of its own, which only that system's model can judge. */

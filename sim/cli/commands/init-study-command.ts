@@ -15,7 +15,7 @@ scenario:
   cluster: { machines: 3 }
   network: { latency: { kind: lognormal, median: 100us, p99: 300us } }
   cpu: { operation: 15us, message: 5us, kilobyte: 10us }
-  workload: { clients: 3, operations: 20, keys: 20, mix: { get: 1, set: 1 }, begins: 2s }
+  workload: { clients: 3, operations: 20, keys: 20, mix: { get: 1, set: 1 }, begins: 2s, warmUp: 400ms }
 # Each point changes some fields of the scenario. "npx cache-sim explore --measures" lists what can be plotted.
 sweeps:
   load:

@@ -49,11 +49,14 @@ function drawOperation(
   pickKey: KeyPicker,
   recorded: TraceRow | undefined,
 ): PlanOperation {
-  const { keys } = words;
+  const { keys, beginsMs = 0, warmUpMs } = words;
   const number = index + 1;
   const draw = client.draw.at(number);
   const id = `${client.id}#${number}`;
-  const time = drawTime(words, draw, rounds[index] as Round, recorded);
+  const time =
+    index === 0 && warmUpMs !== undefined
+      ? { atMs: wholeMicros(beginsMs - warmUpMs) }
+      : drawTime(words, draw, rounds[index] as Round, recorded);
   const { f, input } = asked.draw({
     id,
     client: client.id,

@@ -162,6 +162,7 @@ function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Pla
     ...(changes.length > 0 && { changes }),
     ...(swarm !== null && { swarm: Object.fromEntries(swarm) }),
     ...(detours !== null && { detours }),
+    ...(workload.warmUpMs !== undefined && { measuredFromMs: workload.beginsMs ?? 0 }),
     phases: { healMs, settleMs, endMs },
     ...(scenario.timing !== undefined && { timing: { ...scenario.timing } }),
     ...(scenario.thresholds !== undefined && { thresholds: { ...scenario.thresholds } }),

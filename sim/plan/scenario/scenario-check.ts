@@ -130,6 +130,14 @@ function checkWorkload({ workload, phases }: Scenario): ContentProblem[] {
     const message = `expected less than the safety phase of ${safety}, got ${durationText(beginsMs)}`;
     found.push(problem(["workload", "begins"], message));
   }
+  if ((workload.warmUpMs ?? 0) > beginsMs) {
+    found.push(
+      problem(
+        ["workload", "warmUp"],
+        `expected at most begins (${durationText(beginsMs)}): let the clients begin later`,
+      ),
+    );
+  }
   const activeMs = phases.safetyMs + phases.settleMs - beginsMs;
   if (gap !== undefined && operations * gap.max > activeMs) {
     const needMs = operations * gap.max;

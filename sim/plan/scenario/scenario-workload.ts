@@ -125,6 +125,9 @@ export const scenarioWorkload = z.strictObject({
     .describe(
       "When the clients begin, if not at once. Machines that have just started may still look for each other.",
     ),
+  warmUp: duration
+    .optional()
+    .describe("Each client does its first operation this long before `begins`, and it is not measured."),
   bursts: share
     .prefault("30%")
     .describe("Share of rounds in which all clients act within a few message delays of each other."),
@@ -166,6 +169,7 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>) {
     /** Whether spare machines have clients as well. */
     isOnSpares: undefined as boolean | undefined,
     beginsMs: input.begins,
+    ...(input.warmUp !== undefined && { warmUpMs: input.warmUp }),
     bursts: input.bursts,
     ttl: input.ttl,
     valueLength: input.valueLength,

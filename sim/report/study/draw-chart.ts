@@ -68,7 +68,7 @@ ${drawing(chart)}
 export function chartFile(chart: Chart): string {
   let [left, top] = [LINE, HEIGHT + LINE / 2];
   const keys = chart.lines.map(({ name }, index) => {
-    const width = 2 * LINE + LETTER * name.length;
+    const width = 2.5 * LINE + LETTER * name.length;
     if (left + width > WIDTH) [left, top] = [LINE, top + LINE];
     left += width;
     return `<g transform="translate(${left - width} ${top})">${key(chart, index)}<text x="30" y="8">${escapeHtml(name)}</text></g>`;
@@ -107,8 +107,11 @@ function drawing({ xLabel, yLabel, lines, barWidth, bands = [], xTicks, yTicks }
     const look = `look-${index % LOOKS}`;
     const marks = points.map((point) => (point === null ? "" : drawMark(point, look, barWidth))).join("");
     if (barWidth !== undefined) return marks;
+    // A point without neighbours is a short dash.
     const steps = points.map((point, place) =>
-      point === null ? "" : `${points[place - 1] ? "L" : "M"}${x(point[0])} ${y(point[1])}`,
+      point === null
+        ? ""
+        : `${points[place - 1] ? "L" : "M"}${x(point[0])} ${y(point[1])}${points[place - 1] || points[place + 1] ? "" : "m-3 0h6"}`,
     );
     return `<path class="line ${look}" d="${steps.join("")}"><title>${escapeHtml(name)}</title></path>${marks}`;
   });

@@ -35,8 +35,8 @@ export function studyPage(report: StudyReport, shown: ShownRuns): string {
     data: dataOf(report, conducts),
     main: `<p>${escapeHtml(report.story)}</p>
 ${promisesSection(conducts)}
-<section class="card"><h2>Conclusions</h2><ul class="summary">${sentences.join("")}</ul></section>
-${seriesOf(report).map(seriesSection).join("\n")}${frontSection(report)}
+${seriesOf(report).map(seriesSection).join("\n")}<section class="card"><h2>Conclusions</h2><ul class="summary">${sentences.join("")}</ul></section>
+${frontSection(report)}
 ${report.conditions.map((condition) => conditionSection(report, condition)).join("\n")}
 ${brokenSection(report, shown)}
 <p class="quiet">${escapeHtml(legend(report))}</p>`,

@@ -182,10 +182,25 @@ export function createMachineTimers(
  * skipped while the callback of the one before is unfinished.
  */
 export function createMachineClock(timers: MachineTimers, owner: ClockOwner): Clock {
-  return createClock(timers, {
+  const clock = createClock(timers, {
     lateTicks: "skip",
     emit(event) {
       if (event.type === "time:interval:error") owner.reportError(event.error);
     },
   });
+  return owner.processor.hasCosts
+    ? Object.assign(clock, { nextTurn: (work: () => void) => afterQueue(owner, work) })
+    : clock;
+}
+
+/** Runs a function behind the input that waits for the processor, as `setImmediate` does. Under load, batches grow that way. */
+function afterQueue(owner: ClockOwner, work: () => void): void {
+  const guarded = (): void => {
+    try {
+      work();
+    } catch (error) {
+      owner.reportError(error);
+    }
+  };
+  void Promise.resolve().then(() => owner.isAlive && owner.processor.enter(guarded));
 }

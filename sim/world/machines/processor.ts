@@ -80,6 +80,10 @@ export class Processor {
     return [...this.pastBusy, { fromUs: this.busySinceUs, untilUs: this.kernel.nowUs }];
   }
 
+  get hasCosts(): boolean {
+    return this.ownCostsUs !== null;
+  }
+
   /** From now on, `enter` and `spend` may be given costs. */
   enableCosts(): void {
     this.ownCostsUs = new Map();

@@ -79,3 +79,9 @@ test("a pause suspends the work that has begun, and is the failover gap", async 
   expect(latenciesUs(outcome).slice(0, 4)).toEqual([4000, 4000, 504_000, 4000]);
   expect(failoverGap(outcome)).toEqual({ kind: "value", value: 502 });
 });
+
+test("the warm-up is not measured", async () => {
+  const outcome = await simulate(alone, { warmUp: "400ms" });
+  expect(outcome.record.history[0]?.callUs).toBe(600_000);
+  expect(throughput(outcome)).toEqual({ kind: "ratio", part: 9, whole: 0.0009 });
+});

@@ -1,0 +1,103 @@
+# Five designs under the same seeds. Each sweep changes one thing.
+name: which-policy
+story: >
+  Which policy suits which load, read share, contention and distance, and how long does a failed machine stop writes?
+  Three machines with one core each hold every key, and have the same number of clients.
+policies: [abd, quorum, paxos, raft, raft(reads=lease), chain, chain(craq=1)]
+seeds: 10
+measures: [availability]
+scenario:
+  cluster: { machines: 3 }
+  network: { latency: { kind: lognormal, median: 100us, p99: 200us } }
+  cpu: { operation: 15us, message: 5us, kilobyte: 10us, sync: 30us }
+  workload:
+    {
+      clients: 48,
+      operations: 15,
+      keys: 60,
+      valueLength: 100,
+      mix: { get: 1, set: 1 },
+      think: 0ms,
+      begins: 2s,
+      warmUp: 400ms,
+    }
+  phases: { safety: 3s, settle: 1s, audit: 2s, quiet: 2s }
+sweeps:
+  load:
+    label: clients
+    points:
+      3: { workload: { clients: 3, operations: 60 } }
+      12: { workload: { clients: 12, operations: 30 } }
+      48: {}
+      192: { workload: { clients: 192, operations: 8 } }
+      384: { workload: { clients: 384, operations: 6 } }
+    plots: [{ x: throughput, y: write-p50 }, messages, cpu-skew]
+  reads:
+    label: share of reads
+    points:
+      0%: { workload: { mix: { set: 1 } } }
+      80%: { workload: { mix: { get: 4, set: 1 } } }
+      99%: { workload: { mix: { get: 99, set: 1 } } }
+    plots: [throughput]
+  contention:
+    label: keys
+    points:
+      1: { workload: { keys: 1 } }
+      10: { workload: { keys: 10 } }
+    plots: [throughput, write-p99]
+  disk:
+    label: durability
+    points:
+      journal: { cluster: { durability: journal }, disk: { sync: { kind: constant, delay: 500us } } }
+    plots: [throughput, syncs]
+  regions:
+    label: regions, each with a replica
+    scenario:
+      workload:
+        {
+          clients: 15,
+          operations: 10,
+          keys: 30,
+          mix: { get: 4, set: 1 },
+          think: 50ms..150ms,
+          begins: 6s,
+          warmUp: 4s,
+          deadline: 5s,
+        }
+      timing: { retryMs: 400ms }
+      phases: { safety: 12s, settle: 3s, audit: 8s }
+    points:
+      three:
+        network:
+          {
+            regions:
+              { roundTrips: { virginia: { oregon: 70ms, ireland: 70ms }, oregon: { ireland: 120ms } } },
+          }
+      five:
+        cluster: { machines: 5, replication: 5 }
+        network:
+          regions:
+            roundTrips:
+              virginia: { oregon: 70ms, ireland: 70ms, tokyo: 150ms, sydney: 200ms }
+              oregon: { ireland: 120ms, tokyo: 100ms, sydney: 140ms }
+              ireland: { tokyo: 200ms, sydney: 260ms }
+              tokyo: { sydney: 110ms }
+    plots: [read-p50, write-p50]
+  # Each machine fails in turn, so that a leader is among them.
+  failover:
+    label: fault, for 3 s
+    scenario:
+      workload: { clients: 3, operations: 120, keys: 1, mix: { set: 1 }, think: 120ms..180ms }
+      phases: { safety: 20s, settle: 12s }
+    points:
+      crash:
+        faults:
+          - { kind: crash, among: [n1], count: 1, lasts: 3s, between: 3s..6s }
+          - { kind: crash, among: [n2], count: 1, lasts: 3s, between: 9s..12s }
+          - { kind: crash, among: [n3], count: 1, lasts: 3s, between: 15s..18s }
+      pause:
+        faults:
+          - { kind: pause, among: [n1], count: 1, lasts: 3s, between: 3s..6s }
+          - { kind: pause, among: [n2], count: 1, lasts: 3s, between: 9s..12s }
+          - { kind: pause, among: [n3], count: 1, lasts: 3s, between: 15s..18s }
+    plots: [failover-gap]
