@@ -11,6 +11,7 @@ export const KEYS = 500;
 export const VALUE_BYTES = 100;
 const WARM_UP_MS = 4000;
 const ROUNDS = 3;
+const FAILURES_MAX = 3;
 const run = promisify(execFile);
 
 export interface Load {
@@ -60,9 +61,16 @@ async function round(servers: readonly Server[], load: Load, requests: number): 
 async function measure(servers: readonly Server[], load: Load): Promise<Result> {
   const warmMs = performance.now() + WARM_UP_MS;
   const rounds: Result[] = [];
+  let failures = 0;
   for (let requests = 10 * load.clients; rounds.length < ROUNDS;) {
     const isWarm = performance.now() > warmMs;
-    const result = await round(servers, load, requests);
+    // redis-benchmark ends at the first command that misses its deadline.
+    const result = await round(servers, load, requests).catch((error: unknown) => {
+      if (++failures > FAILURES_MAX) throw error;
+      process.stderr.write(`A round failed and is repeated; is the machine busy? ${String(error)}`);
+      return null;
+    });
+    if (result === null) continue;
     if (isWarm) rounds.push(result);
     requests = Math.max(
       10 * load.clients,
