@@ -36,11 +36,11 @@ const knowingAll: Edit = (plan) => {
   return { ...plan, cluster };
 };
 
-/** All operations have the usual time. */
+/** All operations have at least the usual time. Less time for a final check would make a slow recovery a failure. */
 const patient: Edit = (plan) => {
   const operations = plan.operations.map((given) => {
-    const { deadlineMs: _, ...operation } = given;
-    return operation;
+    const { deadlineMs = 0, ...operation } = given;
+    return deadlineMs > plan.deadlineMs ? given : operation;
   });
   return { ...plan, operations };
 };

@@ -31,7 +31,8 @@ interface Checked {
 }
 
 /** The deadline of the final check, in those of one request. */
-export const TIMEOUTS = 6;
+export const TIMEOUTS = 18;
+export const TIMEOUT_MS_MIN = 5000;
 const ANSWER_LENGTH_MAX = 300;
 
 export async function finalCheck(
@@ -40,7 +41,10 @@ export async function finalCheck(
   { id, machine, deadlineMs }: WorkloadCall,
 ): Promise<Checked> {
   const checked: Checked = { reads: 0, calls: 0, isComplete: false, problems: [] };
-  const reader = { session, id, machine, timeoutMs: deadlineMs / TIMEOUTS };
+  // Older plans have a deadline of six requests.
+  const timeoutMs = Math.min(deadlineMs / 6, Math.max(TIMEOUT_MS_MIN, deadlineMs / TIMEOUTS));
+  // Database drivers give a dead connection up after 30 or 60 s, and the service then recovers by itself.
+  const reader = { session, id, machine, timeoutMs, recoveryMs: deadlineMs - 4 * timeoutMs };
   await Promise.race([check(reader, baseline, checked), session.client.sleep(deadlineMs * 0.99)]);
   const mismatches = session.exchanges
     .filter(({ operation }) => operation === id)
@@ -159,11 +163,11 @@ function unlisted(post: Exchange, answer: Exchange): Problem {
   };
 }
 
-function failure({ timeoutMs }: Reader, answer: Exchange): Problem {
+function failure({ recoveryMs = 0 }: Reader, answer: Exchange): Problem {
   return {
     check: "no-lasting-5xx",
     route: answer.route.label,
-    summary: `${requestText(answer)} kept failing for ${(2 * timeoutMs) / 1000} s at the end, when no fault was active`,
+    summary: `${requestText(answer)} kept failing for ${Math.round(recoveryMs / 1000)} s at the end, when no fault was active`,
     note: lastAnswer(answer),
     operations: [],
   };

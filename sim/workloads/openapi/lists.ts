@@ -58,7 +58,12 @@ export async function lostEntry(
   const entries = entriesOf(route, reader.session, (each) => !listed.has(each) && each.creates === undefined);
   if (entries.length === 0) return undefined;
   const list = (): Promise<Exchange> => send(reader, listOf(route, reader.session) as Route, {});
-  const answer = await retried(reader, list, (each) => entries.every(({ isIn }) => isIn(each)));
+  const answer = await retried(
+    reader,
+    list,
+    (each) => entries.every(({ isIn }) => isIn(each)),
+    () => false,
+  );
   const missing = entries.find(({ isIn }) => !isIn(answer));
   if (missing === undefined || !isSuccess(answer)) return undefined;
   await send(reader, route, missing.post.input);

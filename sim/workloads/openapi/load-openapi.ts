@@ -16,7 +16,7 @@ import {
 } from "../generated-workload.ts";
 import { type Baseline, measureBaseline } from "./baseline.ts";
 import { answerText, isFailure } from "./exchange.ts";
-import { finalCheck, type Problem, schemaProblems, TIMEOUTS } from "./final-check.ts";
+import { finalCheck, type Problem, schemaProblems, TIMEOUT_MS_MIN, TIMEOUTS } from "./final-check.ts";
 import { drawInput, shrinkInput } from "./inputs.ts";
 import { fieldsOf, listOf } from "./json.ts";
 import { readDescription } from "./read-description.ts";
@@ -48,7 +48,6 @@ const SUMMARIES: Readonly<Record<OpenapiCheck, string>> = {
 };
 
 const CREATION_WEIGHT = 4;
-const TIMEOUT_MS_MIN = 5000;
 
 /** @throws WorkloadError */
 export async function loadOpenapi(given: unknown, context: WorkloadContext): Promise<GeneratedWorkload> {

@@ -12,6 +12,8 @@ export interface Reader {
   readonly machine: string;
   /** For one request. It is repeated for twice as long. */
   readonly timeoutMs: number;
+  /** How long it is repeated instead while it gets a 5xx or no answer. */
+  readonly recoveryMs?: number;
 }
 
 export function send(
@@ -24,15 +26,17 @@ export function send(
 
 /** Returns the first good result, or the last one. */
 export async function retried<T>(
-  { session, timeoutMs }: Reader,
+  { session, timeoutMs, recoveryMs = 2 * timeoutMs }: Reader,
   attempt: (count: number) => Promise<T>,
   isGood: (result: T) => boolean,
+  hasFailed: (result: T) => boolean = () => true,
 ): Promise<T> {
   const { nowMs, sleep } = session.client;
-  const untilMs = nowMs() + 2 * timeoutMs;
+  const startMs = nowMs();
   for (let count = 0; ; count++) {
     const result = await attempt(count);
-    if (isGood(result) || nowMs() >= untilMs) return result;
+    if (isGood(result) || nowMs() >= startMs + (hasFailed(result) ? recoveryMs : 2 * timeoutMs))
+      return result;
     await sleep((timeoutMs * count * count) / 250);
   }
 }
@@ -94,7 +98,12 @@ export function readBack(reader: Reader, expectations: readonly Expectation[]): 
           const answer = await read({ ...reader, machine }, expectation.creation);
           return { ...expectation, answer, verdict: verdictOf(expectation, answer) };
         };
-        return retried(reader, attempt, ({ verdict }) => verdict === "met" || verdict === "unknown");
+        return retried(
+          reader,
+          attempt,
+          ({ verdict }) => verdict === "met" || verdict === "unknown",
+          ({ answer }) => isFailure(answer),
+        );
       }),
     ),
   );

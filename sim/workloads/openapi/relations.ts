@@ -35,7 +35,9 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
         kinds.has(kind) ||
         /ids?$|^parent|^owner|^author$|^$/.test(name) ||
         (typeof value === "string" && creations.some((each) => each.created.id === value));
-      return isReference ? keysOf(kind, value) : [];
+      // The `userId` of a note names no other note, also if no route is about users.
+      const isOfUser = name === "userid" && !/user|account|member|profile|customer/.test(own);
+      return isReference ? keysOf(kind, value).filter((key) => !isOfUser || !key.startsWith(`${own}/`)) : [];
     });
   }
 

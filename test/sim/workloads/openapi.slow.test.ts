@@ -139,3 +139,23 @@ test.each([
   expect(options.system.notes?.join()).toContain("checked for loss: what POST /notes creates");
   expect((await run(plan, options)).violations.map(({ invariant }) => invariant)).toEqual(broken);
 });
+
+test("a service that recovers after a timeout of 30 s has no lasting 5xx", async () => {
+  fileOf(
+    "slow.cjs",
+    `const fs = require("fs");
+    const readyMs = fs.existsSync("started") ? Date.now() + 30_000 : 0;
+    fs.writeFileSync("started", "");
+    require("http").createServer((q, s) => s.writeHead(Date.now() < readyMs ? 503 : 200).end()).listen(80);`,
+  );
+  const system = fileOf(
+    "slow.mjs",
+    `import { program, routes } from "cache-sim/node";
+    export const system = { machines: { web: program("./slow.cjs") }, operations: routes({ "GET /": null }) };`,
+  );
+  const { plan, options } = await drawn(system, "crash-restart");
+  const { violations, record } = await run({ ...plan, operations: plan.operations.slice(-1) }, options);
+  const { callUs = 0, returnUs = 0 } = record.history.at(-1) ?? {};
+  expect(returnUs - callUs).toBeGreaterThan(12_000_000);
+  expect(violations).toEqual([]);
+});
