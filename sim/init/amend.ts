@@ -3,8 +3,8 @@ import { stripVTControlCharacters } from "node:util";
 import type { Call } from "../contract/call.ts";
 import { isLoopback } from "../nodejs/net/addressing.ts";
 import { connectTarget, connectVariables, publicValues } from "./addresses.ts";
-import { type App, type Backend, type Draft, variablesOf } from "./draft.ts";
-import { isServer, kindBy } from "./kinds.ts";
+import { type App, type Backend, type Draft, isSecret, variablesOf } from "./draft.ts";
+import { isDatabase, isServer, kindBy } from "./kinds.ts";
 import type { Boot } from "./observe/boot.ts";
 import type { Api } from "./observe/explore-api.ts";
 import type { Seen } from "./observe/watch-program.ts";
@@ -58,10 +58,13 @@ export function amend(draft: Draft, boot: Boot<Api>): void {
 function fillVariables(
   app: App,
   { unset, targets, listening }: Seen,
-  { record, result }: Boot<Api>,
+  { record, result, working }: Boot<Api>,
   isFirst: boolean,
 ): void {
-  const { database } = readManifest(app.folder);
+  // A project may have the clients of several databases.
+  const database =
+    [...targets.values(), ...working.backends].map(({ kind }) => kind).find(isDatabase) ??
+    readManifest(app.folder).database;
   const variables = variablesOf(app);
   const refusals = isFirst ? (result?.refusals ?? []) : [];
   const endings = (record.endings ?? []).filter(({ machine }) => machine === app.name);
@@ -88,7 +91,8 @@ function fillVariables(
   const kinds = [...targets.values()];
   const blank = Object.keys(variables).filter((name) => variables[name] === "");
   for (const name of new Set([...unset.keys(), ...blank, ...demanded])) {
-    if (variables[name] || /^(?:DEBUG|NODE_(?!ENV)|DOTENV_)/.test(name)) continue;
+    // A value in `.env` does not help a program that does not load that file.
+    if ((variables[name] && !isSecret(app, name)) || /^(?:DEBUG|NODE_(?!ENV)|DOTENV_)/.test(name)) continue;
     const kind = kindOfVariable(name, database);
     const used = kinds.filter((each) => each.kind === kind);
     const isAstray =

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { programTroubles } from "../check/invariants/program-troubles.ts";
 import { textsIn } from "../nodejs/program/sources.ts";
 import { lastWordsOf } from "../registry/services/last-words.ts";
+import { shortened } from "../text/shortened.ts";
 import { amend } from "./amend.ts";
 import { type Draft, pathFrom, variablesOf } from "./draft.ts";
 import { backendCall } from "./machines.ts";
@@ -13,6 +14,7 @@ import { type Boot, boot } from "./observe/boot.ts";
 import { createCaller } from "./observe/caller.ts";
 import { type Description, descriptionFiles, tryDescription } from "./observe/descriptions.ts";
 import { type Api, exploreApi } from "./observe/explore-api.ts";
+import { readManifest } from "./project/manifest.ts";
 
 export interface Discovery {
   readonly draft: Draft;
@@ -24,6 +26,8 @@ export interface Discovery {
 
 /** A program may name only one missing variable at each start. */
 const BOOTS_MAX = 15;
+const ERRORS_MAX = 3;
+const ERROR_LENGTH_MAX = 250;
 const PATHS_MAX = 50;
 
 /**
@@ -74,7 +78,7 @@ function whyDown(name: string, { record }: Boot<Api>): string {
   return `${name} does not serve requests${troubles}${printed === "" || troubles.includes("had ended") ? "" : `; it printed "${printed}"`}`;
 }
 
-function* notesOn({ working, record, result }: Boot<Api>): Generator<string> {
+function* notesOn({ working, record, result }: Boot<Api & { readonly port: number }>): Generator<string> {
   for (const backend of working.backends) {
     const { name, standsFor, leftOut } = backend;
     if (leftOut !== undefined)
@@ -109,7 +113,16 @@ function* notesOn({ working, record, result }: Boot<Api>): Generator<string> {
     yield `login is commented out, since it failed (does it need a seeded account?): ${result.login.problem}`;
   if (result.login === undefined && met(401))
     yield "some routes answer 401: add a login, as in docs/simulator/openapi.md";
+  const errors = (record.logs ?? [])
+    .filter(({ text }) => met(500) && /(?:\n|\\n)\s+at /.test(text))
+    .map((line) => lastWordsOf([line]));
+  // Of those that differ only in numbers, such as the time, one is enough.
+  const distinct = new Map(errors.map((error) => [error.replaceAll(/\d+/g, ""), error]));
+  for (const error of [...distinct.values()].slice(0, ERRORS_MAX))
+    yield `logged while it was explored: ${shortened(error, ERROR_LENGTH_MAX)}`;
   if (met(429))
     yield "a rate limit answered 429: raise it for the simulation, where all clients have one address";
+  if (readManifest(working.apps[0].folder).hasSupertest)
+    yield `your supertest files can be the workload too: operations: tests(FILES, { port: ${result.port} })`;
   if (result.count === 0) yield "no route was found: list them in routes()";
 }

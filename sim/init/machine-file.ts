@@ -4,6 +4,7 @@ import type { ServiceProgram } from "../registry/services/service-system.ts";
 import type { Discovery } from "./discover.ts";
 import { type Draft, isSecret, variablesOf } from "./draft.ts";
 import { backendCall, programOf, settingsOf } from "./machines.ts";
+import { SECRET_VARIABLE } from "./placeholders.ts";
 
 const WIDTH = 110;
 const SECRET_LENGTH_MIN = 8;
@@ -46,17 +47,22 @@ function literal(value: unknown): string {
 }
 
 /** Whether a text that was seen in a boot, such as a path, has a value of a real env file in it. */
-function hasSecret({ apps }: Draft, text: string): boolean {
+function hasSecret({ apps }: Draft, text: string, names = /./): boolean {
   return apps.some((app) =>
     Object.entries(app.secrets).some(
       ([name, value]) =>
         isSecret(app, name) &&
-        /SECRET|TOKEN|KEY|PASS|_S?ID$/.test(name) &&
+        names.test(name) &&
         value.length >= SECRET_LENGTH_MIN &&
         [value, encodeURIComponent(value)].some((each) => text.includes(each)),
     ),
   );
 }
+
+/** The path of a webhook is its secret. */
+const isInSecret = ({ apps }: Draft, part: string): boolean =>
+  part.length >= SECRET_LENGTH_MIN &&
+  apps.some(({ secrets }) => Object.values(secrets).some((value) => value.includes(part)));
 
 export function machineFile(file: string, discovery: Discovery): string {
   const { draft } = discovery;
@@ -90,7 +96,7 @@ export function machineFile(file: string, discovery: Discovery): string {
     ...draft.backends.map((backend) => {
       const routes = [...backend.routes].map((route) =>
         route.replaceAll(/(?<=\/)[^/]+/g, (part, at: number) =>
-          hasSecret(draft, part) ? `:key${at}` : part,
+          hasSecret(draft, part) || isInSecret(draft, part) ? `:key${at}` : part,
         ),
       );
       const { maker, settings } = backendCall(draft, { ...backend, routes: new Set(routes) });
@@ -137,7 +143,9 @@ function operationsText(
         ]),
   ]);
   if (description !== undefined) return `operations: ${call("openapi", quoted(description.source), options)}`;
-  const requests = entriesOf(table).filter((each) => !hasSecret(draft, each));
+  const requests = entriesOf(table).map((each) =>
+    each.replaceAll(/(?<=\/)[^/"]+/g, (part) => (hasSecret(draft, part, SECRET_VARIABLE) ? "SECRET" : part)),
+  );
   const hint =
     requests.length === 0
       ? 'TODO: list the routes, such as "POST /notes": { title: "string" }.'

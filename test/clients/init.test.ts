@@ -32,7 +32,11 @@ test.each(
 
 test("init adds the database, the migrations, the provider and the login that a program needs", async () => {
   const { code, stdout, text } = await init({
-    "package.json": { name: "shop", scripts: { migrate: "knex migrate:latest" } },
+    "package.json": {
+      name: "shop",
+      dependencies: { mongodb: "*", pg: "*" },
+      scripts: { migrate: "knex migrate:latest" },
+    },
     "knexfile.js": 'module.exports = { client: "pg", connection: "postgres://app@127.0.0.1:5433/app" };',
     "migrations/1.js":
       'exports.up = exports.down = (db) => db.raw("create table notes (id serial, stars int not null)");',
@@ -85,7 +89,7 @@ test("init gives MySQL a folder of migrations, and MongoDB the user of Compose",
       "services: { mongo: { image: mongo, environment: [MONGO_INITDB_ROOT_USERNAME=ann, MONGO_INITDB_ROOT_PASSWORD=pw] } }",
     ".env.example": "SQL=mysql://root@localhost/shop",
     "migrations/1.sql":
-      "create table a (id int);--> statement-breakpoint\ncreate table b (id int);\n-- migrate:down\ndrop table b;",
+      "create table a (`id` serial AUTO_INCREMENT);--> statement-breakpoint\ncreate table b (id int);\n-- migrate:down\ndrop table b;",
     "server.js": `const sql = require("mysql2/promise").createPool(process.env.SQL);
       const mongo = new (require("mongodb").MongoClient)("mongodb://ann:pw@mongo");
       require("express")()

@@ -11,9 +11,24 @@ export const MARK = " \t \t";
 const NO_FIELD =
   /^[_$@]|^(?:then|length|inspect|nodeType|prototype|(?:to|as)[A-Z]\w*|is(?:Joi|Immutable|Mongoose|Sequelize|Raw)\w*)$|\W/;
 
+const reads = new Set<string>();
+
+/** Of class-validator, which checks a copy of the body. */
+export interface FieldError {
+  readonly property?: string;
+  readonly value?: unknown;
+  readonly children?: readonly FieldError[];
+}
+
+export function noteMissing(errors: readonly FieldError[], prefix = ""): void {
+  for (const { property, value, children = [] } of errors) {
+    if (property !== undefined && value === undefined) reads.add(prefix + property);
+    noteMissing(children, `${prefix}${property}.`);
+  }
+}
+
 /** @param work gets the paths of the missing fields that were read, such as `user.email`, and may clear them */
 export async function withBodyReads<T>(work: (reads: Set<string>) => Promise<T>): Promise<T> {
-  const reads = new Set<string>();
   function watched(value: unknown, prefix: string): unknown {
     if (Array.isArray(value)) return value.map((each) => watched(each, `${prefix}0.`));
     if (typeof value !== "object" || value === null) return value;

@@ -4,6 +4,7 @@ import type { CommonModule, ModuleClass } from "../../nodejs/program/common-modu
 import type { Modules } from "../../nodejs/program/modules.ts";
 import { resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
 import { wrapMethod } from "../../nodejs/replacement.ts";
+import { type FieldError, noteMissing } from "./body-reads.ts";
 
 export interface Registered {
   readonly method: string;
@@ -95,6 +96,7 @@ export function watchFrameworks(
         readers.push(() => routesIn(middleware?.router, "", mounts)),
       );
     else if (path.endsWith("/hono/dist/cjs/router/smart-router/router.js")) watchHono(exports);
+    else if (path.endsWith("/class-validator/cjs/validation/Validator.js")) watchValidator(exports);
   }
 
   const { prototype } = modules.builtIn("module") as ModuleClass;
@@ -122,6 +124,20 @@ export function watchFrameworks(
         : modules.import(HONO_ROUTER).then(watchHono, () => {}),
     routes: () => callable(readers.flatMap((read) => read())),
   };
+}
+
+function watchValidator(exports: unknown): void {
+  const { prototype } = (exports as { Validator: { prototype: object } }).Validator;
+  wrapMethod<(...args: never[]) => Promise<FieldError[]>>(
+    prototype,
+    "validate",
+    (validate) =>
+      async function (this: unknown, ...args) {
+        const errors = await validate.apply(this, args);
+        noteMissing(errors);
+        return errors;
+      },
+  );
 }
 
 function routesIn(

@@ -1,5 +1,5 @@
 /** Finds a body that a route accepts: adds the fields that the program reads or asks for, and changes those that it complains of. */
-import { fieldsOf, isObject, listOf, mapFields, textOf } from "../../workloads/openapi/json.ts";
+import { fieldsOf, isObject, listOf, mapFields, plainName, textOf } from "../../workloads/openapi/json.ts";
 import { partsOf } from "../../workloads/openapi/schema-arbitrary.ts";
 import { FORMATS, type Shape } from "../../workloads/route-table.ts";
 
@@ -21,6 +21,7 @@ export const PASSWORD = "Simulated-1!";
 /** How Joi, Yup, class-validator, Mongoose, Ajv, express-validator, Sequelize and the databases name a field. */
 const COMPLAINTS = [
   /["'`]([a-z][\w.]*)["'`]? (?:is (?:a )?required|is missing|must |should |cannot be|can't be|doesn't have a default)/g,
+  /"([A-Z][a-z]+(?: [A-Za-z]+)?) is required/g,
   /(?:required property|null value in column) ["'](\w+)/g,
   /"(?:param|path|field|property)":\[?"([a-z][\w.]*)"/g,
   /\b[A-Z]\w*\.(\w+) cannot be null/g,
@@ -84,7 +85,16 @@ const lastName = (path: string): string => path.replace(/.*\./, "");
 const plain = ({ text }: Answer): string =>
   text.replaceAll(/\\+"|&quot;|&#39;/g, '"').replaceAll(/(?:\\n|\n|<br>)(?: |&nbsp;)+at [^"\n]*/g, "");
 const mentions = (answer: Answer, path: string): boolean =>
-  plain(answer).toLowerCase().split(/\W+/).includes(lastName(path).toLowerCase());
+  new RegExp(
+    `\\b${lastName(path)
+      .split(/[\W_]|(?=[A-Z])/)
+      .join("[ _]?")}\\b`,
+    "i",
+  ).test(plain(answer));
+const camelCase = (words: string): string =>
+  words
+    .replace(/^./, (first) => first.toLowerCase())
+    .replaceAll(/ (.)/g, (_, first: string) => first.toUpperCase());
 
 export async function learnBody(
   start: Shape,
@@ -96,12 +106,14 @@ export async function learnBody(
   const varied = new Set<string>();
 
   function missingIn(answer: Answer): string[] {
-    const names = new Set([...known, ...answer.reads].map(lastName));
+    const names = new Set([...known, ...answer.reads].map(lastName).map(plainName));
     const named = (isAboutBody(answer) ? COMPLAINTS : [])
       .flatMap((pattern) =>
-        [...plain(answer).matchAll(pattern)].map(([, path = ""]) => path.replace(/^body\./, "")),
+        [...plain(answer).matchAll(pattern)].map(([, path = ""]) => camelCase(path.replace(/^body\./, ""))),
       )
-      .filter((path) => !names.has(lastName(path)) && !/^(?:body|value|params|query)\b/.test(path));
+      .filter(
+        (path) => !names.has(plainName(lastName(path))) && !/^(?:body|value|params|query)\b/.test(path),
+      );
     return [...answer.reads, ...named].filter(
       (path) => !known.has(path) && path.split(".").length <= DEPTH_MAX,
     );

@@ -13,6 +13,7 @@ export interface Manifest {
   readonly main: string;
   readonly scripts: ReadonlyMap<string, string>;
   readonly dependencies: readonly string[];
+  readonly hasSupertest: boolean;
   /** The first for which it has a client. */
   readonly database: Kind | undefined;
 }
@@ -28,13 +29,14 @@ export function readJson(file: string): Readonly<Record<string, unknown>> {
 }
 
 export function readManifest(folder: string): Manifest {
-  const { name, main, scripts, dependencies } = readJson(join(folder, "package.json"));
+  const { name, main, scripts, dependencies, devDependencies } = readJson(join(folder, "package.json"));
   const packages = Object.keys(fieldsOf(dependencies));
   return {
     name: textOf(name).replace(/^@[^/]*\//, ""),
     main: textOf(main),
     scripts: new Map(Object.entries(mapFields(scripts, textOf))),
     dependencies: packages,
+    hasSupertest: "supertest" in fieldsOf(devDependencies),
     database: packages.map((each) => kindBy("client", each)).find(isDatabase),
   };
 }

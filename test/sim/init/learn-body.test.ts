@@ -50,6 +50,13 @@ test("a validator that checks a copy names the fields", async () => {
   expect(shape).toEqual({ title: "string", pages: "integer" });
 });
 
+test("so may a message for people", async () => {
+  const { shape } = await learn((body) =>
+    "firstName" in (body as object) ? null : ["First name is required"],
+  );
+  expect(shape).toEqual({ firstName: "string" });
+});
+
 test("a mistyped request of routes() is refused", () => {
   expect(() => routes({ "get notes": null })).toThrow('such as "GET /notes/:id", got "get notes"');
 });

@@ -155,13 +155,13 @@ describe("env files", () => {
     const draft = draftOf({
       ...others,
       ".env":
-        "KEY=private1\nDATABASE_URL=mysql://private:private@private.example/private?private\nREDIS_PASSWORD=private\nREDIS_URL=redis://private\nPAY_URL=https://private.test/private\nTENANT=private2\nBOT_TOKEN=private-token",
+        "KEY=private1\nDATABASE_URL=mysql://private:private@private.example/private?private\nREDIS_PASSWORD=private\nREDIS_URL=redis://private\nPAY_URL=https://private.test/private\nTENANT=private2\nBOT_TOKEN=private-token\nHOOK=/in/private-hook",
       "compose.yaml":
         'services: { api: { build: ., env_file: .env, environment: ["A=${KEY}", "B=x${TENANT}", KEY] } }',
     });
     for (const host of ["private.test", "private2.auth.example"])
       connectTarget(draft, draft.apps[0], { host, port: 443, kind: "http" });
-    draft.backends.at(-1)?.routes.add("POST /botprivate-token/send");
+    draft.backends.at(-1)?.routes.add("POST /botprivate-token/send").add("POST /in/private-hook");
     expect(draft.backends.map(({ name }) => name)).toEqual(["mysql", "redis", "pay"]);
     expect(textOf(draft)).not.toContain("private");
   });

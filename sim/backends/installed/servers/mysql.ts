@@ -102,12 +102,15 @@ function readSql(file: string, schema: string): string[] {
   throw new ShelfError(`schema: ${schema} is no .sql file, or folder of them: run migrations with setup`);
 }
 
-/** Also without Drizzle's separators, which are no comments to MySQL. */
+/** Also without Drizzle's separators, which are no comments, and its redundant `AUTO_INCREMENT`, which MariaDB refuses. */
 function upSection(sql: string): string {
   const down = [...sql.matchAll(/^--(.*)/gm)].find(([, comment = ""]) =>
     DOWN.some((marker) => marker.test(comment.trim().toLowerCase())),
   );
-  return sql.slice(0, down?.index).replaceAll("--> statement-breakpoint", "");
+  return sql
+    .slice(0, down?.index)
+    .replaceAll("--> statement-breakpoint", "")
+    .replaceAll("` serial AUTO_INCREMENT", "` serial");
 }
 
 function readText(path: string, schema: string): string {
