@@ -58,7 +58,7 @@ export function amend(draft: Draft, boot: Boot<Api>): void {
 function fillVariables(
   app: App,
   { unset, targets, listening }: Seen,
-  { record, result, working }: Boot<Api>,
+  { record, logs, result, working }: Boot<Api>,
   isFirst: boolean,
 ): void {
   // A project may have the clients of several databases.
@@ -75,9 +75,7 @@ function fillVariables(
   const said = stripVTControlCharacters(
     [
       ...endings.map(({ lastWords }) => lastWords),
-      ...(record.logs ?? [])
-        .filter(({ machine }) => hasFailed && machine === app.name)
-        .map(({ text }) => text),
+      ...logs.filter(({ machine }) => hasFailed && machine === app.name).map(({ text }) => text),
       ...refusals.filter(({ status }) => status >= 500).map(({ text }) => text),
     ].join("\n"),
   );
@@ -105,7 +103,7 @@ function fillVariables(
           name.endsWith("PORT") ||
           (kind !== "redis" && /(?:NAME|DATABASE|DB)$/.test(name) && !name.includes("USER")) ||
           (kind !== "redis" && kind !== "mongodb" && /USER|PASS/.test(name)))
-      : (hasFailed && (SECRET_VARIABLE.test(name) || /EXPIR/.test(name))) ||
+      : (hasFailed && (SECRET_VARIABLE.test(name) || /EXPIR|(?:MAIL|SMTP).*USER/.test(name))) ||
         (isAddress && /Invalid URL|parse URL|ENOTFOUND undefined/.test(said)) ||
         (isDown && name.endsWith("PORT") && kind === undefined);
     if (words.has(name) || (isNeeded && (unset.get(name) === true || blank.includes(name))))

@@ -72,13 +72,18 @@ export async function discover(
   });
 }
 
-function whyDown(name: string, { record }: Boot<Api>): string {
-  const printed = lastWordsOf((record.logs ?? []).filter(({ machine }) => machine === name));
+function whyDown(name: string, { record, logs }: Boot<Api>): string {
+  const printed = lastWordsOf(logs.filter(({ machine }) => machine === name));
   const troubles = programTroubles(record, { callUs: 0, returnUs: Infinity });
   return `${name} does not serve requests${troubles}${printed === "" || troubles.includes("had ended") ? "" : `; it printed "${printed}"`}`;
 }
 
-function* notesOn({ working, record, result }: Boot<Api & { readonly port: number }>): Generator<string> {
+function* notesOn({
+  working,
+  record,
+  logs,
+  result,
+}: Boot<Api & { readonly port: number }>): Generator<string> {
   for (const backend of working.backends) {
     const { name, standsFor, leftOut } = backend;
     if (leftOut !== undefined)
@@ -113,7 +118,7 @@ function* notesOn({ working, record, result }: Boot<Api & { readonly port: numbe
     yield `login is commented out, since it failed (does it need a seeded account?): ${result.login.problem}`;
   if (result.login === undefined && met(401))
     yield "some routes answer 401: add a login, as in docs/simulator/openapi.md";
-  const errors = (record.logs ?? [])
+  const errors = logs
     .filter(({ text }) => met(500) && /(?:\n|\\n)\s+at /.test(text))
     .map((line) => lastWordsOf([line]));
   // Of those that differ only in numbers, such as the time, one is enough.

@@ -98,3 +98,10 @@ test("init gives MySQL a folder of migrations, and MongoDB the user of Compose",
   });
   expect(stdout).toContain("2 of 2 operations succeed");
 });
+
+test("init shows the error behind a 500", async () => {
+  const { stdout } = await init({
+    "server.js": 'require("express")().get("/a", () => JSON.parse("")).listen(80);',
+  });
+  expect(stdout).toContain("logged while it was explored: SyntaxError: Unexpected end of JSON input");
+});

@@ -1,8 +1,10 @@
 /** Starts the machines of a draft in the simulator, without faults, and calls the first program. */
 import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
 import type { ShelfMachine } from "../../backends/shelf-machine.ts";
 import { cache } from "../../cache/adapter/cache-machine.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
+import type { LogLine } from "../../contract/program-reports.ts";
 import { isLoopback } from "../../nodejs/net/addressing.ts";
 import type { Program } from "../../nodejs/program/program.ts";
 import { ProgramError } from "../../nodejs/program/program-error.ts";
@@ -20,6 +22,8 @@ import { type Seen, watchProgram } from "./watch-program.ts";
 export interface Boot<T> {
   readonly seen: ReadonlyMap<App, Seen>;
   readonly record: RunRecord;
+  /** Without colours. Lines that were printed together are one entry. */
+  readonly logs: readonly LogLine[];
   /** The draft without the migrations, seeds and backends that have failed. Another boot tries them again. */
   readonly working: Draft;
   /** Undefined if clients could not reach the program. */
@@ -133,5 +137,21 @@ export async function boot<T>(draft: Draft, file: string, visit: Visit<T>): Prom
     await client.sleep(SETTLE_MS);
   });
   if (errors.length > 0) throw errors[0];
-  return { seen, record, working, result };
+  return { seen, record, logs: logsOf(record), working, result };
+}
+
+function logsOf({ logs = [] }: RunRecord): LogLine[] {
+  const entries = new Map<string, LogLine>();
+  try {
+    for (const line of logs) {
+      const key = `${line.machine} ${line.stream} ${line.atUs}`;
+      entries.set(key, {
+        ...line,
+        text: `${entries.get(key)?.text ?? ""}${stripVTControlCharacters(line.text)}\n`,
+      });
+    }
+  } catch {
+    // They were too long to be kept.
+  }
+  return [...entries.values()];
 }

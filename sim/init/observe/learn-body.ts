@@ -114,7 +114,8 @@ export async function learnBody(
       .filter(
         (path) => !names.has(plainName(lastName(path))) && !/^(?:body|value|params|query)\b/.test(path),
       );
-    return [...answer.reads, ...named].filter(
+    // A message may word a field otherwise than the code does.
+    return (answer.reads.some((path) => !known.has(path)) ? answer.reads : named).filter(
       (path) => !known.has(path) && path.split(".").length <= DEPTH_MAX,
     );
   }

@@ -57,6 +57,13 @@ test("so may a message for people", async () => {
   expect(shape).toEqual({ firstName: "string" });
 });
 
+test("a field that is read keeps its own name", async () => {
+  const { shape } = await learn((body) =>
+    (body as { title?: string }).title ? null : ["Title field is required"],
+  );
+  expect(shape).toEqual({ title: "string" });
+});
+
 test("a mistyped request of routes() is refused", () => {
   expect(() => routes({ "get notes": null })).toThrow('such as "GET /notes/:id", got "get notes"');
 });
