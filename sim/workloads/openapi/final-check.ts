@@ -44,7 +44,8 @@ export async function finalCheck(
   // Older plans have a deadline of six requests.
   const timeoutMs = Math.min(deadlineMs / 6, Math.max(TIMEOUT_MS_MIN, deadlineMs / TIMEOUTS));
   // Database drivers give a dead connection up after 30 or 60 s, and the service then recovers by itself.
-  const reader = { session, id, machine, timeoutMs, recoveryMs: deadlineMs - 4 * timeoutMs };
+  const recoveredAtMs = session.client.nowMs() + deadlineMs - 6 * timeoutMs;
+  const reader = { session, id, machine, timeoutMs, recoveredAtMs };
   await Promise.race([check(reader, baseline, checked), session.client.sleep(deadlineMs * 0.99)]);
   const mismatches = session.exchanges
     .filter(({ operation }) => operation === id)
@@ -69,7 +70,7 @@ async function check(reader: Reader, baseline: Baseline, checked: Checked): Prom
     const { verdict, answer, creation, deletion } = reading;
     const key = `${verdict} ${(deletion ?? creation).route.label}`;
     if (reported.has(key)) continue;
-    if (verdict === "failed") problems.push(failure(reader, answer));
+    if (verdict === "failed") problems.push(failure(answer));
     else if (verdict === "broken" && (deletion !== undefined || (await wouldBeReadable(reader, creation))))
       problems.push(broken(reading));
     else continue;
@@ -98,7 +99,7 @@ async function check(reader: Reader, baseline: Baseline, checked: Checked): Prom
       if (!isFresh) continue;
       const answer = await retried(reader, attempt, (each) => !isFailure(each));
       checked.calls++;
-      if (isFailure(answer)) return void problems.push(failure(reader, answer));
+      if (isFailure(answer)) return void problems.push(failure(answer));
     }
   }
   checked.isComplete = true;
@@ -163,11 +164,11 @@ function unlisted(post: Exchange, answer: Exchange): Problem {
   };
 }
 
-function failure({ recoveryMs = 0 }: Reader, answer: Exchange): Problem {
+function failure(answer: Exchange): Problem {
   return {
     check: "no-lasting-5xx",
     route: answer.route.label,
-    summary: `${requestText(answer)} kept failing for ${Math.round(recoveryMs / 1000)} s at the end, when no fault was active`,
+    summary: `${requestText(answer)} kept failing until the end, when no fault was active`,
     note: lastAnswer(answer),
     operations: [],
   };

@@ -12,8 +12,8 @@ export interface Reader {
   readonly machine: string;
   /** For one request. It is repeated for twice as long. */
   readonly timeoutMs: number;
-  /** How long it is repeated instead while it gets a 5xx or no answer. */
-  readonly recoveryMs?: number;
+  /** Until this time of the client, it is also repeated while it gets a 5xx or no answer. */
+  readonly recoveredAtMs?: number;
 }
 
 export function send(
@@ -26,18 +26,17 @@ export function send(
 
 /** Returns the first good result, or the last one. */
 export async function retried<T>(
-  { session, timeoutMs, recoveryMs = 2 * timeoutMs }: Reader,
+  { session, timeoutMs, recoveredAtMs = 0 }: Reader,
   attempt: (count: number) => Promise<T>,
   isGood: (result: T) => boolean,
   hasFailed: (result: T) => boolean = () => true,
 ): Promise<T> {
   const { nowMs, sleep } = session.client;
-  const startMs = nowMs();
+  const untilMs = nowMs() + 2 * timeoutMs;
   for (let count = 0; ; count++) {
     const result = await attempt(count);
-    if (isGood(result) || nowMs() >= startMs + (hasFailed(result) ? recoveryMs : 2 * timeoutMs))
-      return result;
-    await sleep((timeoutMs * count * count) / 250);
+    if (isGood(result) || nowMs() >= Math.max(untilMs, hasFailed(result) ? recoveredAtMs : 0)) return result;
+    await sleep(timeoutMs * Math.min(0.5, (count * count) / 250));
   }
 }
 

@@ -159,3 +159,27 @@ test("a service that recovers after a timeout of 30 s has no lasting 5xx", async
   expect(returnUs - callUs).toBeGreaterThan(12_000_000);
   expect(violations).toEqual([]);
 });
+
+test("a login that keeps failing leaves time to report a lasting 5xx", async () => {
+  fileOf(
+    "dead.cjs",
+    `const fs = require("fs");
+    const status = fs.existsSync("started") ? 500 : 200;
+    fs.writeFileSync("started", "");
+    require("http").createServer((q, s) => s.writeHead(status).end('{"token":"t"}')).listen(80);`,
+  );
+  const system = fileOf(
+    "dead.mjs",
+    `import { passwordLogin, program, routes } from "cache-sim/node";
+    const operations = routes({ "POST /": { email: "email" } }, { login: passwordLogin({ signIn: ["/", {}] }) });
+    export const system = { machines: { web: program("./dead.cjs") }, operations };`,
+  );
+  const { plan, options } = await drawn(system, "crash-restart");
+  const operations = [
+    ...plan.operations.slice(0, 1).map((each) => ({ ...each, atMs: 0 })),
+    ...plan.operations.slice(-1),
+  ];
+  expect((await run({ ...plan, operations }, options)).violations).toMatchObject([
+    { invariant: "no-lasting-5xx" },
+  ]);
+});
