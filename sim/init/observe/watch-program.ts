@@ -24,7 +24,7 @@ const CONFIGURATION = /^(?:@nestjs\/config|lodash|envalid|envsafe|env-var|zod|va
 
 /** Innermost first, from the caller of `callee`. */
 function framesAbove(callee: (...args: never[]) => unknown): string[] {
-  const [holder, limit] = [{ stack: "" }, Error.stackTraceLimit];
+  const [holder, limit] = [{} as { stack?: unknown }, Error.stackTraceLimit];
   Error.stackTraceLimit = FRAMES_MAX;
   Error.captureStackTrace(holder, callee);
   Error.stackTraceLimit = limit;
