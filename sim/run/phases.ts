@@ -86,11 +86,19 @@ async function runAndLook(
   // What waits for long was there at an earlier look.
   await lookAt(plan.phases.healMs, new QuietLooks());
   // Reads may repair what they find. So what background work has done is seen before the last ones begin.
-  const looks = await lookUntil(plan.phases.settleMs);
+  const { settleMs } = plan.phases;
+  const looks = new QuietLooks();
+  for (const beforeMs of LOOKS_MS) if (beforeMs > 0) await lookAt(settleMs - beforeMs, looks);
+  // The first of them begins at `settleMs`, and may write at once.
+  await kernel.run(Math.max(kernel.nowUs, Math.round(settleMs * 1000) - 1));
+  const replicas = kernel.inspect(() =>
+    plan.cluster.machines.map((machine) => nodes.get(machine)?.replicas()),
+  );
+  await lookAt(settleMs, looks);
   const settled = kernel.inspect(() =>
-    plan.cluster.machines.map((machine) => ({
+    plan.cluster.machines.map((machine, index) => ({
       machine,
-      replicas: nodes.get(machine)?.replicas() ?? null,
+      replicas: replicas[index] ?? null,
       leftovers: looks.of(machine),
     })),
   );
