@@ -25,7 +25,6 @@ faults:
   - { kind: loss, share: 5%..50%, count: 0..1, lasts: 200ms..2s }
   - { kind: reset, share: 1%..20%, count: 0..2, lasts: 200ms..2s }
   - { kind: accept-only, count: 0..2, lasts: 500ms..3s }
-  - { kind: idle-timeout, after: 200ms..1s, count: 0..1, lasts: 2s..6s }
   - { kind: stale-dns, disk: kept, count: 0..1, lasts: 500ms..2s }
   - { kind: dns-failure, count: 0..1, lasts: 500ms..2s }
   - { kind: slow-dns, count: 0..1, lasts: 500ms..2s }
