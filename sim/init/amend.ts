@@ -91,6 +91,8 @@ function fillVariables(
   for (const name of new Set([...unset.keys(), ...blank, ...demanded])) {
     // A value in `.env` does not help a program that does not load that file.
     if ((variables[name] && !isSecret(app, name)) || /^(?:DEBUG|NODE_(?!ENV)|DOTENV_)/.test(name)) continue;
+    // The alternative for Docker secrets: a made-up file name would override the plain variable.
+    if (name.endsWith("_FILE") && !words.has(name)) continue;
     const kind = kindOfVariable(name, database);
     const used = kinds.filter((each) => each.kind === kind);
     const isAstray =

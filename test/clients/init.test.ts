@@ -105,3 +105,23 @@ test("init shows the error behind a 500", async () => {
   });
   expect(stdout).toContain("logged while it was explored: SyntaxError: Unexpected end of JSON input");
 });
+
+test("init learns the required fields of a Mongoose model, also if the answer hides them", async () => {
+  const { text } = await init({
+    "server.js": `const express = require("express");
+      const Note = require("mongoose").model("Note", { title: { type: String, required: true } });
+      express().use(express.json())
+        .post("/notes", (q, r) => new Note(q.body).validate().then(() => r.json({}), () => r.sendStatus(400))).listen(80);`,
+  });
+  expect(text).toContain('"POST /notes": { title: "string" }');
+});
+
+test("init makes up a password, but no file with one", async () => {
+  const { text, code } = await init({
+    "server.js": `const { POSTGRES_PASSWORD: plain, POSTGRES_PASSWORD_FILE: file } = process.env;
+      (file ? require("fs").readFileSync(file, "utf8") : plain).trim();
+      require("express")().get("/a", (q, r) => r.json([])).listen(80);`,
+  });
+  expect(text).not.toContain("_FILE");
+  expect(code).toBe(0);
+});

@@ -97,6 +97,11 @@ export function watchFrameworks(
       );
     else if (path.endsWith("/hono/dist/cjs/router/smart-router/router.js")) watchHono(exports);
     else if (path.endsWith("/class-validator/cjs/validation/Validator.js")) watchValidator(exports);
+    // `Model.create(body)` reads only the fields that are there.
+    else if (path.endsWith("/mongoose/lib/error/validation.js"))
+      onCall(exports.prototype, "addError", (_, property: string, error?: { kind?: string }) =>
+        noteMissing(error?.kind === "required" ? [{ property }] : []),
+      );
   }
 
   const { prototype } = modules.builtIn("module") as ModuleClass;

@@ -106,7 +106,7 @@ test("the same seed of fast-check gives the same plans, within the seeds that we
 });
 
 test("a policy that nobody has is refused before any property is run", () => {
-  expect(() => plansOf("calm", "raft")).toThrow('no policy is called "raft"');
+  expect(() => plansOf("calm", "no-such")).toThrow('no policy is called "no-such"');
 });
 
 test("what the policy naive does wrong is found, and made small", async () => {

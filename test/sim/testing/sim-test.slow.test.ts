@@ -126,7 +126,7 @@ describe("a scenario with many seeds", () => {
 
   test.each([
     ["a scenario that is not there", "no-such", { policy: "abd" }, /scenarios\/no-such\.yaml: no such file/],
-    ["a policy that nobody has", "calm", { policy: "raft" }, /no policy is called "raft"/],
+    ["a policy that nobody has", "calm", { policy: "no-such" }, /no policy is called "no-such"/],
     ["seeds that are none", "calm", { policy: "abd", seeds: 0 }, /seeds: expected how many.* got 1\.\.0/],
     ["seeds that are no numbers", "calm", { policy: "abd", seeds: Number.NaN }, /seeds: expected how many/],
   ] as const)("refuses %s", async (_, scenario, options, message) => {
