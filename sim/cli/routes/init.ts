@@ -4,7 +4,6 @@ import type { InitCiFlags } from "../commands/init-ci-command.ts";
 import type { CliContext } from "../context.ts";
 import type { HelpText } from "../help-text.ts";
 import { alternatives, didYouMean } from "../../text/suggest.ts";
-import { initStudy, initStudyHelp } from "./init-study.ts";
 import { policy, systemFile, variant } from "./parameters.ts";
 
 const initHelp: HelpText = {
@@ -35,6 +34,14 @@ error.`,
   cache-sim init policy my-policy
   cache-sim run calm --policy ./my-policy.ts
   cache-sim list --policy ./my-policy.ts`,
+};
+
+const studyHelp: HelpText = {
+  intro: `Writes NAME.yaml: a study that compares policies under load, across regions and
+after a crash, for you to edit.`,
+  outro: `EXAMPLES
+  cache-sim init study my-study
+  cache-sim explore my-study.yaml --seeds 2 --out reports`,
 };
 
 const invariantHelp: HelpText = {
@@ -87,7 +94,7 @@ hour. In a Kubernetes cluster or on Slurm, a script starts four shards.`,
 export const initHelps: Readonly<Record<string, HelpText>> = {
   init: initHelp,
   "init policy": policyHelp,
-  "init study": initStudyHelp,
+  "init study": studyHelp,
   "init invariant": invariantHelp,
   "init system": systemHelp,
   "init service": serviceHelp,
@@ -118,7 +125,16 @@ export const init = buildRouteMap({
       },
       loader: () => import("../commands/init-policy-command.ts"),
     }),
-    study: initStudy,
+    study: buildCommand<object, [string], CliContext>({
+      docs: { brief: "Write a study to start from", fullDescription: studyHelp.intro, customUsage: ["NAME"] },
+      parameters: {
+        positional: {
+          kind: "tuple",
+          parameters: [{ parse: String, placeholder: "NAME", brief: "Lowercase letters, digits and '-'" }],
+        },
+      },
+      loader: () => import("../commands/init-study-command.ts"),
+    }),
     invariant: buildCommand<object, [string], CliContext>({
       docs: {
         brief: "Write an invariant to start from",
