@@ -140,11 +140,17 @@ function listenOn(
   handshakeMs: number,
   accept: (connection: Connection) => void,
 ) {
+  const corked: Socket[] = [];
   const take = (socket: Socket): void => {
     socket.allowHalfOpen = true;
     const { remoteAddress = "", remotePort = 0 } = socket;
     accept(
-      new NodeConnection(socket, { host: plainAddress(remoteAddress), port: remotePort }, tls !== undefined),
+      new NodeConnection(
+        socket,
+        { host: plainAddress(remoteAddress), port: remotePort },
+        tls !== undefined,
+        corked,
+      ),
     );
   };
   const server: Server =
@@ -191,14 +197,11 @@ class NodeConnection implements Connection {
   private handlers: ConnectionHandlers | null = null;
   private problem: SocketError | null = null;
   private isDestroyed = false;
-  /** What is written waits for the end of the turn. */
-  private isHeld = false;
-  private readonly release = (): void => {
-    this.isHeld = false;
-    this.socket.uncork();
-  };
+  /** The sockets of its listener whose writes wait for the end of the turn. */
+  private readonly corked: Socket[];
 
-  constructor(socket: Socket, remote: Endpoint, isSecure: boolean) {
+  constructor(socket: Socket, remote: Endpoint, isSecure: boolean, corked: Socket[] = []) {
+    this.corked = corked;
     this.socket = socket;
     this.remote = remote;
     const { localAddress, localPort } = socket;
@@ -239,10 +242,9 @@ class NodeConnection implements Connection {
   write(bytes: Uint8Array): boolean {
     const { socket } = this;
     if (!socket.writable) return true;
-    if (!this.isHeld) {
-      this.isHeld = true;
+    if (socket.writableCorked === 0) {
       socket.cork();
-      setImmediate(this.release);
+      if (this.corked.push(socket) === 1) setImmediate(uncork, this.corked);
     }
     return socket.write(bytes);
   }
@@ -275,6 +277,10 @@ class NodeConnection implements Connection {
     if (this.isSecure || hasSentAll) socket.destroy();
     else socket.resetAndDestroy();
   }
+}
+
+function uncork(sockets: Socket[]): void {
+  for (const socket of sockets.splice(0)) socket.uncork();
 }
 
 /** An address of version 4 that a listener for both versions tells as one of version 6. */

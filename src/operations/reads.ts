@@ -38,7 +38,7 @@ export function createReads(
     if (status === "hit") onFound?.(remainingMs ?? Number.POSITIVE_INFINITY);
   }
 
-  const reads: Reads = {
+  return {
     peek<T>(key: string): Hit<T> | undefined {
       // What there is a copy of had a key that was checked; for the rest there is time to say what is wrong.
       const isKey = typeof key === "string" && (prefix !== "" || key.charCodeAt(0) !== RESERVED_CODE);
@@ -63,7 +63,13 @@ export function createReads(
     },
 
     async get<T>(key: string, options?: OperationOptions): Promise<T | undefined> {
-      const result = await reads.lookup<T>(key, options);
+      // Not by way of `lookup`, which would cost a promise more.
+      const { deadlineMs = timing.deadlineMs } = options ?? {};
+      const full = check(key, options, deadlineMs);
+      const copy = near<T>(full);
+      if (copy !== undefined) return copy.value;
+      const result = await client.read<T>(client.begin("get", full, deadlineMs), false);
+      count(endOf(result.status));
       if (result.status === "unavailable") throw result.error;
       return result.status === "hit" ? result.value : undefined;
     },
@@ -95,5 +101,4 @@ export function createReads(
       return found.status === "hit" ? (operation.remainingMs ?? undefined) : undefined;
     },
   };
-  return reads;
 }

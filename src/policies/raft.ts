@@ -16,7 +16,6 @@ import { createClient } from "./raft/client.ts";
 import { Groups } from "./raft/groups.ts";
 import { OWNERS_REACH, type Reach } from "./reach.ts";
 import { createChanges, foundIn, REGISTER_PROMISES } from "./register/changes.ts";
-import { createPuts } from "./register/puts.ts";
 
 const READS = ["index", "lease"];
 /** These belong to `QuorumCall`. */
@@ -91,8 +90,7 @@ function createRaft(kit: PolicyKit): PolicyNode {
   const { hooks, parameters, store, ttl } = kit;
   const leaseMs = parameters["reads"] === READS.indexOf("lease") ? (parameters["leaseMs"] ?? 0) : 0;
   const groups = new Groups(kit, leaseMs);
-  const { read, overwrite, change } = createClient(kit, groups);
-  const put = createPuts({ change: overwrite }, hooks);
+  const { read, put, change } = createClient(kit, groups);
   const { isLive, ending, updated, swapped, filled, touched } = createChanges(ttl);
 
   /** The live value, if this node may serve it without asking. */
@@ -102,19 +100,14 @@ function createRaft(kit: PolicyKit): PolicyNode {
   }
 
   return {
-    async get(operation) {
-      for (;;) {
-        const record = await read(operation);
+    get: (operation) =>
+      read(operation, (record) => {
         operation.seen = record === null ? null : ballotOf(record);
         if (record?.value === null) hooks.sometimes("deleted-read");
         if (record === null || record.value === null) return null;
-        if (ttl.isServable(record, ttl.nowMs()))
-          return foundIn(
-            record,
-            groups.of(record.key).replica?.leader?.log.hasStored(record.key) === true ? "local" : "remote",
-          );
-      }
-    },
+        const isLocal = groups.of(record.key).replica?.leader?.log.hasStored(record.key) === true;
+        return foundIn(record, isLocal ? "local" : "remote");
+      }),
     set(operation, value, ttlMs) {
       requireFit(store, operation, value);
       return put(operation, () => ending(operation, value, ttlMs));

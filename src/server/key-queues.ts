@@ -71,15 +71,11 @@ export class KeyQueues {
 
   /** Takes its place in the key's queue before it returns. Synchronous where this node needs no peer and no disk. */
   run<Result>(keyed: ClientKeys, { key, kind: wanted, work }: Step<Result>): Result | Promise<Result> {
-    const { clock, notifications, counts } = this.parts;
+    const { clock, notifications } = this.parts;
     const kind = wanted === "overwrite" && notifications.wants("new") ? "write" : wanted;
     const queue = this.queues.size === 0 ? undefined : this.queues.get(key);
     if (queue === undefined && kind === "overwrite") return this.overwrite(keyed, key, work);
-    const held = queue === undefined && kind === "read" ? keyed.peek(key) : undefined;
-    if (held !== undefined) {
-      counts.hits++;
-      return work(new Slot(held.value));
-    }
+    if (queue === undefined && kind === "read") return this.read(keyed, key, work);
     return new Promise<unknown>((resolve, reject) => {
       const job = {
         key,
@@ -113,14 +109,57 @@ export class KeyQueues {
       this.notify(key, slot);
       return result;
     }
+    return this.occupy(key, writing, () => {
+      this.notify(key, slot);
+      return result;
+    });
+  }
+
+  private read<Result>(
+    keyed: ClientKeys,
+    key: string,
+    work: (slot: Slot) => Result,
+  ): Result | Promise<Result> {
+    const answer = (value: unknown): Result => {
+      const result = work(new Slot(value));
+      this.noteRead(key, value !== undefined);
+      return result;
+    };
+    const held = keyed.peek(key);
+    return held === undefined ? this.occupy(key, keyed.get(key), answer) : answer(held.value);
+  }
+
+  /** The usual command finds its key free, and needs no job and no batch. Others queue up until its operation ends. */
+  private occupy<Found, Result>(
+    key: string,
+    operation: Promise<Found>,
+    end: (found: Found) => Result,
+  ): Promise<Result> {
     const queue: Job[] = [];
     this.queues.set(key, queue);
-    return writing
-      .then(() => {
-        this.notify(key, slot);
-        return result;
-      })
-      .finally(() => void this.drain(key, queue));
+    return operation.then(
+      (found) => {
+        try {
+          return end(found);
+        } finally {
+          if (queue.length === 0) this.queues.delete(key);
+          else void this.drain(key, queue);
+        }
+      },
+      (error: unknown) => {
+        void this.drain(key, queue);
+        throw error;
+      },
+    );
+  }
+
+  private noteRead(key: string, isHit: boolean): void {
+    const { counts, notifications } = this.parts;
+    if (isHit) counts.hits++;
+    else {
+      counts.misses++;
+      notifications.publish(this.database, key, ["keymiss"]);
+    }
   }
 
   private notify(key: string, { events }: Slot): void {
@@ -183,7 +222,6 @@ export class KeyQueues {
   }
 
   private async runBatch(batch: readonly Job[], queue: Job[]): Promise<void> {
-    const { clock, notifications, counts } = this.parts;
     const { key } = batch[0] as Job;
     const { slot, outcomes } = await this.operate(batch);
     this.notify(key, slot);
@@ -191,14 +229,13 @@ export class KeyQueues {
       const job = batch[place] as Job;
       if ("error" in outcome) job.reject(outcome.error);
       else {
-        if (isRead(job)) counts[outcome.isHit ? "hits" : "misses"]++;
-        if (isRead(job) && !outcome.isHit) notifications.publish(this.database, key, ["keymiss"]);
+        if (isRead(job)) this.noteRead(key, outcome.isHit);
         job.resolve(outcome.result);
       }
     }
     if (outcomes.length === batch.length) return;
     queue.unshift(...batch.slice(outcomes.length));
-    await clock.giveWay?.();
+    await this.parts.clock.giveWay?.();
   }
 }
 

@@ -28,6 +28,9 @@ const GOES_ON = 0x8000;
 
 const float = new Float64Array(1);
 const floatBytes = new Uint8Array(float.buffer);
+/** Reused: the header that is being written. */
+const header: number[] = [];
+let headerLength = 0;
 
 export function endOf(entry: Entry): number {
   return typeof entry === "string" ? floatAt(entry, 0) : entry.expireAtMs;
@@ -41,6 +44,16 @@ export function keyOf(entry: Entry): string {
   return typeof entry === "string" ? entry.slice(entry.length - pairAt(entry, KEY_LENGTH_AT)) : entry.key;
 }
 
+export function hasKey(entry: Entry, key: string): boolean {
+  if (typeof entry !== "string") return entry.key === key;
+  return pairAt(entry, KEY_LENGTH_AT) === key.length && entry.endsWith(key);
+}
+
+/** In characters. */
+export function lengthOf(entry: Entry): number {
+  return typeof entry === "string" ? entry.length : entry.key.length + (entry.value?.length ?? 0);
+}
+
 /** Numbers the writers, so an entry can be unpacked only by the packer that made it. */
 export class Packer {
   private readonly writers: Writer[] = [];
@@ -51,16 +64,16 @@ export class Packer {
   /** Returns the record itself where packing does not pay, or the header has no room for it. */
   pack(record: CacheRecord): Entry {
     const { key, version, value, changes } = record;
-    if (key.length + (value?.length ?? 0) > CHARACTERS_MAX || (changes?.length ?? 0) > CHANGES_MAX)
-      return record;
-    const header: number[] = [];
-    pushFloat(header, record.expireAtMs);
+    if (lengthOf(record) > CHARACTERS_MAX || (changes?.length ?? 0) > CHANGES_MAX) return record;
+    headerLength = 0;
+    pushFloat(record.expireAtMs);
     const form = (value === null ? 0 : HAS_VALUE) + (changes === undefined ? 0 : 2 * (changes.length + 1));
-    header.push(form, key.length & 0xff, key.length >>> 8);
-    pushFloat(header, record.operation);
-    if (!this.pushStamps(header, version.counter, version, version.revision)) return record;
-    if (changes?.every((each) => this.pushStamps(header, each.counter, each, each.revision)) === false)
-      return record;
+    header[headerLength++] = form;
+    pushPair(key.length);
+    pushFloat(record.operation);
+    if (!this.pushStamps(version.counter, version, version.revision)) return record;
+    if (changes?.every((each) => this.pushStamps(each.counter, each, each.revision)) === false) return record;
+    if (header.length > headerLength) header.length = headerLength;
     // `join` copies, where `+` would keep the parts alive.
     return [String.fromCharCode(...header), value ?? "", key].join("");
   }
@@ -80,12 +93,12 @@ export class Packer {
   }
 
   /** False if there are too many writers. */
-  private pushStamps(header: number[], number: number, writer: Writer, next: Revision | undefined): boolean {
+  private pushStamps(number: number, writer: Writer, next: Revision | undefined): boolean {
     const index = this.numbers.get(writer.node)?.get(writer.incarnation) ?? this.add(writer);
     if (index === null) return false;
-    pushFloat(header, number);
-    header.push(index & 0xff, (next === undefined ? index : index + GOES_ON) >>> 8);
-    return next === undefined || this.pushStamps(header, next.number, next, next.touch);
+    pushFloat(number);
+    pushPair(next === undefined ? index : index + GOES_ON);
+    return next === undefined || this.pushStamps(next.number, next, next.touch);
   }
 
   private add({ node, incarnation }: Writer): number | null {
@@ -110,9 +123,14 @@ function asRevision({ counter: number, node, incarnation, revision: touch }: Ver
   return touch === undefined ? { number, node, incarnation } : { number, node, incarnation, touch };
 }
 
-function pushFloat(header: number[], value: number): void {
+function pushFloat(value: number): void {
   float[0] = value;
-  for (let index = 0; index < 8; index++) header.push(floatBytes[index] as number);
+  for (let index = 0; index < 8; index++) header[headerLength++] = floatBytes[index] as number;
+}
+
+function pushPair(value: number): void {
+  header[headerLength++] = value & 0xff;
+  header[headerLength++] = value >>> 8;
 }
 
 function floatAt(entry: string, at: number): number {

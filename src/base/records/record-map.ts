@@ -14,17 +14,8 @@ import { compareVersions } from "../version.ts";
 import { ImmutableMap } from "./immutable-map.ts";
 import { type Entry, keyOf, Packer } from "./packing.ts";
 import { bytesOf, heapBytesOf } from "./record-bytes.ts";
-import {
-  cellsAt,
-  changed,
-  EMPTY,
-  ENTRY,
-  MARK,
-  placeIn,
-  type Selection,
-  type TrieNode,
-  walk,
-} from "./trie.ts";
+import { cellsAt, EMPTY, ENTRY, MARK, placeIn, type Selection, walk } from "./trie.ts";
+import { TrieVersion } from "./trie-version.ts";
 
 export const HASH_MAX = 0xffff_ffff;
 /** Selects all values, and skips the branches that have only tombstones. */
@@ -50,8 +41,13 @@ interface Hidden {
   readonly from: number;
 }
 
-/** A smaller map keeps objects, which are faster to read. */
+/** A smaller map keeps objects, which are faster to read, and copies what it changes. */
 const PACKED_FROM = 1024;
+/** Besides its own records, an earlier map keeps at most this share of their bytes alive. */
+const UNDO_SHARE = 0.5;
+/** Bounds the time of its first read as well. */
+const UNDO_BYTES_MAX = 16_777_216;
+const NO_ENTRIES = new TrieVersion();
 const SWEPT_TOGETHER = 1024;
 const ITERATED_TOGETHER = 128;
 /** The lowest bit of a mark. The others are the slot. */
@@ -65,12 +61,13 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   #heapBytes = 0;
   #tombstoneHeapBytes = 0;
   #counterMax = 0;
-  #root = EMPTY;
+  #trie = NO_ENTRIES;
   #hidden: Hidden | null = null;
   readonly #lineage: Lineage;
   // The last lookup: one operation asks for its key many times.
   #key: string | null = null;
   #hash = 0;
+  #root = EMPTY;
   #cells = EMPTY.cells;
   #place = -1;
   #record: CacheRecord | undefined = undefined;
@@ -87,7 +84,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
 
   static of(records: Iterable<CacheRecord> = []): RecordMap {
     let map = new RecordMap({ packer: null, onWork: undefined });
-    for (const record of records) map = map.put(record, null);
+    for (const record of records) map = map.put(record);
     return map;
   }
 
@@ -121,7 +118,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
 
   /** The earliest expiry of a value; Infinity for none. */
   get valueEndMs(): number {
-    return this.#root.valueEndMs;
+    return this.#trie.root.valueEndMs;
   }
 
   get packer(): Packer {
@@ -145,7 +142,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   /** The same records for an observer, whose reads are not metered. */
   observed(): RecordMap {
     const { packer, onWork } = this.#lineage;
-    return onWork === undefined ? this : this.#with(this.#root, { packer, onWork: undefined });
+    return onWork === undefined ? this : this.#with(this.#trie, { packer, onWork: undefined });
   }
 
   override get<Missing = undefined>(key: string, missing?: Missing): CacheRecord | Missing {
@@ -155,10 +152,9 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
 
   /**
    * In the place of whatever the key has.
-   * @param shared the latest map that anybody may still read, of this one and those that it stems from. A batch then copies each path once.
    * @param packed the same record as `packer` has packed it
    */
-  put(record: CacheRecord, shared: RecordMap | null = this, packed?: Entry): this {
+  put(record: CacheRecord, packed?: Entry): this {
     const { key, version } = record;
     const before = this.#find(key);
     const hash = this.#hash;
@@ -167,9 +163,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     if ((mark & VOTED) !== 0 && (isHidden || compareVersions((before as CacheRecord).version, version) !== 0))
       mark -= VOTED;
     const entry = packed ?? (this.size < PACKED_FROM ? record : this.packer.pack(record));
-    const next = this.#with(
-      changed(this.#root, hash, this.#place, entry, mark, shared === null ? undefined : shared.#root),
-    );
+    const next = this.#changed(entry, mark);
     if (before !== undefined) next.#count(before, -1);
     next.#count(record, 1);
     next.#counterMax = Math.max(this.#counterMax, version.counter);
@@ -193,13 +187,9 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   }
 
   override remove(key: string): this {
-    return this.#without(key, this.#root);
-  }
-
-  #without(key: string, shared: TrieNode): this {
     const before = this.#find(key);
     if (before === undefined) return this;
-    const next = this.#with(changed(this.#root, this.#hash, this.#place, null, 0, shared));
+    const next = this.#changed(null, 0);
     next.#count(before, -1);
     return next;
   }
@@ -227,7 +217,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
 
   /** Removes all other keys in O(1), but frees nothing: `sweep` does. @param isKept must never change its answer */
   keepOnly(isKept: (key: string) => boolean): this {
-    const next = this.#with(this.#root);
+    const next = this.#with(this.#trie);
     next.#hidden = { rules: [...(this.#hidden?.rules ?? []), { isKept, exempt: Set<string>() }], from: 0 };
     return next;
   }
@@ -245,7 +235,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     if (this.#hidden === null) return { swept: this, dropped: [] };
     const { rules, from } = this.#hidden;
     const { records: dropped, next } = this.#page({ from }, countMax, true);
-    const swept = dropped.reduce((map, { key }) => map.#without(key, this.#root), this.#with(this.#root));
+    const swept = dropped.reduce((map, { key }) => map.remove(key), this.#with(this.#trie));
     swept.#hidden = next === null ? null : { rules, from: next };
     return { swept, dropped };
   }
@@ -273,7 +263,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   keyInSlot(slot: number, hash: number): string | undefined {
     let key: string | undefined;
     walk(
-      this.#root,
+      this.#trie.root,
       { from: hash, to: hash, valueEndMs: Infinity, tombstoneEndMs: Infinity },
       (entry, _, mark) => {
         if (mark >> 1 === slot) key = keyOf(entry);
@@ -289,7 +279,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     let count = 0;
     let characters = 0;
     let last = -1;
-    const isLast = walk(this.#root, { from, to, valueEndMs, tombstoneEndMs }, (entry, hash) => {
+    const isLast = walk(this.#trie.root, { from, to, valueEndMs, tombstoneEndMs }, (entry, hash) => {
       const isFull = count >= countMax && hash !== last;
       last = hash;
       if (isFull) return false;
@@ -305,15 +295,20 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
 
   /** Hidden or not. */
   #find(key: string): CacheRecord | undefined {
-    if (key !== this.#key) this.#locate(key, hashText(key));
+    this.#seek(key);
     if (this.#place < 0) return undefined;
     return (this.#record ??= this.#unpack(this.#cells[this.#place + ENTRY] as Entry, key));
+  }
+
+  #seek(key: string): void {
+    if (key !== this.#key || this.#root !== this.#trie.root) this.#locate(key, hashText(key));
   }
 
   #locate(key: string, hash: number): void {
     this.#lineage.onWork?.(1, key.length);
     this.#key = key;
     this.#hash = hash;
+    this.#root = this.#trie.root;
     this.#cells = cellsAt(this.#root, hash);
     this.#place = placeIn(this.#cells, hash, key);
     this.#record = undefined;
@@ -324,7 +319,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   }
 
   #markOf(key: string): number {
-    if (key !== this.#key) this.#locate(key, hashText(key));
+    this.#seek(key);
     return this.#place < 0 ? 0 : (this.#cells[this.#place + MARK] as number);
   }
 
@@ -349,7 +344,13 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     this.#heapBytes += sign * heapBytes;
   }
 
-  #with(root: TrieNode, lineage = this.#lineage): this {
+  /** With another entry for the key that was looked up last, and the same totals. */
+  #changed(entry: Entry | null, mark: number): this {
+    const undoBytesMax = this.size < PACKED_FROM ? 0 : Math.min(UNDO_BYTES_MAX, UNDO_SHARE * this.#heapBytes);
+    return this.#with(this.#trie.with(this.#hash, this.#place, entry, mark, undoBytesMax));
+  }
+
+  #with(trie: TrieVersion, lineage = this.#lineage): this {
     const next = new RecordMap(lineage);
     next.size = this.size;
     next.#valueCount = this.#valueCount;
@@ -358,7 +359,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     next.#tombstoneHeapBytes = this.#tombstoneHeapBytes;
     next.#counterMax = this.#counterMax;
     next.#hidden = this.#hidden;
-    next.#root = root;
+    next.#trie = trie;
     return next as this;
   }
 }

@@ -1,19 +1,21 @@
 /**
- * A persistent trie of entries, in the order of their keys' hashes. A change copies one path, and nothing is ever rehashed.
+ * A trie of entries, in the order of their keys' hashes. A change touches one path, and nothing is ever rehashed.
  *
  * Each node knows the earliest expiry below it, of values and of tombstones apart. So a walk for what has expired skips the rest.
  */
 import { BRANCHES, DEPTH_MAX } from "../tree-path.ts";
-import { endOf, type Entry, hasValue, keyOf } from "./packing.ts";
+import { endOf, type Entry, hasKey, hasValue } from "./packing.ts";
 
 export interface TrieNode {
   /** Null for a leaf. */
   readonly children: TrieNode[] | null;
   /** Of a leaf: `hash, entry, mark` for each key, ascending. Hashes are signed here, so that V8 does not box them. */
-  readonly cells: Cell[];
+  cells: Cell[];
   /** Infinity where there is none. */
-  readonly valueEndMs: number;
-  readonly tombstoneEndMs: number;
+  valueEndMs: number;
+  tombstoneEndMs: number;
+  /** Who may change it in place. */
+  readonly owner: object;
 }
 
 type Cell = number | Entry;
@@ -31,7 +33,7 @@ export const MARK = 2;
 const STRIDE = 3;
 const LEAF_MAX = 48;
 const NO_CELLS: Cell[] = [];
-export const EMPTY: TrieNode = leafOf(NO_CELLS);
+export const EMPTY: TrieNode = nodeOf(null, NO_CELLS, {});
 
 /** Those of the leaf that has the hash. */
 export function cellsAt(root: TrieNode, hash: number): Cell[] {
@@ -46,7 +48,7 @@ export function placeIn(cells: readonly Cell[], hash: number, key: string): numb
   let place = 0;
   while (place < cells.length && (cells[place] as number) >>> 0 < hash) place += STRIDE;
   for (; place < cells.length && cells[place] === (hash | 0); place += STRIDE) {
-    if (keyOf(cells[place + ENTRY] as Entry) === key) return place;
+    if (hasKey(cells[place + ENTRY] as Entry, key)) return place;
   }
   return ~place;
 }
@@ -54,7 +56,7 @@ export function placeIn(cells: readonly Cell[], hash: number, key: string): numb
 /**
  * @param place as `placeIn` has said
  * @param entry null removes the one that is there
- * @param shared the node at this place in the latest trie that anybody may still read. Nodes made since then are changed in place.
+ * @param owner its nodes are changed in place, and others are copied for it
  */
 export function changed(
   node: TrieNode,
@@ -62,38 +64,27 @@ export function changed(
   place: number,
   entry: Entry | null,
   mark: number,
-  shared: TrieNode | undefined,
+  owner: object,
   depth = 0,
 ): TrieNode {
-  const isSpent = node !== shared;
-  if (
-    isSpent &&
-    node.cells.length > 0 &&
-    place < 0 &&
-    entry !== null &&
-    endOf(entry) >= (hasValue(entry) ? node.valueEndMs : node.tombstoneEndMs)
-  ) {
-    node.cells.splice(~place, 0, hash | 0, entry, mark);
-    return split(node, depth);
+  const own = node.owner === owner ? node : copyOf(node, owner);
+  const { children } = own;
+  if (children === null) {
+    changeLeaf(own, own !== node, hash, place, entry, mark);
+    return own.cells.length === 0 ? EMPTY : split(own, depth);
   }
-  if (node.children === null) return split(changedLeaf(node, hash, place, entry, mark), depth);
   const branch = branchOf(hash, depth);
-  const before = node.children[branch] as TrieNode;
-  const child = changed(before, hash, place, entry, mark, shared?.children?.[branch], depth + 1);
-  const children = isSpent ? node.children : node.children.slice();
+  const before = children[branch] as TrieNode;
+  const { valueEndMs, tombstoneEndMs } = before;
+  const child = changed(before, hash, place, entry, mark, owner, depth + 1);
   children[branch] = child;
-  const { valueEndMs, tombstoneEndMs } = node;
+  if (child === EMPTY && children.every(isEmpty)) return EMPTY;
   const hasLostFirst =
-    (before.valueEndMs === valueEndMs && child.valueEndMs > valueEndMs) ||
-    (before.tombstoneEndMs === tombstoneEndMs && child.tombstoneEndMs > tombstoneEndMs);
-  if (hasLostFirst) return parentOf(children);
-  if (isSpent && child.valueEndMs >= valueEndMs && child.tombstoneEndMs >= tombstoneEndMs) return node;
-  return {
-    children,
-    cells: NO_CELLS,
-    valueEndMs: Math.min(valueEndMs, child.valueEndMs),
-    tombstoneEndMs: Math.min(tombstoneEndMs, child.tombstoneEndMs),
-  };
+    (valueEndMs === own.valueEndMs && child.valueEndMs > valueEndMs) ||
+    (tombstoneEndMs === own.tombstoneEndMs && child.tombstoneEndMs > tombstoneEndMs);
+  if (hasLostFirst) findEnds(own);
+  else noteChild(own, child);
+  return own;
 }
 
 /** Visits in ascending order, while `visit` returns true. Returns whether it came to the end. */
@@ -123,62 +114,70 @@ export function walk(
   return true;
 }
 
-function changedLeaf(
+function changeLeaf(
   leaf: TrieNode,
+  sharesCells: boolean,
   hash: number,
   place: number,
   entry: Entry | null,
   mark: number,
-): TrieNode {
-  if (entry === null)
-    return leaf.cells.length === STRIDE ? EMPTY : leafOf(leaf.cells.toSpliced(place, STRIDE));
-  let { cells, valueEndMs, tombstoneEndMs } = leaf;
-  if (place < 0) cells = cells.toSpliced(~place, 0, hash | 0, entry, mark);
+): void {
+  const { cells } = leaf;
+  const replacedEndMs = place < 0 ? NaN : endOf(cells[place + ENTRY] as Entry);
+  // An array that grows in place takes half as much again.
+  if (entry === null) leaf.cells = cells.toSpliced(place, STRIDE);
+  else if (place < 0) leaf.cells = cells.toSpliced(~place, 0, hash | 0, entry, mark);
   else {
-    const replacedEndMs = endOf(cells[place + ENTRY] as Entry);
-    cells = cells.slice();
-    cells[place + ENTRY] = entry;
-    cells[place + MARK] = mark;
-    if (replacedEndMs === valueEndMs || replacedEndMs === tombstoneEndMs) return leafOf(cells);
+    if (sharesCells) leaf.cells = cells.slice();
+    leaf.cells[place + ENTRY] = entry;
+    leaf.cells[place + MARK] = mark;
   }
-  if (hasValue(entry)) valueEndMs = Math.min(valueEndMs, endOf(entry));
-  else tombstoneEndMs = Math.min(tombstoneEndMs, endOf(entry));
-  return { children: null, cells, valueEndMs, tombstoneEndMs };
+  if (replacedEndMs === leaf.valueEndMs || replacedEndMs === leaf.tombstoneEndMs) findEnds(leaf);
+  else if (entry !== null) noteEntry(leaf, entry);
 }
 
 /** A child that is still too full is split by its next change. */
 function split(leaf: TrieNode, depth: number): TrieNode {
-  const { cells } = leaf;
+  const { cells, owner } = leaf;
   if (cells.length <= LEAF_MAX * STRIDE || depth === DEPTH_MAX) return leaf;
   const children: TrieNode[] = [];
   for (let branch = 0, end = 0; branch < BRANCHES; branch++) {
     const start = end;
     while (end < cells.length && branchOf(cells[end] as number, depth) === branch) end += STRIDE;
-    children.push(end === start ? EMPTY : leafOf(cells.slice(start, end)));
+    children.push(end === start ? EMPTY : nodeOf(null, cells.slice(start, end), owner));
   }
-  return parentOf(children);
+  return nodeOf(children, NO_CELLS, owner);
 }
 
-function leafOf(cells: Cell[]): TrieNode {
-  let valueEndMs = Infinity;
-  let tombstoneEndMs = Infinity;
-  for (let place = ENTRY; place < cells.length; place += STRIDE) {
-    const entry = cells[place] as Entry;
-    if (hasValue(entry)) valueEndMs = Math.min(valueEndMs, endOf(entry));
-    else tombstoneEndMs = Math.min(tombstoneEndMs, endOf(entry));
-  }
-  return { children: null, cells, valueEndMs, tombstoneEndMs };
+function nodeOf(children: TrieNode[] | null, cells: Cell[], owner: object): TrieNode {
+  const node = { children, cells, valueEndMs: Infinity, tombstoneEndMs: Infinity, owner };
+  findEnds(node);
+  return node;
 }
 
-function parentOf(children: TrieNode[]): TrieNode {
-  if (children.every((child) => child === EMPTY)) return EMPTY;
-  let valueEndMs = Infinity;
-  let tombstoneEndMs = Infinity;
-  for (const child of children) {
-    valueEndMs = Math.min(valueEndMs, child.valueEndMs);
-    tombstoneEndMs = Math.min(tombstoneEndMs, child.tombstoneEndMs);
-  }
-  return { children, cells: NO_CELLS, valueEndMs, tombstoneEndMs };
+function copyOf({ children, cells, valueEndMs, tombstoneEndMs }: TrieNode, owner: object): TrieNode {
+  return { children: children && children.slice(), cells, valueEndMs, tombstoneEndMs, owner };
+}
+
+function isEmpty(node: TrieNode): boolean {
+  return node === EMPTY;
+}
+
+function findEnds(node: TrieNode): void {
+  const { children, cells } = node;
+  node.valueEndMs = node.tombstoneEndMs = Infinity;
+  if (children !== null) for (const child of children) noteChild(node, child);
+  for (let place = ENTRY; place < cells.length; place += STRIDE) noteEntry(node, cells[place] as Entry);
+}
+
+function noteChild(node: TrieNode, child: TrieNode): void {
+  node.valueEndMs = Math.min(node.valueEndMs, child.valueEndMs);
+  node.tombstoneEndMs = Math.min(node.tombstoneEndMs, child.tombstoneEndMs);
+}
+
+function noteEntry(leaf: TrieNode, entry: Entry): void {
+  if (hasValue(entry)) leaf.valueEndMs = Math.min(leaf.valueEndMs, endOf(entry));
+  else leaf.tombstoneEndMs = Math.min(leaf.tombstoneEndMs, endOf(entry));
 }
 
 function branchOf(hash: number, depth: number): number {

@@ -9,6 +9,7 @@ import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { noRoomError, requireFit } from "../capacity.ts";
 import type { Change, Decide } from "../register/changes.ts";
+import { createPuts, type Put } from "../register/puts.ts";
 import { createTurns } from "../register/turns.ts";
 import { baseOf, type Command, type Result } from "./commands.ts";
 import type { Request } from "./group.ts";
@@ -22,10 +23,9 @@ export interface Changed<Told> {
 }
 
 export interface Client {
-  /** The committed record. Its value, if it has one, was live a moment ago. */
-  readonly read: (operation: Operation) => Promise<CacheRecord | null>;
-  /** A change that does not look at what is held. */
-  readonly overwrite: <Told>(operation: Operation, decide: Decide<Told>) => Promise<Told>;
+  /** @param see gets the committed record, and must not wait. Its value, if it has one, is live. */
+  readonly read: <Told>(operation: Operation, see: (record: CacheRecord | null) => Told) => Promise<Told>;
+  readonly put: Put;
   /** The counter that `decide` gets is not that of the write, but for an `update` it is above those of all earlier writes. */
   readonly change: <Told>(operation: Operation, decide: Decide<Told>) => Promise<Changed<Told>>;
 }
@@ -125,25 +125,35 @@ export function createClient(kit: PolicyKit, groups: Groups): Client {
     return { outcome: "holds", record, counter: record?.version.counter ?? 0 };
   }
 
+  function acknowledge(): void {
+    hooks.crashpoint("before-acknowledge");
+  }
+
+  async function overwrite(operation: Operation, decide: Decide<void>): Promise<void> {
+    const turn = turns.take(operation);
+    if (turn !== null) await turn;
+    await write(operation, decide(null, versionAt(0)), null);
+    acknowledge();
+  }
+
+  const putTogether = createPuts({ change: overwrite }, hooks);
+
   return {
-    async read(operation) {
+    async read(operation, see) {
       let { record } = await submit(operation, plain("read", operation));
       while (record !== null && isOver(record)) {
         const found = await expire(operation, record);
-        if (found.outcome === "written") return { ...record, value: null };
+        if (found.outcome === "written") return see({ ...record, value: null });
         release(operation);
         ({ record } = found);
       }
-      return record;
+      return see(record);
     },
 
-    async overwrite(operation, decide) {
-      const turn = turns.take(operation);
-      if (turn !== null) await turn;
-      const change = decide(null, versionAt(0));
-      await write(operation, change, null);
-      hooks.crashpoint("before-acknowledge");
-      return change.result;
+    put(operation, next) {
+      if (!turns.isFree(operation.key)) return putTogether(operation, next);
+      void turns.take(operation);
+      return write(operation, { next: next(), result: undefined }, null).then(acknowledge);
     },
 
     async change(operation, decide) {
@@ -166,7 +176,7 @@ export function createClient(kit: PolicyKit, groups: Groups): Client {
           return { result, version: null };
         }
         if (found.outcome !== "written") continue;
-        hooks.crashpoint("before-acknowledge");
+        acknowledge();
         return { result, version: next === null ? null : versionAt(found.counter) };
       }
     },

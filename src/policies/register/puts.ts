@@ -68,11 +68,12 @@ export function createPuts(
 
   /** Whoever was to write for all of them could not. */
   function leave(key: string, batch: Batch, error: unknown): void {
-    const { chosen } = batch;
-    const left = batch.followers.filter(({ isGone }) => !isGone);
+    const { chosen, followers } = batch;
+    if (chosen === null && open.get(key) === batch) open.delete(key);
+    if (followers.length === 0) return;
+    const left = followers.filter(({ isGone }) => !isGone);
     batch.followers = [];
     if (chosen === null) {
-      if (open.get(key) === batch) open.delete(key);
       for (const { operation, next, resolve, reject } of left) put(operation, next).then(resolve, reject);
       return;
     }
@@ -105,7 +106,8 @@ export function createPuts(
     try {
       await change(operation, () => {
         const chosen = close(key, batch, first);
-        return { next: { ...chosen.next(), operation: chosen.operation.number }, result: undefined };
+        const { value, expireAtMs } = chosen.next();
+        return { next: { value, expireAtMs, operation: chosen.operation.number }, result: undefined };
       });
     } catch (error) {
       const isOthers = batch.chosen !== null && batch.chosen !== first;

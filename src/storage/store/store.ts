@@ -97,8 +97,6 @@ const FREED_PER_WRITE = 2;
 
 /** Changes that become one change of the state. */
 interface Draft {
-  /** Nobody else sees the records between these and the last ones. */
-  readonly base: RecordMap | null;
   records: RecordMap;
   readonly changes: Change[];
 }
@@ -133,12 +131,11 @@ export function createStore(
   }
 
   function begin(): Draft {
-    const records = recordsOf(state);
-    return { base: records, records, changes: [] };
+    return { records: recordsOf(state), changes: [] };
   }
 
   function put(draft: Draft, held: CacheRecord | undefined, record: CacheRecord): void {
-    draft.records = draft.records.put(record, draft.base);
+    draft.records = draft.records.put(record);
     draft.changes.push([held, record]);
     evictor?.noteHeld(draft.records, record);
   }
@@ -222,7 +219,7 @@ export function createStore(
 
   function keepOnly(keys: readonly string[]): void {
     const before = recordsOf(state);
-    const draft: Draft = { base: null, records: before.emptied(), changes: [] };
+    const draft: Draft = { records: before.emptied(), changes: [] };
     evictor &&= new LruEvictor();
     for (const key of keys) {
       const record = before.get(key);

@@ -7,7 +7,7 @@
 import type { Clock } from "@phyxius/clock";
 import { hashText } from "../../base/hash.ts";
 import { type CacheRecord, isNewer } from "../../base/record.ts";
-import type { Entry } from "../../base/records/packing.ts";
+import { type Entry, lengthOf } from "../../base/records/packing.ts";
 import { RecordMap } from "../../base/records/record-map.ts";
 import { compareMaybeVersions, type Version } from "../../base/version.ts";
 import { HEAP_BYTES } from "../store/heap-room.ts";
@@ -61,7 +61,7 @@ export class ReplayedRecords {
   }
 
   add(record: CacheRecord, mayBeVoted: boolean): void {
-    const { key, version, value } = record;
+    const { key, version } = record;
     const hash = hashText(key);
     const waits = this.waiting > 0 || (hash < this.lastHash && this.records.size >= SORTED_FROM);
     const range = waits
@@ -81,7 +81,7 @@ export class ReplayedRecords {
     range.entries.push(entry);
     range.order.push(hash * PLACES + place);
     range.areVoted.push(false);
-    this.characters += typeof entry === "string" ? entry.length : key.length + (value?.length ?? 0);
+    this.characters += lengthOf(entry);
     this.waiting++;
   }
 
@@ -119,7 +119,7 @@ export class ReplayedRecords {
     const known = this.records.get(record.key);
     // When the log was rewritten, an older one on its way to the disk may have come after a newer one that was there already.
     if (known !== undefined && isNewer(known, record)) return;
-    this.records = this.records.put(record, null, entry);
+    this.records = this.records.put(record, entry);
     // What comes again after it was dropped is a copy, unless another vote follows.
     this.records.markVoted(record.key, isVoted);
   }

@@ -86,21 +86,51 @@ test("a map has what a plain one has after writes, removals, hiding and sweeps, 
   expect(MANY.map((record) => first.get(record.key))).toEqual(MANY);
 });
 
-test("a batch gives what single writes give, and leaves the map before it as it was", () => {
-  const record = fc.tuple(fc.nat(4000), fc.nat(2000), fc.option(fc.constant("v"), { freq: 2 }));
-  const contentOf = (map: RecordMap): string =>
-    JSON.stringify([map.page({}), map.page({ valueEndMs: 600, tombstoneEndMs: 300 }), map.valueEndMs]);
+test("every earlier map can be read and changed, in any order", () => {
+  const write = fc.tuple(fc.nat(2000), fc.nat(2000), fc.constantFrom("v", null, undefined));
+  const step = fc.record({
+    back: fc.oneof(fc.constant(0), fc.nat(12)),
+    writes: fc.array(write, { maxLength: 700, size: "max" }),
+  });
+  const textOf = (records: Iterable<CacheRecord>): string =>
+    Array.from(records, ({ key, value, expireAtMs }) => `${key} ${value} ${expireAtMs}`)
+      .sort()
+      .join();
   fc.assert(
-    fc.property(fc.nat(MANY.length), fc.array(record, { minLength: 400 }), (size, batch) => {
-      const base = RecordMap.of(MANY.slice(0, size));
-      const records = batch.map(([key, counter, value]) => recordOf(`k${key}`, counter, value));
-      const expected = [base, records.reduce((map, each) => map.put(each), base)].map(contentOf);
-      const batched = records.reduce((map, each) => map.put(each, base), base);
-      batched.keepOnly((key) => key.endsWith("0")).sweep(Infinity);
-      expect([base, batched].map(contentOf)).toEqual(expected);
+    fc.property(fc.array(step, { minLength: 8, maxLength: 12 }), (steps) => {
+      const first = {
+        map: RecordMap.of(MANY),
+        model: ImmutableMap(MANY.map((each) => [each.key, each] as const)),
+      };
+      const versions = [first];
+      for (const { back, writes } of steps) {
+        let { map, model } = versions.at(-1 - back) ?? first;
+        for (const [number, counter, value] of writes) {
+          const record = recordOf(TWINS[number % 50] ?? `k${number}`, counter, value);
+          map = value === undefined ? map.remove(record.key) : map.put(record);
+          model = value === undefined ? model.remove(record.key) : model.set(record.key, record);
+        }
+        versions.push({ map, model });
+      }
+      for (const { map, model } of versions) {
+        expect(textOf(map.values())).toBe(textOf(model.values()));
+        expect(textOf(map.values({ valueEndMs: 600, tombstoneEndMs: 300 }))).toBe(
+          textOf(
+            model.filter(({ value, expireAtMs }) => expireAtMs <= (value === null ? 300 : 600)).values(),
+          ),
+        );
+      }
     }),
     { seed: 1, numRuns: 10 },
   );
+});
+
+test("an earlier map forgets its last lookup when a later one has changed that key", () => {
+  const map = RecordMap.of(MANY);
+  const twin = map.keepOnly(() => true);
+  twin.markSlot("k1", 7);
+  map.put(recordOf("k1", 5000));
+  expect([twin.get("k1"), twin.slotOf("k1")]).toEqual([MANY[1], 7]);
 });
 
 test("keys of one hash are on one page, and have marks of their own", () => {
