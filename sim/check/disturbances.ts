@@ -57,9 +57,9 @@ function hinderedBy(fault: Plan["faults"][number]): readonly string[] | null {
 
 /** Whether an operation met no disturbance, or only of owners that the policy can do without. */
 export function isServed(
-  { key, machine, callUs, returnUs }: Operation,
+  { key, machine, callUs, returnUs, deadlineUs }: Operation,
   disturbances: readonly Disturbance[],
-  { plan, owners, ownersLost = 0 }: RunRecord,
+  { plan, owners, ownersLost = 0, failoverMs = 0 }: RunRecord,
 ): boolean {
   if (ownersLost === 0 && meetsLostMember(plan, callUs, returnUs)) return false;
   const hindered = new Set<string>();
@@ -71,7 +71,7 @@ export function isServed(
   // A server may need other keys as well, and a key has other owners before a change of members.
   const needed = plan.protocol === undefined && plan.changes === undefined ? owners(key) : null;
   const lost = needed?.filter((owner) => hindered.has(owner)).length ?? hindered.size;
-  return lost <= ownersLost;
+  return lost <= (deadlineUs - callUs < 1000 * failoverMs ? 0 : ownersLost);
 }
 
 /** Where machines come and go, a removed one crashes first. A policy that can spare no owner has to recover from that. */

@@ -140,6 +140,8 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly owners: (key: string) => readonly string[] | null;
   /** How many of them may be out of reach while operations on the other machines still succeed. Default: 0. */
   readonly ownersLost?: number | undefined;
+  /** Operations with a shorter deadline may fail while a lost owner is replaced, as by an election. Default: 0. */
+  readonly failoverMs?: number | undefined;
   /** Left out if the policy does not say. */
   readonly roundTrips?: RoundTrips | undefined;
   readonly rejections: readonly Rejection[];

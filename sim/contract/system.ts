@@ -109,6 +109,8 @@ export interface PolicyCard {
      * Without it, any.
      */
     readonly lossMax?: number;
+    /** Operations with a shorter deadline may fail while a lost owner is replaced, as by an election. Default: 0. */
+    readonly failoverMs?: number;
     /**
      * How many owners of a key may be out of reach while operations on the other machines still succeed. Default: 0.
      */

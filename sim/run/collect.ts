@@ -37,6 +37,7 @@ export function collectRecord(
       plan.cluster.replication,
       system.parametersOf?.(plan) ?? parsePolicy(plan.policy, card.parameters)?.parameters,
     ),
+    failoverMs: card?.faultBudget?.failoverMs,
     roundTrips: card?.roundTrips,
     rejections,
     contradictions,

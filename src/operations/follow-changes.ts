@@ -29,7 +29,7 @@ export interface KeyChange {
   readonly key: string;
   /** Undefined for a key that is in none. */
   readonly namespace: string | undefined;
-  /** As reads name it. */
+  /** As reads name it. A write that had to be repeated may be told under an earlier version as well. */
   readonly version: string;
   /** The id of the operation that wrote it. Under `async-primary` its number is 0 if another node passed the write on. */
   readonly operation: string;

@@ -21,7 +21,9 @@ export interface KeyCalls {
   readonly jittered: (ttlMs: number) => number;
   /** Counts the end of a write. @param note is called at once and when the write has ended */
   readonly counted: <A>(key: string, written: Written<A>, note?: (key: string) => void) => Promise<A>;
-  /** The same for what is over already. */
+  /** Counts a write that fails between its operations, while it asks about tags, and throws the error again. */
+  readonly failWrite: (error: unknown) => never;
+  /** Counts a write that is over already. */
   readonly countDone: (key: string) => void;
   /** The near copy, counted as a hit if there is one. */
   readonly near: <T>(full: string) => Hit<T> | undefined;
@@ -83,6 +85,11 @@ export function createKeyCalls(
     count("writes");
   }
 
+  function failWrite(error: unknown): never {
+    count("writeErrors");
+    throw error;
+  }
+
   async function counted<A>(key: string, written: Written<A>, note = noteWrite): Promise<A> {
     try {
       note(key);
@@ -90,8 +97,7 @@ export function createKeyCalls(
       count("writes");
       return result;
     } catch (error) {
-      count("writeErrors");
-      throw error;
+      return failWrite(error);
     } finally {
       note(key);
     }
@@ -109,5 +115,5 @@ export function createKeyCalls(
     return hit;
   }
 
-  return { check, jittered, counted, countDone, near, count };
+  return { check, jittered, counted, countDone, failWrite, near, count };
 }

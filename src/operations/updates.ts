@@ -56,7 +56,7 @@ const NOTHING: StoredValue = { json: null, staleMs: 0 };
 
 export function createUpdates(
   parts: KeyedParts,
-  { check, counted, jittered }: KeyCalls,
+  { check, counted, failWrite, jittered }: KeyCalls,
 ): Pick<KeyedOperations, "update" | "updateEntry" | "increment"> {
   const { client, generations, policy, policyName, resolved, values } = parts;
   const { defaultTtlMs, limits, timing } = resolved;
@@ -122,7 +122,10 @@ export function createUpdates(
       const end = await counted(full, work);
       if (end.kind === "threw") throw end.error;
       if (end.kind !== "asks") return end.result;
-      asked = { text: end.text, isOver: await isDeleted(generations.now, end.tags, time.leftMs) };
+      asked = {
+        text: end.text,
+        isOver: await isDeleted(generations.now, end.tags, time.leftMs).catch(failWrite),
+      };
     }
   }
 

@@ -20,7 +20,7 @@ export const STORED: Promise<void> = Promise.resolve();
 
 export function createWrites(
   parts: KeyedParts,
-  { check, countDone, counted, jittered }: KeyCalls,
+  { check, countDone, counted, failWrite, jittered }: KeyCalls,
 ): Pick<KeyedOperations, "set" | "compareAndSet" | "delete" | "touch"> {
   const { client, generations, policy, policyName, resolved, values } = parts;
   const { defaultTtlMs, limits, timing } = resolved;
@@ -83,7 +83,7 @@ export function createWrites(
     deadlineMs: number,
   ): Promise<void> {
     const time = new CallTime(parts, deadlineMs);
-    const text = await tagged(generations.now, json, tags, deadlineMs);
+    const text = await tagged(generations.now, json, tags, deadlineMs).catch(failWrite);
     await store(full, text, lifeMs, time.leftMs);
   }
 
@@ -136,7 +136,8 @@ export function createWrites(
           there = expected;
           continue;
         }
-        const isOver = tags !== undefined && (await isDeleted(generations.now, tags, time.leftMs));
+        const isOver =
+          tags !== undefined && (await isDeleted(generations.now, tags, time.leftMs).catch(failWrite));
         if (!isOver) return { isSet, version, value: values.decode<T>(json) };
         if (expected !== null) return { isSet, version, value: undefined };
         // Its tag was deleted, so there is no value, as was expected.

@@ -55,6 +55,8 @@ export interface FaultBudget {
    * operations do not depend on it.
    */
   readonly lossMax?: number;
+  /** Operations with a shorter deadline may fail while a lost owner is replaced, as by an election. Default: 0. */
+  readonly failoverMs?: number;
 }
 
 /** How many round trips each operation needs at most. `fill` stores what a loader gave. */

@@ -63,6 +63,7 @@ export const raft: Policy = {
       "delay below an eighth of the tombstone grace period (7.5 min); with a write-ahead log, any number of crashes at once, " +
       "if the disks keep what they synced; with reads=lease, clocks whose rates are wrong by 10 % at most",
     lossMax: 0.05,
+    failoverMs: 600,
     ownersLost: (replication) => Math.ceil(replication / 2) - 1,
   },
   reach: [

@@ -39,14 +39,23 @@ async function start(options: ManualOptions = {}) {
   return { n1, n2, n3, lost, policies, sent: (kind: string) => sent.filter((each) => each.kind === kind) };
 }
 
-test("the writes of one turn are one append, the reads one heartbeat, and an idle group is silent", async () => {
-  const { n2, sent } = await start();
+test("the writes of one turn are one append, the leader's reads one heartbeat, a follower's none, and an idle group is silent", async () => {
+  const { n1, n2, sent } = await start();
   const keys = Array.from({ length: 50 }, (_, index) => `key${index}`);
   await cluster.await(Promise.all(keys.map((key) => n2.set(key, key))));
-  expect(await cluster.await(Promise.all(keys.map((key) => n2.get(key))))).toEqual(keys);
+  for (const node of [n1, n2])
+    expect(await cluster.await(Promise.all(keys.map((key) => node.get(key))))).toEqual(keys);
   await cluster.pass(2000);
   expect(sent("append").map(({ records = [] }) => records.length)).toEqual([50, 50, 0, 0]);
   expect(sent("commands")).toHaveLength(2);
+});
+
+test("a leader and one follower of five serve nothing outdated", async () => {
+  cluster = createCluster(5, { policy: raft, replication: 5, latencyMs: 10 });
+  await cluster.await(cluster.node("n1").set("k", 0));
+  cluster.network.cut(["n1", "n2"], ["n3", "n4", "n5"]);
+  await cluster.await(cluster.node("n3").set("k", 1));
+  expect(await cluster.await(cluster.node("n2").lookup("k"))).toMatchObject({ status: "unavailable" });
 });
 
 test("a lease serves reads without a message", async () => {

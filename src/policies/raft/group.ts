@@ -22,7 +22,7 @@ import {
 } from "./commands.ts";
 import type { Job, Leader } from "./leader.ts";
 import { Replica, type ReplicaOwner, type View } from "./replica.ts";
-import { type Body, type GroupKit, isDue, isQuorum } from "./round.ts";
+import { type Body, type GroupKit, isDue, isQuorum, isThere } from "./round.ts";
 import { Stalls } from "./stalls.ts";
 
 /** A command of this node that waits for its result. */
@@ -211,7 +211,7 @@ export class Group implements ReplicaOwner {
   private mayGoOn({ operation, epoch, command }: Request, nowMs: number): boolean {
     const { kit, owners } = this.shared;
     const isFlushed = epoch !== undefined && isWrite(command) && kit.membership.isFlushed(command.key, epoch);
-    if (isFlushed || (!operation.waitsForGone && !isQuorum(owners, (node) => this.isThere(node)))) {
+    if (isFlushed || (!operation.waitsForGone && !isQuorum(owners, (node) => isThere(kit, node)))) {
       operation.context.timeout(0);
       return false;
     }
@@ -219,11 +219,6 @@ export class Group implements ReplicaOwner {
       nowMs <=
       Math.min(operation.untilMonoMs, operation.startedMonoMs + kit.timing.graceMs * IN_FLIGHT.operation)
     );
-  }
-
-  private isThere(node: string): boolean {
-    const { incarnations, state } = this.shared.kit;
-    return !incarnations.isDown(node) && state.deref().nodes.get(node)?.isSuspected !== true;
   }
 
   private dispatch(request: Request): void {
@@ -269,6 +264,7 @@ export class Group implements ReplicaOwner {
       term: this.view.term,
       node: kit.self,
       life: kit.rpc.incarnation,
+      ...(this.voter()?.follows(this.view.term) === true && { follows: true }),
       ...(isOverdue && { isOverdue }),
     };
     const post = (rows: Json, records: PolicyRequest["records"]): void => {
@@ -296,10 +292,13 @@ export class Group implements ReplicaOwner {
       (ignored?.incarnation === life && request <= ignored.request)
     )
       return;
+    // At a leader too: it may step down before it has answered.
+    this.askers.add(from);
+    this.askedUntilMs = kit.clock.now().monoMs + DEMAND * kit.timing.retryMs;
     const { view } = this;
     const leader = this.replica?.leader;
     if (term < view.term && this.hasRoute()) this.tell(from);
-    else if (leader?.log.term === term) this.serve(leader, from, { term, node, life }, body["rows"], message);
+    else if (leader?.log.term === term) this.serve(leader, from, { term, node, life }, body, message);
     else if (
       term === view.term &&
       from === node &&
@@ -317,8 +316,6 @@ export class Group implements ReplicaOwner {
     if (term > view.term) this.replica?.supersede(term);
     if (this.replica?.leader) return;
     if (body["isOverdue"] === true && term === view.term) this.stalls.note(term);
-    this.askers.add(from);
-    this.askedUntilMs = kit.clock.now().monoMs + DEMAND * kit.timing.retryMs;
     this.review();
   }
 
@@ -326,10 +323,12 @@ export class Group implements ReplicaOwner {
     leader: Leader,
     from: string,
     head: Body & { node: string },
-    commands: Json | undefined,
+    { rows: commands, follows }: Body,
     { records = [] }: PolicyRequest,
   ): void {
-    const { kit, key } = this.shared;
+    const { kit, key, owners } = this.shared;
+    const isConfirmed =
+      follows === true && isQuorum(owners, (node) => node === kit.self || node === head.node);
     const results: Row[] = [];
     const flush = (): void =>
       inBatches(results.splice(0), (rows, found) => {
@@ -340,7 +339,7 @@ export class Group implements ReplicaOwner {
       const done = (result: Result): void => {
         if (results.push(writeResult(id, result)) === 1) kit.timers.soon(flush);
       };
-      leader.execute({ id, command, done });
+      leader.execute({ id, command, done, isConfirmed });
     });
   }
 

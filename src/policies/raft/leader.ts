@@ -14,6 +14,8 @@ export interface Job {
   /** Ascends with the commands of one node. */
   readonly id: number;
   readonly done: (result: Result) => void;
+  /** Its node was still in this term when it sent the command, and is a quorum with the leader. So a read needs no heartbeat. */
+  readonly isConfirmed?: boolean;
   /** What followers have said of their room may be old, so they are asked once more before a write is refused. */
   readonly hasAskedForRoom?: boolean;
 }
@@ -46,10 +48,12 @@ export class Leader {
   /** The writes of other nodes that found no room. A duplicate must not succeed after the client was told so. */
   private readonly refused = new Set<string>();
   private readonly isKnown: (node: string) => boolean;
+  private readonly sinceMs: number;
   private isOver = false;
 
   constructor(group: GroupKit, term: number, election: Round, resign: Leader["resign"]) {
-    const { self, state } = group.kit;
+    const { self, state, clock } = group.kit;
+    this.sinceMs = clock.now().monoMs;
     this.group = group;
     this.resign = resign;
     this.log = new Log(group, term, election, resign);
@@ -109,14 +113,20 @@ export class Leader {
   private read(job: Job, record: CacheRecord | null): void {
     const done = job.command.kind === "read" ? job.done : this.reserve(job);
     const counter = record?.version.counter ?? this.log.last;
-    this.settle(record, (settled) => done({ outcome: "holds", record: settled, counter }));
+    this.settle(job, record, (settled) => done({ outcome: "holds", record: settled, counter }));
   }
 
-  /** Calls back when the record is committed, and was the newest one at the time of this call. */
-  private settle(record: CacheRecord | null, done: (settled: CacheRecord | null) => void): void {
+  /** Calls back when the record is committed, and was the newest one at some time since the job was sent. */
+  private settle(
+    { isConfirmed }: Job,
+    record: CacheRecord | null,
+    done: (settled: CacheRecord | null) => void,
+  ): void {
     const { log, group } = this;
-    if (record === null || group.commits.has(record.version.counter)) log.confirm(() => done(record));
-    else if (log.owns(record)) log.drain(() => done(record));
+    if (record === null || group.commits.has(record.version.counter)) {
+      if (isConfirmed === true) done(record);
+      else log.confirm(() => done(record));
+    } else if (log.owns(record)) log.drain(() => done(record));
     else {
       // Counting replicas never commits an entry of an earlier term (figure 8 of the Raft paper).
       const again = this.renewed(record);
@@ -130,19 +140,22 @@ export class Leader {
     if (position === "outdated") return;
     if (position !== null) {
       this.group.kit.hooks.sometimes("changed-already");
-      return this.settle(held, () => done({ outcome: "written", record: null, counter: position }));
+      return this.settle(job, held, () => done({ outcome: "written", record: null, counter: position }));
     }
     if (command.base !== null && command.base !== baseOf(held))
       return this.read(job, this.fence(command, held));
     const record = this.entryOf(command, held);
     const { counter } = record.version;
-    if (job.hasAskedForRoom !== true && this.isBlocked(record, held))
+    const isInTheWay = this.isInTheWay(record);
+    if (job.hasAskedForRoom !== true && (isInTheWay || this.isBlocked(record, held)))
       return this.log.drain(() => this.execute({ ...job, hasAskedForRoom: true }));
-    if (this.admits(job, record, held))
+    // It uses its reserve, as a full follower does, and then hands over.
+    if (isInTheWay && !this.group.kit.store.wants(record)) return this.endTerm("unfit");
+    if (this.admits(job, record, held, isInTheWay))
       this.append(record, () => done({ outcome: "written", record: null, counter }));
     else {
       this.log.drain(() => done({ outcome: "full", record: null, counter }));
-      if (this.refused.size >= REFUSED_MAX) this.endTerm();
+      if (this.refused.size >= REFUSED_MAX) this.endTerm("used-up");
     }
   }
 
@@ -179,13 +192,15 @@ export class Leader {
       : { key, version, value, expireAtMs, operation, changes };
   }
 
-  private admits(job: Job, record: CacheRecord, held: CacheRecord | null): boolean {
+  private admits(job: Job, record: CacheRecord, held: CacheRecord | null, usesReserve: boolean): boolean {
     const { store, self } = this.group.kit;
     const { node, kind } = job.command;
     if (kind === "expire") return true;
     if (this.refused.size > 0 && this.refused.has(nameOf(job))) return false;
     if (
-      record.value === null ? store.wants(record) : !this.isBlocked(record, held) && this.hasRoomFor(record)
+      record.value === null || usesReserve
+        ? store.wants(record)
+        : !this.isBlocked(record, held) && this.hasRoomFor(record)
     )
       return true;
     if (node !== self) this.refused.add(nameOf(job));
@@ -199,6 +214,18 @@ export class Leader {
       : this.log.isBlocked("isShort") && isLarger(record, held);
   }
 
+  /** Whether this node is full, and a quorum of the others would take the record. Nodes with the same keys fill up together. */
+  private isInTheWay(record: CacheRecord): boolean {
+    const { store, membership } = this.group.kit;
+    return (
+      membership.commonOwners === null &&
+      store.isFull() &&
+      store.fits(record) &&
+      !store.hasRoomFor(record) &&
+      this.log.haveFollowersRoom()
+    );
+  }
+
   /** Spares the lookup while the store is not full. */
   private hasRoomFor(record: CacheRecord): boolean {
     const { store } = this.group.kit;
@@ -208,12 +235,15 @@ export class Leader {
   private append(record: CacheRecord, done: () => void): void {
     const { log } = this;
     log.append(record, done);
-    if (log.last + 1 === startOf(log.term + 1) || this.group.kit.hooks.maybe("skip-counters")) this.endTerm();
+    const { hooks, clock, timing } = this.group.kit;
+    // No real term is used up before its followers have heard of it.
+    const skips = hooks.maybe("skip-counters") && clock.now().monoMs - this.sinceMs > timing.retryMsMax;
+    if (skips || log.last + 1 === startOf(log.term + 1)) this.endTerm("used-up");
   }
 
-  private endTerm(): void {
+  private endTerm(why: Resignation): void {
     this.isOver = true;
-    this.log.drain(() => this.resign("used-up"));
+    this.log.drain(() => this.resign(why));
   }
 
   private fetch(job: Job): void {

@@ -8,7 +8,7 @@ import type { CacheRecord } from "../../base/record.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
 import { Appends, type AppendsOwner } from "./appends.ts";
 import { Recovery } from "./recovery.ts";
-import { type Answer, type Body, type GroupKit, isQuorum, type Round } from "./round.ts";
+import { type Answer, type Body, type GroupKit, isQuorum, isThere, type Round } from "./round.ts";
 import { startOf } from "./terms.ts";
 
 /** Why a leader steps down: it has heard of that term, cannot reach a quorum, cannot store entries, or has used up its term. */
@@ -33,6 +33,8 @@ export class Log {
   /** Apart from writes, so that reads wait for no disk. */
   private readonly heartbeats: Appends;
   private readonly unstored = new BriefMap<string, CacheRecord>();
+  private readonly heard = new Set<string>();
+  /** Of those that are full. */
   private readonly reports = new Map<string, Body>();
   private readonly silenceMsMax: number;
   private heardMs = -Infinity;
@@ -114,12 +116,19 @@ export class Log {
     return reports.size > 0 && !isQuorum(this.group.owners, (node) => reports.get(node)?.[lack] !== true);
   }
 
+  /** Whether the followers that have said last that they have room are a quorum by themselves. */
+  haveFollowersRoom(): boolean {
+    const { owners, kit } = this.group;
+    return isQuorum(owners, (node) => this.heard.has(node) && !this.reports.has(node) && isThere(kit, node));
+  }
+
   hear(from: string, { body }: Answer): void {
     const { self, clock } = this.group.kit;
     const { ok, term, isFull } = body;
     if (from === self) return;
     if (isCount(term)) return this.resign(term);
     this.heardMs = clock.now().monoMs;
+    this.heard.add(from);
     if (ok === true) this.successor = from;
     if (isFull === true) this.reports.set(from, body);
     else this.reports.delete(from);

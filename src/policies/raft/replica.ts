@@ -38,6 +38,8 @@ interface Campaign {
   /** Null while the term goes to the disk. */
   round: Round | null;
   untilMs: number;
+  /** Writes the term. A disk that refuses it never answers. */
+  keepTerm?: () => void;
 }
 
 /** In units of `retryMs`: for how long after an append a follower refuses pre-votes. */
@@ -115,6 +117,11 @@ export class Replica {
     this.votedIn = term;
   }
 
+  /** Whether it has taken an append of that term, and no part in a later one. */
+  follows(term: number): boolean {
+    return this.term === term && this.lastAppend.term === term;
+  }
+
   /** Somebody knows a leader of that term. */
   supersede(term: number): void {
     if (term > this.term) this.enter(term);
@@ -127,8 +134,10 @@ export class Replica {
   tick(nowMs: number): void {
     this.leader?.tick(nowMs);
     if (this.campaign === null) return;
-    if (nowMs < this.campaign.untilMs) this.campaign.round?.tick(nowMs);
-    else this.enter(this.term);
+    const { untilMs, round, keepTerm } = this.campaign;
+    if (nowMs >= untilMs) this.enter(this.term);
+    else if (round === null) keepTerm?.();
+    else round.tick(nowMs);
   }
 
   /** Steps down, and tells a follower to take over at once (leadership transfer). */
@@ -245,9 +254,8 @@ export class Replica {
     const { self, keepPromise, timing, random, hooks } = group.kit;
     const campaign = this.begin();
     this.sought = Math.max(this.sought, term);
-    // First, so that a node with a broken disk deposes nobody.
-    keepPromise(startOf(term), () => {
-      if (this.campaign !== campaign || this.isBound(self, after)) return;
+    const askForVotes = (): void => {
+      if (this.campaign !== campaign || campaign.round !== null || this.isBound(self, after)) return;
       this.term = this.votedIn = term;
       this.followed = self;
       const round: Round = new Round(
@@ -264,7 +272,10 @@ export class Replica {
       campaign.round = round;
       round.send();
       round.agree();
-    });
+    };
+    // First, so that a node with a broken disk deposes nobody.
+    campaign.keepTerm = () => keepPromise(startOf(term), askForVotes);
+    campaign.keepTerm();
   }
 
   private lead(election: Round, isComplete: boolean): void {

@@ -49,6 +49,10 @@ export function hasAnswered(
   return (answers.get(node)?.incarnation ?? 0) >= incarnations.latestOf(node);
 }
 
+export function isThere({ incarnations, state }: PolicyKit, node: string): boolean {
+  return !incarnations.isDown(node) && state.deref().nodes.get(node)?.isSuspected !== true;
+}
+
 export const TICKS_PER_RETRY = 4;
 
 /** Whether the next tick would be too late to send again. Pauses grow with the time that has passed. */

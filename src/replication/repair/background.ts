@@ -48,6 +48,8 @@ export function createPeriodicProcess(options: {
   readonly firstMs: number;
   /** Returns when to come back, if not after `everyMs`. */
   readonly work: () => number | void;
+  /** Gives up what only the next round would end. */
+  readonly onFailure?: () => void;
 }): BackgroundProcess {
   const { name, everyMs, firstMs, work, emit } = options;
   const reminder: Reminder = { type: options.reminder };
@@ -63,6 +65,7 @@ export function createPeriodicProcess(options: {
     onStop(_state, reason) {
       if (typeof reason !== "object") return;
       hasFailed = true;
+      options.onFailure?.();
       const { error } = reason;
       const text = error instanceof Error ? error.message : String(error);
       emit({ type: "cache.background.failure", operation: null, process: name, error: text });

@@ -75,6 +75,9 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
     reminder: "repair",
     everyMs: timing.repairMs,
     firstMs: catchUp.isDone() ? somewhereWithin(timing.repairMs, kit.random) : isOpen ? 1 : 0,
+    onFailure() {
+      for (const session of comparisons.values()) session.end();
+    },
     work() {
       kit.tendMembers();
       if (epoch !== membership.epoch) {

@@ -16,7 +16,7 @@
  * When room is short nobody waits that long: neither for the grace, nor for messages that may be under way. These are made
  * harmless instead, see `early-end.ts`.
  */
-import type { CacheRecord } from "../../base/record.ts";
+import { type CacheRecord, isLive } from "../../base/record.ts";
 import type { HeldVersion } from "../../base/messages.ts";
 import { sizeOf } from "../../base/hooks.ts";
 import type { BackgroundKit } from "./background.ts";
@@ -62,6 +62,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
       : { valueEndMs: endMs, tombstoneEndMs: endMs };
   });
   let batch: SettleBatch | null = null;
+  let lastSettledMs = -Infinity;
   hooks.holds?.("records past their use", countLate);
 
   const othersOf = (key: string): readonly string[] =>
@@ -86,6 +87,8 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     const lateMs = LATE_ROUNDS * expiryMs + 2 * roundMs;
     const nowMs = ttl.nowMs() - lateMs;
     const monoMs = clock.now().monoMs - lateMs;
+    // What has piled up while an owner was away takes a round trip for each page.
+    const isWorking = batch !== null && clock.now().monoMs - lastSettledMs < expiryMs;
     let count = 0;
     for (const { key, version, expireAtMs } of records.values()) {
       if (expireAtMs + graceMs / 2 > nowMs) continue;
@@ -93,7 +96,8 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
       const place = membership.ownersOf(key).indexOf(self);
       // The next owners begin later, and may have just begun.
       const graces = place === 0 ? 0.5 : place + 1;
-      if (sinceMs === null) count += place >= 0 && expireAtMs + graces * graceMs <= nowMs ? 1 : 0;
+      if (sinceMs === null)
+        count += !isWorking && place >= 0 && expireAtMs + graces * graceMs <= nowMs ? 1 : 0;
       else if (expireAtMs + graceMs <= nowMs && sinceMs + graceMs / 2 <= monoMs) count++;
     }
     return count;
@@ -136,7 +140,9 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
         if (answer === undefined || answer.incarnation < incarnations.latestOf(owner)) return false;
         return !answer.refused.includes(key);
       });
-      if (isHeldByAll) settled.add({ key, version, sinceMs: monoMs });
+      if (!isHeldByAll) continue;
+      settled.add({ key, version, sinceMs: monoMs });
+      lastSettledMs = monoMs;
     }
   }
 
@@ -164,7 +170,12 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
       isMore = dropped.length === togetherMax || replaced === replacedMax;
       if (isMore) break;
       const record = records.get(entry.key);
-      if (record === undefined || compareVersions(record.version, entry.version) !== 0) {
+      // An evicted value may have come back from a peer. Its entry would keep later ones from getting a barrier.
+      if (
+        record === undefined ||
+        isLive(record, nowMs) ||
+        compareVersions(record.version, entry.version) !== 0
+      ) {
         settled.delete(entry.key);
         replaced++;
       } else if (record.expireAtMs + timing.graceMs <= nowMs || early.isUseless(record, nowMs)) {

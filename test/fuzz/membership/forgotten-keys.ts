@@ -25,7 +25,15 @@ export function checkForgottenKeys(pick: RandomInt): Promise<string | null> {
     await pass(1);
     const kept = shuffled(pick, caches);
     const crashed = kept.splice(0, 2);
-    const lost = new Set(keys.filter((key) => crashed.every((cache) => hasRecord(cache, key))));
+    const isOfBoth = (key: string): boolean => crashed.every((cache) => hasRecord(cache, key));
+    // A node that held nothing has nothing to wait for.
+    while (!keys.some(isOfBoth)) {
+      const key = `more ${keys.length}`;
+      keys.push(key);
+      await caches[0].set(key, 1, FOREVER_MS);
+      await pass(1);
+    }
+    const lost = new Set(keys.filter(isOfBoth));
     const back = await restart(
       crashed.map(({ self }) => self),
       "rejoin",

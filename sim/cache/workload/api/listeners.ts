@@ -43,7 +43,11 @@ export async function listen(apiCall: ApiCall): Promise<void> {
     const what = `from all ${count} nodes that hold it that "${key}" was written`;
     if (!(await hears(heard, what, () => told(key).length >= count))) return;
     const { version } = await part.read(key, left());
-    const others = told(key).filter((change) => change.version !== version || !change.hasValue);
+    // A write that is repeated, as to a new leader, may leave an earlier attempt at some node.
+    const isAttempt = (other: string): boolean => parseInt(other) < parseInt(version ?? "");
+    const others = told(key).filter(
+      (change) => (change.version !== version && !isAttempt(change.version)) || !change.hasValue,
+    );
     must(
       others.length === 0,
       `"${key}" has the version ${version}, and ${JSON.stringify(others[0])} was told`,

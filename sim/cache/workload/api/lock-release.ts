@@ -13,16 +13,18 @@ const WORK_MS = 30;
 const TURN_MS = 100;
 
 /** A lock is released, again if that has failed. Then others may have it, whatever its last holder does. */
-export async function release({ cache, clock, id, number, left }: ApiCall): Promise<void> {
+export async function release({ cache, clock, id, number, left, isUndisturbed }: ApiCall): Promise<void> {
   const name = `lock of ${id}`;
   const taken: Lock[] = [];
 
-  /** Asks again while owners are silent. */
+  /** Asks again while owners are silent. Where no call may fail, it gets all the time that is left. */
   async function take(longestMs = Infinity): Promise<Lock | undefined> {
     // The usual time is longer than the client waits.
     const ttlMs = number % 2 === 0 ? LASTING_MS : undefined;
     const ask = (deadlineMs: number) => cache.lock(name, { ttlMs, deadlineMs });
-    const lock = await repeated(left, ({ deadlineMs }) => ask(Math.min(deadlineMs, longestMs)));
+    const lock = await repeated(left, ({ deadlineMs }) =>
+      ask(Math.min(isUndisturbed ? left().deadlineMs : deadlineMs, longestMs)),
+    );
     if (lock !== undefined) taken.push(lock);
     return lock;
   }

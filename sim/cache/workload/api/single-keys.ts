@@ -150,16 +150,24 @@ export async function deleteTag({ cache, key, id, left }: ApiCall): Promise<void
   must(kept === id, `"${lasting}" was gone after a tag had been deleted that it did not have`);
 }
 
+const PAGES_MIN = 10;
+
 /** Writes a key that nobody deletes, and looks for it on all pages. */
-export async function list({ cache, key, id, left }: ApiCall): Promise<void> {
+export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Promise<void> {
   const listed = `listed ${key}`;
   await cache.namespace(API_NAMESPACE).set(listed, id, FOREVER_MS, left());
   let isFound = false;
   let from: number | null = 0;
-  while (from !== null) {
+  const halfMs = left().deadlineMs / 2;
+  for (let pages = 0; from !== null; pages++) {
+    // The namespace grows with the run, and each page takes round trips.
+    if (pages >= PAGES_MIN && left().deadlineMs < halfMs) return;
     const page: ListOptions = { namespace: API_NAMESPACE, from, count: 2 };
-    const { keys, next }: KeyPage = await repeated(left, (limit) => cache.listKeys({ ...page, ...limit }));
+    const { keys, next }: KeyPage = await repeated(left, (limit) =>
+      cache.listKeys({ ...page, ...(isUndisturbed ? left() : limit) }),
+    );
     isFound ||= keys.includes(listed);
+    must(next === null || next > from, `the page of keys from ${from} is followed by that from ${next}`);
     from = next;
   }
   must(isFound, `"${listed}" was stored, and is on no page of the keys`);
