@@ -3,7 +3,7 @@ import { type Hooks, sizeOf } from "../base/hooks.ts";
 import type { Incarnations } from "../replication/membership/incarnations.ts";
 import type { Membership } from "../replication/membership/membership.ts";
 import type { CatchUpWatch } from "../replication/quorum/catch-up.ts";
-import type { ReplyMessage, RequestMessage } from "../base/messages.ts";
+import { isQuestion, type ReplyMessage, type RequestMessage } from "../base/messages.ts";
 import type { Answer } from "./dispatch.ts";
 
 export interface LateVotes {
@@ -49,7 +49,10 @@ export function createLateVotes(options: LateVotesOptions): LateVotes {
 
   const openUntilMs = options.isOpen ? clock.now().monoMs + patienceMs : Number.NEGATIVE_INFINITY;
 
-  function wait(from: string, request: RequestMessage): null {
+  function wait(from: string, request: RequestMessage): ReplyMessage | null {
+    // Nobody repeats a question.
+    const isOnce = request.type === "policy" && isQuestion(request);
+    if (isOnce && waiting.length >= waitingMax) return answer(from, request);
     const untilMs = clock.now().monoMs + patienceMs;
     if (waiting.length < waitingMax) waiting.push({ from, request, epoch: membership.epoch, untilMs });
     onAwaited();

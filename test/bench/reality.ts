@@ -7,15 +7,16 @@
 import assert from "node:assert/strict";
 import { availableParallelism, loadavg } from "node:os";
 import { type Costs, predict } from "./reality/predict.ts";
-import { type Load, type Result, VALUE_BYTES, withCluster } from "./reality/real-cluster.ts";
+import { type Load, measure, type Result, VALUE_BYTES, withClusters } from "./reality/real-cluster.ts";
 
 type Print = (line?: string) => void;
 
 const CALIBRATED = "quorum";
 const PREDICTED = ["abd", "paxos", "raft"];
 const LARGE_BYTES = 4100;
-const LOADS: readonly Load[] = (["set", "get"] as const).flatMap((command) =>
-  [1, 16].map((clients) => ({ command, clients })),
+/** The busy ones come first, so that V8 has optimized the code. */
+const LOADS: readonly Load[] = [16, 1].flatMap((clients) =>
+  (["set", "get"] as const).map((command) => ({ command, clients })),
 );
 
 const QUANTITIES: Readonly<Record<string, (result: Result) => number>> = {
@@ -24,29 +25,41 @@ const QUANTITIES: Readonly<Record<string, (result: Result) => number>> = {
   "CPU time per operation, µs": ({ cpuUs }) => cpuUs.reduce((sum, us) => sum + us),
 };
 
-/** In a `SET` of `quorum`, each other node gets the value and replies. The coordinator does as much as both, and serves the client. */
-function calibrate(): Promise<Costs> {
-  return withCluster(CALIBRATED, async (measure) => {
+/**
+ * In a `SET` of `quorum`, each other node gets the value and replies. The coordinator does as much as both, and serves the client.
+ * A busy node puts many messages into one system call, so it has other costs than one with a single client.
+ */
+function calibrate(): Promise<Record<"idle" | "busy", Costs>> {
+  return withClusters([CALIBRATED], async (clusters) => {
+    const under = async (load: Load): Promise<Result> =>
+      (await measure(clusters, { ...load, nodes: 1 }))[0] as Result;
     const replicaUs = ({ cpuUs: [, second = 0, third = 0] }: Result): number => (second + third) / 2;
-    const busy = await measure({ command: "set", clients: 48, nodes: 1 });
-    const idle = await measure({ command: "set", clients: 1, nodes: 1 });
-    const ping = await measure({ command: "ping_mbulk", clients: 1, nodes: 1 });
-    const large = await measure({ command: "set", clients: 48, nodes: 1, bytes: LARGE_BYTES });
-    const byteUs = Math.max(0, replicaUs(large) - replicaUs(busy)) / (LARGE_BYTES - VALUE_BYTES);
-    const messageUs = (replicaUs(busy) - VALUE_BYTES * byteUs) / 2;
-    const operationUs = (busy.cpuUs[0] ?? 0) - 2 * replicaUs(busy);
     const whole = (us: number): number => Math.max(1, Math.round(us));
-    return {
+    const large = await under({ command: "set", clients: 16, bytes: LARGE_BYTES });
+    const busy = await under({ command: "set", clients: 16 });
+    const idle = await under({ command: "set", clients: 1 });
+    const ping = await under({ command: "ping_mbulk", clients: 1 });
+    const byteUs = Math.max(0, replicaUs(large) - replicaUs(busy)) / (LARGE_BYTES - VALUE_BYTES);
+    const operationUs = (result: Result): number => (result.cpuUs[0] ?? 0) - 2 * replicaUs(result);
+    const costsOf = (result: Result): Costs => ({
       cpu: {
-        operationUs: whole(operationUs),
-        messageUs: whole(messageUs),
+        operationUs: whole(operationUs(result)),
+        messageUs: whole((replicaUs(result) - VALUE_BYTES * byteUs) / 2),
         kilobyteUs: whole(1000 * byteUs),
         syncUs: 0,
       },
       clientUs: whole(ping.latencyUs),
-      oneWayUs: whole((idle.latencyUs - ping.latencyUs - operationUs - replicaUs(busy)) / 2),
-    };
+      oneWayUs: whole((idle.latencyUs - ping.latencyUs - operationUs(idle) - replicaUs(idle)) / 2),
+    });
+    return { idle: costsOf(idle), busy: costsOf(busy) };
   });
+}
+
+/** The simulator gives each node a core. On fewer cores, their CPU time together bounds the rate, and clients wait that much longer. */
+function onTheseCores({ rate, latencyUs, cpuUs }: Result): Result {
+  const cores = (rate * cpuUs.reduce((sum, us) => sum + us)) / 1_000_000;
+  const slowdown = Math.max(1, cores / availableParallelism());
+  return { rate: rate / slowdown, latencyUs: latencyUs * slowdown, cpuUs };
 }
 
 interface Row {
@@ -96,24 +109,21 @@ export async function realityFigures(print: Print, named: readonly string[]): Pr
     policies.length > 1 && !policies.includes(CALIBRATED),
     `name two or more policies other than ${CALIBRATED}`,
   );
-  print(
-    `Load average ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} cores. The model assumes a core for each of 3 nodes, and more for clients.`,
-  );
+  print(`Load average ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} cores`);
   const costs = await calibrate();
   print(`Costs, from ${CALIBRATED}: ${JSON.stringify(costs)}`);
   const results: { policy: string; load: Load; simulated: Result; real: Result }[] = [];
-  for (const policy of policies) {
-    print(`Measuring ${policy}`);
-    await withCluster(policy, async (measure) => {
-      for (const load of LOADS)
-        results.push({
-          policy,
-          load,
-          simulated: await predict(policy, load, costs),
-          real: await measure(load),
-        });
-    });
-  }
+  await withClusters(policies, async (clusters) => {
+    for (const load of LOADS) {
+      const measured = await measure(clusters, load);
+      for (const [place, policy] of policies.entries()) {
+        const simulated = onTheseCores(
+          await predict(policy, load, load.clients > 1 ? costs.busy : costs.idle),
+        );
+        results.push({ policy, load, simulated, real: measured[place] as Result });
+      }
+    }
+  });
   for (const [quantity, of] of Object.entries(QUANTITIES)) {
     print(`\n${quantity}`);
     const compared = LOADS.map((load) => {

@@ -16,9 +16,10 @@ import { LargeNode } from "./large-node.ts";
 import { VALUE, whole } from "./large-phases.ts";
 
 const KEYS = 100_000;
-const ROUNDS = 3;
+const ROUNDS = 5;
 const ROUND_SECONDS = 1;
-const WARM_UP = 10_000;
+/** V8 optimizes what runs once for each batch only after thousands of batches. */
+const WARM_UP = 50_000;
 const LOADS = [
   { name: "SET", test: "set", depth: 1 },
   { name: "GET", test: "get", depth: 1 },

@@ -21,7 +21,7 @@ interface Look {
  * answers. In a run it is little, but a server that runs for months would collect it.
  *
  * Machines are looked at before the last reads begin, and when the run ends. Operations that have ended shortly before may still
- * have messages under way, so each of them may have left one thing.
+ * have messages under way, so each of them may have left one thing. So may a call that is open on another machine, and asks this one.
  *
  * One violation for each machine and kind of thing.
  */
@@ -43,7 +43,10 @@ function leftIn({ history }: RunRecord, { atUs, quietFromUs, machines }: Look): 
   return machines.flatMap(({ machine, leftovers = [] }) => {
     const late = history.filter(
       (operation) =>
-        operation.machine === machine && operation.returnUs > quietFromUs && operation.callUs < atUs,
+        operation.callUs < atUs &&
+        (operation.machine === machine
+          ? operation.returnUs > quietFromUs
+          : operation.kind === "call" && operation.returnUs >= atUs),
     ).length;
     return leftovers
       .filter(({ level, max }) => !(level <= max + late))

@@ -28,10 +28,6 @@ const GOES_ON = 0x8000;
 
 const float = new Float64Array(1);
 const floatBytes = new Uint8Array(float.buffer);
-/** Reused: the header that is being written. */
-const header: number[] = [];
-let headerLength = 0;
-
 export function endOf(entry: Entry): number {
   return typeof entry === "string" ? floatAt(entry, 0) : entry.expireAtMs;
 }
@@ -58,22 +54,24 @@ export function lengthOf(entry: Entry): number {
 export class Packer {
   private readonly writers: Writer[] = [];
   private readonly numbers = new Map<string, Map<number, number>>();
-  /** Where `unpack` reads next. */
+  /** Where `unpack` reads next, or `pack` writes. */
   private at = 0;
+  private readonly header: number[] = [];
 
   /** Returns the record itself where packing does not pay, or the header has no room for it. */
   pack(record: CacheRecord): Entry {
     const { key, version, value, changes } = record;
     if (lengthOf(record) > CHARACTERS_MAX || (changes?.length ?? 0) > CHANGES_MAX) return record;
-    headerLength = 0;
-    pushFloat(record.expireAtMs);
+    const { header } = this;
+    this.at = 0;
+    this.pushFloat(record.expireAtMs);
     const form = (value === null ? 0 : HAS_VALUE) + (changes === undefined ? 0 : 2 * (changes.length + 1));
-    header[headerLength++] = form;
-    pushPair(key.length);
-    pushFloat(record.operation);
+    header[this.at++] = form;
+    this.pushPair(key.length);
+    this.pushFloat(record.operation);
     if (!this.pushStamps(version.counter, version, version.revision)) return record;
     if (changes?.every((each) => this.pushStamps(each.counter, each, each.revision)) === false) return record;
-    if (header.length > headerLength) header.length = headerLength;
+    if (header.length > this.at) header.length = this.at;
     // `join` copies, where `+` would keep the parts alive.
     return [String.fromCharCode(...header), value ?? "", key].join("");
   }
@@ -96,9 +94,19 @@ export class Packer {
   private pushStamps(number: number, writer: Writer, next: Revision | undefined): boolean {
     const index = this.numbers.get(writer.node)?.get(writer.incarnation) ?? this.add(writer);
     if (index === null) return false;
-    pushFloat(number);
-    pushPair(next === undefined ? index : index + GOES_ON);
+    this.pushFloat(number);
+    this.pushPair(next === undefined ? index : index + GOES_ON);
     return next === undefined || this.pushStamps(next.number, next, next.touch);
+  }
+
+  private pushFloat(value: number): void {
+    float[0] = value;
+    for (let index = 0; index < 8; index++) this.header[this.at++] = floatBytes[index] as number;
+  }
+
+  private pushPair(value: number): void {
+    this.header[this.at++] = value & 0xff;
+    this.header[this.at++] = value >>> 8;
   }
 
   private add({ node, incarnation }: Writer): number | null {
@@ -121,16 +129,6 @@ export class Packer {
 
 function asRevision({ counter: number, node, incarnation, revision: touch }: Version): Revision {
   return touch === undefined ? { number, node, incarnation } : { number, node, incarnation, touch };
-}
-
-function pushFloat(value: number): void {
-  float[0] = value;
-  for (let index = 0; index < 8; index++) header[headerLength++] = floatBytes[index] as number;
-}
-
-function pushPair(value: number): void {
-  header[headerLength++] = value & 0xff;
-  header[headerLength++] = value >>> 8;
 }
 
 function floatAt(entry: string, at: number): number {

@@ -9,8 +9,8 @@ import { treeCpuMs } from "../process-cpu.ts";
 
 export const KEYS = 500;
 export const VALUE_BYTES = 100;
-const WARM_UP_MS = 4000;
-const ROUNDS = 3;
+const WARM_UP_MS = 5000;
+const ROUNDS = 5;
 const FAILURES_MAX = 3;
 const run = promisify(execFile);
 
@@ -30,6 +30,8 @@ export interface Result {
   /** Of each node, per operation of the cluster. */
   readonly cpuUs: readonly number[];
 }
+
+export type Cluster = readonly Server[];
 
 interface Server {
   readonly port: number;
@@ -57,27 +59,34 @@ async function round(servers: readonly Server[], load: Load, requests: number): 
   };
 }
 
-/** The round with the median rate. Each takes about a second. */
-async function measure(servers: readonly Server[], load: Load): Promise<Result> {
-  const warmMs = performance.now() + WARM_UP_MS;
-  const rounds: Result[] = [];
+/** Warms the cluster up, and returns what measures it for about a second. */
+async function prepare(servers: Cluster, load: Load): Promise<() => Promise<Result>> {
   let failures = 0;
-  for (let requests = 10 * load.clients; rounds.length < ROUNDS;) {
-    const isWarm = performance.now() > warmMs;
-    // redis-benchmark ends at the first command that misses its deadline.
-    const result = await round(servers, load, requests).catch((error: unknown) => {
+  let requests = 10 * load.clients;
+  async function next(): Promise<Result> {
+    try {
+      const result = await round(servers, load, requests);
+      const perNode = Math.round(result.rate / (load.nodes ?? servers.length));
+      requests = Math.max(10 * load.clients, Math.min(10 * requests, perNode));
+      return result;
+    } catch (error) {
+      // redis-benchmark ends at the first command that misses its deadline.
       if (++failures > FAILURES_MAX) throw error;
       process.stderr.write(`A round failed and is repeated; is the machine busy? ${String(error)}`);
-      return null;
-    });
-    if (result === null) continue;
-    if (isWarm) rounds.push(result);
-    requests = Math.max(
-      10 * load.clients,
-      Math.min(10 * requests, Math.round(result.rate / (load.nodes ?? servers.length))),
-    );
+      return next();
+    }
   }
-  return rounds.sort((a, b) => a.rate - b.rate)[ROUNDS >> 1] as Result;
+  for (const warmMs = performance.now() + WARM_UP_MS; performance.now() < warmMs;) await next();
+  return next;
+}
+
+/** For each cluster, the round with the median rate. They take turns, since the speed of a shared machine drifts. */
+export async function measure(clusters: readonly Cluster[], load: Load): Promise<Result[]> {
+  const series: { next: () => Promise<Result>; rounds: Result[] }[] = [];
+  for (const cluster of clusters) series.push({ next: await prepare(cluster, load), rounds: [] });
+  for (let count = 0; count < ROUNDS; count++)
+    for (const { next, rounds } of series) rounds.push(await next());
+  return series.map(({ rounds }) => rounds.sort((a, b) => a.rate - b.rate)[ROUNDS >> 1] as Result);
 }
 
 async function untilReady({ port }: Server): Promise<void> {
@@ -92,10 +101,11 @@ async function untilReady({ port }: Server): Promise<void> {
   }
 }
 
-export async function withCluster<T>(
-  policy: string,
-  work: (measure: (load: Load) => Promise<Result>) => Promise<T>,
+export async function withClusters<T>(
+  [policy, ...others]: readonly string[],
+  work: (clusters: readonly Cluster[]) => Promise<T>,
 ): Promise<T> {
+  if (policy === undefined) return work([]);
   const ports = await freePorts(6);
   const members = ports.slice(3).map((port) => `127.0.0.1:${port}`);
   const servers = ports.slice(0, 3).map((port, index) => {
@@ -111,7 +121,7 @@ export async function withCluster<T>(
   });
   try {
     for (const server of servers) await untilReady(server);
-    return await work((load) => measure(servers, load));
+    return await withClusters(others, (rest) => work([servers, ...rest]));
   } finally {
     for (const { child } of servers) child.kill("SIGKILL");
     await Promise.all(servers.map(({ exit }) => exit));

@@ -25,6 +25,9 @@ export async function loseOne(session: Session, draw: Draw): Promise<string> {
   await recover(session);
   await eventually(session, () => unhealthy(session));
   const key = newName(session, "retried");
+  // The limit has no room for elections.
+  if (world.policy === "raft")
+    for (const node of cluster.members()) await partOf(session, cluster.cacheOf(node)).read(key);
   const limitMs = TIMING.retryMs + ROUND_TRIPS_MAX * 2 * (world.latencyMs + (world.syncMs ?? 0)) + SPARE_MS;
   for (const [name, call] of CALLS) {
     const cache = drawNode(session, draw.at(name));
