@@ -56,7 +56,7 @@ export const SETTINGS = {
   proxy: setting("ADDRESS", "SOCKS5 proxy for connections to peers", parseAddress),
   replication: setting("COUNT", "Replication factor (3)", parseCount),
   journal: setting("FOLDER", "Folder for the write-ahead log, to survive a crash", parsePath),
-  policy: setting("NAME", "Replication policy (paxos)", parsePolicy),
+  policy: setting("NAME", "Replication policy (the journal's, or paxos)", parsePolicy),
   maxMemory: setting("SIZE", "Memory limit for values, with LRU eviction", parseBytes),
   notifyKeyspaceEvents: setting("FLAGS", "Keyspace notifications, such as KEA (none)", parseEventFlags),
   pipelineOrder: setting(

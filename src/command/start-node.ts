@@ -9,10 +9,13 @@ import { createFileDisk } from "../storage/wal/file-disk.ts";
 import { openCache } from "../node/open-cache.ts";
 import type { Limits } from "../base/options.ts";
 import type { CacheSetup } from "../node/setup.ts";
+import { messageOf } from "../base/errors.ts";
+import { notePolicy, readPolicy } from "./journal-policy.ts";
 import type { Log } from "./log.ts";
 import { flagOf, type Settings } from "./settings.ts";
 import { identitiesOf } from "./tls.ts";
 
+const DEFAULT_POLICY = "paxos";
 const LISTEN_PORT = 7400;
 /** What only matters among others. */
 const OF_CLUSTERS = ["expect", "secret", "name", "zone", "advertise", "proxy", "replication"] as const;
@@ -65,7 +68,31 @@ export async function startNode(
   settings: Settings,
   log: Log,
   onProblem: (problem: Problem) => void,
-  { signal, ...further }: FurtherOptions = {},
+  further: FurtherOptions = {},
+): Promise<RunningNode> {
+  const { journal } = settings;
+  const noted = journal === undefined ? null : await readPolicy(journal);
+  const before = noted ?? DEFAULT_POLICY;
+  const { policy = before } = settings;
+  const node = await startUnder(policy, settings, log, onProblem, further);
+  if (journal === undefined || policy === before) return node;
+  if (noted !== null)
+    log("warn", `the journal was written under the policy ${noted}, and goes on under ${policy}`);
+  await notePolicy(journal, policy).catch((error: unknown) =>
+    log(
+      "warn",
+      `the policy could not be noted in ${journal}, so the next start needs --policy: ${messageOf(error)}`,
+    ),
+  );
+  return node;
+}
+
+async function startUnder(
+  policy: string,
+  settings: Settings,
+  log: Log,
+  onProblem: (problem: Problem) => void,
+  { signal, ...further }: FurtherOptions,
 ): Promise<RunningNode> {
   const {
     members,
@@ -78,7 +105,6 @@ export async function startNode(
     proxy,
     replication,
     journal,
-    policy = "paxos",
     // As with Redis, 0 is no bound.
     maxMemory = 0,
   } = settings;

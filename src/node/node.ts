@@ -1,6 +1,7 @@
 /**
  * One node of the cluster at work: puts its parts together, answers its peers, and starts its background work.
  */
+import type { PolicyNode } from "../policies/policy.ts";
 import { NodeTimers } from "../replication/policy-timers.ts";
 import { LoggedState } from "../storage/wal/durable-state.ts";
 import { createAtom } from "@phyxius/atom";
@@ -248,7 +249,15 @@ export function createNode(
     },
     nearHits: () => near?.report().hits ?? 0,
   });
-  const policyNode = parts.createPolicyNode(policy, kit);
+  let policyNode: PolicyNode;
+  try {
+    policyNode = parts.createPolicyNode(policy, kit);
+  } catch (error) {
+    // Half a node must not answer its peers.
+    rpc.stop();
+    timers.stop();
+    throw error;
+  }
   const loadTurns = parts.createLoadTurns(kit, operations);
   const questions = parts.createQuestions(kit, operations, limits);
   const flusher: Flusher | null =

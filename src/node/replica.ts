@@ -22,6 +22,9 @@ export interface KeyspaceSize {
 }
 
 export interface Replica {
+  readonly policy: string;
+  /** See `PolicyNode.groupsLed`. */
+  groupsLed(): number;
   /** Of keys and values, as `limits.bytesMax` counts them. */
   bytes(): number;
   /** O(1). Counts expired values until they are freed. Null without keys, and while they are counted anew. */
@@ -72,6 +75,8 @@ export function createReplica(
   }
 
   return {
+    policy: node.policyName,
+    groupsLed: () => node.policy.groupsLed?.() ?? 0,
     bytes: () => recordsOf(state).bytes,
     async sizeOf(namespace) {
       if (counts.of("") === null) return null;

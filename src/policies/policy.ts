@@ -262,6 +262,8 @@ export interface PolicyNode {
    * gets its own messages. Without it, `answer` is not called any more.
    */
   readonly retire?: () => void;
+  /** How many groups of replicas this node leads, as far as it knows. The server's `INFO` shows it. */
+  readonly groupsLed?: () => number;
   /** For how long a node may serve reads alone after the others have left its epoch. A flush waits so long. Default: 0. */
   readonly leaseMs?: number;
 }

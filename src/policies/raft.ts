@@ -141,6 +141,7 @@ function createRaft(kit: PolicyKit): PolicyNode {
       return null;
     },
     promised: () => groups.promised(),
+    groupsLed: () => groups.countLed(),
     retire: () => groups.retire(),
     leaseMs,
   };

@@ -35,7 +35,7 @@ export interface PolicyMessages {
   /** Opens a request that belongs to no operation. `onReply` gets every reply, duplicates too. Repeating it is up to the policy. */
   open(message: PolicyMessage, onReply: (from: string, reply: PolicyReply) => void): PolicyCall;
   /**
-   * Call it in `answer`, and return null there. The result sends the reply, at any later time. It sends nothing once this node has
+   * Call it in `answer`, and return null there. The result sends the reply, at once or later. It sends nothing once this node has
    * entered another epoch or incarnation, since the request would be refused then.
    */
   answerLater(from: string, request: PolicyRequest): (body: Json, record?: CacheRecord | null) => void;
@@ -69,12 +69,14 @@ export class RpcMessages implements PolicyMessages {
     const { self, rpc, membership, incarnations } = this.host;
     const { epoch } = membership;
     const { incarnation } = rpc;
-    return (body, record) => {
+    const send = (body: Json, record?: CacheRecord | null): void => {
       if (membership.epoch !== epoch || rpc.incarnation !== incarnation) return;
       const reply = replyTo({ incarnation, incarnations }, request, body, record);
       if (from === self) rpc.deliver(self, reply);
       else rpc.send(from, rpc.encode(reply));
     };
+    // `gather` listens only after it has asked this node.
+    return from === self ? (body, record) => void Promise.resolve().then(() => send(body, record)) : send;
   }
 
   private encode({ kind, key = "", body = null, record = null, records }: PolicyMessage): Outgoing {

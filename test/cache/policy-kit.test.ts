@@ -5,6 +5,7 @@ import {
   createInMemoryNetwork,
   openCache,
   type PolicyKit,
+  type PolicyNode,
   type PolicyRequest,
 } from "../../src/index.ts";
 import { abd } from "../../src/policies/abd.ts";
@@ -100,4 +101,32 @@ test("saved state and a kept batch survive restarts, and a peer can copy the bat
   expect(done.mock.calls).toEqual([["kept"], [true], [true]]);
   expect([a.durable.value, b.durable.value]).toEqual([{ view: 7 }, null]);
   expect(records.map(({ key }) => b.store.get(key))).toEqual(records);
+});
+
+test("an answer that a node gives itself at once arrives, without a retry", async () => {
+  let asked = 0;
+  const create = (kit: PolicyKit): PolicyNode => ({
+    ...abd.create(kit),
+    async delete(operation) {
+      const { self, incarnation, rpc } = kit;
+      const head = { type: "policy", incarnation, request: rpc.nextRequest() } as const;
+      const request = { ...head, kind: "ask", key: operation.key, record: null, body: null };
+      await kit.gather(operation, { targets: [self], needed: 1, request }).ended;
+    },
+    answer(from, request) {
+      kit.messages.answerLater(from, request as PolicyRequest)(++asked);
+      return null;
+    },
+  });
+  const cache = await openCache({ policy: { ...abd, create } });
+  await cache.delete("k");
+  await cache.stop();
+  expect(asked).toBe(1);
+});
+
+test("durable state must be JSON", async () => {
+  const { a } = await pair();
+  expect(() => a.durable.save(new Set() as never, () => {})).toThrow(
+    /class Set.*; give `durable.save` plain data/,
+  );
 });

@@ -7,7 +7,7 @@ const skeleton = (name: string): string => `# Run it with: npx cache-sim explore
 name: "${name}"
 story: Which policy suits our load and our regions, and how long does a crash stop writes?
 # "npx cache-sim list" shows all policies. The path of your own file works too.
-policies: [abd, async-primary]
+policies: [abd, paxos, raft]
 seeds: 20
 measures: [availability, lost-writes] # besides those that are plotted
 # What all runs share. Replace the times with those of your machines.
@@ -27,6 +27,8 @@ sweeps:
       48: { workload: { clients: 48 } }
     plots: [{ x: throughput, y: write-p99 }]
   regions:
+    # A retry must take longer than a round trip, and a deadline must allow for several.
+    scenario: { timing: { retryMs: 300ms }, workload: { deadline: 5s, begins: 4s, warmUp: 2s }, phases: { audit: 8s } }
     points:
       one: {}
       three: { network: { regions: { roundTrips: { us: { eu: 70ms, asia: 150ms }, eu: { asia: 200ms } } } } }

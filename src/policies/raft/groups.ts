@@ -68,6 +68,10 @@ export class Groups implements Standing {
     return startOf(term);
   }
 
+  countLed(): number {
+    return [...this.byName.values()].filter(({ replica }) => replica?.leader).length;
+  }
+
   retire(): void {
     this.isRetired = true;
     for (const { replica } of this.byName.values()) {

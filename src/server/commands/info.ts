@@ -103,7 +103,13 @@ const SECTIONS: Readonly<Record<string, Section>> = {
   },
   cluster({ cache }) {
     const { epoch, members } = cache.members();
-    return { cluster_enabled: 0, cache_epoch: epoch, cache_members: members.map(({ id }) => id).join() };
+    const replica = replicaOf(cache);
+    return {
+      cluster_enabled: 0,
+      cache_epoch: epoch,
+      cache_members: members.map(({ id }) => id).join(),
+      ...(replica !== null && { cache_policy: replica.policy, cache_groups_led: replica.groupsLed() }),
+    };
   },
   commandstats({ uses }) {
     const used = [...uses.commands].filter(([, { calls, refusals }]) => calls + refusals > 0);

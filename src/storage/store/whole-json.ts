@@ -13,7 +13,10 @@ import { InvalidArgumentError, messageOf } from "../../base/errors.ts";
 const NAMED_LIST_LENGTH_MAX = 1000;
 
 /** @throws InvalidArgumentError that names what would be lost, and where it is */
-export function jsonOf(value: unknown): string {
+export function jsonOf(
+  value: unknown,
+  advice = "keep plain data in its place, or use the option serializer",
+): string {
   const walk = new Walk();
   let loss: string | null;
   try {
@@ -23,9 +26,7 @@ export function jsonOf(value: unknown): string {
     const reason = error instanceof RangeError ? "it is nested too deeply" : messageOf(error);
     throw refusal(`the value cannot be kept as JSON: ${reason}`);
   }
-  throw refusal(
-    `${walk.place()} cannot be kept as JSON: ${loss}; keep plain data in its place, or use the option serializer`,
-  );
+  throw refusal(`${walk.place()} cannot be kept as JSON: ${loss}; ${advice}`);
 }
 
 /** An object on the way to the part that is looked at. */

@@ -1,5 +1,6 @@
 /** A policy's own state in the write-ahead log. It is written whole each time, so keep it small: a term, a vote, a view. */
 import type { Json } from "../../base/messages.ts";
+import { jsonOf } from "../store/whole-json.ts";
 import type { RecordLog, WriteEnd } from "./record-log.ts";
 
 /** One JSON value that survives a crash if the node has a journal. */
@@ -26,7 +27,7 @@ export class LoggedState implements DurableState {
   }
 
   save(value: Json, done: (end: WriteEnd) => void): void {
-    this.text = value === null ? undefined : JSON.stringify(value);
+    this.text = value === null ? undefined : jsonOf(value, "give `durable.save` plain data");
     this.value = value;
     if (this.log === null) done("kept");
     else this.log.keepLife(done);

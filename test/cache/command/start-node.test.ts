@@ -1,4 +1,8 @@
-import { expect, test } from "vitest";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { replicaOf } from "../../../src/node/replica.ts";
 import { startNode } from "../../../src/command/start-node.ts";
 
 test("a node that may take any memory, as Redis is told with 0, starts and has no bound", async () => {
@@ -23,4 +27,35 @@ test("a node that evicts has no more room for versions than the heap of a deploy
   // Half of them are kept, and each takes about 600 bytes while it waits to be dropped.
   expect(((maxOf("records") - maxOf("values")) / 2) * 600).toBeLessThan(50_000_000);
   await leave();
+});
+
+test("a journal keeps its policy until another one is named", async () => {
+  const journal = mkdtempSync(join(tmpdir(), "journal-policy-"));
+  onTestFinished(() => rmSync(journal, { recursive: true }));
+  const seen: unknown[] = [];
+  for (const policy of [undefined, "raft(reads=lease,leaseMs=10)", undefined, "paxos", undefined]) {
+    const { cache, leave } = await startNode(
+      { journal, ...(policy && { policy }) },
+      (_level, text) => void seen.push(text),
+      () => {},
+    );
+    seen.push([await cache.increment("k"), replicaOf(cache)?.policy, replicaOf(cache)?.groupsLed()]);
+    await leave();
+  }
+  expect(seen).toEqual([
+    [1, "paxos", 0],
+    [2, "raft", 1],
+    [3, "raft", 1],
+    "the journal was written under the policy raft(reads=lease,leaseMs=10), and goes on under paxos",
+    [4, "paxos", 0],
+    [5, "paxos", 0],
+  ]);
+  writeFileSync(join(journal, "policy"), "rafd\r\n");
+  await expect(
+    startNode(
+      { journal },
+      () => {},
+      () => {},
+    ),
+  ).rejects.toThrow(/policy: .*rafd.*remove that file/);
 });
