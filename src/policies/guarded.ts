@@ -13,6 +13,7 @@ export function createGuarded(policy: Policy, kit: PolicyKit): PolicyNode {
   const hooks: Hooks = {
     sizes: kit.hooks.sizes,
     holds: kit.hooks.holds,
+    witness: kit.hooks.witness,
     maybe: (detour) => kit.hooks.maybe(detour),
     sometimes: (probe) => kit.hooks.sometimes(probe),
     crashpoint(point) {
