@@ -82,9 +82,11 @@ async function work(
   const stepMs = looks ? lookMs : workMs;
   let heldMs = 0;
   for (let leftMs = Math.min(workMs, left().deadlineMs); leftMs > 0; leftMs -= stepMs) {
+    const dueMs = clock.now().monoMs + Math.min(leftMs, stepMs);
     await clock.sleep(ms(Math.min(leftMs, stepMs)));
     if (!looks || !isHeld()) break;
-    heldMs = clock.now().monoMs - takenMs;
+    // A timer raises the signal. After a pause, only timers that were due before this one have run.
+    heldMs = (number % 3 === 1 ? clock.now().monoMs : dueMs) - takenMs;
   }
   const endMs = clock.now().monoMs;
   must(
