@@ -7,11 +7,11 @@ import { didYouMean, oneOf } from "../text/suggest.ts";
 import { visible } from "../report/text/visible.ts";
 import type { Job } from "../registry/job.ts";
 import { type Registry, namesFor, namesOf } from "../registry/registry.ts";
-import { invariants, systems } from "../cache/index.ts";
+import { invariants, loaders, systems } from "../cache/index.ts";
 import { problemLines, UsageError } from "./usage-error.ts";
 
 /** What the command line works with. */
-export const registry: Registry = { systems, invariants };
+export const registry: Registry = { systems, invariants, loaders };
 
 export const policies = systems.flatMap((system) => system.policies);
 

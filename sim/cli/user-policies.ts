@@ -30,7 +30,7 @@ export async function systemPolicies(
   cwd: string,
 ): Promise<string[]> {
   const file = pathFrom(system, cwd);
-  const all = await toUsageError(() => systemPoliciesOf(file));
+  const all = await toUsageError(() => systemPoliciesOf(registry, file));
   if (all === null) {
     throw new UsageError([
       visible(`--system ${file}: it exports no system: write "export const system: OwnSystem = { ... }"`),

@@ -10,7 +10,7 @@ import { type Draft, pathFrom, variablesOf } from "./draft.ts";
 import { backendCall } from "./machines.ts";
 import { KEY_PAIR_VARIABLE, placeholder } from "./placeholders.ts";
 import { withBodyReads } from "./observe/body-reads.ts";
-import { type Boot, boot } from "./observe/boot.ts";
+import { type Boot, boot, type CacheMaker } from "./observe/boot.ts";
 import { createCaller } from "./observe/caller.ts";
 import { type Description, descriptionFiles, tryDescription } from "./observe/descriptions.ts";
 import { type Api, exploreApi } from "./observe/explore-api.ts";
@@ -37,6 +37,7 @@ const PATHS_MAX = 50;
 export async function discover(
   draft: Draft,
   file: string,
+  cache: CacheMaker,
   onBoot: (count: number) => void,
 ): Promise<Discovery> {
   const [{ name, folder, launch, healthPath }] = draft.apps;
@@ -53,7 +54,7 @@ export async function discover(
     for (let count = 1; ; count++) {
       onBoot(count);
       const notes = new Set<string>();
-      const booted = await boot(draft, file, async (client, seen, port) => {
+      const booted = await boot(draft, file, cache, async (client, seen, port) => {
         const leads = { file, descriptions, paths, healthPath, notes, routes: () => seen.routes() };
         return { ...(await exploreApi(createCaller(client, name, port, reads), leads)), port };
       });

@@ -2,10 +2,10 @@ import { shown } from "../plan/load/load-problem.ts";
 import { type Registry, namesOf } from "../registry/registry.ts";
 import type { Outcome } from "../run/outcome.ts";
 import type { RunOptions } from "../run/run.ts";
-import { invariants, systems } from "../cache/index.ts";
+import { invariants, loaders, systems } from "../cache/index.ts";
 
 /** The default registry of programs: the cache and its invariants. */
-export const registry: Registry = { systems, invariants };
+export const registry: Registry = { systems, invariants, loaders };
 
 export const knownNames = namesOf(registry);
 
@@ -19,7 +19,12 @@ export function registryGiven(given: Partial<Registry> | undefined): Registry {
   const { systems, invariants } = given;
   const isKnown = [systems, invariants].every((list) => list === undefined || Array.isArray(list));
   if (isKnown && (systems ?? invariants) !== undefined) {
-    return { ...given, systems: systems ?? registry.systems, invariants: invariants ?? registry.invariants };
+    return {
+      loaders,
+      ...given,
+      systems: systems ?? registry.systems,
+      invariants: invariants ?? registry.invariants,
+    };
   }
   throw new RangeError(`harness: expected { systems, invariants }, each a list, got ${shown(given)}`);
 }
@@ -31,6 +36,7 @@ export function noteSubject(outcome: Outcome, subject: Pick<RunOptions, "system"
   ranWith.set(outcome, {
     systems: [subject.system, ...systems],
     invariants: [...subject.invariants, ...invariants],
+    loaders,
   });
 }
 

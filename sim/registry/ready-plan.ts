@@ -13,7 +13,6 @@ import { planGiven, requireKnownNames } from "./given-plan.ts";
 import { type Registry, invariantsOf, systemOf } from "./registry.ts";
 import { withInvariantFiles, withPolicyFiles, withReleases } from "./with-files.ts";
 import { withLoaded } from "./loaded-releases.ts";
-import { isServiceFile } from "./services/service-file.ts";
 
 /** The system to run and the invariants to check. By default the plan names both. */
 export interface RunSubject {
@@ -47,8 +46,11 @@ export async function readyPlan(
   const isOwn = typeof system === "object" && !(among.systems as readonly GivenSystem[]).includes(system);
   const policies = isOwn || !isPolicyFile(policyName(plan.policy)) ? [] : [plan.policy];
   const { releases } = plan;
-  // Files of services are loaded in a turn of their own.
-  const withServices = await withPolicyFiles(among, policies.filter(isServicePolicy));
+  // Loaders take turns of their own.
+  const ofLoaders = policies.filter((policy) =>
+    among.loaders?.some((loader) => loader.accepts(systemFileOf(policyName(policy)))),
+  );
+  const withServices = await withPolicyFiles(among, ofLoaders);
   // Runs take turns, because no file may be read during a run.
   const registry =
     files.length + policies.length > 0 || releases !== undefined
@@ -72,8 +74,6 @@ export async function readyPlan(
     invariants: wanted.map((each) => named("invariants", each, known, "check")),
   };
 }
-
-const isServicePolicy = (policy: string): boolean => isServiceFile(systemFileOf(policyName(policy)));
 
 function nameOf(system: GivenSystem | string | undefined): string | undefined {
   return typeof system === "object" ? system.name : system;

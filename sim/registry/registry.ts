@@ -14,7 +14,7 @@ import { ANY_STEP } from "../world/faults/when.ts";
 import { STEP_VERBS } from "../world/moments.ts";
 import { adaptedScenario } from "./adapted-scenario.ts";
 import type { Job } from "./job.ts";
-import { placedScenario } from "./services/placed-scenario.ts";
+import { placedScenario } from "./placed-scenario.ts";
 import { type LoadedReleases, withLoaded } from "./loaded-releases.ts";
 
 /**
@@ -24,15 +24,24 @@ import { type LoadedReleases, withLoaded } from "./loaded-releases.ts";
 export interface Registry {
   readonly systems: readonly System[];
   readonly invariants: readonly Invariant[];
+  /** For systems whose files are not imported as modules. */
+  readonly loaders?: readonly SystemLoader[] | undefined;
   /** Other releases of the systems, for plans that name them. */
   readonly releases?: LoadedReleases | undefined;
 }
 
-/** Loads a module that exports `systems`, and `invariants` for systems that have none of their own. */
+/** Reads one kind of file that describes a system, such as a machine file. */
+export interface SystemLoader {
+  accepts(file: string): boolean;
+  /** It may run plans, so nobody may call it during a turn. */
+  load(file: string): Promise<System>;
+}
+
+/** Loads a module that exports `systems`, and optionally `loaders`, and `invariants` for systems that have none. */
 export async function loadRegistry(module: URL | string): Promise<Registry> {
   const loaded = (await import(String(module))) as Partial<Registry>;
   if (!Array.isArray(loaded.systems)) throw new TypeError(`${String(module)} exports no list "systems"`);
-  return { systems: loaded.systems, invariants: loaded.invariants ?? [] };
+  return { systems: loaded.systems, invariants: loaded.invariants ?? [], loaders: loaded.loaders };
 }
 
 /** A policy and the system that has it. */

@@ -1,4 +1,5 @@
 /** Adds the user's own files to a registry: policies, systems, invariants and releases. */
+import { readFileSync, statSync } from "node:fs";
 import { bindSystem } from "./custom/bind-system.ts";
 import { isSystemModule } from "./custom/own-system-shape.ts";
 import { SystemFileError } from "./custom/own-system.ts";
@@ -13,7 +14,6 @@ import type { Releases } from "../contract/release.ts";
 import type { System } from "../contract/system.ts";
 import type { Job } from "./job.ts";
 import { loadPolicyModule } from "./load-module.ts";
-import { hasNoSystem, isServiceFile } from "./services/service-file.ts";
 import { loadReleases } from "./loaded-releases.ts";
 import { findPolicy, type Registry } from "./registry.ts";
 
@@ -29,9 +29,9 @@ export async function withPolicyFiles(registry: Registry, policies: readonly str
     const file = systemFileOf(policy);
     const known = systems.find(({ name }) => name === file);
     if (known !== undefined) requireVariant(known, policy);
-    const services = await servicesIn(file);
-    if (services !== null) {
-      systems = withSystem(systems, policy, services);
+    const loaded = await fromLoader(registry, file);
+    if (loaded !== null) {
+      systems = withSystem(systems, policy, loaded);
       continue;
     }
     const module = await loadPolicyModule(file);
@@ -72,9 +72,9 @@ function withPolicy(
  *
  * @throws PolicyFileError if the file cannot be loaded or its system cannot be used
  */
-export async function systemPoliciesOf(file: string): Promise<string[] | null> {
-  const services = await servicesIn(file);
-  if (services !== null) return services.policies.map(({ name }) => name);
+export async function systemPoliciesOf(registry: Registry, file: string): Promise<string[] | null> {
+  const loaded = await fromLoader(registry, file);
+  if (loaded !== null) return loaded.policies.map(({ name }) => name);
   if (hasNoSystem(file)) return null;
   const module = await loadPolicyModule(file);
   return isSystemModule(module) ? systemIn(file, module).policies.map(({ name }) => name) : null;
@@ -88,13 +88,18 @@ function systemIn(file: string, module: { readonly system: unknown }): System {
   }
 }
 
-/** The system of a machine file, which lists services. Null for other files. */
-async function servicesIn(file: string): Promise<System | null> {
-  if (!isServiceFile(file)) return null;
-  // Loaded late, because only these systems need the code that runs programs.
-  const { loadServices } = await import("./services/bind-services.ts");
+/** Whether a file has no system for certain. It may be a program, which must not be started on this computer. */
+function hasNoSystem(file: string): boolean {
+  if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return false;
+  return !/\bsystem\b|\bexport\s*\*/.test(readFileSync(file, "utf8"));
+}
+
+/** Null for a file that no loader accepts. */
+async function fromLoader({ loaders = [] }: Registry, file: string): Promise<System | null> {
+  const loader = loaders.find((each) => each.accepts(file));
+  if (loader === undefined) return null;
   try {
-    return await loadServices(file);
+    return await loader.load(file);
   } catch (error) {
     throw toPolicyFileError(error);
   }

@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { extname, join, resolve, sep } from "node:path";
 import { stripVTControlCharacters } from "node:util";
+import { cache } from "../../cache/adapter/cache-machine.ts";
 import { UnreadableError } from "../../files/env-file.ts";
 import { shippedFile } from "../../files/shipped-files.ts";
 import { discover, type Discovery } from "../../init/discover.ts";
@@ -47,7 +48,7 @@ async function initService(context: CliContext, program: string | undefined): Pr
   if (read.length > 0) print(`Read ${read.join(", ")}.`);
 
   const status = createStatusLine(stderr);
-  const discovery = await discover(draft, join(root, file), (count) =>
+  const discovery = await discover(draft, join(root, file), cache, (count) =>
     status.show(`Boot ${count} in the simulator`),
   ).finally(status.clear);
   await writeNew(context, file, machineFile(file, discovery));

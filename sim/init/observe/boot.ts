@@ -2,7 +2,6 @@
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import type { ShelfMachine } from "../../backends/shelf-machine.ts";
-import { cache } from "../../cache/adapter/cache-machine.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 import type { LogLine } from "../../contract/program-reports.ts";
 import { isLoopback } from "../../nodejs/net/addressing.ts";
@@ -30,6 +29,9 @@ export interface Boot<T> {
   readonly result: T | undefined;
 }
 
+/** The function `cache()` of machine files. */
+export type CacheMaker = (settings: object) => Machine;
+
 type Visit<T> = (client: Client, seen: Seen, port: number) => Promise<T>;
 
 /** A program that has ended so often will not start. */
@@ -46,15 +48,15 @@ const definitionOf = (file: string, machines: object): Program => ({
   start: () => Promise.resolve({ system: { machines, operations: {} } }),
 });
 
-function machineOf(draft: Draft, backend: Backend): Machine {
+function machineOf(draft: Draft, backend: Backend, cache: CacheMaker): Machine {
   const { maker, settings } = backendCall(draft, backend);
   return maker === "cache" ? cache(settings as object) : ({ [maker]: settings } as unknown as Machine);
 }
 
 /** Gives up seeds, then one way to migrate after another, then the backend itself. */
-async function prepare(draft: Draft, backend: Backend): Promise<ShelfMachine | undefined> {
+async function prepare(draft: Draft, backend: Backend, cache: CacheMaker): Promise<ShelfMachine | undefined> {
   const { name } = backend;
-  const services = { machines: { [name]: machineOf(draft, backend) }, operations: {} };
+  const services = { machines: { [name]: machineOf(draft, backend, cache) }, operations: {} };
   const key = JSON.stringify([draft.root, services, [...backend.routes]]);
   // An installed server is prepared once for each name of a file.
   const file = join(draft.root, `draft-${prepared.size}.sim.ts`);
@@ -84,21 +86,26 @@ async function prepare(draft: Draft, backend: Backend): Promise<ShelfMachine | u
     else migrations.shift();
     if (seeds.length > 0 || migrations.length === 0)
       draft.notes.add(`${name} starts without ${seeds.length > 0 ? "seeds" : "migrations"}: ${problem}`);
-    return prepare(draft, backend);
+    return prepare(draft, backend, cache);
   }
 }
 
 /** @throws ProgramError, SystemFileError if a program cannot be loaded */
-export async function boot<T>(draft: Draft, file: string, visit: Visit<T>): Promise<Boot<T>> {
+export async function boot<T>(
+  draft: Draft,
+  file: string,
+  cache: CacheMaker,
+  visit: Visit<T>,
+): Promise<Boot<T>> {
   const working = structuredClone(draft);
   const all: Record<string, Machine> = Object.fromEntries(
     draft.apps.map((app) => [app.name, programOf(draft, app)]),
   );
   const shelf = new Map<string, ShelfMachine>();
   for (const backend of working.backends) {
-    const loaded = backend.leftOut === undefined ? await prepare(working, backend) : undefined;
+    const loaded = backend.leftOut === undefined ? await prepare(working, backend, cache) : undefined;
     if (loaded !== undefined) shelf.set(backend.name, loaded);
-    if (backend.leftOut === undefined) all[backend.name] = machineOf(working, backend);
+    if (backend.leftOut === undefined) all[backend.name] = machineOf(working, backend, cache);
   }
   const services = { machines: all, operations: {} };
   const machines = machinesOf(file, services);

@@ -1,8 +1,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import type { SystemLoader } from "../registry.ts";
 
-/** What every file with a system has in it, or in one that it passes on. */
-const SYSTEM = /\bsystem\b|\bexport\s*\*/;
 const SERVICES = /["']cache-sim\/node["']/;
 const OWN_SYSTEM = /["']cache-sim\/system["']/;
 
@@ -11,6 +10,15 @@ const TYPES = /\b(?:import|export)\s+type\b[^"';]*["'][^"']*["']/g;
 const BESIDE = /\b(?:import|export)\b[^"';]*["'](\.{1,2}\/[^"']+)["']/g;
 /** How the file of an import may go on where the import leaves that out. */
 const ENDINGS = ["", ".ts", ".js", ".mts", ".mjs", "/index.ts", "/index.js"];
+
+export const machineFileLoader: SystemLoader = {
+  accepts: isServiceFile,
+  async load(file) {
+    // Loaded late, because only these systems need the code that runs programs.
+    const { loadServices } = await import("./bind-services.ts");
+    return loadServices(file);
+  },
+};
 
 /** Whether a file says which services there are, or leaves that to files beside it. */
 export function isServiceFile(file: string): boolean {
@@ -34,11 +42,6 @@ function leadsToServices(path: string, seen: Set<string>): boolean {
 function fileOf(path: string): string | undefined {
   const written = path.replace(/\.([cm]?)js$/, ".$1ts");
   return [written, ...ENDINGS.map((ending) => path + ending)].find(isFile);
-}
-
-/** Whether a file has no system for certain. It may be a program, which must not be started on this computer. */
-export function hasNoSystem(file: string): boolean {
-  return textOf(resolve(file))?.match(SYSTEM) === null;
 }
 
 /** Undefined for what is no file. */

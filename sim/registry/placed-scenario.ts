@@ -1,10 +1,10 @@
 /** A scenario speaks of machines that are alike, and says how many there are. Here it happens to those of one system. */
-import { withRegionLinks } from "../../plan/scenario/scenario-regions.ts";
-import { type AnyFaultKind, faultKind } from "../../world/faults/index.ts";
-import type { StopsSpec } from "../../world/faults/kept-kernel.ts";
-import type { System } from "../../contract/system.ts";
-import type { FaultSpec } from "../../plan/scenario/scenario-faults.ts";
-import type { Scenario } from "../../plan/scenario/scenario.ts";
+import { withRegionLinks } from "../plan/scenario/scenario-regions.ts";
+import { type AnyFaultKind, faultKind } from "../world/faults/index.ts";
+import type { StopsSpec } from "../world/faults/kept-kernel.ts";
+import type { System } from "../contract/system.ts";
+import type { FaultSpec } from "../plan/scenario/scenario-faults.ts";
+import type { Scenario } from "../plan/scenario/scenario.ts";
 
 /** How long a program has to end when it is told to. */
 const GRACE_MS = 2000;
