@@ -5,7 +5,7 @@ import { COMPILED_FILES, compiledCode } from "./test/support/compiled-code.ts";
 
 /** Measure, patch or kill the thread or process that they run in, which no other test may see. */
 const APART = [
-  "test/sim/kernel/tripwire.test.ts",
+  "test/engine/kernel/tripwire.test.ts",
   "packages/clock/test/system-clock.test.ts",
   "packages/*/test/*-{memory,cost}.test.ts",
 ];
@@ -44,10 +44,10 @@ export default defineConfig({
   resolve: {
     // The examples import the package by its name, as its users do.
     alias: {
-      "cache-sim/vitest": fileURLToPath(new URL("sim/vitest.ts", import.meta.url)),
-      "cache-sim/fast-check": fileURLToPath(new URL("sim/fast-check.ts", import.meta.url)),
-      "cache-sim/sim": fileURLToPath(new URL("sim/index.ts", import.meta.url)),
-      "cache-sim/system": fileURLToPath(new URL("sim/system.ts", import.meta.url)),
+      "cache-sim/vitest": fileURLToPath(new URL("sim/cli/entries/vitest.ts", import.meta.url)),
+      "cache-sim/fast-check": fileURLToPath(new URL("sim/cli/entries/fast-check.ts", import.meta.url)),
+      "cache-sim/sim": fileURLToPath(new URL("sim/cli/entries/index.ts", import.meta.url)),
+      "cache-sim/system": fileURLToPath(new URL("sim/cli/entries/system.ts", import.meta.url)),
       "cache-sim": fileURLToPath(new URL("src/index.ts", import.meta.url)),
     },
   },

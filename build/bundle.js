@@ -5,37 +5,37 @@ import { writeFileSync } from "node:fs";
 import { build } from "rolldown";
 import { noticesOf } from "./notices.js";
 
-/** Users load these by the exports of the package, threads by their names: see `sim/files/package-files.ts`. */
+/** Users load these by the exports of the package, threads by their names: see `sim/engine/files/package-files.ts`. */
 const modules = {
   cli: "dist/sim/cli/main.js",
-  worker: "dist/sim/campaign/worker.js",
+  worker: "dist/sim/campaign/search/worker.js",
   hunter: "dist/sim/cache/bugs/hunter.js",
-  "trial-worker": "dist/sim/campaign/trial-worker.js",
+  "trial-worker": "dist/sim/campaign/search/trial-worker.js",
   "study-worker": "dist/sim/cli/workers/study-worker.js",
   "page-worker": "dist/sim/cli/workers/page-worker.js",
-  "compare-worker": "dist/sim/compare/compare-worker.js",
-  "module-hooks": "dist/sim/registry/own-modules/module-hooks.js",
-  reaper: "dist/sim/real/reaper-process.js",
-  program: "dist/sim/real/program/program-process.js",
+  "compare-worker": "dist/sim/experiments/compare/compare-worker.js",
+  "module-hooks": "dist/sim/engine/registry/own-modules/module-hooks.js",
+  reaper: "dist/sim/experiments/real/reaper-process.js",
+  program: "dist/sim/experiments/real/program/program-process.js",
   "cache-node": "dist/sim/cache/adapter/node-process.js",
-  echo: "dist/sim/real/calibrate/echo-process.js",
+  echo: "dist/sim/experiments/real/calibrate/echo-process.js",
   systems: "dist/sim/cache/index.js",
   bugs: "dist/scenarios/bugs/index.js",
   fuzz: "dist/test/fuzz/index.js",
   index: "dist/src/index.js",
-  sim: "dist/sim/index.js",
-  system: "dist/sim/system.js",
-  node: "dist/sim/node.js",
-  "s3-server": "dist/sim/backends/s3/s3-server.js",
-  "smtp-server": "dist/sim/backends/smtp/smtp-server.js",
-  "http-server": "dist/sim/backends/http/http-server.js",
-  "postgres-server": "dist/sim/backends/postgres/postgres-server.js",
+  sim: "dist/sim/cli/entries/index.js",
+  system: "dist/sim/cli/entries/system.js",
+  node: "dist/sim/cli/entries/node.js",
+  "s3-server": "dist/sim/services/backends/s3/s3-server.js",
+  "smtp-server": "dist/sim/services/backends/smtp/smtp-server.js",
+  "http-server": "dist/sim/services/backends/http/http-server.js",
+  "postgres-server": "dist/sim/services/backends/postgres/postgres-server.js",
   server: "dist/src/server/index.js",
   "phyxius-cache": "dist/src/command/main.js",
-  vitest: "dist/sim/vitest.js",
-  "node-test": "dist/sim/node-test.js",
-  "jest-process": "dist/sim/library/jest-process.js",
-  "fast-check": "dist/sim/fast-check.js",
+  vitest: "dist/sim/cli/entries/vitest.js",
+  "node-test": "dist/sim/cli/entries/node-test.js",
+  "jest-process": "dist/sim/cli/library/jest-process.js",
+  "fast-check": "dist/sim/cli/entries/fast-check.js",
   clock: "packages/clock/dist/index.js",
   "clock/argument-checks": "packages/clock/dist/argument-checks.js",
   "clock/listener-list": "packages/clock/dist/listener-list.js",
@@ -63,9 +63,9 @@ export const external = [
 
 /** Scripts that are put into a page, each whole. */
 const pages = {
-  run: "dist/sim/report/page/main.js",
-  study: "dist/sim/report/page/study.js",
-  campaign: "dist/sim/report/page/campaign.js",
+  run: "dist/sim/campaign/report/page/main.js",
+  study: "dist/sim/campaign/report/page/study.js",
+  campaign: "dist/sim/campaign/report/page/campaign.js",
 };
 
 /** How every bundle is written. */
@@ -94,14 +94,18 @@ export async function bundle() {
   writeFileSync("dist/THIRD-PARTY-NOTICES.txt", noticesOf(output.flatMap((file) => file.moduleIds ?? [])));
 
   // Programs load this in production, so it shares no chunk with the others.
-  await build({ input: "dist/sim/assert.js", platform: "node", output: { file: "dist/bundle/assert.js" } });
+  await build({
+    input: "dist/sim/cli/entries/assert.js",
+    platform: "node",
+    output: { file: "dist/bundle/assert.js" },
+  });
 
   // Jest loads this with a loader of its own, by default as CommonJS.
   for (const [format, file] of [
     ["esm", "dist/bundle/jest.js"],
     ["cjs", "dist/bundle/jest.cjs"],
   ]) {
-    await build({ input: "dist/sim/jest.js", platform: "node", output: { format, file } });
+    await build({ input: "dist/sim/cli/entries/jest.js", platform: "node", output: { format, file } });
   }
 
   for (const [name, input] of Object.entries(pages)) {

@@ -36,7 +36,7 @@ export function collectTypes() {
   );
 }
 
-/** Where the compiler put what becomes `dist/types/sim/index.d.ts` or `dist/types/packages/clock/index.d.ts`. */
+/** Where the compiler put what becomes `dist/types/sim/cli/entries/index.d.ts` or `dist/types/packages/clock/index.d.ts`. */
 function compiledFile(target) {
   const path = relative(OUT, target).split(sep).join("/");
   const inPackage = /^packages\/(\w+)\/(.*)$/.exec(path);

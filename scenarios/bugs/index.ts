@@ -1,5 +1,5 @@
 import { invariants as usual } from "../../sim/cache/invariants/index.ts";
-import type { Invariant } from "../../sim/contract/invariant.ts";
+import type { Invariant } from "../../sim/engine/contract/invariant.ts";
 import type { Bug } from "../../sim/cache/bugs/bug.ts";
 import { ageFromItsArrival } from "./age-from-its-arrival.ts";
 import { aliasedValues } from "./aliased-values.ts";

@@ -2,9 +2,9 @@
  * How a defect is planted: one function for one part of the node, one lie in what the policy works with, or one between
  * the node and its machine. The cache itself knows nothing of it.
  */
-import type { System } from "../../sim/contract/system.ts";
+import type { System } from "../../sim/engine/contract/system.ts";
 import { createCacheSystem } from "../../sim/cache/cache.ts";
-import type { MachineEnv } from "../../sim/world/machines/machine-env.ts";
+import type { MachineEnv } from "../../sim/engine/world/machines/machine-env.ts";
 import { type Cache, createCacheOf } from "../../src/node/cache.ts";
 import type {
   CacheOptions,

@@ -1,10 +1,10 @@
-import { DATA_LOSSES, type System } from "../contract/system.ts";
-import { dataLossOf } from "../plan/draw/draw-plan-data-loss.ts";
-import type { Scenario } from "../plan/scenario/scenario.ts";
-import { type LeftOut, leftOutOf } from "../registry/adapted-scenario.ts";
-import type { Job } from "../registry/job.ts";
-import { findPolicy, type Registry } from "../registry/registry.ts";
-import { visible } from "../report/text/visible.ts";
+import { DATA_LOSSES, type System } from "../engine/contract/system.ts";
+import { dataLossOf } from "../engine/plan/draw/draw-plan-data-loss.ts";
+import type { Scenario } from "../engine/plan/scenario/scenario.ts";
+import { type LeftOut, leftOutOf } from "../engine/registry/adapted-scenario.ts";
+import type { Job } from "../engine/registry/job.ts";
+import { findPolicy, type Registry } from "../engine/registry/registry.ts";
+import { visible } from "../campaign/report/text/visible.ts";
 
 /** Of a longer list, a remark has this many names. */
 const NAMES_MAX = 4;

@@ -11,7 +11,7 @@ import {
   text_en,
   version,
 } from "@stricli/core";
-import { alternatives, didYouMean } from "../text/suggest.ts";
+import { alternatives, didYouMean } from "../engine/text/suggest.ts";
 import type { CliContext } from "./context.ts";
 import { EXIT_CODES, type HelpText } from "./help-text.ts";
 import { bugs, bugsHelp } from "./routes/bugs.ts";
@@ -30,7 +30,7 @@ import { replay, replayHelp } from "./routes/replay.ts";
 import { run, runHelp } from "./routes/run.ts";
 import { shrink, shrinkHelp } from "./routes/shrink.ts";
 import { validate, validateHelp } from "./routes/validate.ts";
-import { packageVersion } from "../files/package-files.ts";
+import { packageVersion } from "../engine/files/package-files.ts";
 
 /**
  * The command line: what may be given, and nothing of what is done with it. Commands are loaded when they are

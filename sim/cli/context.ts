@@ -1,8 +1,8 @@
 import type { CommandContext } from "@stricli/core";
-import type { Page } from "../report/text/page.ts";
-import { createStyle } from "../report/text/style.ts";
-import { visible } from "../report/text/visible.ts";
-import { WorkerStartError } from "../threads/worker-start-error.ts";
+import type { Page } from "../campaign/report/text/page.ts";
+import { createStyle } from "../campaign/report/text/style.ts";
+import { visible } from "../campaign/report/text/visible.ts";
+import { WorkerStartError } from "../engine/threads/worker-start-error.ts";
 import { EXIT, type ExitCode } from "./exit-code.ts";
 import { UsageError } from "./usage-error.ts";
 

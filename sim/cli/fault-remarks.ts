@@ -1,7 +1,7 @@
-import { graceRemarks } from "../plan/scenario/grace-remarks.ts";
-import type { Job } from "../registry/job.ts";
-import { findPolicy, type Registry } from "../registry/registry.ts";
-import { visible } from "../report/text/visible.ts";
+import { graceRemarks } from "../engine/plan/scenario/grace-remarks.ts";
+import type { Job } from "../engine/registry/job.ts";
+import { findPolicy, type Registry } from "../engine/registry/registry.ts";
+import { visible } from "../campaign/report/text/visible.ts";
 
 /** A line for each fault that a scenario asks for and the budget leaves out, once for all policies. */
 export function faultRemarks(

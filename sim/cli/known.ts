@@ -1,12 +1,12 @@
-import { isPolicyFile } from "../contract/policy-file.ts";
-import { type KnownNames, withoutOwn } from "../plan/load/load-names.ts";
-import { isSamePolicy, presentPolicies } from "../contract/policy-names.ts";
-import { policyName, policyProblem } from "../contract/policy-text.ts";
-import { readScenario } from "../plan/load/load-file.ts";
-import { didYouMean, oneOf } from "../text/suggest.ts";
-import { visible } from "../report/text/visible.ts";
-import type { Job } from "../registry/job.ts";
-import { type Registry, namesFor, namesOf } from "../registry/registry.ts";
+import { isPolicyFile } from "../engine/contract/policy-file.ts";
+import { type KnownNames, withoutOwn } from "../engine/plan/load/load-names.ts";
+import { isSamePolicy, presentPolicies } from "../engine/contract/policy-names.ts";
+import { policyName, policyProblem } from "../engine/contract/policy-text.ts";
+import { readScenario } from "../engine/plan/load/load-file.ts";
+import { didYouMean, oneOf } from "../engine/text/suggest.ts";
+import { visible } from "../campaign/report/text/visible.ts";
+import type { Job } from "../engine/registry/job.ts";
+import { type Registry, namesFor, namesOf } from "../engine/registry/registry.ts";
 import { invariants, loaders, systems } from "../cache/index.ts";
 import { problemLines, UsageError } from "./usage-error.ts";
 

@@ -1,8 +1,8 @@
-import { subjectName } from "../contract/subject.ts";
-import type { CampaignProgress } from "../campaign/campaign.ts";
-import { adviceFor, type SlowRun } from "../campaign/watchdog.ts";
-import { count, counted, rate, span } from "../report/text/units.ts";
-import { visible } from "../report/text/visible.ts";
+import { subjectName } from "../engine/contract/subject.ts";
+import type { CampaignProgress } from "../campaign/search/campaign.ts";
+import { adviceFor, type SlowRun } from "../campaign/search/watchdog.ts";
+import { count, counted, rate, span } from "../campaign/report/text/units.ts";
+import { visible } from "../campaign/report/text/visible.ts";
 
 /** For somebody who sees it for the first time. */
 export function shortProgressText(progress: CampaignProgress): string {

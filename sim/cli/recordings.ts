@@ -1,6 +1,6 @@
-import { visible } from "../report/text/visible.ts";
-import { RecordingError } from "../plan/recorded/recording.ts";
-import { createRecordingReader, type RecordingReader } from "../files/recordings.ts";
+import { visible } from "../campaign/report/text/visible.ts";
+import { RecordingError } from "../engine/plan/recorded/recording.ts";
+import { createRecordingReader, type RecordingReader } from "../engine/files/recordings.ts";
 import { UsageError } from "./usage-error.ts";
 
 /** The same, with mistakes as those of the user, and with remarks as they are printed. */

@@ -1,7 +1,7 @@
-import { isInvariantFile } from "../contract/invariant-file.ts";
-import { didYouMean, oneOf } from "../text/suggest.ts";
-import { visible } from "../report/text/visible.ts";
-import { invariantsOf, systemOf } from "../registry/registry.ts";
+import { isInvariantFile } from "../engine/contract/invariant-file.ts";
+import { didYouMean, oneOf } from "../engine/text/suggest.ts";
+import { visible } from "../campaign/report/text/visible.ts";
+import { invariantsOf, systemOf } from "../engine/registry/registry.ts";
 import type { Replayable } from "./load-replayable.ts";
 import { UsageError } from "./usage-error.ts";
 import { invariantPath } from "./user-policies.ts";

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { didYouMean } from "../text/suggest.ts";
-import { visible } from "../report/text/visible.ts";
-import { shippedFile, shippedFolder } from "../files/shipped-files.ts";
+import { didYouMean } from "../engine/text/suggest.ts";
+import { visible } from "../campaign/report/text/visible.ts";
+import { shippedFile, shippedFolder } from "../engine/files/shipped-files.ts";
 import { UsageError } from "./usage-error.ts";
 
 const EXTENSION = /\.ya?ml$/i;

@@ -1,5 +1,5 @@
 import { performance } from "node:perf_hooks";
-import { cut } from "../report/text/visible.ts";
+import { cut } from "../campaign/report/text/visible.ts";
 
 /** Progress on stderr: one line that changes on a terminal, and a line now and then in a pipe or a log. */
 export interface StatusLine {

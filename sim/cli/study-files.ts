@@ -1,12 +1,12 @@
-import { visible } from "../report/text/visible.ts";
-import { readTextFile } from "../plan/load/load-file.ts";
-import type { Loaded } from "../plan/load/load-problem.ts";
-import type { Scenario } from "../plan/scenario/scenario.ts";
-import { didYouMean, oneOf } from "../text/suggest.ts";
-import { loadStudy, studyFile } from "../study/load-study.ts";
-import { scenariosOf, type Study } from "../study/study.ts";
+import { visible } from "../campaign/report/text/visible.ts";
+import { readTextFile } from "../engine/plan/load/load-file.ts";
+import type { Loaded } from "../engine/plan/load/load-problem.ts";
+import type { Scenario } from "../engine/plan/scenario/scenario.ts";
+import { didYouMean, oneOf } from "../engine/text/suggest.ts";
+import { loadStudy, studyFile } from "../experiments/study/load-study.ts";
+import { scenariosOf, type Study } from "../experiments/study/study.ts";
 import { knownNames } from "./known.ts";
-import { shippedFile } from "../files/shipped-files.ts";
+import { shippedFile } from "../engine/files/shipped-files.ts";
 import { loadedOrThrow, UsageError } from "./usage-error.ts";
 
 /** The file that a word on the command line means: one that comes with the tool may be named as if it were here. */

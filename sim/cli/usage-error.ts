@@ -1,5 +1,5 @@
-import { type Loaded, renderProblem } from "../plan/load/load-problem.ts";
-import { visible } from "../report/text/visible.ts";
+import { type Loaded, renderProblem } from "../engine/plan/load/load-problem.ts";
+import { visible } from "../campaign/report/text/visible.ts";
 
 /** A mistake of the user, as lines to print. No stack trace: there is nothing wrong with the tool. */
 export class UsageError extends Error {

@@ -1,11 +1,11 @@
-import { HistoryProblem } from "../check/formats/history-problem.ts";
-import type { Automaton } from "../check/model-search/automaton.ts";
-import { modelByName, models } from "../check/models/index.ts";
-import type { Model } from "../check/models/model.ts";
-import { visible } from "../report/text/visible.ts";
-import { isPolicyFile, PolicyFileError } from "../contract/policy-file.ts";
-import { didYouMean, oneOf } from "../text/suggest.ts";
-import { loadPolicyModule } from "../registry/load-module.ts";
+import { HistoryProblem } from "../engine/check/formats/history-problem.ts";
+import type { Automaton } from "../engine/check/model-search/automaton.ts";
+import { modelByName, models } from "../engine/check/models/index.ts";
+import type { Model } from "../engine/check/models/model.ts";
+import { visible } from "../campaign/report/text/visible.ts";
+import { isPolicyFile, PolicyFileError } from "../engine/contract/policy-file.ts";
+import { didYouMean, oneOf } from "../engine/text/suggest.ts";
+import { loadPolicyModule } from "../engine/registry/load-module.ts";
 import { UsageError } from "./usage-error.ts";
 
 /**

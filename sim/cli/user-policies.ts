@@ -1,21 +1,21 @@
 import { relative, resolve, sep } from "node:path";
 import process from "node:process";
-import type { Plan } from "../contract/plan.ts";
-import { policyName } from "../contract/policy-text.ts";
-import { InvariantFileError, isInvariantFile } from "../contract/invariant-file.ts";
-import { isPolicyFile, PolicyFileError, systemFileOf } from "../contract/policy-file.ts";
-import { ReleaseError, type Releases } from "../contract/release.ts";
-import { didYouMean, oneOf } from "../text/suggest.ts";
-import { visible } from "../report/text/visible.ts";
-import { shippedFile } from "../files/shipped-files.ts";
-import { findPolicy, type Registry } from "../registry/registry.ts";
+import type { Plan } from "../engine/contract/plan.ts";
+import { policyName } from "../engine/contract/policy-text.ts";
+import { InvariantFileError, isInvariantFile } from "../engine/contract/invariant-file.ts";
+import { isPolicyFile, PolicyFileError, systemFileOf } from "../engine/contract/policy-file.ts";
+import { ReleaseError, type Releases } from "../engine/contract/release.ts";
+import { didYouMean, oneOf } from "../engine/text/suggest.ts";
+import { visible } from "../campaign/report/text/visible.ts";
+import { shippedFile } from "../engine/files/shipped-files.ts";
+import { findPolicy, type Registry } from "../engine/registry/registry.ts";
 import {
   systemPoliciesOf,
   withInvariantFiles,
   withPolicyFiles,
   withReleases,
-} from "../registry/with-files.ts";
-import { withLoaded } from "../registry/loaded-releases.ts";
+} from "../engine/registry/with-files.ts";
+import { withLoaded } from "../engine/registry/loaded-releases.ts";
 import { registry } from "./known.ts";
 import { UsageError } from "./usage-error.ts";
 

@@ -1,10 +1,10 @@
-import type { Plan } from "../contract/plan.ts";
-import { type Release, ReleaseError, type ReleasePaths } from "../contract/release.ts";
-import { releaseNamesOf } from "../plan/scenario/release-names.ts";
-import type { Scenario } from "../plan/scenario/scenario.ts";
-import { releaseAt } from "../registry/release-code.ts";
-import { movedReleases, requireReleaseNames, withReleasePaths } from "../registry/releases.ts";
-import { visible } from "../report/text/visible.ts";
+import type { Plan } from "../engine/contract/plan.ts";
+import { type Release, ReleaseError, type ReleasePaths } from "../engine/contract/release.ts";
+import { releaseNamesOf } from "../engine/plan/scenario/release-names.ts";
+import type { Scenario } from "../engine/plan/scenario/scenario.ts";
+import { releaseAt } from "../engine/registry/release-code.ts";
+import { movedReleases, requireReleaseNames, withReleasePaths } from "../engine/registry/releases.ts";
+import { visible } from "../campaign/report/text/visible.ts";
 import { UsageError } from "./usage-error.ts";
 import { pathFrom } from "./user-policies.ts";
 

@@ -1,8 +1,8 @@
 import { performance } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
-import { counted, span } from "../report/text/units.ts";
-import type { Plan } from "../contract/plan.ts";
-import { type Replay, replay } from "../trace/replay.ts";
+import { counted, span } from "../campaign/report/text/units.ts";
+import type { Plan } from "../engine/contract/plan.ts";
+import { type Replay, replay } from "../engine/trace/replay.ts";
 
 const MIB = 1024 * 1024;
 /**

@@ -1,4 +1,4 @@
-import { visible } from "../report/text/visible.ts";
+import { visible } from "../campaign/report/text/visible.ts";
 
 const WORDS: Readonly<Record<string, string>> = {
   EACCES: "permission denied",

@@ -1,5 +1,5 @@
 import { createTimerQueue, type QueueEntry } from "@phyxius/clock/timer-queue";
-import { createQuiescence } from "../../sim/kernel/quiescence.ts";
+import { createQuiescence } from "../../sim/engine/kernel/quiescence.ts";
 
 /**
  * The floor under every simulation of promise-based code: take an event from the heap, do nothing, put one

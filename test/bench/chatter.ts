@@ -1,6 +1,6 @@
 import { ms } from "@phyxius/clock";
-import type { Plan } from "../../sim/contract/plan.ts";
-import type { System } from "../../sim/contract/system.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import type { System } from "../../sim/engine/contract/system.ts";
 
 /**
  * A system that does next to nothing, so that what a run costs is what the harness costs: each machine asks one of a

@@ -2,9 +2,9 @@ import { execFileSync } from "node:child_process";
 import { closeSync, createReadStream, mkdtempSync, openSync, rmSync, statSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkRecording } from "../../sim/check/check-recording.ts";
-import { HISTORY_BYTES_MAX } from "../../sim/check/formats/text-chunks.ts";
-import type { Spill } from "../../sim/check/large-history.ts";
+import { checkRecording } from "../../sim/engine/check/check-recording.ts";
+import { HISTORY_BYTES_MAX } from "../../sim/engine/check/formats/text-chunks.ts";
+import type { Spill } from "../../sim/engine/check/large-history.ts";
 import { cpuMs } from "./measure.ts";
 
 const CLIENTS = 20;

@@ -1,9 +1,9 @@
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import { drawPlan } from "../../sim/plan/draw/draw-plan.ts";
-import { readScenario } from "../../sim/plan/load/load-file.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
-import { run } from "../../sim/run/run.ts";
-import type { Scenario } from "../../sim/plan/scenario/scenario.ts";
+import { drawPlan } from "../../sim/engine/plan/draw/draw-plan.ts";
+import { readScenario } from "../../sim/engine/plan/load/load-file.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { run } from "../../sim/engine/run/run.ts";
+import type { Scenario } from "../../sim/engine/plan/scenario/scenario.ts";
 import { systems } from "../../sim/cache/index.ts";
 import { plainCache } from "../support/plain-cache.ts";
 

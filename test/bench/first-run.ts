@@ -1,8 +1,8 @@
 /** One run. Takes a machine file, and a scenario as JSON. Prints how many operations succeeded. */
-import { optionsFor, planOf } from "../../sim/registry/registry.ts";
-import { loadServices } from "../../sim/registry/services/bind-services.ts";
-import type { Scenario } from "../../sim/plan/scenario/scenario.ts";
-import { run } from "../../sim/run/run.ts";
+import { optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
+import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
+import type { Scenario } from "../../sim/engine/plan/scenario/scenario.ts";
+import { run } from "../../sim/engine/run/run.ts";
 
 const [, , policy = "", scenario = ""] = process.argv;
 const registry = { systems: [await loadServices(policy)], invariants: [] };

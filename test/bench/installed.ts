@@ -4,11 +4,11 @@
  */
 import { existsSync } from "node:fs";
 import { relative } from "node:path";
-import type { Host } from "../../sim/contract/host.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
-import { optionsFor, planOf } from "../../sim/registry/registry.ts";
-import { loadServices } from "../../sim/registry/services/bind-services.ts";
-import { runTwice } from "../../sim/trace/determinism.ts";
+import type { Host } from "../../sim/engine/contract/host.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
+import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
+import { runTwice } from "../../sim/engine/trace/determinism.ts";
 import { scenario as scenarioNamed } from "./end-to-end.ts";
 import { figures, row } from "./measure.ts";
 import { treeCpuMs } from "./process-cpu.ts";

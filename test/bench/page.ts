@@ -5,10 +5,10 @@ import { pathToFileURL } from "node:url";
 import { gunzipSync } from "node:zlib";
 import { chromium, type Page } from "playwright-core";
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import { htmlPage } from "../../sim/report/html/index.ts";
-import { replay } from "../../sim/trace/replay.ts";
+import { htmlPage } from "../../sim/campaign/report/html/index.ts";
+import { replay } from "../../sim/engine/trace/replay.ts";
 import { calmPlan, cache, planOf, scenario } from "./end-to-end.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
 
 const FRAMES = 240;
 const EVENTS = 10_000;

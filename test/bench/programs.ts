@@ -7,9 +7,9 @@ import { once } from "node:events";
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import type { CampaignDocument } from "../../sim/campaign/document/document.ts";
-import { readDefinition } from "../../sim/registry/services/service-definition.ts";
-import { servicesOf } from "../../sim/registry/services/service-shape.ts";
+import type { CampaignDocument } from "../../sim/campaign/search/document/document.ts";
+import { readDefinition } from "../../sim/services/machine-file/service-definition.ts";
+import { servicesOf } from "../../sim/services/machine-file/service-shape.ts";
 import { treeCpuMs } from "./process-cpu.ts";
 
 const PROGRAMS = ["raft", "queue", "saga", "election", "read-through"];

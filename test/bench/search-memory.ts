@@ -1,7 +1,7 @@
-import { formatByName, type HistoryFormat } from "../../sim/check/formats/history-format.ts";
-import { createFrontierSearch } from "../../sim/check/model-search/frontier-search.ts";
-import { modelByName } from "../../sim/check/models/index.ts";
-import type { Model } from "../../sim/check/models/model.ts";
+import { formatByName, type HistoryFormat } from "../../sim/engine/check/formats/history-format.ts";
+import { createFrontierSearch } from "../../sim/engine/check/model-search/frontier-search.ts";
+import { modelByName } from "../../sim/engine/check/models/index.ts";
+import type { Model } from "../../sim/engine/check/models/model.ts";
 
 const STEPS = 300_000;
 const MIB = 1_048_576;

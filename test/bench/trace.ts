@@ -1,5 +1,5 @@
-import { replay } from "../../sim/trace/replay.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
+import { replay } from "../../sim/engine/trace/replay.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { invariants } from "../../sim/cache/invariants/index.ts";
 import { systems } from "../../sim/cache/index.ts";
 import { calmPlan, runPlan } from "./end-to-end.ts";

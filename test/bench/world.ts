@@ -1,7 +1,7 @@
-import { run } from "../../sim/run/run.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
-import type { System } from "../../sim/contract/system.ts";
-import { faultKinds } from "../../sim/world/faults/index.ts";
+import { run } from "../../sim/engine/run/run.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import type { System } from "../../sim/engine/contract/system.ts";
+import { faultKinds } from "../../sim/engine/world/faults/index.ts";
 import { bareLoop } from "./bare-loop.ts";
 import { chattyPlan, chattySystem } from "./chatter.ts";
 import { cache, planOf, scenario } from "./end-to-end.ts";

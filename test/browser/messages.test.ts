@@ -1,11 +1,11 @@
 import { beforeAll, expect, test } from "vitest";
-import { createLayout } from "../../sim/report/page/layout.ts";
-import type { PagePayload } from "../../sim/report/page/payload.ts";
-import type { Arrow } from "../../sim/report/page/arrow.ts";
-import { createRunModel, type RunModel } from "../../sim/report/page/run-model.ts";
-import { type View, xOf } from "../../sim/report/page/view.ts";
-import { htmlPage } from "../../sim/report/html/index.ts";
-import { pagePayload } from "../../sim/report/html/page-payload.ts";
+import { createLayout } from "../../sim/campaign/report/page/layout.ts";
+import type { PagePayload } from "../../sim/campaign/report/page/payload.ts";
+import type { Arrow } from "../../sim/campaign/report/page/arrow.ts";
+import { createRunModel, type RunModel } from "../../sim/campaign/report/page/run-model.ts";
+import { type View, xOf } from "../../sim/campaign/report/page/view.ts";
+import { htmlPage } from "../../sim/campaign/report/html/index.ts";
+import { pagePayload } from "../../sim/campaign/report/html/page-payload.ts";
 import { cachePlan, replayCache } from "../support/cache-plan.ts";
 import { describeInBrowser, useBrowser } from "./chromium.ts";
 import { colourOf, decodePng, type Picture } from "./pixels.ts";

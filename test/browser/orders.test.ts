@@ -1,15 +1,15 @@
 import { basename } from "node:path";
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { byKey } from "../../sim/check/by-key.ts";
+import { byKey } from "../../sim/engine/check/by-key.ts";
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import { htmlPage } from "../../sim/report/html/index.ts";
-import type { Operation } from "../../sim/contract/history.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
-import { planOf } from "../../sim/registry/registry.ts";
-import { readRegression, regressionFiles } from "../../sim/regressions/regressions.ts";
+import { htmlPage } from "../../sim/campaign/report/html/index.ts";
+import type { Operation } from "../../sim/engine/contract/history.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { planOf } from "../../sim/engine/registry/registry.ts";
+import { readRegression, regressionFiles } from "../../sim/engine/regressions/regressions.ts";
 import { systems } from "../../sim/cache/index.ts";
-import { type Replay, replay } from "../../sim/trace/replay.ts";
+import { type Replay, replay } from "../../sim/engine/trace/replay.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
 import { describeInBrowser, useBrowser } from "./chromium.ts";
 

@@ -1,11 +1,11 @@
 import { gzipSync } from "node:zlib";
 import type { Page } from "playwright-core";
 import { beforeAll, expect, test } from "vitest";
-import { createLayout } from "../../sim/report/page/layout.ts";
-import type { PagePayload } from "../../sim/report/page/payload.ts";
-import { createRunModel, type RunModel } from "../../sim/report/page/run-model.ts";
-import { xOf } from "../../sim/report/page/view.ts";
-import { pagePayload } from "../../sim/report/html/page-payload.ts";
+import { createLayout } from "../../sim/campaign/report/page/layout.ts";
+import type { PagePayload } from "../../sim/campaign/report/page/payload.ts";
+import { createRunModel, type RunModel } from "../../sim/campaign/report/page/run-model.ts";
+import { xOf } from "../../sim/campaign/report/page/view.ts";
+import { pagePayload } from "../../sim/campaign/report/html/page-payload.ts";
 import { explainedSplitPage, splitPage } from "../support/failing-page.ts";
 import { barriers, hiddenSideways, describeInBrowser, useBrowser } from "./chromium.ts";
 import { colourOf, decodePng } from "./pixels.ts";

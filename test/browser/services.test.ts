@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
-import { createLayout } from "../../sim/report/page/layout.ts";
-import type { PagePayload } from "../../sim/report/page/payload.ts";
-import { xOf } from "../../sim/report/page/view.ts";
+import { createLayout } from "../../sim/campaign/report/page/layout.ts";
+import type { PagePayload } from "../../sim/campaign/report/page/payload.ts";
+import { xOf } from "../../sim/campaign/report/page/view.ts";
 import { cli, emptyFolder } from "../support/cli.ts";
 import { barriers, describeInBrowser, hiddenSideways, useBrowser } from "./chromium.ts";
 

@@ -1,7 +1,7 @@
 import { createControlledClock } from "@phyxius/clock";
 import { createJournal } from "@phyxius/journal";
 import { afterEach, describe, expect, test } from "vitest";
-import { presentPolicies } from "../../sim/contract/policy-names.ts";
+import { presentPolicies } from "../../sim/engine/contract/policy-names.ts";
 import {
   type AuditEntry,
   type Cache,

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { createControlledClock } from "@phyxius/clock";
-import { presentPolicies } from "../../sim/contract/policy-names.ts";
+import { presentPolicies } from "../../sim/engine/contract/policy-names.ts";
 import {
   createCache,
   createInMemoryNetwork,

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { createControlledClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
-import { presentPolicies } from "../../sim/contract/policy-names.ts";
+import { presentPolicies } from "../../sim/engine/contract/policy-names.ts";
 import {
   type Cache,
   createCache,

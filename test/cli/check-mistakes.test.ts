@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { sequence } from "../sim/check/check-text.ts";
+import { sequence } from "../engine/check/check-text.ts";
 import { cliInProcess } from "./in-process.ts";
 
 /** What `cache-sim check` says of mistakes. */

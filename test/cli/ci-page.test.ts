@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { EXIT } from "../../sim/cli/exit-code.ts";
-import { outputFormats } from "../../sim/report/campaign/output-formats.ts";
+import { outputFormats } from "../../sim/campaign/report/campaign/output-formats.ts";
 
 const page = readFileSync(new URL("../../docs/simulator/ci.md", import.meta.url), "utf8");
 

@@ -2,7 +2,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
-import type { FailureExplanation } from "../../sim/explain/explain.ts";
+import type { FailureExplanation } from "../../sim/campaign/explain/explain.ts";
 import { bin, type CliOptions, emptyFolder, execute, root } from "../support/cli.ts";
 
 /** A partition keeps the one write from ending in time. */

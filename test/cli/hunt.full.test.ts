@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import type { CampaignDocument } from "../../sim/campaign/document/document.ts";
+import type { CampaignDocument } from "../../sim/campaign/search/document/document.ts";
 import { bin, cli, type Ended, emptyFolder, execute, linesOf, root } from "../support/cli.ts";
 import { canMount } from "../support/small-disk.ts";
 

@@ -5,7 +5,7 @@ import { SourceMap, type SourceMapPayload } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
-import type { Call } from "../../sim/contract/call.ts";
+import type { Call } from "../../sim/engine/contract/call.ts";
 import { cli, root } from "../support/cli.ts";
 import { inspect, type Inspected } from "../support/inspector.ts";
 

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import type { CampaignDocument } from "../../sim/campaign/document/document.ts";
+import type { CampaignDocument } from "../../sim/campaign/search/document/document.ts";
 import { cli, emptyFolder, linesOf } from "../support/cli.ts";
 
 const SERVER = `import { createServer } from "node:http";

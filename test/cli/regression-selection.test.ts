@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { regressionsFor } from "../../sim/cli/commands/run-regressions.ts";
-import { regressionFiles } from "../../sim/regressions/regressions.ts";
+import { regressionFiles } from "../../sim/engine/regressions/regressions.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
 
 const cwd = process.cwd();

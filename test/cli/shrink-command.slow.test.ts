@@ -3,8 +3,8 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { gunzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
-import type { PagePayload } from "../../sim/report/page/payload.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
+import type { PagePayload } from "../../sim/campaign/report/page/payload.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { cli, emptyFolder, linesOf, root } from "../support/cli.ts";
 
 const FAILURE = [join(root, "scenarios/isolated-writer.yaml"), "--policy", "naive", "--seed", "1"];

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import type { Plan } from "../../sim/contract/plan.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { cli, emptyFolder } from "../support/cli.ts";
 
 test("a failure of services shrinks in few runs, also past the order that only opened a connection", async () => {

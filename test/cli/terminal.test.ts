@@ -6,8 +6,8 @@ import { catchInterrupt } from "../../sim/cli/interrupt.ts";
 import { progressText } from "../../sim/cli/progress.ts";
 import { createStatusLine } from "../../sim/cli/status-line.ts";
 import { writeProblem } from "../../sim/cli/write-problem.ts";
-import type { CampaignProgress } from "../../sim/campaign/campaign.ts";
-import type { Job } from "../../sim/registry/job.ts";
+import type { CampaignProgress } from "../../sim/campaign/search/campaign.ts";
+import type { Job } from "../../sim/engine/registry/job.ts";
 
 function fakeStream(changes: object = {}) {
   const written: string[] = [];

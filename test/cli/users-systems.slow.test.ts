@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import type { CampaignDocument } from "../../sim/campaign/document/document.ts";
+import type { CampaignDocument } from "../../sim/campaign/search/document/document.ts";
 import { cli, linesOf, root } from "../support/cli.ts";
 import { loadedScenario, scenarioNames } from "../support/scenario-files.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { exitCodeOf } from "../../sim/cli/commands/validate-command.ts";
-import { plainStyle } from "../../sim/report/text/style.ts";
+import { plainStyle } from "../../sim/campaign/report/text/style.ts";
 import { renderValidation, validationSummary } from "../../sim/cache/validation/validation-report.ts";
 import { type Comparison, judged } from "../../sim/cache/validation/comparison.ts";
 

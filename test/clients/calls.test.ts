@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import type { Call } from "../../sim/contract/call.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
-import { optionsFor, planOf } from "../../sim/registry/registry.ts";
-import { loadServices } from "../../sim/registry/services/bind-services.ts";
-import { replay } from "../../sim/trace/replay.ts";
+import type { Call } from "../../sim/engine/contract/call.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
+import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
+import { replay } from "../../sim/engine/trace/replay.ts";
 import { exchangeText, expectSameWithoutCalls, sourceText } from "../support/recorded-calls.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
 

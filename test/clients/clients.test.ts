@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { createMachines } from "../../sim/nodejs/machines.ts";
-import { loadProgram, type Program } from "../../sim/nodejs/program/program.ts";
+import { createMachines } from "../../sim/services/nodejs/machines.ts";
+import { loadProgram, type Program } from "../../sim/services/nodejs/program/program.ts";
 
 const UNTIL_US = 60_000_000;
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import type { Plan } from "../../sim/contract/plan.ts";
-import { optionsFor, planOf } from "../../sim/registry/registry.ts";
-import { loadServices } from "../../sim/registry/services/bind-services.ts";
-import { runTwice } from "../../sim/trace/determinism.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
+import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
+import { runTwice } from "../../sim/engine/trace/determinism.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
 
 const scenario = loadedScenario("../test/clients/programs/databases/faults");

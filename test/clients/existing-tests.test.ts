@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
-import { runTwice } from "../../sim/trace/determinism.ts";
+import { runTwice } from "../../sim/engine/trace/determinism.ts";
 import { createServiceFiles, drawn } from "../support/service-files.ts";
 
 const { fileOf } = createServiceFiles();

@@ -2,9 +2,9 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { optionsFor, planOf } from "../../sim/registry/registry.ts";
-import { loadServices } from "../../sim/registry/services/bind-services.ts";
-import { run } from "../../sim/run/run.ts";
+import { optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
+import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
+import { run } from "../../sim/engine/run/run.ts";
 import { outputOf } from "../support/long-call.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { findPackages } from "../../sim/backends/optional-packages.ts";
-import { mailsOf, objectsOf } from "../../sim/node.ts";
-import { loadServices } from "../../sim/registry/services/bind-services.ts";
+import { findPackages } from "../../sim/services/backends/optional-packages.ts";
+import { mailsOf, objectsOf } from "../../sim/cli/entries/node.ts";
+import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
 import { runCalls } from "../support/service-files.ts";
 
 const FILE = "./test/clients/programs/providers/providers.sim.ts";

@@ -1,10 +1,10 @@
 import { describeClock } from "../../packages/clock/test/clock-conformance.ts";
-import { createSeededChooser } from "../../sim/kernel/choices.ts";
-import { createKernel } from "../../sim/kernel/kernel.ts";
-import { createTripwire } from "../../sim/kernel/tripwire.ts";
-import { createHardwareClock, type HardwareClock } from "../../sim/world/clocks/hardware-clock.ts";
-import { createMachineClock, createMachineTimers } from "../../sim/world/clocks/machine-clock.ts";
-import { Processor } from "../../sim/world/machines/processor.ts";
+import { createSeededChooser } from "../../sim/engine/kernel/choices.ts";
+import { createKernel } from "../../sim/engine/kernel/kernel.ts";
+import { createTripwire } from "../../sim/engine/kernel/tripwire.ts";
+import { createHardwareClock, type HardwareClock } from "../../sim/engine/world/clocks/hardware-clock.ts";
+import { createMachineClock, createMachineTimers } from "../../sim/engine/world/clocks/machine-clock.ts";
+import { Processor } from "../../sim/engine/world/machines/processor.ts";
 
 function machineClock(disturb: (hardware: HardwareClock) => void, { uptimeUs = 0, monoStartUs = 0 } = {}) {
   const kernel = createKernel({

@@ -1,7 +1,11 @@
 import { basename } from "node:path";
 import { describe, expect, test } from "vitest";
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import { readRegression, regressionFiles, replayRegression } from "../../sim/regressions/regressions.ts";
+import {
+  readRegression,
+  regressionFiles,
+  replayRegression,
+} from "../../sim/engine/regressions/regressions.ts";
 import { systems } from "../../sim/cache/index.ts";
 
 const registry = { systems, invariants };

@@ -1,4 +1,4 @@
-import type { NetworkOptions } from "../../sim/world/network/network.ts";
+import type { NetworkOptions } from "../../sim/engine/world/network/network.ts";
 import { createSimulatedSockets } from "../../sim/cache/adapter/sockets.ts";
 import { describeSockets, type SocketsHarness } from "../support/sockets-conformance.ts";
 import { worldHarness } from "../support/world-harness.ts";

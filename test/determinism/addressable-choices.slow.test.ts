@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import { planOf } from "../../sim/registry/registry.ts";
+import { planOf } from "../../sim/engine/registry/registry.ts";
 import { cacheSystem } from "../../sim/cache/cache.ts";
 import { recordedChoices } from "../support/recorded-choices.ts";
 import { loadedScenario, sampledPairs } from "../support/scenario-files.ts";

@@ -2,10 +2,10 @@ import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
-import { planGiven } from "../../sim/registry/given-plan.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { planGiven } from "../../sim/engine/registry/given-plan.ts";
 import { systems } from "../../sim/cache/index.ts";
-import { replay } from "../../sim/trace/replay.ts";
+import { replay } from "../../sim/engine/trace/replay.ts";
 
 const here = (path: string) => fileURLToPath(new URL(path, import.meta.url));
 const golden: Record<string, string> = JSON.parse(readFileSync(here("golden-hashes.json"), "utf8"));

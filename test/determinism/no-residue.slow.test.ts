@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import { AbortedError, RunawayError } from "../../sim/kernel/kernel.ts";
-import { NondeterminismError } from "../../sim/kernel/tripwire.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
-import { run, type RunOptions } from "../../sim/run/run.ts";
-import type { System } from "../../sim/contract/system.ts";
-import { type Registry, optionsFor, planOf } from "../../sim/registry/registry.ts";
+import { AbortedError, RunawayError } from "../../sim/engine/kernel/kernel.ts";
+import { NondeterminismError } from "../../sim/engine/kernel/tripwire.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { run, type RunOptions } from "../../sim/engine/run/run.ts";
+import type { System } from "../../sim/engine/contract/system.ts";
+import { type Registry, optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
 import { cacheSystem } from "../../sim/cache/cache.ts";
-import { replay } from "../../sim/trace/replay.ts";
+import { replay } from "../../sim/engine/trace/replay.ts";
 import { loadedScenario, type Pair, sampledPairs } from "../support/scenario-files.ts";
 
 const registry: Registry = { systems: [cacheSystem], invariants };

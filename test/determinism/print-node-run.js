@@ -1,7 +1,7 @@
 // Runs two Node programs on simulated machines with the built harness, twice for each of some seeds, and prints what they did.
 import { fileURLToPath } from "node:url";
-import { createMachines } from "../../dist/sim/nodejs/machines.js";
-import { loadProgram } from "../../dist/sim/nodejs/program/program.js";
+import { createMachines } from "../../dist/sim/services/nodejs/machines.js";
+import { loadProgram } from "../../dist/sim/services/nodejs/program/program.js";
 
 const load = (name) => loadProgram(fileURLToPath(new URL(`../fixtures/node/${name}`, import.meta.url)));
 const programs = { api: await load("express-server.ts"), client: await load("chance-client.ts") };

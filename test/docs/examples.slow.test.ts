@@ -74,7 +74,7 @@ const isTriedElsewhere = (command: string): boolean =>
   /examples\/(?:shop\/bad-night\.yaml|services\/cache\.sim\.ts)/.test(command);
 
 /**
- * No run on real processes is like another, and `test/sim/real/real-processes.full.test.ts` has some. `test/sim/real` has tables of
+ * No run on real processes is like another, and `test/experiments/real/real-processes.full.test.ts` has some. `test/experiments/real` has tables of
  * latencies.
  */
 const isReal = (command: string): boolean => / --(?:real|network)\b/.test(command);

@@ -103,7 +103,7 @@ describe("ARCHITECTURE.md", () => {
       ...text.matchAll(/`((?:packages|src|sim|scenarios|studies|test|build|reports)\/[^`\s]*)`/g),
     ];
     const files = named.map(([, file = ""]) => file);
-    expect(files).toContain("sim/world/network/transit.ts");
+    expect(files).toContain("sim/engine/world/network/transit.ts");
     expect(files.filter((file) => !existsSync(join(root, file)))).toEqual([]);
   });
 

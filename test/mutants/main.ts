@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { createDraw } from "../../sim/kernel/draw.ts";
+import { createDraw } from "../../sim/engine/kernel/draw.ts";
 import { createComparison } from "./differing.ts";
 import { readFlags } from "./flags.ts";
 import type { Mutant } from "./instrument.ts";

@@ -1,5 +1,5 @@
-import { createSchedule, sameSeeds } from "../../sim/campaign/schedule.ts";
-import type { JobTally } from "../../sim/campaign/tally.ts";
+import { createSchedule, sameSeeds } from "../../sim/campaign/search/schedule.ts";
+import type { JobTally } from "../../sim/campaign/search/tally.ts";
 import { jobOf } from "./rows.ts";
 import type { HuntRun } from "./steps.ts";
 

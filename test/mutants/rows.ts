@@ -1,6 +1,6 @@
 import { campaignJobs, POLICIES_SOUND } from "../../sim/cli/commands/campaign-jobs.ts";
 import { scenarioFiles } from "../../sim/cli/scenario-files.ts";
-import type { Job } from "../../sim/registry/job.ts";
+import type { Job } from "../../sim/engine/registry/job.ts";
 
 /** All scenarios under the policies that keep their promises, so that whatever breaks was broken by a mutant. */
 export const jobs = campaignJobs(scenarioFiles([], process.cwd()), POLICIES_SOUND, process.cwd());

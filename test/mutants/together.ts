@@ -5,8 +5,8 @@
  * A patch counts only for a run that fails with it alone, and passes with none. One patch can hide another, so a hunt of that one
  * alone may find more.
  */
-import type { JobTally } from "../../sim/campaign/tally.ts";
-import { minimize } from "../../sim/shrink/minimize.ts";
+import type { JobTally } from "../../sim/campaign/search/tally.ts";
+import { minimize } from "../../sim/engine/shrink/minimize.ts";
 import type { Turn } from "./order.ts";
 import type { Trial } from "./steps.ts";
 import type { Tried, Trials } from "./trials.ts";

@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { join } from "node:path";
-import type { JobTally } from "../../sim/campaign/tally.ts";
+import type { JobTally } from "../../sim/campaign/search/tally.ts";
 import { type Broken, brokenBy, type HuntStep, type HuntTask, type Trial } from "./steps.ts";
 
 /** How a run ended. Null for a regression that there is not. */

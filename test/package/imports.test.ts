@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
@@ -22,11 +22,15 @@ const PRIMITIVES = [
   "packages/text",
 ];
 const CACHE = layers("src", "base wire storage replication policies operations node cluster server command");
-const SIMULATOR = layers(
-  "sim",
-  "text kernel world contract plan run trace check files nodejs backends calls workloads " +
-    "threads registry real shrink explain regressions campaign compare study report testing",
+/** The six parts of the simulator, each with its folders in order. */
+const ENGINE = layers(
+  "sim/engine",
+  "text kernel world contract plan run trace check files threads registry shrink regressions",
 );
+const SERVICES = layers("sim/services", "nodejs backends calls workloads machine-file init");
+const CAMPAIGN = layers("sim/campaign", "explain search report testing");
+const EXPERIMENTS = layers("sim/experiments", "real orders compare study report");
+const SIMULATOR = [...ENGINE, ...SERVICES, ...CAMPAIGN, ...EXPERIMENTS];
 
 /** Each folder may import from itself and from those that it names. The rules hold for types too. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
@@ -42,17 +46,10 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "sim/cache": ["packages", "src", ...SIMULATOR],
   "scenarios/bugs": ["packages", "src", ...SIMULATOR, "sim/cache"],
   "test/fuzz": ["packages", "src", "sim"],
-  "sim/library": ["packages", ...SIMULATOR, "sim/cache"],
-  "sim/init": ["packages", ...SIMULATOR, "sim/cache"],
+  "sim/cli/entries/assert.ts": ["sim/engine/contract"],
+  "sim/cli/entries": ["packages", ...SIMULATOR, "sim/cache", "sim/cli/library"],
+  "sim/cli/library": ["packages", ...SIMULATOR, "sim/cache"],
   "sim/cli": ["packages", "sim"],
-  "sim/index.ts": ["packages", "sim"],
-  "sim/vitest.ts": ["packages", "sim"],
-  "sim/node-test.ts": ["packages", "sim"],
-  "sim/jest.ts": ["packages", "sim"],
-  "sim/fast-check.ts": ["packages", "sim"],
-  "sim/system.ts": ["packages", "sim"],
-  "sim/node.ts": ["packages", "sim"],
-  "sim/assert.ts": ["sim/contract"],
 };
 
 function layers(parent: string, names: string): string[] {
@@ -90,6 +87,12 @@ describe("imports run one way", () => {
     expect(files.length).toBeGreaterThan(30);
   });
 
+  test("the simulator has six parts, each with a README", () => {
+    const parts = readdirSync(join(root, "sim")).filter((name) => name !== "tsconfig.json");
+    expect(parts).toEqual(["cache", "campaign", "cli", "engine", "experiments", "services"]);
+    expect(parts.filter((part) => !existsSync(join(root, "sim", part, "README.md")))).toEqual([]);
+  });
+
   test("every file is in a layer with a rule", () => {
     expect(files.filter((file) => layerOf(file) === undefined)).toEqual([]);
   });
@@ -110,11 +113,11 @@ describe("imports run one way", () => {
 
 describe("the cache is one system among others", () => {
   /** Data of production clusters that were caches. */
-  const CREDITED = "sim/plan/scenario/twitter-clusters.ts";
+  const CREDITED = "sim/engine/plan/scenario/twitter-clusters.ts";
 
   test("and no layer before its own speaks of it", () => {
     const rooms = files.filter(
-      (file) => /^sim\/(?!cache|library|init|cli|nodejs)[^/]+\//.test(file) && file !== CREDITED,
+      (file) => /^sim\/(?!cache|cli|services\/(init|nodejs))/.test(file) && file !== CREDITED,
     );
     expect(rooms.length).toBeGreaterThan(300);
     const wrong = rooms.flatMap((file) =>
@@ -129,7 +132,7 @@ describe("the cache is one system among others", () => {
 
 describe("code that runs in a simulation", () => {
   const deterministic = files.filter((file) =>
-    /^(packages|src|test\/fuzz|sim\/(kernel|world|contract|plan|run|check|cache))\//.test(file),
+    /^(packages|src|test\/fuzz|sim\/cache|sim\/engine\/(kernel|world|contract|plan|run|check))\//.test(file),
   );
 
   test("uses no power operator: its bits differ between Node versions", () => {

@@ -51,12 +51,12 @@ const PLANTED = [
 const FOLDERS = [
   "src",
   "packages/clock/src",
-  "sim/kernel",
-  "sim/world",
-  "sim/contract",
-  "sim/plan",
-  "sim/run",
-  "sim/check",
+  "sim/engine/kernel",
+  "sim/engine/world",
+  "sim/engine/contract",
+  "sim/engine/plan",
+  "sim/engine/run",
+  "sim/engine/check",
   "sim/cache",
 ];
 const HARMLESS = 'import { join } from "node:path"; export const x = structuredClone(join("a", "b"));';

@@ -2,9 +2,9 @@
 import { createCacheSystem } from "../../sim/cache/cache.ts";
 import { invariants } from "../../sim/cache/invariants/index.ts";
 import { API_NAMES } from "../../sim/cache/workload/api-names.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
-import type { Outcome } from "../../sim/run/outcome.ts";
-import { run } from "../../sim/run/run.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import type { Outcome } from "../../sim/engine/run/outcome.ts";
+import { run } from "../../sim/engine/run/run.ts";
 import { type Cache, createCache, openCache, policies } from "../../src/index.ts";
 import { cachePlan } from "./cache-plan.ts";
 

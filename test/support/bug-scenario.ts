@@ -1,9 +1,9 @@
 import { fileURLToPath } from "node:url";
 import { invariants } from "../../scenarios/bugs/index.ts";
-import { readScenario } from "../../sim/plan/load/load-file.ts";
-import type { Scenario } from "../../sim/plan/scenario/scenario.ts";
+import { readScenario } from "../../sim/engine/plan/load/load-file.ts";
+import type { Scenario } from "../../sim/engine/plan/scenario/scenario.ts";
 import type { Bug } from "../../sim/cache/bugs/bug.ts";
-import { namesOf } from "../../sim/registry/registry.ts";
+import { namesOf } from "../../sim/engine/registry/registry.ts";
 
 const folder = fileURLToPath(new URL("../../scenarios/", import.meta.url));
 

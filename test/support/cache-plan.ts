@@ -1,8 +1,8 @@
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import type { Outcome } from "../../sim/run/outcome.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
+import type { Outcome } from "../../sim/engine/run/outcome.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { cacheSystem } from "../../sim/cache/cache.ts";
-import { replay, type Replay } from "../../sim/trace/replay.ts";
+import { replay, type Replay } from "../../sim/engine/trace/replay.ts";
 
 /** A plan for the cache on three machines that all hold every key, with messages that take 5 ms each. */
 export function cachePlan(changes: Partial<Plan> = {}): Plan {

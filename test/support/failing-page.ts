@@ -1,12 +1,12 @@
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import { type Explanation, explanationOf } from "../../sim/report/run/explanation.ts";
-import { htmlPage, type PageOptions } from "../../sim/report/html/index.ts";
-import { pagePayload } from "../../sim/report/html/page-payload.ts";
-import type { PagePayload } from "../../sim/report/page/payload.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
-import { explain, type FailureExplanation as Explained } from "../../sim/explain/explain.ts";
+import { type Explanation, explanationOf } from "../../sim/campaign/report/run/explanation.ts";
+import { htmlPage, type PageOptions } from "../../sim/campaign/report/html/index.ts";
+import { pagePayload } from "../../sim/campaign/report/html/page-payload.ts";
+import type { PagePayload } from "../../sim/campaign/report/page/payload.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { explain, type FailureExplanation as Explained } from "../../sim/campaign/explain/explain.ts";
 import { cacheSystem } from "../../sim/cache/cache.ts";
-import type { Replay } from "../../sim/trace/replay.ts";
+import type { Replay } from "../../sim/engine/trace/replay.ts";
 import { cachePlan, replayCache } from "./cache-plan.ts";
 
 /**

@@ -1,5 +1,5 @@
-import { faultKind } from "../../sim/world/faults/index.ts";
-import type { FaultWindow } from "../../sim/world/faults/fault-kind.ts";
+import { faultKind } from "../../sim/engine/world/faults/index.ts";
+import type { FaultWindow } from "../../sim/engine/world/faults/fault-kind.ts";
 import type { WorldHarness } from "./world-harness.ts";
 
 /** Applies a fault of a plan to the world, with its steps, as a run does. */

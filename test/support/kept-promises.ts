@@ -1,10 +1,10 @@
 import { policy as readOneWriteAll } from "../../examples/read-one-write-all.ts";
 import { describe, expect, test } from "vitest";
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import { drawPlan } from "../../sim/plan/draw/draw-plan.ts";
-import { minorityOf } from "../../sim/plan/scenario/scenario.ts";
-import { run } from "../../sim/run/run.ts";
-import { withPolicyFiles } from "../../sim/registry/with-files.ts";
+import { drawPlan } from "../../sim/engine/plan/draw/draw-plan.ts";
+import { minorityOf } from "../../sim/engine/plan/scenario/scenario.ts";
+import { run } from "../../sim/engine/run/run.ts";
+import { withPolicyFiles } from "../../sim/engine/registry/with-files.ts";
 import { cacheSystem } from "../../sim/cache/cache.ts";
 import { type Durability, policies, type Policy, type PolicyPromise } from "../../src/index.ts";
 import { plainCache } from "./plain-cache.ts";

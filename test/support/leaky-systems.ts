@@ -1,5 +1,5 @@
-import type { System } from "../../sim/contract/system.ts";
-import type { MachineEnv } from "../../sim/world/machines/machine-env.ts";
+import type { System } from "../../sim/engine/contract/system.ts";
+import type { MachineEnv } from "../../sim/engine/world/machines/machine-env.ts";
 import { toySystem } from "./toy-system.ts";
 
 /**

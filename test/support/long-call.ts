@@ -1,10 +1,10 @@
 /** Runs in which one client performs one operation, which may take minutes of virtual time. */
 import { expect } from "vitest";
-import type { Data } from "../../sim/contract/history.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
-import { optionsFor, planOf } from "../../sim/registry/registry.ts";
-import { loadServices } from "../../sim/registry/services/bind-services.ts";
-import { runTwice, type Twice } from "../../sim/trace/determinism.ts";
+import type { Data } from "../../sim/engine/contract/history.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
+import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
+import { runTwice, type Twice } from "../../sim/engine/trace/determinism.ts";
 import { loadedScenario } from "./scenario-files.ts";
 
 export interface LongCall {

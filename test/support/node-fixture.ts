@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import { loadProgram, type Program } from "../../sim/nodejs/program/program.ts";
+import { loadProgram, type Program } from "../../sim/services/nodejs/program/program.ts";
 
 const programs = new Map<string, Promise<Program>>();
 

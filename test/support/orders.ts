@@ -1,8 +1,8 @@
-import { casesOf } from "../../sim/campaign/orders/cases.ts";
-import { createRow, type Row } from "../../sim/campaign/orders/row.ts";
-import { OPERATIONS_MAX } from "../../sim/campaign/orders/scope.ts";
-import { createTransitions } from "../../sim/campaign/orders/transitions.ts";
-import type { Registry } from "../../sim/registry/registry.ts";
+import { casesOf } from "../../sim/experiments/orders/cases.ts";
+import { createRow, type Row } from "../../sim/experiments/orders/row.ts";
+import { OPERATIONS_MAX } from "../../sim/experiments/orders/scope.ts";
+import { createTransitions } from "../../sim/experiments/orders/transitions.ts";
+import type { Registry } from "../../sim/engine/registry/registry.ts";
 
 /** Searches one row of `cache-sim orders` to its end, or until an invariant breaks. */
 export async function searchRow(registry: Registry, policy: string, name: string, until = ""): Promise<Row> {

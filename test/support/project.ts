@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
-import { createMachines } from "../../sim/nodejs/machines.ts";
-import type { Program } from "../../sim/nodejs/program/program.ts";
+import { createMachines } from "../../sim/services/nodejs/machines.ts";
+import type { Program } from "../../sim/services/nodejs/program/program.ts";
 
 /** By their paths. A text that begins with `->` makes a link. */
 export type Files = Readonly<Record<string, string>>;

@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { expect } from "vitest";
-import type { Call } from "../../sim/contract/call.ts";
-import { optionsFor, type Registry } from "../../sim/registry/registry.ts";
-import { run } from "../../sim/run/run.ts";
-import type { Replay } from "../../sim/trace/replay.ts";
-import { createTraceHash } from "../../sim/trace/trace-hash.ts";
+import type { Call } from "../../sim/engine/contract/call.ts";
+import { optionsFor, type Registry } from "../../sim/engine/registry/registry.ts";
+import { run } from "../../sim/engine/run/run.ts";
+import type { Replay } from "../../sim/engine/trace/replay.ts";
+import { createTraceHash } from "../../sim/engine/trace/trace-hash.ts";
 
 /** The text of the line that made a call. */
 export function sourceText({ source }: Pick<Call, "source">): string {

@@ -1,8 +1,8 @@
-import { choiceIdentity } from "../../sim/kernel/choices.ts";
-import type { TraceEvent } from "../../sim/kernel/trace-sink.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
-import { run } from "../../sim/run/run.ts";
-import type { System } from "../../sim/contract/system.ts";
+import { choiceIdentity } from "../../sim/engine/kernel/choices.ts";
+import type { TraceEvent } from "../../sim/engine/kernel/trace-sink.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { run } from "../../sim/engine/run/run.ts";
+import type { System } from "../../sim/engine/contract/system.ts";
 
 /** One choice of a run, and what it was about. */
 export interface RecordedChoice {

@@ -1,9 +1,9 @@
 import { readdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import { presentPolicies } from "../../sim/contract/policy-names.ts";
-import { readScenario } from "../../sim/plan/load/load-file.ts";
-import type { Scenario } from "../../sim/plan/scenario/scenario.ts";
+import { presentPolicies } from "../../sim/engine/contract/policy-names.ts";
+import { readScenario } from "../../sim/engine/plan/load/load-file.ts";
+import type { Scenario } from "../../sim/engine/plan/scenario/scenario.ts";
 import { systems } from "../../sim/cache/index.ts";
 import { isFull } from "./depth.ts";
 

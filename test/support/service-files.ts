@@ -6,10 +6,10 @@ import { afterAll } from "vitest";
 import { systems } from "../../sim/cache/index.ts";
 import { invariants } from "../../sim/cache/invariants/index.ts";
 import { policyPath } from "../../sim/cli/user-policies.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
-import { optionsFor, planOf, type Registry } from "../../sim/registry/registry.ts";
-import { withPolicyFiles } from "../../sim/registry/with-files.ts";
-import { type Replay, replay } from "../../sim/trace/replay.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { optionsFor, planOf, type Registry } from "../../sim/engine/registry/registry.ts";
+import { withPolicyFiles } from "../../sim/engine/registry/with-files.ts";
+import { type Replay, replay } from "../../sim/engine/trace/replay.ts";
 import { loadedScenario } from "./scenario-files.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));

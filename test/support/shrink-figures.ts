@@ -1,9 +1,9 @@
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import type { Plan } from "../../sim/contract/plan.ts";
-import { run } from "../../sim/run/run.ts";
-import type { Scenario } from "../../sim/plan/scenario/scenario.ts";
-import { type Registry, optionsFor, planOf } from "../../sim/registry/registry.ts";
-import { shrink } from "../../sim/shrink/shrink.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { run } from "../../sim/engine/run/run.ts";
+import type { Scenario } from "../../sim/engine/plan/scenario/scenario.ts";
+import { type Registry, optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
+import { shrink } from "../../sim/engine/shrink/shrink.ts";
 import { systems } from "../../sim/cache/index.ts";
 
 const registry: Registry = { systems, invariants };

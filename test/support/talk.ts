@@ -1,4 +1,4 @@
-import type { Socket, SocketProblem } from "../../sim/world/sockets/port.ts";
+import type { Socket, SocketProblem } from "../../sim/engine/world/sockets/port.ts";
 import type { WorldHarness } from "./world-harness.ts";
 
 /** What one side of a connection was told. */

@@ -1,6 +1,6 @@
-import type { System } from "../../sim/contract/system.ts";
-import type { NetworkPort } from "../../sim/world/machines/machine-env.ts";
-import type { Socket, SocketReader } from "../../sim/world/sockets/port.ts";
+import type { System } from "../../sim/engine/contract/system.ts";
+import type { NetworkPort } from "../../sim/engine/world/machines/machine-env.ts";
+import type { Socket, SocketReader } from "../../sim/engine/world/sockets/port.ts";
 import { toySystem } from "./toy-system.ts";
 
 const PORT = 1;

@@ -1,4 +1,4 @@
-import type { Plan } from "../../sim/contract/plan.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
 
 /** A small plan for the toy system, on three machines. */
 export function toyPlan(changes: Partial<Plan> = {}): Plan {

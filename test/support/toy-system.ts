@@ -1,7 +1,7 @@
 import { inputOf } from "../../sim/cache/workload/cache-input.ts";
 import type { CacheAnswer } from "../../sim/cache/workload/cache-request.ts";
 import { cacheWorkload } from "../../sim/cache/workload/index.ts";
-import type { System } from "../../sim/contract/system.ts";
+import type { System } from "../../sim/engine/contract/system.ts";
 
 /**
  * The smallest system that is worth a simulation: one register a key on the first machine, asked over the

@@ -1,11 +1,11 @@
-import { createSeededChooser } from "../../sim/kernel/choices.ts";
-import { backgroundCause } from "../../sim/kernel/cause.ts";
-import { createKernel, type Kernel, WORLD_LANE } from "../../sim/kernel/kernel.ts";
-import { createTripwire } from "../../sim/kernel/tripwire.ts";
-import type { LatencyModel } from "../../sim/world/network/latency.ts";
-import type { MachineEnv } from "../../sim/world/machines/machine-env.ts";
-import type { NetworkOptions } from "../../sim/world/network/network.ts";
-import { type BuiltWorld, createWorld } from "../../sim/world/world.ts";
+import { createSeededChooser } from "../../sim/engine/kernel/choices.ts";
+import { backgroundCause } from "../../sim/engine/kernel/cause.ts";
+import { createKernel, type Kernel, WORLD_LANE } from "../../sim/engine/kernel/kernel.ts";
+import { createTripwire } from "../../sim/engine/kernel/tripwire.ts";
+import type { LatencyModel } from "../../sim/engine/world/network/latency.ts";
+import type { MachineEnv } from "../../sim/engine/world/machines/machine-env.ts";
+import type { NetworkOptions } from "../../sim/engine/world/network/network.ts";
+import { type BuiltWorld, createWorld } from "../../sim/engine/world/world.ts";
 
 /** Something that reached a machine. */
 export interface Arrival {

@@ -1,7 +1,7 @@
 import { createControlledClock, ms } from "@phyxius/clock";
 import { createJournal, Journal } from "@phyxius/journal";
 import { expect, it } from "vitest";
-import { createTripwire } from "../../../sim/kernel/tripwire.ts";
+import { createTripwire } from "../../../sim/engine/kernel/tripwire.ts";
 import { createAtom } from "../../atom/src/index.ts";
 import { runEffect, sleep } from "../../effect/src/index.ts";
 import { createRootSupervisor } from "../src/index.ts";

@@ -1,5 +1,5 @@
-import { regular } from "../../../sim/check/invariants/regular.ts";
-import type { Invariant } from "../../../sim/contract/invariant.ts";
+import { regular } from "../../../sim/engine/check/invariants/regular.ts";
+import type { Invariant } from "../../../sim/engine/contract/invariant.ts";
 
 /**
  * What a get finds was right at some moment within the last `staleMsMax`: its history is regular if every get is taken

@@ -1,9 +1,9 @@
-import { inTimeOrder } from "../../../sim/check/certificate.ts";
-import { ttlUs } from "../../../sim/check/operation-times.ts";
-import { time } from "../../../sim/text/time-text.ts";
-import { placed, quoted } from "../../../sim/check/wording.ts";
-import type { Operation } from "../../../sim/contract/history.ts";
-import type { Invariant } from "../../../sim/contract/invariant.ts";
+import { inTimeOrder } from "../../../sim/engine/check/certificate.ts";
+import { ttlUs } from "../../../sim/engine/check/operation-times.ts";
+import { time } from "../../../sim/engine/text/time-text.ts";
+import { placed, quoted } from "../../../sim/engine/check/wording.ts";
+import type { Operation } from "../../../sim/engine/contract/history.ts";
+import type { Invariant } from "../../../sim/engine/contract/invariant.ts";
 
 /**
  * No get returns a value that has certainly expired by the time at which it returns it. Stricter than

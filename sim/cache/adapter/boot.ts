@@ -12,9 +12,9 @@ import { createValues } from "../../../src/storage/store/serializer.ts";
 import { type Contents, lateNode, nodeOf } from "./cache-node.ts";
 import { fingerprint, replicasOf } from "./cache-replicas.ts";
 import { knownMembers, membersOf } from "./cache-members.ts";
-import { membersAtFirst } from "../../contract/members.ts";
-import type { Plan } from "../../contract/plan.ts";
-import type { SystemNode } from "../../contract/system.ts";
+import { membersAtFirst } from "../../engine/contract/members.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { SystemNode } from "../../engine/contract/system.ts";
 import { withProcessClock } from "./process-clock.ts";
 import { serializerOf } from "./serializer.ts";
 import type { Starts } from "./other-release.ts";
@@ -26,8 +26,8 @@ import { requireKept } from "../monitors/kept-records.ts";
 import { createEnding } from "./ending.ts";
 import { wireFormatsOf } from "./later-release.ts";
 import { createPerformers } from "./performers.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
-import { PRESENT } from "../../world/machines/release.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
+import { PRESENT } from "../../engine/world/machines/release.ts";
 import { forgetsEarly, nearCopiesOf } from "./cache-settings.ts";
 import {
   isJoining,

@@ -1,11 +1,11 @@
 /** The counters and levels of a cache, in the form in which the harness checks them. */
 import { type Cache, createPlacement } from "../../../src/index.ts";
 import { namedKeyOf } from "../../../src/base/key-names.ts";
-import type { Gauge, Tally } from "../../contract/accounts.ts";
+import type { Gauge, Tally } from "../../engine/contract/accounts.ts";
 import { type Keeping, refuses } from "./cache-settings.ts";
-import { type Operation, REFUSED } from "../../contract/history.ts";
-import type { Plan } from "../../contract/plan.ts";
-import type { MachineTimers } from "../../world/clocks/machine-clock.ts";
+import { type Operation, REFUSED } from "../../engine/contract/history.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { MachineTimers } from "../../engine/world/clocks/machine-clock.ts";
 import type { Holdings } from "../monitors/holdings.ts";
 
 /** The answer of a node that has not read its disk yet. */

@@ -1,7 +1,7 @@
 /** The cache's own server as a machine beside a user's services, for every Redis client. */
 import { policyNames } from "../../../src/policies/index.ts";
-import type { NamedMachine } from "../../registry/services/service-system.ts";
-import { didYouMean, oneOf } from "../../text/suggest.ts";
+import type { NamedMachine } from "../../services/machine-file/service-system.ts";
+import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
 
 export interface CacheSettings {
   /** The number of nodes in the cluster. Clients may use any of them. Default: 1. */

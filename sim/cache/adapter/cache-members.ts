@@ -1,7 +1,7 @@
 /** Who belongs to a cluster of caches: as a plan says it, as a node knows it, and how an operator changes it. */
 import type { Cache, Member } from "../../../src/index.ts";
-import type { KnownMembers, MembersChange } from "../../contract/members.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { KnownMembers, MembersChange } from "../../engine/contract/members.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import type { ChangeWatch } from "../monitors/change-watch.ts";
 
 const CHANGE_DEADLINE_MS = 2500;

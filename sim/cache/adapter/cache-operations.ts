@@ -8,7 +8,7 @@ import {
   type Lookup,
   UnavailableError,
 } from "../../../src/index.ts";
-import { type OperationKind, REFUSED } from "../../contract/history.ts";
+import { type OperationKind, REFUSED } from "../../engine/contract/history.ts";
 import type { CacheAnswer, CacheRequest, Loader } from "../workload/cache-request.ts";
 
 /**

@@ -10,7 +10,7 @@ import {
 import { API_NAMESPACE } from "../workload/api/api-call.ts";
 import type { Values } from "../../../src/storage/store/serializer.ts";
 import { namedKeyOf } from "../../../src/base/key-names.ts";
-import type { ReplicaEntry } from "../../contract/invariant.ts";
+import type { ReplicaEntry } from "../../engine/contract/invariant.ts";
 
 /** The cache bears messages that take up to such a share of the grace, so the clocks of owners may end it so far apart. */
 const ENDING_SHARE = 1 / 8;

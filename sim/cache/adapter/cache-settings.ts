@@ -11,9 +11,9 @@ import type {
 import type { PolicyParameters } from "../../../src/base/policy-parameters.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import { HEDGE } from "../../../src/replication/quorum/hedging.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { parsePolicy } from "../../contract/policy-text.ts";
-import type { SmallWorld } from "../../contract/system.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { parsePolicy } from "../../engine/contract/policy-text.ts";
+import type { SmallWorld } from "../../engine/contract/system.ts";
 
 /** The parts of `Timing` that a plan may set. The deadline belongs to each operation. */
 export const TIMINGS = {

@@ -1,6 +1,6 @@
 /** Reads states, for the abstract state of a cluster, mistakes and health checks from the events of the cache. */
 import type { CacheEvent } from "../../../src/index.ts";
-import type { AspectChange, CheckedPeer } from "../../contract/system-note.ts";
+import type { AspectChange, CheckedPeer } from "../../engine/contract/system-note.ts";
 
 /** All states that events report, as `stateName` formats them. */
 export const STATES: readonly string[] = [

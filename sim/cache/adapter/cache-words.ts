@@ -1,5 +1,5 @@
 import type { Message } from "../../../src/base/messages.ts";
-import type { Told } from "../../contract/system.ts";
+import type { Told } from "../../engine/contract/system.ts";
 
 /**
  * Describes the actions of the cache in plain words, for the explanation of a failure. Unknown messages of

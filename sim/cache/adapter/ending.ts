@@ -1,8 +1,8 @@
 /** How a program ends that is told to: it stops its cache, does other things, and exits. */
 import { ms } from "@phyxius/clock";
 import type { Cache } from "../../../src/index.ts";
-import type { SystemNote } from "../../contract/system-note.ts";
-import type { MachineEnv, NetworkPort } from "../../world/machines/machine-env.ts";
+import type { SystemNote } from "../../engine/contract/system-note.ts";
+import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 
 /** Writes that a stopped cache still confirmed in this time would be lost with its memory. */
 const OTHER_THINGS_MS = 200;

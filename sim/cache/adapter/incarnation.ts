@@ -7,8 +7,8 @@ import {
   slowestRate,
   type TtlMode,
 } from "../../../src/index.ts";
-import type { Plan } from "../../contract/plan.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { servingTiming, settingsOf } from "./cache-settings.ts";
 import { usesNearCopies } from "./uses.ts";
 

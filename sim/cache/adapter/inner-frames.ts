@@ -1,5 +1,5 @@
 /** Frames as TCP brings them to a node: each is a part of what has arrived, with other bytes before and behind it. */
-import type { NetworkPort } from "../../world/machines/machine-env.ts";
+import type { NetworkPort } from "../../engine/world/machines/machine-env.ts";
 
 const BEFORE = 3;
 const BEHIND = 5;

@@ -2,9 +2,9 @@
 import { FRAME, FrameParser } from "../../../src/cluster/frames.ts";
 import type { FurtherOptions } from "../../../src/command/start-node.ts";
 import { messageTypeOf, policyNamed } from "../../../src/index.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { policyName } from "../../contract/policy-text.ts";
-import type { ProgramInside } from "../../contract/programs.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { policyName } from "../../engine/contract/policy-text.ts";
+import type { ProgramInside } from "../../engine/contract/programs.ts";
 import { needsFuzzEntry } from "../workload/api/fuzz-entry.ts";
 import { FRAME_BYTES_MAX } from "./cache-frames.ts";
 import { nearCopiesOf, servingTiming, settingsOf } from "./cache-settings.ts";

@@ -5,10 +5,10 @@ import type { Problem } from "../../../src/cluster/problems.ts";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import type { CacheOptions, Disk } from "../../../src/index.ts";
 import type { Transport } from "../../../src/wire/transport/transport.ts";
-import { membersAtFirst } from "../../contract/members.ts";
-import type { Plan } from "../../contract/plan.ts";
-import type { SystemNote } from "../../contract/system-note.ts";
-import type { MachineEnv, NetworkPort } from "../../world/machines/machine-env.ts";
+import { membersAtFirst } from "../../engine/contract/members.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { SystemNote } from "../../engine/contract/system-note.ts";
+import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { createSimulatedSockets } from "./sockets.ts";
 
 const PORT = 7400;

@@ -4,7 +4,7 @@
  */
 import { WIRE_FORMATS, WIRE_VERSION, type WireFormat } from "../../../src/wire/codec.ts";
 import { WireError } from "../../../src/wire/wire-error.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 
 const [USUAL] = WIRE_FORMATS as readonly [WireFormat];
 const VERSION = WIRE_VERSION + 1;

@@ -1,7 +1,7 @@
 /** Connects the cache's nodes as in production, over the connections of the simulated world. */
 import { createMesh } from "../../../src/cluster/mesh.ts";
 import { WIRE_FORMATS, WIRE_VERSION } from "../../../src/wire/codec.ts";
-import type { MachineEnv, NetworkPort } from "../../world/machines/machine-env.ts";
+import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { FRAME_BYTES_MAX } from "./cache-frames.ts";
 import { createSimulatedSockets } from "./sockets.ts";
 

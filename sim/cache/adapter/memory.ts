@@ -12,9 +12,9 @@
 import { type Message, type Policy, type PolicyKit, type PolicyNode, WireError } from "../../../src/index.ts";
 import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts";
 import { isReply } from "../../../src/base/messages.ts";
-import type { Exchange, Memory } from "../../contract/memory.ts";
-import { changedEnv } from "../../run/changed-env.ts";
-import type { MachineEnv, NetworkPort } from "../../world/machines/machine-env.ts";
+import type { Exchange, Memory } from "../../engine/contract/memory.ts";
+import { changedEnv } from "../../engine/run/changed-env.ts";
+import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { tracedFrames } from "./cache-frames.ts";
 
 export interface MemoryWatch {

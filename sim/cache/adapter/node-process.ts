@@ -9,16 +9,16 @@ import { createSystemClock } from "@phyxius/clock";
 import { main } from "../../../src/command/main.ts";
 import { type FurtherOptions, startNode } from "../../../src/command/start-node.ts";
 import type { Cache } from "../../../src/index.ts";
-import { REFUSED } from "../../contract/history.ts";
-import { stateName } from "../../contract/system-note.ts";
-import type { OperationAnswer } from "../../contract/workload.ts";
+import { REFUSED } from "../../engine/contract/history.ts";
+import { stateName } from "../../engine/contract/system-note.ts";
+import type { OperationAnswer } from "../../engine/contract/workload.ts";
 import {
   type FromInside,
   GO_ON,
   joinSimulator,
   tellMessage,
   type ToProgram,
-} from "../../real/program/link.ts";
+} from "../../experiments/real/program/link.ts";
 import { perform } from "./cache-operations.ts";
 import { mistakeIn, stateIn } from "./cache-states.ts";
 import { loadFuzzEntry } from "../workload/api/fuzz-entry.ts";

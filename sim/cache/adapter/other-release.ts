@@ -1,11 +1,11 @@
 /** Another release of the cache. This uses only what its package exports, like a program that runs on it. */
 import * as present from "../../../src/index.ts";
 import { type Cache, CacheError, type CacheOptions, type Policy } from "../../../src/index.ts";
-import { isPolicyFile } from "../../contract/policy-file.ts";
-import { isSamePolicy } from "../../contract/policy-names.ts";
-import { ReleaseError } from "../../contract/release.ts";
-import type { LoadedRelease } from "../../contract/system.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { isSamePolicy } from "../../engine/contract/policy-names.ts";
+import { ReleaseError } from "../../engine/contract/release.ts";
+import type { LoadedRelease } from "../../engine/contract/system.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 
 /** How to start a node. */
 export interface Starts {

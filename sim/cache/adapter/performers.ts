@@ -2,10 +2,10 @@
 import { ms } from "@phyxius/clock";
 import type { Cache, Policy } from "../../../src/index.ts";
 import type { SnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
-import { disturbancesOf } from "../../check/disturbances.ts";
-import type { Plan } from "../../contract/plan.ts";
-import type { SystemNode } from "../../contract/system.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import { disturbancesOf } from "../../engine/check/disturbances.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { SystemNode } from "../../engine/contract/system.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { perform } from "./cache-operations.ts";
 import { nearCopiesOf } from "./cache-settings.ts";
 import { answerImports } from "../workload/api/backups.ts";

@@ -1,8 +1,8 @@
 /** The clock that a program gets from its own process, on a simulated machine. */
 import { type Clock, createSystemClock, type ProcessTime } from "@phyxius/clock";
-import type { Plan } from "../../contract/plan.ts";
-import { mistakeNote } from "../../contract/system-note.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { mistakeNote } from "../../engine/contract/system-note.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { Holdings } from "../monitors/holdings.ts";
 
 /** The same machine with that clock, if the plan says so. A node at rest must not keep its process from ending. */

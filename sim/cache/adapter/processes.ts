@@ -2,10 +2,10 @@
 import { join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
-import { membersAtFirst } from "../../contract/members.ts";
-import { policyName } from "../../contract/policy-text.ts";
-import type { Programs } from "../../contract/programs.ts";
-import { builtModule } from "../../files/package-files.ts";
+import { membersAtFirst } from "../../engine/contract/members.ts";
+import { policyName } from "../../engine/contract/policy-text.ts";
+import type { Programs } from "../../engine/contract/programs.ts";
+import { builtModule } from "../../engine/files/package-files.ts";
 import { cacheInside, insideOf } from "./inside.ts";
 import { inputOf } from "../workload/cache-input.ts";
 

@@ -1,6 +1,6 @@
 /** Performs the operations of clients with a server that is a process. */
 import { createNodeSockets } from "../../../src/cluster/node-sockets.ts";
-import type { OperationAnswer, OperationRequest } from "../../contract/workload.ts";
+import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
 import { type AskRedis, ConnectionLost, createRedisClient, type RedisReply } from "./redis-client.ts";
 import { answerOf, wordsOf } from "./redis-operations.ts";
 import type { CacheAnswer, CacheRequest } from "../workload/cache-request.ts";

@@ -1,7 +1,7 @@
 /** A serializer of the program that has the cache. It keeps what JSON keeps, and bytes, so that clients need not know of it. */
 import type { Serializer } from "../../../src/index.ts";
 import { jsonOf } from "../../../src/storage/store/whole-json.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 
 /** JSON has no such value. */
 const BYTES = "bytes ";

@@ -1,6 +1,6 @@
 /** The files to which nodes export their values. All machines of a run have the same ones, as on a network drive. */
 import { createSnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
-import { FileTree } from "../../world/disks/file-tree.ts";
+import { FileTree } from "../../engine/world/disks/file-tree.ts";
 import { sharedInRun } from "./shared-in-run.ts";
 import { computerOf } from "./simulated-computer.ts";
 

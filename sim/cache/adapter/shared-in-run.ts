@@ -1,6 +1,6 @@
 /** What all machines of a run share, and no other run sees. */
-import type { Plan } from "../../contract/plan.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 
 /** Call this once for each incarnation of a machine. */
 export type SharedInRun<Shared> = (plan: Plan, machine: Pick<MachineEnv, "id" | "incarnation">) => Shared;

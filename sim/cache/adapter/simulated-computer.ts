@@ -3,9 +3,9 @@
  * a crash leaves of them what a real one would.
  */
 import type { Computer, OpenFile } from "../../../src/storage/wal/file-system.ts";
-import type { DiskPort } from "../../world/disks/disk-port.ts";
-import { type Entry, type FileTree, Folder, GONE } from "../../world/disks/file-tree.ts";
-import { StoredFile } from "../../world/disks/stored-file.ts";
+import type { DiskPort } from "../../engine/world/disks/disk-port.ts";
+import { type Entry, type FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
+import { StoredFile } from "../../engine/world/disks/stored-file.ts";
 
 /** As much as the last block of a file has room for, a disk takes although it is full. More is written and read in pieces. */
 const BLOCK_BYTES = 512;

@@ -7,7 +7,7 @@ import {
   type SocketErrorCode,
   type Sockets,
 } from "../../../src/cluster/sockets.ts";
-import type { Listening, Socket, SocketProblem, SocketsPort } from "../../world/sockets/port.ts";
+import type { Listening, Socket, SocketProblem, SocketsPort } from "../../engine/world/sockets/port.ts";
 
 /** A writer should wait above this number of bytes, which is Node's own default. */
 const WAITING_BYTES_MAX = 16_384;

@@ -1,9 +1,9 @@
 /** What a plan uses of the cache and its policy. */
 import type { Policy } from "../../../src/index.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { promisedUntil } from "../../contract/conditional-promises.ts";
-import { parsePolicy, promisesOf } from "../../contract/policy-text.ts";
-import { steadyLoss } from "../../run/loss-budget.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { promisedUntil } from "../../engine/contract/conditional-promises.ts";
+import { parsePolicy, promisesOf } from "../../engine/contract/policy-text.ts";
+import { steadyLoss } from "../../engine/run/loss-budget.ts";
 import { evicts } from "./cache-settings.ts";
 import { isApiOperation } from "../workload/api-names.ts";
 

@@ -4,9 +4,9 @@ import { createDiskOn } from "../../../src/storage/wal/file-disk.ts";
 import { UnopenedError } from "../../../src/storage/wal/disk.ts";
 import { errorCode } from "../../../src/storage/wal/error-code.ts";
 import type { Disk } from "../../../src/index.ts";
-import type { Gauge } from "../../contract/accounts.ts";
-import type { Plan } from "../../contract/plan.ts";
-import type { DiskPort } from "../../world/disks/disk-port.ts";
+import type { Gauge } from "../../engine/contract/accounts.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { DiskPort } from "../../engine/world/disks/disk-port.ts";
 import { createSimulatedComputer, type SimulatedComputer } from "./simulated-computer.ts";
 
 /** More than any start of a node needs. */

@@ -1,5 +1,5 @@
-import type { Invariant } from "../../contract/invariant.ts";
-import type { System } from "../../contract/system.ts";
+import type { Invariant } from "../../engine/contract/invariant.ts";
+import type { System } from "../../engine/contract/system.ts";
 
 /** A defect that the simulator must find. It is planted in a system that is correct without it. */
 export interface Bug {

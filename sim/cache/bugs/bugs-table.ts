@@ -2,11 +2,11 @@ import type { Bug } from "./bug.ts";
 import type { BugReport } from "./hunt-all.ts";
 import { scoreStrategies } from "./strategy-scores.ts";
 import { type BugTally, isFound, type Spread, tallyHunts } from "./tally-hunts.ts";
-import { alignedLines, type Column, tableLine } from "../../report/text/columns.ts";
-import type { Page } from "../../report/text/page.ts";
-import { count, counted, span } from "../../report/text/units.ts";
-import { visible } from "../../report/text/visible.ts";
-import { indented, wrap } from "../../report/text/wrap.ts";
+import { alignedLines, type Column, tableLine } from "../../campaign/report/text/columns.ts";
+import type { Page } from "../../campaign/report/text/page.ts";
+import { count, counted, span } from "../../campaign/report/text/units.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { indented, wrap } from "../../campaign/report/text/wrap.ts";
 
 /** The table of a hunt. It is created row by row, because each row is printed when it is complete. */
 export interface BugsTable {

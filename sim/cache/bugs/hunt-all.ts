@@ -1,5 +1,5 @@
-import type { Scenario } from "../../plan/scenario/scenario.ts";
-import type { SeedRange } from "../../registry/job.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import type { SeedRange } from "../../engine/registry/job.ts";
 import type { Bug } from "./bug.ts";
 import type { Hunt } from "./hunt.ts";
 import type { Hunters } from "./hunter-pool.ts";

@@ -1,15 +1,15 @@
 import { performance } from "node:perf_hooks";
-import { NondeterminismError } from "../../kernel/tripwire.ts";
-import { drawPlan } from "../../plan/draw/draw-plan.ts";
-import type { Invariant } from "../../contract/invariant.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { run } from "../../run/run.ts";
-import type { Scenario } from "../../plan/scenario/scenario.ts";
-import type { System } from "../../contract/system.ts";
-import type { SeedRange } from "../../registry/job.ts";
-import type { Behaviour } from "../../run/behaviour/behaviour.ts";
-import { createLearner } from "../../campaign/guided/learner.ts";
-import { GUIDED } from "../../plan/strategy.ts";
+import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
+import { drawPlan } from "../../engine/plan/draw/draw-plan.ts";
+import type { Invariant } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { run } from "../../engine/run/run.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import type { System } from "../../engine/contract/system.ts";
+import type { SeedRange } from "../../engine/registry/job.ts";
+import type { Behaviour } from "../../engine/run/behaviour/behaviour.ts";
+import { createLearner } from "../../campaign/search/guided/learner.ts";
+import { GUIDED } from "../../engine/plan/strategy.ts";
 import { type Bug, DETERMINISM } from "./bug.ts";
 
 /** The first seed of a range that shows a defect, and how. */

@@ -1,8 +1,8 @@
-import type { Scenario } from "../../plan/scenario/scenario.ts";
-import { createControl } from "../../threads/control.ts";
-import type { SeedRange } from "../../registry/job.ts";
-import { builtModule } from "../../files/package-files.ts";
-import { startThreads } from "../../threads/worker-threads.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { createControl } from "../../engine/threads/control.ts";
+import type { SeedRange } from "../../engine/registry/job.ts";
+import { builtModule } from "../../engine/files/package-files.ts";
+import { startThreads } from "../../engine/threads/worker-threads.ts";
 import type { Hunt } from "./hunt.ts";
 
 /** The seeds of one range in which to hunt one defect. */

@@ -1,5 +1,5 @@
 import { workerData } from "node:worker_threads";
-import { openControl } from "../../threads/control.ts";
+import { openControl } from "../../engine/threads/control.ts";
 import { hunt, type Hunt } from "./hunt.ts";
 import type { HunterSetup, HuntTask } from "./hunter-pool.ts";
 import { loadBank } from "./load-bank.ts";

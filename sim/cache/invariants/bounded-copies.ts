@@ -1,8 +1,8 @@
-import { compareByTime } from "../../check/certificate.ts";
-import { effectEndUs } from "../../check/operation-times.ts";
-import type { Operation } from "../../contract/history.ts";
-import type { Invariant, RunRecord, Violation } from "../../contract/invariant.ts";
-import { time } from "../../text/time-text.ts";
+import { compareByTime } from "../../engine/check/certificate.ts";
+import { effectEndUs } from "../../engine/check/operation-times.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import type { Invariant, RunRecord, Violation } from "../../engine/contract/invariant.ts";
+import { time } from "../../engine/text/time-text.ts";
 import { evicts, NEAR_STALE_MS, OUTSIDE_STALE_CALM_MS, OUTSIDE_STALE_MS } from "../adapter/cache-settings.ts";
 import { isCalm } from "../adapter/uses.ts";
 

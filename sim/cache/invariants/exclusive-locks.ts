@@ -1,8 +1,8 @@
-import { compareByTime } from "../../check/certificate.ts";
-import type { Operation } from "../../contract/history.ts";
-import type { Invariant, Violation } from "../../contract/invariant.ts";
-import { time } from "../../text/time-text.ts";
-import { clockDriftPpmMax } from "../../plan/clock-band.ts";
+import { compareByTime } from "../../engine/check/certificate.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import type { Invariant, Violation } from "../../engine/contract/invariant.ts";
+import { time } from "../../engine/text/time-text.ts";
+import { clockDriftPpmMax } from "../../engine/plan/clock-band.ts";
 import type { Held } from "../workload/api/locks.ts";
 
 /** Clocks round. */

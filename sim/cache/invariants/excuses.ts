@@ -1,8 +1,8 @@
 import { DEFAULT_TIMING } from "../../../src/index.ts";
-import { disturbancesOf } from "../../check/disturbances.ts";
-import { time } from "../../text/time-text.ts";
-import type { Invariant } from "../../contract/invariant.ts";
-import type { Plan } from "../../contract/plan.ts";
+import { disturbancesOf } from "../../engine/check/disturbances.ts";
+import { time } from "../../engine/text/time-text.ts";
+import type { Invariant } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 
 /**
  * A policy may make promises until something happens to it, such as a failover. That must have a cause: a policy that

@@ -1,7 +1,7 @@
-import type { HealthNote, HealthLife } from "../../contract/health-ledger.ts";
-import type { Invariant, Violation } from "../../contract/invariant.ts";
-import { movesMachines } from "../../contract/members.ts";
-import { time } from "../../text/time-text.ts";
+import type { HealthNote, HealthLife } from "../../engine/contract/health-ledger.ts";
+import type { Invariant, Violation } from "../../engine/contract/invariant.ts";
+import { movesMachines } from "../../engine/contract/members.ts";
+import { time } from "../../engine/text/time-text.ts";
 
 /** How many checks in a row change the status of a peer, unless the plan says otherwise. */
 const USUAL = { degradedAfter: 1, unhealthyAfter: 4, healthyAfter: 2 };

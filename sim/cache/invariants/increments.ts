@@ -1,6 +1,6 @@
-import { compareByTime } from "../../check/certificate.ts";
-import type { Operation } from "../../contract/history.ts";
-import type { Invariant, Violation } from "../../contract/invariant.ts";
+import { compareByTime } from "../../engine/check/certificate.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import type { Invariant, Violation } from "../../engine/contract/invariant.ts";
 
 /**
  * Each increment counts once: no two return the same sum, one that begins after another has ended returns a higher one, and no

@@ -1,7 +1,7 @@
-import { disturbancesOf, isServed } from "../../check/disturbances.ts";
-import { counted } from "../../check/wording.ts";
-import type { History, Operation } from "../../contract/history.ts";
-import type { Invariant } from "../../contract/invariant.ts";
+import { disturbancesOf, isServed } from "../../engine/check/disturbances.ts";
+import { counted } from "../../engine/check/wording.ts";
+import type { History, Operation } from "../../engine/contract/history.ts";
+import type { Invariant } from "../../engine/contract/invariant.ts";
 
 /** So many loads in vain may be chance: the owners of a key may just have forgotten that it was deleted. */
 const CHANCE_MAX = 2;

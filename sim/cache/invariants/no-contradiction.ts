@@ -1,4 +1,4 @@
-import type { Invariant } from "../../contract/invariant.ts";
+import type { Invariant } from "../../engine/contract/invariant.ts";
 
 /** One violation for each thing that cannot be. */
 export const noContradiction: Invariant = {

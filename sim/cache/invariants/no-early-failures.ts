@@ -1,8 +1,8 @@
-import { compareByTime } from "../../check/certificate.ts";
-import { counted, placed, quoted } from "../../check/wording.ts";
-import type { Operation, OperationKind } from "../../contract/history.ts";
-import type { Invariant, RunRecord } from "../../contract/invariant.ts";
-import { time } from "../../text/time-text.ts";
+import { compareByTime } from "../../engine/check/certificate.ts";
+import { counted, placed, quoted } from "../../engine/check/wording.ts";
+import type { Operation, OperationKind } from "../../engine/contract/history.ts";
+import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
+import { time } from "../../engine/text/time-text.ts";
 
 /** How many operations a violation shows. */
 const SHOWN_MAX = 3;

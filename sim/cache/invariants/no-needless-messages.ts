@@ -1,7 +1,7 @@
-import { counted, listed } from "../../check/wording.ts";
-import type { Operation } from "../../contract/history.ts";
-import type { Invariant, RunRecord } from "../../contract/invariant.ts";
-import { steadyLoss } from "../../run/loss-budget.ts";
+import { counted, listed } from "../../engine/check/wording.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
+import { steadyLoss } from "../../engine/run/loss-budget.ts";
 import { hasApiOperations } from "../adapter/uses.ts";
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 

@@ -1,8 +1,8 @@
-import { compareByTime } from "../../check/certificate.ts";
-import { counted, placed, quoted } from "../../check/wording.ts";
-import type { Operation } from "../../contract/history.ts";
-import type { Invariant, RoundTrips, RunRecord, Violation } from "../../contract/invariant.ts";
-import { time } from "../../text/time-text.ts";
+import { compareByTime } from "../../engine/check/certificate.ts";
+import { counted, placed, quoted } from "../../engine/check/wording.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import type { Invariant, RoundTrips, RunRecord, Violation } from "../../engine/contract/invariant.ts";
+import { time } from "../../engine/text/time-text.ts";
 import { quietOperationsOf } from "./quiet-operations.ts";
 
 /** How many operations a violation shows. */

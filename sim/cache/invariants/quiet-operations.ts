@@ -1,8 +1,8 @@
-import { compareByTime } from "../../check/certificate.ts";
-import { disturbancesOf } from "../../check/disturbances.ts";
-import type { History, Operation } from "../../contract/history.ts";
-import type { RunRecord } from "../../contract/invariant.ts";
-import type { Plan } from "../../contract/plan.ts";
+import { compareByTime } from "../../engine/check/certificate.ts";
+import { disturbancesOf } from "../../engine/check/disturbances.ts";
+import type { History, Operation } from "../../engine/contract/history.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 
 /** The operations that nothing and nobody held up, of a run in which every message takes a known time. */
 export interface QuietOperations {

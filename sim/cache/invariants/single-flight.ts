@@ -1,9 +1,9 @@
-import type { Operation } from "../../contract/history.ts";
-import type { Invariant, Load, RunRecord, Violation } from "../../contract/invariant.ts";
-import { inTimeOrder } from "../../check/certificate.ts";
-import { effectEndUs, expiryAllowanceUs, ttlUs } from "../../check/operation-times.ts";
-import { time } from "../../text/time-text.ts";
-import { placed, quoted } from "../../check/wording.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import type { Invariant, Load, RunRecord, Violation } from "../../engine/contract/invariant.ts";
+import { inTimeOrder } from "../../engine/check/certificate.ts";
+import { effectEndUs, expiryAllowanceUs, ttlUs } from "../../engine/check/operation-times.ts";
+import { time } from "../../engine/text/time-text.ts";
+import { placed, quoted } from "../../engine/check/wording.ts";
 
 /**
  * However many clients want a missing key, a machine calls one loader at a time for it. So two loads of one

@@ -3,10 +3,10 @@
  * than on another. What is found is still never older than the last acknowledged write. If they refuse new keys, writes of values
  * may fail, and nothing else.
  */
-import type { Operation } from "../../contract/history.ts";
-import type { Invariant, RunRecord } from "../../contract/invariant.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { policyName } from "../../contract/policy-text.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { policyName } from "../../engine/contract/policy-text.ts";
 import { evicts, refuses } from "../adapter/cache-settings.ts";
 
 /** Leaves out the reads that found nothing, where nodes evict. */

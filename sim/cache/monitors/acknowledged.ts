@@ -2,8 +2,8 @@ import { compareVersions } from "../../../src/base/version.ts";
 import type { Operation } from "../../../src/replication/operation.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
-import type { Plan } from "../../contract/plan.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { evicts, parametersOf, refuses } from "../adapter/cache-settings.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 

@@ -1,6 +1,6 @@
 /** Compares the audit log of a node with what it has told its program. */
 import type { Cache, CacheEvent } from "../../../src/index.ts";
-import type { Gauge } from "../../contract/accounts.ts";
+import type { Gauge } from "../../engine/contract/accounts.ts";
 
 export interface AuditTail {
   note(event: CacheEvent): void;

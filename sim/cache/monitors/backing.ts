@@ -4,7 +4,7 @@
  */
 import { type Message, messageTypeOf, withoutStamp } from "../../../src/index.ts";
 import type { Version } from "../../../src/base/version.ts";
-import type { MachineEnv, NetworkPort } from "../../world/machines/machine-env.ts";
+import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { tracedFrames } from "../adapter/cache-frames.ts";
 
 const TYPES: ReadonlySet<string | null> = new Set<Message["type"]>([

@@ -4,9 +4,9 @@
  * for each message. `node-monitor.ts` has these and all others.
  */
 import { formatVersion } from "../../../src/base/version.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { contradictionNote } from "../../contract/system-note.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { contradictionNote } from "../../engine/contract/system-note.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { enterView, noteConfirmed, viewOf } from "./cluster-view.ts";
 import { failedByItself } from "./failed-process.ts";
 import { forgottenTooEarly } from "./forgetting.ts";

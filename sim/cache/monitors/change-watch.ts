@@ -2,10 +2,10 @@
 import type { Cache, CacheEvent, Configuration } from "../../../src/index.ts";
 import { FLUSH_EPOCHS } from "../../../src/base/configuration.ts";
 import { hasPart } from "../../../src/replication/membership/membership.ts";
-import { changeOf } from "../../contract/members.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { contradictionNote } from "../../contract/system-note.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import { changeOf } from "../../engine/contract/members.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { contradictionNote } from "../../engine/contract/system-note.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 
 /** The caches of all machines that are up. */

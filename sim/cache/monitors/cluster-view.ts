@@ -1,8 +1,8 @@
 import type { CacheRecord } from "../../../src/index.ts";
 import { compareVersions } from "../../../src/base/version.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import type { Insight } from "../../../src/base/witness.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 import type { Backing } from "./backing.ts";
 

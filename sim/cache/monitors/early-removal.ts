@@ -1,7 +1,7 @@
 import type { CacheEvent } from "../../../src/index.ts";
-import { changeOf } from "../../contract/members.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { time } from "../../text/time-text.ts";
+import { changeOf } from "../../engine/contract/members.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { time } from "../../engine/text/time-text.ts";
 import type { ClusterView } from "./cluster-view.ts";
 
 const US = 1000;

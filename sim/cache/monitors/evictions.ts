@@ -2,7 +2,7 @@
 import type { CacheRecord } from "../../../src/index.ts";
 import { compareVersions } from "../../../src/base/version.ts";
 import type { Insight, Witness } from "../../../src/base/witness.ts";
-import type { Gauge } from "../../contract/accounts.ts";
+import type { Gauge } from "../../engine/contract/accounts.ts";
 
 /** Follows one incarnation of a node, from its first record on. */
 export interface EvictionWatch {

@@ -2,8 +2,8 @@
 import type { CacheEvent, CacheState } from "../../../src/index.ts";
 import { compareMaybeVersions, type Version } from "../../../src/base/version.ts";
 import { epochOf } from "../../../src/policies/primary/epochs.ts";
-import type { Plan } from "../../contract/plan.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 
 interface Takeover {

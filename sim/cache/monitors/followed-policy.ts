@@ -1,7 +1,7 @@
 import type { Policy } from "../../../src/policies/policy.ts";
-import { contradictionNote } from "../../contract/system-note.ts";
-import type { Plan } from "../../contract/plan.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import { contradictionNote } from "../../engine/contract/system-note.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { SafeJournal } from "./synced-wal.ts";
 import { countingHolders } from "./acknowledged.ts";
 import { askingAgain } from "./repeated-questions.ts";

@@ -1,4 +1,4 @@
-import type { Gauge } from "../../contract/accounts.ts";
+import type { Gauge } from "../../engine/contract/accounts.ts";
 
 /** What the parts of one node hold only while something is under way: see `Hooks.holds`. */
 export interface Holdings {

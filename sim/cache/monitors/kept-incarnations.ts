@@ -5,10 +5,10 @@ import type { LogOwner } from "../../../src/storage/wal/record-log.ts";
 import type { JournalWitness } from "../../../src/storage/simulation-hooks.ts";
 import type { Standing } from "../../../src/base/witness.ts";
 import { compareMaybeVersions } from "../../../src/base/version.ts";
-import type { Gauge } from "../../contract/accounts.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { contradictionNote } from "../../contract/system-note.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import type { Gauge } from "../../engine/contract/accounts.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { contradictionNote } from "../../engine/contract/system-note.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { SafeJournal } from "./synced-wal.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 

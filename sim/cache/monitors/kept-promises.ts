@@ -3,7 +3,7 @@
  * certain moments.
  */
 import type { Policy } from "../../../src/policies/policy.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import { watchOwner } from "./owner-watch.ts";
 import { watchProposals } from "./proposal-watch.ts";
 import { watchProposer } from "./proposer-watch.ts";

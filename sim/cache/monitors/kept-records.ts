@@ -3,9 +3,9 @@ import { type Cache, type CacheState, isForgotten } from "../../../src/index.ts"
 import { isNewer } from "../../../src/base/record.ts";
 import { createConfiguredPlacement } from "../../../src/replication/membership/placement.ts";
 import { formatVersion } from "../../../src/base/version.ts";
-import type { Plan } from "../../contract/plan.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
-import { PRESENT } from "../../world/machines/release.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
+import { PRESENT } from "../../engine/world/machines/release.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 
 /** The latest incarnation of each machine that had read its journal, in a run. */

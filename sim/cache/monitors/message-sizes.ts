@@ -5,7 +5,7 @@
 import { DEPTH_MAX } from "../../../src/base/tree-path.ts";
 import { SIZES, type Sizes } from "../../../src/base/sizes.ts";
 import type { Message } from "../../../src/base/messages.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 
 /** The size that limits a message, and how much of it the message has. */
 function sizeOf(message: Message): readonly [keyof Sizes, number] | null {

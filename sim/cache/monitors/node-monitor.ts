@@ -5,10 +5,10 @@
 import { type CacheEvent, edgeOf } from "../../../src/index.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { Standing, Witness } from "../../../src/base/witness.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { contradictionNote } from "../../contract/system-note.ts";
-import { clockDriftPpmMax } from "../../plan/clock-band.ts";
-import type { MachineEnv, NetworkPort } from "../../world/machines/machine-env.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { contradictionNote } from "../../engine/contract/system-note.ts";
+import { clockDriftPpmMax } from "../../engine/plan/clock-band.ts";
+import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { NEAR_STALE_MS, refusesLonger } from "../adapter/cache-settings.ts";
 import { notingAuthors } from "./authors.ts";
 import { type Backing, createBacking } from "./backing.ts";

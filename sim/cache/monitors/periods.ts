@@ -1,5 +1,5 @@
 import { type CacheEvent, DEFAULT_TIMING } from "../../../src/index.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import type { SeenNode } from "./cluster-view.ts";
 
 /** Which period each kind of work has. */

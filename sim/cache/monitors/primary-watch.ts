@@ -3,7 +3,7 @@
  * repairs what it can, and clients notice the rest only if they ask a certain owner at a certain moment.
  */
 import type { Policy } from "../../../src/policies/policy.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import { watchFollowers } from "./follower-watch.ts";
 import { watchIdle } from "./idle-primary.ts";
 import { overheard } from "./overheard.ts";

@@ -2,8 +2,8 @@
 import { type CacheRecord, DEFAULT_TIMING } from "../../../src/index.ts";
 import { isLockKey, readLock } from "../../../src/base/lock-record.ts";
 import type { Witness } from "../../../src/base/witness.ts";
-import type { Plan } from "../../contract/plan.ts";
-import type { MachineEnv } from "../../world/machines/machine-env.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { namesAnother } from "./authors.ts";
 import { buriedTooEarly } from "./lost-keys.ts";
 import type { ClusterView, SeenNode } from "./cluster-view.ts";

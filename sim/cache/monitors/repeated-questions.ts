@@ -7,7 +7,7 @@ import type { Operation } from "../../../src/replication/operation.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import { isPrompt } from "./waiting-reads.ts";
 
 /** How late timers may be on a machine that does not stand still. */

@@ -1,6 +1,6 @@
 /** The hooks of a monitor that follow what a node is asked, and whom it asks. */
 import type { Witness } from "../../../src/base/witness.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import { createAnswerWatch } from "./answered-requests.ts";
 import { createBallotWatch } from "./ballot-watch.ts";
 import { exemptsItself, noteBarrier } from "./barrier-watch.ts";

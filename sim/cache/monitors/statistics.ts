@@ -9,8 +9,8 @@ import {
 } from "../../../src/index.ts";
 import { DEFAULT_HEALTH } from "../../../src/base/observe/node-health.ts";
 import type { NodeInfo } from "../../../src/base/state.ts";
-import type { Gauge } from "../../contract/accounts.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Gauge } from "../../engine/contract/accounts.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import { nearCopiesOf, settingsOf } from "../adapter/cache-settings.ts";
 
 export interface Figures {

@@ -1,6 +1,6 @@
 import { sizeOf } from "../../../src/base/hooks.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import type { Message } from "../../../src/base/messages.ts";
 import { isPrompt } from "./waiting-reads.ts";
 

@@ -7,7 +7,7 @@ import { type CacheRecord, type CacheState, type Disk } from "../../../src/index
 import { createLogFormat, type Life } from "../../../src/storage/wal/log-format.ts";
 import type { FoundLog } from "../../../src/storage/wal/read-log.ts";
 import { isNewer } from "../../../src/base/record.ts";
-import type { Gauge } from "../../contract/accounts.ts";
+import type { Gauge } from "../../engine/contract/accounts.ts";
 
 export interface SafeJournal {
   /** The same disk, with which this hears. */

@@ -2,7 +2,7 @@
 import { formatVersion, type Version } from "../../../src/base/version.ts";
 import type { Found, Policy } from "../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import { evicts } from "../adapter/cache-settings.ts";
 
 /** The policies whose nodes read what they hold themselves too. Elsewhere a read may be the business of a primary. */

@@ -5,7 +5,7 @@
  */
 import type { Operation } from "../../../src/replication/operation.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 
 /** These stop no machine, so its timers are on time. */
 const PROMPT: ReadonlySet<string> = new Set([

@@ -1,6 +1,6 @@
 /** Compares how long the journal of a node gets with how long it may get. */
 import { tapped } from "../../../src/base/iterables.ts";
-import type { Gauge } from "../../contract/accounts.ts";
+import type { Gauge } from "../../engine/contract/accounts.ts";
 import type { Disk } from "../../../src/index.ts";
 
 /** The journal is rewritten when it is longer than this many times what it was after it was rewritten last, and the slack. */

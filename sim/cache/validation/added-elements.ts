@@ -1,4 +1,4 @@
-import type { History, Operation } from "../../contract/history.ts";
+import type { History, Operation } from "../../engine/contract/history.ts";
 
 /**
  * How many elements clients added to a set with a confirmation, and how many of them are missing in the end.

@@ -1,5 +1,5 @@
-import { run } from "../../run/run.ts";
-import type { System } from "../../contract/system.ts";
+import { run } from "../../engine/run/run.ts";
+import type { System } from "../../engine/contract/system.ts";
 import { type Comparison, judged } from "./comparison.ts";
 import { shareInterval } from "./intervals.ts";
 import { foreignKeys, machineNames, quietPlan } from "./quiet-plan.ts";

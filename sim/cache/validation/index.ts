@@ -1,4 +1,4 @@
-import type { System } from "../../contract/system.ts";
+import type { System } from "../../engine/contract/system.ts";
 import { validateFanOut } from "./fan-out.ts";
 import type { Comparison } from "./comparison.ts";
 import { validateStaleness } from "./k-staleness.ts";

@@ -1,4 +1,4 @@
-import { normalQuantile } from "../../world/network/normal.ts";
+import { normalQuantile } from "../../engine/world/network/normal.ts";
 
 /** Two-sided. With a hundred correct comparisons, about one table in ten has a number that seems wrong. */
 export const CONFIDENCE = 0.999;

@@ -1,10 +1,10 @@
-import type { PlanOperation } from "../../contract/plan.ts";
-import { run } from "../../run/run.ts";
-import type { System } from "../../contract/system.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import { run } from "../../engine/run/run.ts";
+import type { System } from "../../engine/contract/system.ts";
 import { type Comparison, judged } from "./comparison.ts";
 import { shareInterval } from "./intervals.ts";
 import { machineNames, quietPlan } from "./quiet-plan.ts";
-import { power } from "../../kernel/power.ts";
+import { power } from "../../engine/kernel/power.ts";
 
 const ROUNDS = 2000;
 const WITHIN = [1, 2, 3, 5, 10];

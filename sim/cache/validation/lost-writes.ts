@@ -1,7 +1,7 @@
-import { lostWrites } from "../../check/measures/losses.ts";
-import type { Plan, PlanOperation } from "../../contract/plan.ts";
-import { run } from "../../run/run.ts";
-import type { System } from "../../contract/system.ts";
+import { lostWrites } from "../../engine/check/measures/losses.ts";
+import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
+import { run } from "../../engine/run/run.ts";
+import type { System } from "../../engine/contract/system.ts";
 import { type AddedElements, addedToOneKey } from "./added-elements.ts";
 import type { Comparison } from "./comparison.ts";
 import { shareInterval } from "./intervals.ts";

@@ -1,4 +1,4 @@
-import type { System } from "../../contract/system.ts";
+import type { System } from "../../engine/contract/system.ts";
 import { type Comparison, judged } from "./comparison.ts";
 import {
   atMost,

@@ -1,5 +1,5 @@
-import type { LatencyModel } from "../../world/network/latency.ts";
-import type { NetworkOptions } from "../../world/network/network-settings.ts";
+import type { LatencyModel } from "../../engine/world/network/latency.ts";
+import type { NetworkOptions } from "../../engine/world/network/network-settings.ts";
 
 /**
  * Latencies of production stores, as fitted by P. Bailis, S. Venkataraman, M. Franklin, J. Hellerstein and I.

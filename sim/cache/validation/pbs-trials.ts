@@ -1,7 +1,7 @@
-import type { Plan, PlanOperation } from "../../contract/plan.ts";
-import { run } from "../../run/run.ts";
-import type { System } from "../../contract/system.ts";
-import { wholeMicros } from "../../world/quantities/quantity-text.ts";
+import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
+import { run } from "../../engine/run/run.ts";
+import type { System } from "../../engine/contract/system.ts";
+import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 import { quietPlan } from "./quiet-plan.ts";
 import { type PbsModel, pbsNetwork } from "./pbs-models.ts";
 

@@ -1,4 +1,4 @@
-import type { System } from "../../contract/system.ts";
+import type { System } from "../../engine/contract/system.ts";
 import { type PbsSetting, type PbsTrials, runTrials } from "./pbs-trials.ts";
 
 /** How long a read must wait after its write to find it, for the slowest trials. */

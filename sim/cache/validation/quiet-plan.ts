@@ -1,5 +1,5 @@
-import type { Plan } from "../../contract/plan.ts";
-import type { System } from "../../contract/system.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { System } from "../../engine/contract/system.ts";
 
 const NEVER_MS = 2_000_000_000;
 /** The default length: hours, in which almost nothing happens. */

@@ -1,6 +1,6 @@
-import type { Plan } from "../../contract/plan.ts";
-import { run } from "../../run/run.ts";
-import type { System } from "../../contract/system.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { run } from "../../engine/run/run.ts";
+import type { System } from "../../engine/contract/system.ts";
 import { type Comparison, judged } from "./comparison.ts";
 import { machineNames, quietPlan } from "./quiet-plan.ts";
 

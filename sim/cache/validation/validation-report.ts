@@ -1,6 +1,6 @@
 import type { Comparison } from "./comparison.ts";
-import { alignedLines, type Cell } from "../../report/text/columns.ts";
-import type { Page } from "../../report/text/page.ts";
+import { alignedLines, type Cell } from "../../campaign/report/text/columns.ts";
+import type { Page } from "../../campaign/report/text/page.ts";
 
 /** Formats every published number beside the simulated one, table by table, with explanations. */
 export function renderValidation(findings: readonly Comparison[], { style }: Page): string[] {

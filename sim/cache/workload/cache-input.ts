@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { PlanOperation } from "../../contract/plan.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { FUZZER_NAMES } from "./fuzzer-names.ts";
 
 const millis = z.number().min(0).max(2_592_000_000);

@@ -1,5 +1,5 @@
-import type { Effect, OperationKind } from "../../contract/history.ts";
-import type { OperationAnswer, OperationRequest } from "../../contract/workload.ts";
+import type { Effect, OperationKind } from "../../engine/contract/history.ts";
+import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
 
 /** A request of a client to the cache. */
 export interface CacheRequest extends OperationRequest {

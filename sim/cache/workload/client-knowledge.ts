@@ -1,4 +1,4 @@
-import type { PlanOperation } from "../../contract/plan.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { inputOf } from "./cache-input.ts";
 import type { CacheAnswer } from "./cache-request.ts";
 

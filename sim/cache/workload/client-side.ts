@@ -1,10 +1,10 @@
-import type { Data, OperationKind, RegisterView } from "../../contract/history.ts";
-import type { PlanOperation } from "../../contract/plan.ts";
-import type { ClientSide } from "../../contract/workload.ts";
+import type { Data, OperationKind, RegisterView } from "../../engine/contract/history.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import type { ClientSide } from "../../engine/contract/workload.ts";
 import { type CacheOperation, inputOf } from "./cache-input.ts";
 import type { CacheAnswer, CacheRequest } from "./cache-request.ts";
 import { isApiOperation } from "./api-names.ts";
-import { plainClientSide } from "../../run/plain-client-side.ts";
+import { plainClientSide } from "../../engine/run/plain-client-side.ts";
 import { createClientKnowledge } from "./client-knowledge.ts";
 import { createLoadLog } from "./load-log.ts";
 

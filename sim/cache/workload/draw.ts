@@ -1,8 +1,8 @@
-import { WORKLOAD_KINDS, type WorkloadKind } from "../../plan/workload-kinds.ts";
-import type { Scenario } from "../../plan/scenario/scenario.ts";
-import type { Asked, Round, Turn } from "../../contract/workload.ts";
+import { WORKLOAD_KINDS, type WorkloadKind } from "../../engine/plan/workload-kinds.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import type { Asked, Round, Turn } from "../../engine/contract/workload.ts";
 import { CHANGE_OPERATIONS, API_NAMES, API_WEIGHTS, type ApiName, SEVERAL_OPERATIONS } from "./api-names.ts";
-import { wholeMicros } from "../../world/quantities/quantity-text.ts";
+import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 import { FUZZER_NAMES } from "./fuzzer-names.ts";
 
 type Words = Pick<Scenario["workload"], "mix" | "ttl" | "valueLength" | "loads" | "waitForOthersMs">;

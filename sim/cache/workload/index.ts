@@ -1,4 +1,4 @@
-import type { Workload } from "../../contract/workload.ts";
+import type { Workload } from "../../engine/contract/workload.ts";
 import { createClientSide } from "./client-side.ts";
 import { drawOperation } from "./draw.ts";
 import { problemsOf } from "./problems.ts";

@@ -1,5 +1,5 @@
-import type { Load } from "../../contract/invariant.ts";
-import type { PlanOperation } from "../../contract/plan.ts";
+import type { Load } from "../../engine/contract/invariant.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { inputOf } from "./cache-input.ts";
 import type { Loader } from "./cache-request.ts";
 

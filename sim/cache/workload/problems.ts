@@ -1,8 +1,8 @@
-import type { PlanOperation } from "../../contract/plan.ts";
-import type { OperationProblem } from "../../contract/workload.ts";
-import { findingsOf } from "../../plan/load/load-issues.ts";
-import { shown } from "../../plan/load/load-problem.ts";
-import { didYouMean, oneOf } from "../../text/suggest.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import type { OperationProblem } from "../../engine/contract/workload.ts";
+import { findingsOf } from "../../engine/plan/load/load-issues.ts";
+import { shown } from "../../engine/plan/load/load-problem.ts";
+import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
 import { API_NAMES, isApiOperation } from "./api-names.ts";
 import { type CacheOperation, EDGE_INPUT, API_INPUT, INPUTS, inputOf } from "./cache-input.ts";
 

@@ -2,13 +2,13 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { z } from "zod";
-import { COMPILER, type Software } from "../../backends/installed/software.ts";
-import { installedServerOf, setupStepsOf } from "../../registry/services/installed-servers.ts";
-import { readDefinition } from "../../registry/services/service-definition.ts";
-import { isServiceFile } from "../../registry/services/service-file.ts";
-import { machinesOf } from "../../registry/services/service-machines.ts";
-import { servicesOf } from "../../registry/services/service-shape.ts";
-import { visible } from "../../report/text/visible.ts";
+import { COMPILER, type Software } from "../../services/backends/installed/software.ts";
+import { installedServerOf, setupStepsOf } from "../../services/machine-file/installed-servers.ts";
+import { readDefinition } from "../../services/machine-file/service-definition.ts";
+import { isServiceFile } from "../../services/machine-file/service-file.ts";
+import { machinesOf } from "../../services/machine-file/service-machines.ts";
+import { servicesOf } from "../../services/machine-file/service-shape.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
 import { UsageError } from "../usage-error.ts";
 
 /** Folders are paths from the root of the repository, which is "". */

@@ -1,4 +1,4 @@
-import { visible } from "../../report/text/visible.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
 import { UsageError } from "../usage-error.ts";
 
 /**

@@ -1,9 +1,9 @@
 /** Decides what the jobs of a project test. Everything is loaded as the jobs will load it, so no job is written that cannot start. */
 import { basename, resolve } from "node:path";
-import { readScenario, readTextFile } from "../../plan/load/load-file.ts";
-import { scenarioFile } from "../../plan/load/load-scenario.ts";
-import { withoutOwn } from "../../plan/load/load-names.ts";
-import { GUIDED } from "../../plan/strategy.ts";
+import { readScenario, readTextFile } from "../../engine/plan/load/load-file.ts";
+import { scenarioFile } from "../../engine/plan/load/load-scenario.ts";
+import { withoutOwn } from "../../engine/plan/load/load-names.ts";
+import { GUIDED } from "../../engine/plan/strategy.ts";
 import type { FileJob } from "../commands/campaign-jobs.ts";
 import type { JobFlags } from "../commands/prepare-campaign.ts";
 import { knownNames } from "../known.ts";

@@ -1,7 +1,7 @@
 /** Fills the files of `templates/`, in which `__NAME__` stands for a value. */
 import { readFileSync } from "node:fs";
-import { CONDA_PREFIX } from "../../backends/installed/software.ts";
-import { packageFile } from "../../files/package-files.ts";
+import { CONDA_PREFIX } from "../../services/backends/installed/software.ts";
+import { packageFile } from "../../engine/files/package-files.ts";
 import type { CiServer } from "./servers.ts";
 import type { Setup } from "./setup.ts";
 import { shellWords } from "./shell-words.ts";

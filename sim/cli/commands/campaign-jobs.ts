@@ -1,8 +1,8 @@
-import { readScenarioFile } from "../../files/scenario-file.ts";
-import { isSamePolicy } from "../../contract/policy-names.ts";
-import { visible } from "../../report/text/visible.ts";
-import { didYouMean } from "../../text/suggest.ts";
-import type { Job } from "../../registry/job.ts";
+import { readScenarioFile } from "../../engine/files/scenario-file.ts";
+import { isSamePolicy } from "../../engine/contract/policy-names.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { didYouMean } from "../../engine/text/suggest.ts";
+import type { Job } from "../../engine/registry/job.ts";
 import { namesWith, policyProblems } from "../known.ts";
 import { problemLines, UsageError } from "../usage-error.ts";
 import { policyPath } from "../user-policies.ts";

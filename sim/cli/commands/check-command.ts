@@ -1,30 +1,35 @@
 import { getHeapStatistics } from "node:v8";
-import { checkRecording, type CheckRecordingOptions } from "../../check/check-recording.ts";
+import { checkRecording, type CheckRecordingOptions } from "../../engine/check/check-recording.ts";
 import {
   type Dialect,
   formatByName,
   type HistoryFormat,
   historyFormats,
-} from "../../check/formats/history-format.ts";
-import { parseExactJson } from "../../check/formats/exact-json.ts";
-import { HistoryProblem } from "../../check/formats/history-problem.ts";
-import { HISTORY_BYTES_MAX } from "../../check/formats/text-chunks.ts";
-import { parseEdn } from "../../check/formats/parse-edn.ts";
-import type { Order } from "../../check/formats/remarks.ts";
-import type { Data } from "../../check/formats/recorded-history.ts";
-import { SEARCH_BYTES_USUAL } from "../../check/model-search/held-bytes.ts";
-import { type Expectation, expectationNamed, whyNoExpectation } from "../../check/expectation.ts";
-import { strictSerializable } from "../../check/transactions/isolation-levels.ts";
-import type { MissMode } from "../../check/register/register-check.ts";
-import { type CheckedFile, disagrees, renderCheck, renderChecks } from "../../report/check/check-report.ts";
-import { checkPage } from "../../report/check/check-page.ts";
-import { writeFileWhole } from "../../files/write-file.ts";
+} from "../../engine/check/formats/history-format.ts";
+import { parseExactJson } from "../../engine/check/formats/exact-json.ts";
+import { HistoryProblem } from "../../engine/check/formats/history-problem.ts";
+import { HISTORY_BYTES_MAX } from "../../engine/check/formats/text-chunks.ts";
+import { parseEdn } from "../../engine/check/formats/parse-edn.ts";
+import type { Order } from "../../engine/check/formats/remarks.ts";
+import type { Data } from "../../engine/check/formats/recorded-history.ts";
+import { SEARCH_BYTES_USUAL } from "../../engine/check/model-search/held-bytes.ts";
+import { type Expectation, expectationNamed, whyNoExpectation } from "../../engine/check/expectation.ts";
+import { strictSerializable } from "../../engine/check/transactions/isolation-levels.ts";
+import type { MissMode } from "../../engine/check/register/register-check.ts";
+import {
+  type CheckedFile,
+  disagrees,
+  renderCheck,
+  renderChecks,
+} from "../../campaign/report/check/check-report.ts";
+import { checkPage } from "../../campaign/report/check/check-page.ts";
+import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { writeProblem } from "../write-problem.ts";
-import { checkJson } from "../../report/check/check-json.ts";
-import { whyUnreadable } from "../../plan/load/load-file.ts";
-import { renderProblem } from "../../plan/load/load-problem.ts";
-import { didYouMean, oneOf } from "../../text/suggest.ts";
-import { visible } from "../../report/text/visible.ts";
+import { checkJson } from "../../campaign/report/check/check-json.ts";
+import { whyUnreadable } from "../../engine/plan/load/load-file.ts";
+import { renderProblem } from "../../engine/plan/load/load-problem.ts";
+import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
 import { type CheckSource, checkSources } from "./check-sources.ts";
 import { createSpillFiles } from "./spill-files.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";

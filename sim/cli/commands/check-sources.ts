@@ -1,10 +1,10 @@
 import { createReadStream, readdirSync, type Stats, statSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
-import { readVerdictTable, VERDICT_TABLE, verdictTableFile } from "../../check/verdict-table.ts";
-import type { RecordedVerdict } from "../../check/check-recording.ts";
-import type { IsolationLevel } from "../../check/transactions/isolation-levels.ts";
-import { readTextFile } from "../../plan/load/load-file.ts";
-import { unpack } from "../../files/unpack.ts";
+import { readVerdictTable, VERDICT_TABLE, verdictTableFile } from "../../engine/check/verdict-table.ts";
+import type { RecordedVerdict } from "../../engine/check/check-recording.ts";
+import type { IsolationLevel } from "../../engine/check/transactions/isolation-levels.ts";
+import { readTextFile } from "../../engine/plan/load/load-file.ts";
+import { unpack } from "../../engine/files/unpack.ts";
 import { clientReports, refusePart } from "./client-reports.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
 

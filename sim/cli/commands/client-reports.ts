@@ -1,7 +1,7 @@
 /** The tests of etcd report what each client did, and what it watched, in a folder of its own: `client-3/operations.json`. */
 import { createReadStream, readdirSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { unpack } from "../../files/unpack.ts";
+import { unpack } from "../../engine/files/unpack.ts";
 import { UsageError } from "../usage-error.ts";
 import type { CheckSource } from "./check-sources.ts";
 

@@ -1,20 +1,24 @@
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
-import { isFile, policyIn } from "../../compare/build.ts";
-import { RUN_LIMIT_MS } from "../../campaign/campaign.ts";
-import type { Builds } from "../../compare/both-plans.ts";
-import { compareAll } from "../../compare/compare-all.ts";
-import type { CompareTask } from "../../compare/compare-worker.ts";
-import { tallyDifferences } from "../../compare/compared.ts";
-import { type Difference, DIFFERENCE_KINDS, type DifferenceKind } from "../../compare/difference.ts";
-import { isPolicyFile } from "../../contract/policy-file.ts";
-import { type Release, releaseText } from "../../contract/release.ts";
-import { builtModule, packageFile } from "../../files/package-files.ts";
-import { countSeeds, type SeedRange } from "../../registry/job.ts";
-import { renderCompared } from "../../report/compare/compared-table.ts";
-import { commandLine, strategyFlag, subjectFlags } from "../../report/text/command-line.ts";
-import { visible } from "../../report/text/visible.ts";
-import { startThreads } from "../../threads/worker-threads.ts";
+import { isFile, policyIn } from "../../experiments/compare/build.ts";
+import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
+import type { Builds } from "../../experiments/compare/both-plans.ts";
+import { compareAll } from "../../experiments/compare/compare-all.ts";
+import type { CompareTask } from "../../experiments/compare/compare-worker.ts";
+import { tallyDifferences } from "../../experiments/compare/compared.ts";
+import {
+  type Difference,
+  DIFFERENCE_KINDS,
+  type DifferenceKind,
+} from "../../experiments/compare/difference.ts";
+import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { type Release, releaseText } from "../../engine/contract/release.ts";
+import { builtModule, packageFile } from "../../engine/files/package-files.ts";
+import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
+import { renderCompared } from "../../experiments/report/compared-table.ts";
+import { commandLine, strategyFlag, subjectFlags } from "../../campaign/report/text/command-line.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { startThreads } from "../../engine/threads/worker-threads.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";

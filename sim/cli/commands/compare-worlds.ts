@@ -1,5 +1,5 @@
-import type { Outcome } from "../../run/outcome.ts";
-import type { ComparedWorlds } from "../../report/run/worlds-table.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import type { ComparedWorlds } from "../../experiments/report/worlds-table.ts";
 import type { RealOutcomes } from "./real-runs.ts";
 
 /** Simulates the plans that have run with processes, and puts the runs of each scenario together. */

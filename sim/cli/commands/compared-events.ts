@@ -1,8 +1,8 @@
-import { type Builds, bothPlans } from "../../compare/both-plans.ts";
-import { packageVersion } from "../../files/package-files.ts";
-import { optionsFor, planOf, type Registry } from "../../registry/registry.ts";
-import { type NamedTrace, renderTraceDifference } from "../../report/run/trace-difference.ts";
-import type { Page } from "../../report/text/page.ts";
+import { type Builds, bothPlans } from "../../experiments/compare/both-plans.ts";
+import { packageVersion } from "../../engine/files/package-files.ts";
+import { optionsFor, planOf, type Registry } from "../../engine/registry/registry.ts";
+import { type NamedTrace, renderTraceDifference } from "../../campaign/report/run/trace-difference.ts";
+import type { Page } from "../../campaign/report/text/page.ts";
 import { replayWithinRoom } from "../watch-replay.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 

@@ -1,6 +1,6 @@
-import { visible } from "../../report/text/visible.ts";
-import type { CampaignDocument } from "../../campaign/document/document.ts";
-import { DocumentError, readDocument } from "../../campaign/document/load-document.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import type { CampaignDocument } from "../../campaign/search/document/document.ts";
+import { DocumentError, readDocument } from "../../campaign/search/document/load-document.ts";
 import { UsageError } from "../usage-error.ts";
 
 /** Reads a report. Throws a UsageError if the file is not a report. */

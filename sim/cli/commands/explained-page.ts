@@ -1,11 +1,11 @@
-import { explanationOf } from "../../report/run/explanation.ts";
-import { htmlPage } from "../../report/html/index.ts";
-import type { FailureExplanation } from "../../explain/explain.ts";
-import { reasonOf } from "../../campaign/findings.ts";
-import { type Registry, optionsFor } from "../../registry/registry.ts";
-import { writeFileWhole } from "../../files/write-file.ts";
-import { replay } from "../../trace/replay.ts";
-import { packageVersion } from "../../files/package-files.ts";
+import { explanationOf } from "../../campaign/report/run/explanation.ts";
+import { htmlPage } from "../../campaign/report/html/index.ts";
+import type { FailureExplanation } from "../../campaign/explain/explain.ts";
+import { reasonOf } from "../../campaign/search/findings.ts";
+import { type Registry, optionsFor } from "../../engine/registry/registry.ts";
+import { writeFileWhole } from "../../engine/files/write-file.ts";
+import { replay } from "../../engine/trace/replay.ts";
+import { packageVersion } from "../../engine/files/package-files.ts";
 import { writeProblem } from "../write-problem.ts";
 
 export interface ExplainedPageOptions {

@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { visible } from "../../report/text/visible.ts";
-import type { CampaignDocument } from "../../campaign/document/document.ts";
-import { differenceOf, identify } from "../../campaign/document/identity.ts";
-import { makeFolder } from "../../files/write-file.ts";
-import type { Job, Shard } from "../../registry/job.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import type { CampaignDocument } from "../../campaign/search/document/document.ts";
+import { differenceOf, identify } from "../../campaign/search/document/identity.ts";
+import { makeFolder } from "../../engine/files/write-file.ts";
+import type { Job, Shard } from "../../engine/registry/job.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";

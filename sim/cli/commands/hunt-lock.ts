@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { hostname } from "node:os";
-import { visible } from "../../report/text/visible.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
 import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";
 

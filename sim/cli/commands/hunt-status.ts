@@ -1,11 +1,11 @@
-import { coverageOf } from "../../report/campaign/coverage.ts";
-import { count, counted, percent, rate, span } from "../../report/text/units.ts";
-import { visible } from "../../report/text/visible.ts";
-import { type CampaignDocument, documentFindings } from "../../campaign/document/document.ts";
-import { groupFindings } from "../../campaign/finding-groups.ts";
-import { countErrors } from "../../campaign/tally.ts";
-import type { Job } from "../../registry/job.ts";
-import { subjectName } from "../../contract/subject.ts";
+import { coverageOf } from "../../campaign/report/campaign/coverage.ts";
+import { count, counted, percent, rate, span } from "../../campaign/report/text/units.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { type CampaignDocument, documentFindings } from "../../campaign/search/document/document.ts";
+import { groupFindings } from "../../campaign/search/finding-groups.ts";
+import { countErrors } from "../../campaign/search/tally.ts";
+import type { Job } from "../../engine/registry/job.ts";
+import { subjectName } from "../../engine/contract/subject.ts";
 import { createStatusLine } from "../status-line.ts";
 
 /** Says how a hunt is getting on: all the time in a terminal, and once a minute in a log. */

@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
 import { PassThrough } from "node:stream";
-import { isPolicyFile } from "../../contract/policy-file.ts";
-import { subjectName } from "../../contract/subject.ts";
-import { counted } from "../../report/text/units.ts";
-import { visible } from "../../report/text/visible.ts";
-import { writeFileWhole } from "../../files/write-file.ts";
+import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { subjectName } from "../../engine/contract/subject.ts";
+import { counted } from "../../campaign/report/text/units.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { type ProjectFiles, projectFiles } from "../ci/project-files.ts";
 import type { CiServer } from "../ci/servers.ts";
 import { hasCacheSim, repositoryRoot, setupOf } from "../ci/setup.ts";

@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { renderFailures } from "../../report/campaign/findings.ts";
-import { findingCommand } from "../../report/campaign/cases.ts";
-import { type FindingGroup, groupFindings } from "../../campaign/finding-groups.ts";
-import type { Finding } from "../../campaign/findings.ts";
-import { pageFileName, planFileName, writePlans } from "../../campaign/plan-files.ts";
+import { renderFailures } from "../../campaign/report/campaign/findings.ts";
+import { findingCommand } from "../../campaign/report/campaign/cases.ts";
+import { type FindingGroup, groupFindings } from "../../campaign/search/finding-groups.ts";
+import type { Finding } from "../../campaign/search/findings.ts";
+import { pageFileName, planFileName, writePlans } from "../../campaign/search/plan-files.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { writeProblem } from "../write-problem.ts";
 import type { FindingPlans } from "./save-findings.ts";

@@ -1,6 +1,6 @@
-import { type KeptRunOptions, runKeptPlans } from "../../campaign/kept-runs.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { count, counted } from "../../report/text/units.ts";
+import { type KeptRunOptions, runKeptPlans } from "../../campaign/search/kept-runs.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { count, counted } from "../../campaign/report/text/units.ts";
 import { createStatusLine } from "../status-line.ts";
 
 /** Runs plans of earlier failures, and shows the progress. @param noun what the progress calls one of them */

@@ -1,8 +1,8 @@
-import { firstSentence, type ListedScenario, renderListing } from "../../report/listing.ts";
-import { readScenarioFile } from "../../files/scenario-file.ts";
-import { type Scenario, SCENARIO_SETS } from "../../plan/scenario/scenario.ts";
-import { presentPolicies } from "../../contract/policy-names.ts";
-import { faultKinds } from "../../world/faults/index.ts";
+import { firstSentence, type ListedScenario, renderListing } from "../../campaign/report/listing.ts";
+import { readScenarioFile } from "../../engine/files/scenario-file.ts";
+import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenario.ts";
+import { presentPolicies } from "../../engine/contract/policy-names.ts";
+import { faultKinds } from "../../engine/world/faults/index.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { knownNames } from "../known.ts";

@@ -1,4 +1,4 @@
-import { planText } from "../../plan/plan-text.ts";
+import { planText } from "../../engine/plan/plan-text.ts";
 import { type CliContext, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { drawFromFile, type SeedFlags } from "../load-replayable.ts";

@@ -1,10 +1,10 @@
 import { existsSync, statSync } from "node:fs";
-import { visible } from "../../report/text/visible.ts";
-import { isPolicyFile } from "../../contract/policy-file.ts";
-import { type Scenario, SCENARIO_SETS } from "../../plan/scenario/scenario.ts";
-import { mayBeIn } from "../../files/scenario-file.ts";
-import { adaptedScenario } from "../../registry/adapted-scenario.ts";
-import { findPolicy, type Registry } from "../../registry/registry.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenario.ts";
+import { mayBeIn } from "../../engine/files/scenario-file.ts";
+import { adaptedScenario } from "../../engine/registry/adapted-scenario.ts";
+import { findPolicy, type Registry } from "../../engine/registry/registry.ts";
 import { adaptationRemarks } from "../adaptation-remarks.ts";
 import { type CliContext, printLines } from "../context.ts";
 import { faultRemarks } from "../fault-remarks.ts";

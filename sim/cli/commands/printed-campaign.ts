@@ -1,10 +1,10 @@
 import { performance } from "node:perf_hooks";
-import { type CampaignReport, runCampaign } from "../../campaign/campaign.ts";
-import type { SeedRange } from "../../registry/job.ts";
-import type { CampaignRow } from "../../campaign/ledger.ts";
-import type { WorkerPool } from "../../campaign/worker-pool.ts";
-import { builtModule } from "../../files/package-files.ts";
-import type { KeptPlan } from "../../campaign/document/document.ts";
+import { type CampaignReport, runCampaign } from "../../campaign/search/campaign.ts";
+import type { SeedRange } from "../../engine/registry/job.ts";
+import type { CampaignRow } from "../../campaign/search/ledger.ts";
+import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
+import { builtModule } from "../../engine/files/package-files.ts";
+import type { KeptPlan } from "../../campaign/search/document/document.ts";
 import { type CliContext, printLines } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";

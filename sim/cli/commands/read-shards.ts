@@ -1,11 +1,11 @@
-import { visible } from "../../report/text/visible.ts";
-import { DocumentError, readDocument } from "../../campaign/document/load-document.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { DocumentError, readDocument } from "../../campaign/search/document/load-document.ts";
 import {
   type NamedDocument,
   type RepeatedShard,
   type Shards,
   shardsOf,
-} from "../../campaign/document/shards.ts";
+} from "../../campaign/search/document/shards.ts";
 import { UsageError } from "../usage-error.ts";
 
 interface ReadShards {

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { commandLine, replayLine } from "../../report/text/command-line.ts";
-import { renderEvents } from "../../report/run/event-log.ts";
-import { visible } from "../../report/text/visible.ts";
+import { commandLine, replayLine } from "../../campaign/report/text/command-line.ts";
+import { renderEvents } from "../../campaign/report/run/event-log.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
 import { loadReplayable } from "../load-replayable.ts";

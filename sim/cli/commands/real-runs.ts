@@ -1,27 +1,27 @@
 /** Runs plans with real processes, prints what happened, and writes pages of the runs. */
 import { join } from "node:path";
-import type { Violation } from "../../contract/invariant.ts";
-import { PolicyFileError } from "../../contract/policy-file.ts";
-import { shippedFile } from "../../files/shipped-files.ts";
-import type { Programs } from "../../contract/programs.ts";
-import { reasonOf } from "../../campaign/findings.ts";
-import { pageFileName } from "../../campaign/plan-files.ts";
-import { packageVersion } from "../../files/package-files.ts";
-import { writeFileWhole } from "../../files/write-file.ts";
-import { AbortedError } from "../../kernel/kernel.ts";
-import { NoProcessesError, prepareRealRun, type RealRun } from "../../real/run-real.ts";
-import { loadPolicyModule } from "../../registry/load-module.ts";
-import { optionsFor } from "../../registry/registry.ts";
-import { htmlPage } from "../../report/html/index.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import { PolicyFileError } from "../../engine/contract/policy-file.ts";
+import { shippedFile } from "../../engine/files/shipped-files.ts";
+import type { Programs } from "../../engine/contract/programs.ts";
+import { reasonOf } from "../../campaign/search/findings.ts";
+import { pageFileName } from "../../campaign/search/plan-files.ts";
+import { packageVersion } from "../../engine/files/package-files.ts";
+import { writeFileWhole } from "../../engine/files/write-file.ts";
+import { AbortedError } from "../../engine/kernel/kernel.ts";
+import { NoProcessesError, prepareRealRun, type RealRun } from "../../experiments/real/run-real.ts";
+import { loadPolicyModule } from "../../engine/registry/load-module.ts";
+import { optionsFor } from "../../engine/registry/registry.ts";
+import { htmlPage } from "../../campaign/report/html/index.ts";
 import {
   type RealResult,
   renderRealIntro,
   renderRealResult,
   renderRealSummary,
-} from "../../report/run/real-report.ts";
-import { visible } from "../../report/text/visible.ts";
-import type { Outcome } from "../../run/outcome.ts";
-import type { Replay } from "../../trace/replay.ts";
+} from "../../experiments/report/real-report.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import type { Replay } from "../../engine/trace/replay.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";

@@ -1,10 +1,10 @@
 import { join } from "node:path";
-import { isPolicyFile } from "../../contract/policy-file.ts";
-import type { Scenario } from "../../plan/scenario/scenario.ts";
-import type { SeedRange } from "../../registry/job.ts";
-import { planOf, type Registry, systemOf } from "../../registry/registry.ts";
-import { replayCommand } from "../../report/text/command-line.ts";
-import { renderWorlds } from "../../report/run/worlds-table.ts";
+import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import type { SeedRange } from "../../engine/registry/job.ts";
+import { planOf, type Registry, systemOf } from "../../engine/registry/registry.ts";
+import { replayCommand } from "../../campaign/report/text/command-line.ts";
+import { renderWorlds } from "../../experiments/report/worlds-table.ts";
 import { adaptationRemarks } from "../adaptation-remarks.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";

@@ -1,11 +1,11 @@
 import { join } from "node:path";
-import { AbortedError } from "../../kernel/kernel.ts";
-import { renderCalls } from "../../report/calls/render-calls.ts";
-import { storyJson } from "../../report/calls/story-json.ts";
-import { withoutSecrets } from "../../trace/without-secrets.ts";
-import { replayLine } from "../../report/text/command-line.ts";
-import type { Page } from "../../report/text/page.ts";
-import { renderFailedReplay, renderReplay } from "../../report/run/replay-report.ts";
+import { AbortedError } from "../../engine/kernel/kernel.ts";
+import { renderCalls } from "../../campaign/report/calls/render-calls.ts";
+import { storyJson } from "../../campaign/report/calls/story-json.ts";
+import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
+import { replayLine } from "../../campaign/report/text/command-line.ts";
+import type { Page } from "../../campaign/report/text/page.ts";
+import { renderFailedReplay, renderReplay } from "../../campaign/report/run/replay-report.ts";
 import {
   eventProblem,
   renderAround,
@@ -13,19 +13,19 @@ import {
   renderState,
   renderUntil,
   runTitle,
-} from "../../report/run/replay-views.ts";
-import { renderTraceCheck, renderTraceDifference } from "../../report/run/trace-difference.ts";
-import { renderTwice } from "../../report/run/determinism.ts";
-import { visible } from "../../report/text/visible.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { run } from "../../run/run.ts";
-import { reasonOf } from "../../campaign/findings.ts";
-import { optionsFor } from "../../registry/registry.ts";
-import { pageFileName } from "../../campaign/plan-files.ts";
-import { requireEnd } from "../../campaign/require-end.ts";
-import { type RecordedTwice, recordTwice } from "../../trace/determinism.ts";
-import { looksLikeTrace, readTrace } from "../../trace/read-trace.ts";
-import { type Replay, replay } from "../../trace/replay.ts";
+} from "../../campaign/report/run/replay-views.ts";
+import { renderTraceCheck, renderTraceDifference } from "../../campaign/report/run/trace-difference.ts";
+import { renderTwice } from "../../campaign/report/run/determinism.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { run } from "../../engine/run/run.ts";
+import { reasonOf } from "../../campaign/search/findings.ts";
+import { optionsFor } from "../../engine/registry/registry.ts";
+import { pageFileName } from "../../campaign/search/plan-files.ts";
+import { requireEnd } from "../../campaign/search/require-end.ts";
+import { type RecordedTwice, recordTwice } from "../../engine/trace/determinism.ts";
+import { looksLikeTrace, readTrace } from "../../engine/trace/read-trace.ts";
+import { type Replay, replay } from "../../engine/trace/replay.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
@@ -40,7 +40,7 @@ import { requireTerminal, stepThrough } from "./step-through.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
 import { registryFor, whatOf, withSystem } from "../user-policies.ts";
 import { withMovedReleases } from "../user-releases.ts";
-import { packageVersion } from "../../files/package-files.ts";
+import { packageVersion } from "../../engine/files/package-files.ts";
 
 /** Runs one plan, records every event, and shows the run. */
 async function replayPlan(context: CliContext, given: ReplayFlags, ...words: string[]): Promise<ExitCode> {

@@ -1,12 +1,12 @@
 import { Readable } from "node:stream";
 import { createGzip } from "node:zlib";
-import { exportLines } from "../../report/export/index.ts";
-import { htmlPage } from "../../report/html/index.ts";
-import { traceLines } from "../../report/run/trace-lines.ts";
-import { type Content, writeFileWhole } from "../../files/write-file.ts";
-import type { Replay } from "../../trace/replay.ts";
+import { exportLines } from "../../campaign/report/export/index.ts";
+import { htmlPage } from "../../campaign/report/html/index.ts";
+import { traceLines } from "../../campaign/report/run/trace-lines.ts";
+import { type Content, writeFileWhole } from "../../engine/files/write-file.ts";
+import type { Replay } from "../../engine/trace/replay.ts";
 import type { ReplayFlags } from "./replay-flags.ts";
-import { packageVersion } from "../../files/package-files.ts";
+import { packageVersion } from "../../engine/files/package-files.ts";
 import { writeProblem } from "../write-problem.ts";
 
 /** The files that a replay writes, each completely or not at all. */

@@ -1,6 +1,6 @@
-import { EXPORT_KINDS, type ExportKind } from "../../report/export/kinds.ts";
-import type { LogKind } from "../../report/run/replay-report.ts";
-import { alternatives, didYouMean } from "../../text/suggest.ts";
+import { EXPORT_KINDS, type ExportKind } from "../../campaign/report/export/kinds.ts";
+import type { LogKind } from "../../campaign/report/run/replay-report.ts";
+import { alternatives, didYouMean } from "../../engine/text/suggest.ts";
 import type { SeedFlags } from "../load-replayable.ts";
 import { UsageError } from "../usage-error.ts";
 

@@ -1,7 +1,7 @@
 import { availableParallelism } from "node:os";
-import type { SeedRange, Shard } from "../../registry/job.ts";
-import { builtModule } from "../../files/package-files.ts";
-import { startWorkers } from "../../campaign/worker-pool.ts";
+import type { SeedRange, Shard } from "../../engine/registry/job.ts";
+import { builtModule } from "../../engine/files/package-files.ts";
+import { startWorkers } from "../../campaign/search/worker-pool.ts";
 import { type CliContext, toAction } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";

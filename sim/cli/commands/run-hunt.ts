@@ -1,22 +1,26 @@
 import { performance } from "node:perf_hooks";
-import { campaignSummary } from "../../report/campaign/findings.ts";
-import { isFailure } from "../../report/campaign/verdict.ts";
-import { renderWarnings } from "../../report/campaign/warnings.ts";
-import { counted } from "../../report/text/units.ts";
-import { visible } from "../../report/text/visible.ts";
-import { compareWith } from "../../campaign/document/baseline.ts";
-import { type CampaignDocument, documentFindings, documentOf } from "../../campaign/document/document.ts";
-import type { Executor } from "../../campaign/executor.ts";
+import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
+import { isFailure } from "../../campaign/report/campaign/verdict.ts";
+import { renderWarnings } from "../../campaign/report/campaign/warnings.ts";
+import { counted } from "../../campaign/report/text/units.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { compareWith } from "../../campaign/search/document/baseline.ts";
+import {
+  type CampaignDocument,
+  documentFindings,
+  documentOf,
+} from "../../campaign/search/document/document.ts";
+import type { Executor } from "../../campaign/search/executor.ts";
 import {
   expectedViolations,
   findingsOf,
   untestedFindings,
   untestedReasons,
-} from "../../campaign/findings.ts";
-import { groupFindings } from "../../campaign/finding-groups.ts";
-import { createHunt, type Hunt } from "../../campaign/hunt/hunt.ts";
-import { builtModule } from "../../files/package-files.ts";
-import { GUIDED } from "../../plan/strategy.ts";
+} from "../../campaign/search/findings.ts";
+import { groupFindings } from "../../campaign/search/finding-groups.ts";
+import { createHunt, type Hunt } from "../../campaign/search/hunt/hunt.ts";
+import { builtModule } from "../../engine/files/package-files.ts";
+import { GUIDED } from "../../engine/plan/strategy.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";

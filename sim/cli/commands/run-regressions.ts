@@ -1,20 +1,20 @@
 import { existsSync } from "node:fs";
 import { basename, resolve } from "node:path";
-import { commandLine } from "../../report/text/command-line.ts";
-import { type RegressionRow, renderRegressions } from "../../report/run/regressions-report.ts";
-import { visible } from "../../report/text/visible.ts";
-import { isPolicyFile, systemFileOf } from "../../contract/policy-file.ts";
-import { policyName } from "../../contract/policy-text.ts";
+import { commandLine } from "../../campaign/report/text/command-line.ts";
+import { type RegressionRow, renderRegressions } from "../../campaign/report/run/regressions-report.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { isPolicyFile, systemFileOf } from "../../engine/contract/policy-file.ts";
+import { policyName } from "../../engine/contract/policy-text.ts";
 import {
   judgeRegression,
   readRegression,
   type RegressionPlan,
   type RegressionResult,
   regressionFiles,
-} from "../../regressions/regressions.ts";
-import type { Job } from "../../registry/job.ts";
-import type { Registry } from "../../registry/registry.ts";
-import type { KeptPlan } from "../../campaign/document/document.ts";
+} from "../../engine/regressions/regressions.ts";
+import type { Job } from "../../engine/registry/job.ts";
+import type { Registry } from "../../engine/registry/registry.ts";
+import type { KeptPlan } from "../../campaign/search/document/document.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { registry as known } from "../known.ts";
 import { regressionFolder, regressionFolders } from "../scenario-files.ts";

@@ -1,11 +1,15 @@
 import { basename } from "node:path";
-import { campaignSummary } from "../../report/campaign/findings.ts";
-import { isFailure } from "../../report/campaign/verdict.ts";
-import type { WorkerPool } from "../../campaign/worker-pool.ts";
-import { expectedViolations } from "../../campaign/findings.ts";
-import { seedsOfShard } from "../../registry/job.ts";
-import { compareWith, knownIn } from "../../campaign/document/baseline.ts";
-import { type CampaignDocument, documentFindings, documentOf } from "../../campaign/document/document.ts";
+import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
+import { isFailure } from "../../campaign/report/campaign/verdict.ts";
+import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
+import { expectedViolations } from "../../campaign/search/findings.ts";
+import { seedsOfShard } from "../../engine/registry/job.ts";
+import { compareWith, knownIn } from "../../campaign/search/document/baseline.ts";
+import {
+  type CampaignDocument,
+  documentFindings,
+  documentOf,
+} from "../../campaign/search/document/document.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { RANDOM_SEEDS } from "../parse/parse-seeds.ts";

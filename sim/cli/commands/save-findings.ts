@@ -1,10 +1,10 @@
-import { counted } from "../../report/text/units.ts";
-import { visible } from "../../report/text/visible.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { groupFindings, groupFingerprints } from "../../campaign/finding-groups.ts";
-import type { Finding } from "../../campaign/findings.ts";
-import { type Registry, planOf } from "../../registry/registry.ts";
-import { pageFileName, writePlans } from "../../campaign/plan-files.ts";
+import { counted } from "../../campaign/report/text/units.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { groupFindings, groupFingerprints } from "../../campaign/search/finding-groups.ts";
+import type { Finding } from "../../campaign/search/findings.ts";
+import { type Registry, planOf } from "../../engine/registry/registry.ts";
+import { pageFileName, writePlans } from "../../campaign/search/plan-files.ts";
 import { type CliContext, printLines } from "../context.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import { writeProblem } from "../write-problem.ts";

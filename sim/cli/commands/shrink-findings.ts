@@ -1,15 +1,15 @@
 import { basename, join } from "node:path";
-import type { Plan } from "../../contract/plan.ts";
-import { commandLine } from "../../report/text/command-line.ts";
-import { plainPage } from "../../report/text/page.ts";
-import { counted } from "../../report/text/units.ts";
-import { visible } from "../../report/text/visible.ts";
-import type { Finding } from "../../campaign/findings.ts";
-import type { Registry } from "../../registry/registry.ts";
-import { fittedFileName, planFileName } from "../../campaign/plan-files.ts";
-import { planText } from "../../plan/plan-text.ts";
-import { shrinkWatched } from "../../campaign/watched-trials.ts";
-import { writeFileWhole } from "../../files/write-file.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { commandLine } from "../../campaign/report/text/command-line.ts";
+import { plainPage } from "../../campaign/report/text/page.ts";
+import { counted } from "../../campaign/report/text/units.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import type { Finding } from "../../campaign/search/findings.ts";
+import type { Registry } from "../../engine/registry/registry.ts";
+import { fittedFileName, planFileName } from "../../campaign/search/plan-files.ts";
+import { planText } from "../../engine/plan/plan-text.ts";
+import { shrinkWatched } from "../../campaign/search/watched-trials.ts";
+import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { writeProblem } from "../write-problem.ts";
 
 /** Name of a shrunk plan, which stands beside the original. */

@@ -1,9 +1,9 @@
-import { optionsFor, type Registry } from "../../registry/registry.ts";
-import { renderStoryOf } from "../../report/calls/render-calls.ts";
-import type { Page } from "../../report/text/page.ts";
-import type { Shrunk } from "../../shrink/shrink.ts";
-import { replay } from "../../trace/replay.ts";
-import { withoutSecrets } from "../../trace/without-secrets.ts";
+import { optionsFor, type Registry } from "../../engine/registry/registry.ts";
+import { renderStoryOf } from "../../campaign/report/calls/render-calls.ts";
+import type { Page } from "../../campaign/report/text/page.ts";
+import type { Shrunk } from "../../engine/shrink/shrink.ts";
+import { replay } from "../../engine/trace/replay.ts";
+import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
 
 /** Runs a shrunk plan of programs once more, and tells its failure in calls. Nothing for other systems. */
 export async function shrunkStory(

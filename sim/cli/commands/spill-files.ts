@@ -1,8 +1,8 @@
 import { appendFileSync, closeSync, createReadStream, mkdtempSync, openSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Spill } from "../../check/large-history.ts";
-import { HISTORY_BYTES_MAX } from "../../check/formats/text-chunks.ts";
+import type { Spill } from "../../engine/check/large-history.ts";
+import { HISTORY_BYTES_MAX } from "../../engine/check/formats/text-chunks.ts";
 
 /** Small enough for a heap of a gigabyte, large enough for few files. */
 const PART_BYTES_USUAL = 33_554_432;

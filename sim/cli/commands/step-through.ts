@@ -1,7 +1,7 @@
 import { emitKeypressEvents } from "node:readline";
-import type { Violation } from "../../contract/invariant.ts";
-import { createStepper, type Stepper } from "../../report/run/stepper.ts";
-import type { Replay } from "../../trace/replay.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import { createStepper, type Stepper } from "../../campaign/report/run/stepper.ts";
+import type { Replay } from "../../engine/trace/replay.ts";
 import { type CliProcess, pageFor } from "../context.ts";
 import { UsageError } from "../usage-error.ts";
 

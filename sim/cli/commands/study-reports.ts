@@ -1,16 +1,16 @@
 import { access, constants, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { studyCsv, studyJson, studyMarkdown } from "../../report/study/exports.ts";
-import { chartFile } from "../../report/study/draw-chart.ts";
-import { plotsOf } from "../../report/study/plots.ts";
-import { seriesOf } from "../../report/study/series.ts";
-import { studyPage } from "../../report/study/page.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { type BrokenRun, replayOf, runsToShow } from "../../report/study/violations.ts";
-import { type Registry, planOf } from "../../registry/registry.ts";
-import { makeFolder, writeFileWhole } from "../../files/write-file.ts";
-import type { StudyReport } from "../../study/explore.ts";
-import { scenariosOf, type Study } from "../../study/study.ts";
+import { studyCsv, studyJson, studyMarkdown } from "../../experiments/report/study/exports.ts";
+import { chartFile } from "../../experiments/report/study/draw-chart.ts";
+import { plotsOf } from "../../experiments/report/study/plots.ts";
+import { seriesOf } from "../../experiments/report/study/series.ts";
+import { studyPage } from "../../experiments/report/study/page.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { type BrokenRun, replayOf, runsToShow } from "../../experiments/report/study/violations.ts";
+import { type Registry, planOf } from "../../engine/registry/registry.ts";
+import { makeFolder, writeFileWhole } from "../../engine/files/write-file.ts";
+import type { StudyReport } from "../../experiments/study/explore.ts";
+import { scenariosOf, type Study } from "../../experiments/study/study.ts";
 import { writeProblem } from "../write-problem.ts";
 import { type Pages, startPages } from "../workers/pages.ts";
 

@@ -1,10 +1,10 @@
 import { availableParallelism } from "node:os";
 import { renderValidation, validationSummary } from "../../cache/validation/validation-report.ts";
-import { visible } from "../../report/text/visible.ts";
-import { didYouMean, oneOf } from "../../text/suggest.ts";
-import { builtModule } from "../../files/package-files.ts";
-import { startThreads } from "../../threads/worker-threads.ts";
-import { performAll } from "../../study/pool.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
+import { builtModule } from "../../engine/files/package-files.ts";
+import { startThreads } from "../../engine/threads/worker-threads.ts";
+import { performAll } from "../../experiments/study/pool.ts";
 import type { StudyTask, StudyTaskResult } from "../workers/task.ts";
 import type { Comparison } from "../../cache/validation/comparison.ts";
 import { validationParts } from "../../cache/validation/index.ts";

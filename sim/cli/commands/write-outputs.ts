@@ -1,8 +1,8 @@
 import { existsSync, statSync } from "node:fs";
-import { renderOutput } from "../../report/campaign/outputs.ts";
-import type { BaselineComparison } from "../../campaign/document/baseline.ts";
-import type { CampaignDocument } from "../../campaign/document/document.ts";
-import { writeFileWhole } from "../../files/write-file.ts";
+import { renderOutput } from "../../campaign/report/campaign/outputs.ts";
+import type { BaselineComparison } from "../../campaign/search/document/baseline.ts";
+import type { CampaignDocument } from "../../campaign/search/document/document.ts";
+import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { type CliContext, printLines } from "../context.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { pageLinks } from "./page-links.ts";

@@ -1,10 +1,10 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { releaseFlags, replayCommand, strategyFlag } from "../../report/text/command-line.ts";
-import type { Plan } from "../../contract/plan.ts";
-import type { Finding } from "../../campaign/findings.ts";
-import { pageFileName } from "../../campaign/plan-files.ts";
-import { writeFileWhole } from "../../files/write-file.ts";
+import { releaseFlags, replayCommand, strategyFlag } from "../../campaign/report/text/command-line.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { Finding } from "../../campaign/search/findings.ts";
+import { pageFileName } from "../../campaign/search/plan-files.ts";
+import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { startPages } from "../workers/pages.ts";
 
 /** A finding, and the plan of its seed. */

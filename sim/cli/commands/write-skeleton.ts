@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { visible } from "../../report/text/visible.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
 import type { CliContext } from "../context.ts";
 import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";

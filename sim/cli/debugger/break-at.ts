@@ -3,8 +3,8 @@
  * line of the user's files has a breakpoint, until one is hit. If time moves or another machine acts first, the run pauses there.
  */
 import { type Debugger, Session } from "node:inspector";
-import { packageFile } from "../../files/package-files.ts";
-import type { TraceEvent, TraceSink } from "../../kernel/trace-sink.ts";
+import { packageFile } from "../../engine/files/package-files.ts";
+import type { TraceEvent, TraceSink } from "../../engine/kernel/trace-sink.ts";
 import type { BreakPlace } from "../commands/replay-flags.ts";
 import { pause } from "./pause.ts";
 

@@ -2,7 +2,7 @@
  * Where a job stands among the jobs of an array, as schedulers say it in the environment. The count is that of `auto/8`,
  * for schedulers that do not say it.
  */
-import type { Shard } from "../../registry/job.ts";
+import type { Shard } from "../../engine/registry/job.ts";
 
 interface Scheduler {
   /** As messages name it. */

@@ -1,4 +1,4 @@
-import { parseDuration } from "../../world/quantities/quantity-text.ts";
+import { parseDuration } from "../../engine/world/quantities/quantity-text.ts";
 
 const RUNS_MAX = 10_000_000;
 

@@ -1,5 +1,5 @@
-import { type OutputFormat, outputFormats } from "../../report/campaign/output-formats.ts";
-import { alternatives, didYouMean } from "../../text/suggest.ts";
+import { type OutputFormat, outputFormats } from "../../campaign/report/campaign/output-formats.ts";
+import { alternatives, didYouMean } from "../../engine/text/suggest.ts";
 
 /** A form of the report, and the file for it; "-" is the standard output. */
 export interface ReportOutput {

@@ -1,4 +1,4 @@
-import { OPERATIONS_MAX } from "../../campaign/orders/scope.ts";
+import { OPERATIONS_MAX } from "../../experiments/orders/scope.ts";
 
 export function parseOperationCount(input: string): number {
   const count = /^\d$/.test(input.trim()) ? Number(input) : 0;

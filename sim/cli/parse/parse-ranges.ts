@@ -1,4 +1,4 @@
-import { count } from "../../report/text/units.ts";
+import { count } from "../../campaign/report/text/units.ts";
 import { RANGE_SEEDS_MAX } from "../../cache/bugs/hunt-all.ts";
 
 const RANGES_MAX = 1000;

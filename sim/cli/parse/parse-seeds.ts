@@ -1,6 +1,6 @@
 import { createHash, randomInt } from "node:crypto";
-import { count } from "../../report/text/units.ts";
-import { countSeeds, type SeedRange, SEEDS_MAX } from "../../registry/job.ts";
+import { count } from "../../campaign/report/text/units.ts";
+import { countSeeds, type SeedRange, SEEDS_MAX } from "../../engine/registry/job.ts";
 
 const FORM =
   "a seed such as 17, a range such as 1..200, random:200 for as many fresh ones, or TEXT:200 for those of a " +

@@ -1,4 +1,4 @@
-import type { Shard } from "../../registry/job.ts";
+import type { Shard } from "../../engine/registry/job.ts";
 import { shardOfTask } from "./array-task.ts";
 
 const SHARDS_MAX = 10_000;

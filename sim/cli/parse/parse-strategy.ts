@@ -1,4 +1,4 @@
-import { strategyProblem } from "../../plan/strategy.ts";
+import { strategyProblem } from "../../engine/plan/strategy.ts";
 
 /** "pct:3" */
 export function parseStrategy(input: string): string {

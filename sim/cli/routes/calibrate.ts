@@ -1,5 +1,5 @@
 import { buildCommand } from "@stricli/core";
-import { UNITS } from "../../real/calibrate/units.ts";
+import { UNITS } from "../../experiments/real/calibrate/units.ts";
 import type { CalibrateFlags } from "../commands/calibrate-command.ts";
 import type { CliContext } from "../context.ts";
 import { EXIT_CODES, type HelpText } from "../help-text.ts";

@@ -1,5 +1,5 @@
 import { buildCommand } from "@stricli/core";
-import type { DifferenceKind } from "../../compare/difference.ts";
+import type { DifferenceKind } from "../../experiments/compare/difference.ts";
 import type { CompareFlags } from "../commands/compare-command.ts";
 import type { CliContext } from "../context.ts";
 import type { HelpText } from "../help-text.ts";

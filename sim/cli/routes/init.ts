@@ -3,7 +3,7 @@ import { type CiServer, ciServers } from "../ci/servers.ts";
 import type { InitCiFlags } from "../commands/init-ci-command.ts";
 import type { CliContext } from "../context.ts";
 import type { HelpText } from "../help-text.ts";
-import { alternatives, didYouMean } from "../../text/suggest.ts";
+import { alternatives, didYouMean } from "../../engine/text/suggest.ts";
 import { policy, systemFile, variant } from "./parameters.ts";
 
 const initHelp: HelpText = {

@@ -1,10 +1,10 @@
 import { workerData } from "node:worker_threads";
-import { reasonOf } from "../../campaign/findings.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { packageVersion } from "../../files/package-files.ts";
-import { loadRegistry, optionsFor } from "../../registry/registry.ts";
-import { withFilesOfPlan } from "../../registry/with-files.ts";
-import { htmlPage } from "../../report/html/index.ts";
+import { reasonOf } from "../../campaign/search/findings.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { packageVersion } from "../../engine/files/package-files.ts";
+import { loadRegistry, optionsFor } from "../../engine/registry/registry.ts";
+import { withFilesOfPlan } from "../../engine/registry/with-files.ts";
+import { htmlPage } from "../../campaign/report/html/index.ts";
 import { replayWithinRoom } from "../watch-replay.ts";
 
 export interface PageTask {

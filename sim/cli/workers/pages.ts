@@ -1,5 +1,5 @@
-import { builtModule } from "../../files/package-files.ts";
-import { startThreads, type WorkerThreads } from "../../threads/worker-threads.ts";
+import { builtModule } from "../../engine/files/package-files.ts";
+import { startThreads, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import type { PageTask } from "./page-worker.ts";
 
 /** Makes pages of runs. */

@@ -1,6 +1,6 @@
 import { workerData } from "node:worker_threads";
-import { loadRegistry } from "../../registry/registry.ts";
-import { withPolicyFiles } from "../../registry/with-files.ts";
+import { loadRegistry } from "../../engine/registry/registry.ts";
+import { withPolicyFiles } from "../../engine/registry/with-files.ts";
 import { performTask, type StudyTask, type StudyTaskResult } from "./task.ts";
 
 // The pool hands its own data over first.

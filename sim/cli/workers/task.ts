@@ -1,6 +1,6 @@
-import { holdGuards } from "../../kernel/guards.ts";
-import type { Registry } from "../../registry/registry.ts";
-import { type CellTask, type CellResult, runCell } from "../../study/cell.ts";
+import { holdGuards } from "../../engine/kernel/guards.ts";
+import type { Registry } from "../../engine/registry/registry.ts";
+import { type CellTask, type CellResult, runCell } from "../../experiments/study/cell.ts";
 import type { Comparison } from "../../cache/validation/comparison.ts";
 import { validate, type ValidationPart } from "../../cache/validation/index.ts";
 

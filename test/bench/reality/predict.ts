@@ -1,9 +1,9 @@
 /** The load of `real-cluster.ts`, in the simulator. */
 import assert from "node:assert/strict";
-import type { PlanOperation } from "../../../sim/contract/plan.ts";
-import { scenarioSchema } from "../../../sim/plan/scenario/scenario.ts";
-import { run } from "../../../sim/run/run.ts";
-import type { CpuCosts } from "../../../sim/world/machines/cpu-costs.ts";
+import type { PlanOperation } from "../../../sim/engine/contract/plan.ts";
+import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
+import { run } from "../../../sim/engine/run/run.ts";
+import type { CpuCosts } from "../../../sim/engine/world/machines/cpu-costs.ts";
 import { cache, planOf } from "../end-to-end.ts";
 import { KEYS, type Load, type Result, VALUE_BYTES } from "./real-cluster.ts";
 

@@ -1,7 +1,7 @@
 import { fc, test } from "@fast-check/vitest";
 import { describe, expect } from "vitest";
-import { checkHistory, defineModel, type RecordedOperation } from "../../../sim/index.ts";
-import { canonicalText } from "../../../sim/check/models/call.ts";
+import { checkHistory, defineModel, type RecordedOperation } from "../../../sim/cli/entries/index.ts";
+import { canonicalText } from "../../../sim/engine/check/models/call.ts";
 import { createCacheOf } from "../../../src/node/cache.ts";
 import {
   type Cache,

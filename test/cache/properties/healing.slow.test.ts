@@ -1,8 +1,8 @@
 import { fc, test } from "@fast-check/vitest";
 import { expect } from "vitest";
-import { drawPlan } from "../../../sim/plan/draw/draw-plan.ts";
-import { scenarioSchema } from "../../../sim/plan/scenario/scenario.ts";
-import { WALL_START_MS } from "../../../sim/world/clocks/machine-clock.ts";
+import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
+import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
+import { WALL_START_MS } from "../../../sim/engine/world/clocks/machine-clock.ts";
 import { injure } from "../../support/injure.ts";
 import { worldHarness } from "../../support/world-harness.ts";
 import { plainCache } from "../../support/plain-cache.ts";

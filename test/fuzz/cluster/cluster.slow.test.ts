@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { FuzzCall } from "../../../sim/cache/workload/api/fuzz-entry.ts";
-import type { Plan } from "../../../sim/contract/plan.ts";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { outcomeOf, repeatedly } from "../../support/api-runs.ts";
 import type { Fuzzer } from "../harness/fuzzer.ts";
 import { createVirtualTime } from "../harness/virtual-time.ts";

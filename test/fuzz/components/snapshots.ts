@@ -9,7 +9,7 @@ import { lineOf } from "../../../src/storage/wal/snapshot-format.ts";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import type { Computer } from "../../../src/storage/wal/file-system.ts";
 import type { CacheSetup } from "../../../src/node/setup.ts";
-import { FileTree } from "../../../sim/world/disks/file-tree.ts";
+import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { computerOf, createSimulatedComputer } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { endOf } from "../../../sim/cache/workload/api/api-call.ts";
 import type { RandomInt } from "../harness/random.ts";

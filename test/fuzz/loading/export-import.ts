@@ -6,7 +6,7 @@
 import { createSnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import { type Cache, openCache } from "../../../src/index.ts";
-import { FileTree } from "../../../sim/world/disks/file-tree.ts";
+import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { computerOf } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { LIFE_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";

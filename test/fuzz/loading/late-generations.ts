@@ -4,7 +4,7 @@ import { createSnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import { type Cache, createInMemoryNetwork, type KeyedOperations, openCache } from "../../../src/index.ts";
 import type { Transport } from "../../../src/wire/transport/transport.ts";
-import { FileTree } from "../../../sim/world/disks/file-tree.ts";
+import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { computerOf } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { endOf, API_NAMESPACE, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { createVirtualTime } from "../harness/virtual-time.ts";

@@ -1,6 +1,6 @@
 /** A node of a cluster that is compared with a model misses what the others do. */
 import { ms } from "@phyxius/clock";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { deleteAll, getAll, setAll } from "./all-keys.ts";
 import { disagreeing } from "./quiescence.ts";
 import { awaitCopies } from "./operations.ts";

@@ -1,6 +1,6 @@
 /** Calls for all keys of a cluster that is compared with a model. */
 import { type Cache, IndeterminateError } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { failKnown, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { disagreeing } from "./quiescence.ts";
 import type { Trouble } from "./key-call.ts";

@@ -1,6 +1,6 @@
 /** All members of a cluster that is compared with a model export their values. A new node imports them, and must answer as the model does. */
 import type { Cache } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { disagreeing } from "./quiescence.ts";
 import { recover } from "./recovery.ts";

@@ -2,7 +2,7 @@
 import { ms } from "@phyxius/clock";
 import { createPlacement } from "../../../src/index.ts";
 import { generationKeyOf } from "../../../src/base/key-names.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { failKnown } from "../../../sim/cache/workload/api/api-call.ts";
 import { getAll, getSome, setAll } from "./all-keys.ts";
 import { TTLS_MS } from "./operations.ts";

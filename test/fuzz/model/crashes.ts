@@ -1,6 +1,6 @@
 /** Nodes of a cluster that is compared with a model crash and come back. */
 import { ms } from "@phyxius/clock";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { getAll, setAll } from "./all-keys.ts";
 import { unready } from "./quiescence.ts";

@@ -1,6 +1,6 @@
 /** Calls of several steps run out of time in a cluster that is compared with a model. Each ends by its deadline, whichever step is the last. */
 import type { Cache, KeyedOperations } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { failKnown } from "../../../sim/cache/workload/api/api-call.ts";
 import { busy, disagreeing } from "./quiescence.ts";
 import { OF_OPERATIONS } from "./lost-message.ts";

@@ -1,6 +1,6 @@
 /** What happens to a cluster that is compared with a model, between the calls of its clients. */
 import { ms } from "@phyxius/clock";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { absence, cut, fullDisk, lateWrites } from "./absences.ts";
 import { getAll, listAll } from "./all-keys.ts";
 import { backup } from "./backup.ts";

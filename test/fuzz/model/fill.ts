@@ -1,7 +1,7 @@
 /** A client fills a cluster that is compared with a model. Full nodes refuse new keys and nothing else, until room is made. */
 import { ms } from "@phyxius/clock";
 import { IndeterminateError, type KeyedOperations, StoreFullError } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { getAll } from "./all-keys.ts";
 import { crowded, disagreeing } from "./quiescence.ts";

@@ -1,6 +1,6 @@
 /** One member of a cluster that is compared with a model is full. Its keys are written all the same, since the other owners have room. */
 import { createPlacement } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { crowded, disagreeing } from "./quiescence.ts";
 import { LASTING_MS } from "./operations.ts";

@@ -1,6 +1,6 @@
 /** An operation on one key of a cluster that is compared with a model, and the steps that several operations share. */
 import type { Cache, KeyedOperations } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import type { Span } from "./model.ts";
 import { type Limit, requireFound, requireSafe, type Session, TAGS, timed, valueText } from "./session.ts";

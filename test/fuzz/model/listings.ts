@@ -1,6 +1,6 @@
 /** A node that has missed some writes lists the keys of a cluster that is compared with a model, and others are silent in turn. */
 import { type Cache, UnavailableError } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { KEPT_MS } from "./one-key.ts";
 import { hasPrimary, recover } from "./recovery.ts";

@@ -1,6 +1,6 @@
 /** One message of an operation is lost in a cluster that is compared with a model. That costs one wait for a retry, and no more. */
 import type { KeyedOperations } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { unhealthy } from "./quiescence.ts";
 import { KEPT_MS } from "./one-key.ts";

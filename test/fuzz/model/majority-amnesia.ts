@@ -6,7 +6,7 @@ import { ms } from "@phyxius/clock";
 import { type Cache, createPlacement } from "../../../src/index.ts";
 import { namedKeyOf } from "../../../src/base/key-names.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { failKnown, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { setAll } from "./all-keys.ts";
 import { disagreeing } from "./quiescence.ts";

@@ -1,7 +1,7 @@
 /** Members of a cluster that is compared with a model come and go. */
 import { ms } from "@phyxius/clock";
 import { ConflictingChangeError } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { unsettled } from "./quiescence.ts";
 import { useKeys } from "./operations.ts";

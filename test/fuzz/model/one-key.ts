@@ -2,7 +2,7 @@
 import { hasConsensus } from "./consensus.ts";
 import { ms } from "@phyxius/clock";
 import type { KeyedOperations } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { failKnown, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { unhealthy } from "./quiescence.ts";
 import { hasPrimary } from "./recovery.ts";

@@ -2,7 +2,7 @@
 import { hasConsensus } from "./consensus.ts";
 import { ms } from "@phyxius/clock";
 import { type Cache, IndeterminateError, UnavailableError } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { ask, type Call, overwrite, readVersion, remove, set, type Trouble } from "./key-call.ts";
 import { getOrLoad, loadAnew } from "./loads.ts";

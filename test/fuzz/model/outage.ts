@@ -5,7 +5,7 @@
 import { hasConsensus } from "./consensus.ts";
 import { ms } from "@phyxius/clock";
 import { type CacheError, IndeterminateError } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { createPick, endOf, failKnown, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { DISK_PROBLEMS } from "../harness/fake-disk.ts";
 import { getAll, setAll } from "./all-keys.ts";

@@ -1,7 +1,7 @@
 /** Writes reach only some owners in a cluster that is compared with a model. Clients must agree on whether they have happened. */
 import { hasConsensus } from "./consensus.ts";
 import { IndeterminateError, type KeyedOperations } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { endOf, failKnown, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { disagreeing } from "./quiescence.ts";
 import { KEPT_MS } from "./one-key.ts";

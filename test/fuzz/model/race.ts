@@ -1,7 +1,7 @@
 /** Callers load one new key from a slow source, while others write and delete it, each at a moment and through a node of its own. */
 import { ms } from "@phyxius/clock";
 import { AbortedError, type Cache, type LoadOptions, UnavailableError } from "../../../src/index.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
 import { loading, unhealthy } from "./quiescence.ts";

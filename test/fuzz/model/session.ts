@@ -2,7 +2,7 @@
 import { type Clock, ms } from "@phyxius/clock";
 import type { Cache, KeyedOperations } from "../../../src/index.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { must, SPARE_MS } from "../../../sim/cache/workload/api/api-call.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Model, Span } from "./model.ts";

@@ -1,6 +1,6 @@
 /** What is drawn for a cluster that is compared with a model: its options, and what may happen to it. */
 import type { CacheSetup } from "../../../src/node/setup.ts";
-import type { Draw } from "../../../sim/kernel/draw.ts";
+import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { SMALL_SIZES } from "../../../sim/cache/adapter/cache-settings.ts";
 
 export const EVENTS = [

@@ -1,8 +1,8 @@
 /** A crowd of calls on one key, and whether some order of them explains all that they were told. */
 import { type Cache, IndeterminateError, type OperationOptions } from "../../../src/index.ts";
-import { createAutomaton } from "../../../sim/check/model-search/automaton.ts";
-import { createDepthFirstSearch } from "../../../sim/check/model-search/depth-first-search.ts";
-import type { Call } from "../../../sim/check/models/call.ts";
+import { createAutomaton } from "../../../sim/engine/check/model-search/automaton.ts";
+import { createDepthFirstSearch } from "../../../sim/engine/check/model-search/depth-first-search.ts";
+import type { Call } from "../../../sim/engine/check/models/call.ts";
 import { endOf, failKnown, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { LIFE_MS } from "../harness/settings.ts";
 

@@ -13,7 +13,7 @@ import { createInitialState, recordsOf } from "../../../src/base/state.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { keysOf } from "../harness/settings.ts";
 import { mustMatch } from "./expected.ts";
-import { power } from "../../../sim/kernel/power.ts";
+import { power } from "../../../sim/engine/kernel/power.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { createMerkleTree, keysAt } from "../harness/merkle-trees.ts";
 import { Steps } from "../../../src/base/steps.ts";

@@ -14,7 +14,7 @@ import { shifted } from "../harness/skew.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import { MILLION } from "./link-end.ts";
 import { recordOf } from "../repair/fake-messages.ts";
-import { power } from "../../../sim/kernel/power.ts";
+import { power } from "../../../sim/engine/kernel/power.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STORIES = 20;

@@ -6,7 +6,7 @@ import { noteCopies, readCopies } from "../../../src/storage/wal/copies-file.ts"
 import { isDiskFull } from "../../../src/storage/wal/disk.ts";
 import { createDiskOn } from "../../../src/storage/wal/file-disk.ts";
 import { InvalidArgumentError } from "../../../src/base/errors.ts";
-import { FileTree } from "../../../sim/world/disks/file-tree.ts";
+import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { UnluckyComputer } from "./faulty-computer.ts";
 import { tellStories } from "../harness/stories.ts";

@@ -4,7 +4,7 @@ import type { Computer } from "../../../src/storage/wal/file-system.ts";
 import { createSnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import { type Cache, createCache, DiskError, InvalidArgumentError } from "../../../src/index.ts";
-import { FileTree } from "../../../sim/world/disks/file-tree.ts";
+import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { endOf, FOREVER_MS, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { NO_ROOM, UnluckyComputer } from "./faulty-computer.ts";

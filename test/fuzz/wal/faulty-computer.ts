@@ -4,7 +4,7 @@
  */
 import { posix } from "node:path";
 import type { Computer, OpenFile } from "../../../src/storage/wal/file-system.ts";
-import type { FileTree } from "../../../sim/world/disks/file-tree.ts";
+import type { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import {
   createSimulatedComputer,
   type SimulatedComputer,

@@ -5,7 +5,7 @@
 import type { Computer } from "../../../src/storage/wal/file-system.ts";
 import { DiskError, isDiskFull } from "../../../src/storage/wal/disk.ts";
 import { createDiskOn, type FileDisk } from "../../../src/storage/wal/file-disk.ts";
-import { FileTree } from "../../../sim/world/disks/file-tree.ts";
+import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { computerOf } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { type End, endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { NO_ROOM, UnluckyComputer } from "./faulty-computer.ts";

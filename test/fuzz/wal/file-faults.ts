@@ -4,7 +4,7 @@ import { createDiskOn } from "../../../src/storage/wal/file-disk.ts";
 import { createLogFormat } from "../../../src/storage/wal/log-format.ts";
 import { readLog } from "../../../src/storage/wal/read-log.ts";
 import { type Cache, openCache } from "../../../src/index.ts";
-import { FileTree } from "../../../sim/world/disks/file-tree.ts";
+import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { computerOf } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { endOf, FOREVER_MS, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { createVirtualTime, type VirtualTime } from "../harness/virtual-time.ts";

@@ -3,7 +3,7 @@
  * of the path, and after many owners, who leave nothing behind. Other folders of the process do not notice.
  */
 import { createDiskOn, type FileDisk } from "../../../src/storage/wal/file-disk.ts";
-import { FileTree } from "../../../sim/world/disks/file-tree.ts";
+import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import {
   createSimulatedComputer,
   type SimulatedComputer,

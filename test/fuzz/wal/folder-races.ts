@@ -3,7 +3,7 @@ import type { Computer } from "../../../src/storage/wal/file-system.ts";
 import { UnopenedError } from "../../../src/storage/wal/disk.ts";
 import { createDiskOn } from "../../../src/storage/wal/file-disk.ts";
 import { messageOf } from "../../../src/base/errors.ts";
-import { FileTree } from "../../../sim/world/disks/file-tree.ts";
+import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { computerOf } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { endOf } from "../../../sim/cache/workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";

@@ -11,7 +11,7 @@ import { createSnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
 import { lineOf, readSnapshot } from "../../../src/storage/wal/snapshot-format.ts";
 import { DiskError, InvalidArgumentError } from "../../../src/index.ts";
 import { checksumOf } from "../../../src/wire/checksum.ts";
-import { FileTree } from "../../../sim/world/disks/file-tree.ts";
+import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { computerOf } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { FakeDisk } from "../harness/fake-disk.ts";

@@ -7,7 +7,7 @@ import type { Computer } from "../../../src/storage/wal/file-system.ts";
 import { createSnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
 import { readSnapshot, type SnapshotEntry, writeSnapshot } from "../../../src/storage/wal/snapshot-format.ts";
 import { DiskError, InvalidArgumentError, StoppedError } from "../../../src/index.ts";
-import { FileTree } from "../../../sim/world/disks/file-tree.ts";
+import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { intercepted, systemError, UnluckyComputer } from "./faulty-computer.ts";
 import { tellStories } from "../harness/stories.ts";

@@ -3,7 +3,7 @@
  * its own, which is loaded only for a plan that has one of them.
  */
 import type { Clock } from "@phyxius/clock";
-import type { Plan } from "../../../contract/plan.ts";
+import type { Plan } from "../../../engine/contract/plan.ts";
 import type { FuzzerName } from "../fuzzer-names.ts";
 import type { ApiCall } from "./api-call.ts";
 

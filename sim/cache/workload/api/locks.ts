@@ -1,6 +1,6 @@
 /** Works under locks that other clients want as well. */
 import { ms } from "@phyxius/clock";
-import type { Data } from "../../../contract/history.ts";
+import type { Data } from "../../../engine/contract/history.ts";
 import type { Lock } from "../../../../src/index.ts";
 import { choiceOf, endOf, type ApiCall, API_NAMESPACE, failKnown, hasEnded, must } from "./api-call.ts";
 

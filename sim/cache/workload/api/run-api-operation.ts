@@ -4,9 +4,9 @@
  */
 import type { Clock } from "@phyxius/clock";
 import { type Cache, IndeterminateError, LoadError } from "../../../../src/index.ts";
-import { type Data, REFUSED } from "../../../contract/history.ts";
-import type { OperationAnswer } from "../../../contract/workload.ts";
-import { MODEL_DEADLINE_MS } from "../../../plan/scenario/scenario-workload.ts";
+import { type Data, REFUSED } from "../../../engine/contract/history.ts";
+import type { OperationAnswer } from "../../../engine/contract/workload.ts";
+import { MODEL_DEADLINE_MS } from "../../../engine/plan/scenario/scenario-workload.ts";
 import type { EdgeInput } from "../cache-input.ts";
 import type { CacheRequest } from "../cache-request.ts";
 import type { ApiName } from "../api-names.ts";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import type net from "node:net";
 import type tls from "node:tls";
-import { identityFor, publicAuthority } from "../../../../sim/nodejs/tls/public-authority.ts";
+import { identityFor, publicAuthority } from "../../../../sim/services/nodejs/tls/public-authority.ts";
 import type { Conversation, Place } from "../conversation.ts";
 
 const read = (name: string): string =>

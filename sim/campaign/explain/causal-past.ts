@@ -1,0 +1,84 @@
+import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+
+/** A step of the explanation. */
+export interface StoryStep {
+  /** Index of the event in the trace that the step describes. */
+  readonly event: number;
+  readonly timeUs: number;
+  readonly machine: string | null;
+  readonly kind: string;
+  /** The operation or background work that it belongs to. */
+  readonly activity: string;
+  readonly data: unknown;
+  /** For the end of an operation: the other machines that had received one of its messages by then. */
+  readonly reached: readonly string[] | null;
+}
+
+/**
+ * The causal past of a violation, in time order: the events of the operations in its certificate until the
+ * last of them ended, their causes, the messages that were lost, and the faults that had begun.
+ *
+ * Every event has one cause, so its past is a chain, which begins at the call of an operation. That the
+ * client's earlier operation had to end first explains nothing. Lost messages are in the past of no event,
+ * and yet they are the reason for most failures. So the past includes those whose sender is in it. If the
+ * violation concerns no operation, as when machines are wrong about each other's health, it includes all of
+ * them.
+ *
+ * @param alsoNecessary operations that the failure needs, although the certificate does not contain them
+ */
+export function causalPast(
+  events: readonly TraceEvent[],
+  violation: Violation,
+  alsoNecessary: readonly string[] = [],
+): StoryStep[] {
+  const own = new Set([...ownActivities(events, violation), ...alsoNecessary]);
+  const last = events.findLast(({ kind, activity }) => kind === "client.return" && own.has(activity));
+  const end = violation.operations.length === 0 ? events.length - 1 : (last?.index ?? events.length - 1);
+  const wanted = new Set<number>();
+  for (const event of events.slice(0, end + 1)) {
+    const { index, kind, activity } = event;
+    if (own.has(activity)) wanted.add(index);
+    else if (kind === "net.drop" && (own.size === 0 || wanted.has(event.cause))) wanted.add(index);
+    else if (isOfWorld(event)) wanted.add(index);
+  }
+  for (const index of wanted) {
+    const event = events[index];
+    if (event !== undefined && event.kind !== "client.call" && event.cause >= 0) wanted.add(event.cause);
+  }
+  return [...wanted].sort((a, b) => a - b).flatMap((index) => stepOf(events, index) ?? []);
+}
+
+/** Events of the world, such as faults, belong to no operation and may have influenced anything. */
+function isOfWorld({ kind, timeUs }: TraceEvent): boolean {
+  if (kind === "machine.boot") return timeUs > 0;
+  return /^(fault\.|machine\.crash|operator\.|process\.|disk\.(loss|rot|full|failure))/.test(kind);
+}
+
+/** If the certificate has no operations but a key, these are the operations that wrote it. */
+function ownActivities(events: readonly TraceEvent[], { operations, key }: Violation): ReadonlySet<string> {
+  if (operations.length > 0) return new Set(operations.map(({ id }) => id));
+  const calls = events.filter(({ kind, data }) => {
+    return kind === "client.call" && (data as { readonly key?: unknown }).key === key;
+  });
+  return new Set(calls.map(({ activity }) => activity));
+}
+
+function stepOf(events: readonly TraceEvent[], index: number): StoryStep | null {
+  const event = events[index];
+  if (event === undefined) return null;
+  const { timeUs, machine, kind, activity, data } = event;
+  const reached = kind === "client.return" ? reachedBy(events, event) : null;
+  return { event: index, timeUs, machine, kind, activity, data, reached };
+}
+
+function reachedBy(events: readonly TraceEvent[], end: TraceEvent): string[] {
+  const reached = new Set<string>();
+  for (const { index, kind, activity, machine } of events) {
+    if (index >= end.index) break;
+    if (kind === "net.deliver" && activity === end.activity && machine !== null && machine !== end.machine) {
+      reached.add(machine);
+    }
+  }
+  return [...reached].sort();
+}

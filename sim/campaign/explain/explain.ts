@@ -1,0 +1,159 @@
+import { performance } from "node:perf_hooks";
+import { AbortedError } from "../../engine/kernel/kernel.ts";
+import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { run } from "../../engine/run/run.ts";
+import { CallRecording } from "../../engine/trace/call-recording.ts";
+import { createRecording } from "../../engine/trace/recording.ts";
+import { type CallStory, callStory } from "./calls/call-story.ts";
+import { asServed } from "./calls/served-steps.ts";
+import { causalPast, type StoryStep } from "./causal-past.ts";
+import { type Experiment, type ExperimentRunner, runExperiment } from "./experiment.ts";
+import { type PlanPart, necessaryParts } from "./necessary-parts.ts";
+import { type NoReturn, noReturn } from "./no-return.ts";
+import { notingChoices, type TakenChoice } from "./taken-choices.ts";
+import { type Fingerprint, fingerprintOf } from "../../engine/shrink/signature.ts";
+import { type Registry, optionsFor, systemOf } from "../../engine/registry/registry.ts";
+import { isExcusedUnlike } from "../../engine/shrink/attempts.ts";
+import { limitMsAfter } from "../../engine/shrink/trial.ts";
+
+/**
+ * Why a plan fails: what led to the failure, when it was decided, and which parts of the plan it needs. Plain
+ * data.
+ */
+export interface FailureExplanation {
+  readonly plan: Plan;
+  readonly violation: Violation;
+  readonly fingerprint: Fingerprint;
+  /** The events that led to the violation, in time order. */
+  readonly story: readonly StoryStep[];
+  /** For Node.js programs: the calls that match the violation. Reports show them in place of `story`. */
+  readonly callStory?: CallStory;
+  readonly noReturn: NoReturn;
+  /**
+   * The event for which the decisive choice was made, or the first event at the moment at which the failure
+   * was decided. Null if there is none.
+   */
+  readonly jumpEvent: StoryStep | null;
+  /**
+   * Every fault of the plan, then every change, detour and choice that is set by hand, then every operation.
+   */
+  readonly parts: readonly PlanPart[];
+}
+
+export interface ExplainOptions {
+  readonly registry: Registry;
+  /** Which violations to consider. Default: all. The first of them is explained. */
+  readonly isMeant?: (violation: Violation) => boolean;
+  /** How many runs to make for each moment. Default: 50. For Node programs 8 at the decisive moment, and 3 at a few others. */
+  readonly runs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** Called before each run with the number of runs so far. */
+  readonly onProgress?: ((runsDone: number) => void) | undefined;
+}
+
+const RUNS = 50;
+/** A run of programs takes a hundred times as long. Moments are compared under the same seeds, so fewer tell enough. */
+const RUNS_OF_PROGRAMS = 8;
+const PROBES_OF_PROGRAMS = 3;
+const EVENTS_FACTOR = 4;
+const EVENTS_MIN = 10_000;
+
+/**
+ * Explains why a plan fails. Returns null if it does not fail.
+ *
+ * @param runner does the changed runs. Default: in this thread, without a limit of real time
+ * @throws AbortedError if it is stopped
+ */
+export async function explain(
+  plan: Plan,
+  options: ExplainOptions,
+  runner: ExperimentRunner = (experiment, { isAborted }) =>
+    runExperiment(options.registry, experiment, isAborted),
+): Promise<FailureExplanation | null> {
+  const { registry, isMeant = () => true, signal } = options;
+  const usual = systemOf(registry, plan).host === undefined ? RUNS : RUNS_OF_PROGRAMS;
+  const { runs = usual } = options;
+  const isAborted = (): boolean => signal?.aborted === true;
+  const taken: TakenChoice[] = [];
+  const { events, ...recording } = createRecording();
+  const callRecording = new CallRecording(events);
+  const startedMs = performance.now();
+  const outcome = await run(plan, {
+    ...optionsFor(registry, plan),
+    isAborted,
+    trace: recording,
+    calls: callRecording,
+    chooser: notingChoices(taken, () => events.length),
+  });
+  const limitMs = limitMsAfter(performance.now() - startedMs);
+  const violation = outcome.violations.find(isMeant);
+  if (violation === undefined) return null;
+  const fingerprint = fingerprintOf(plan.policy, violation, outcome.record.history);
+  const eventsMax = outcome.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;
+
+  let runsDone = 0;
+  const fails = async (candidate: Plan, redraw?: Experiment["redraw"]): Promise<boolean> => {
+    if (isAborted()) throw new AbortedError("stopped");
+    options.onProgress?.(runsDone++);
+    const result = await runner({ candidate, fingerprint, eventsMax, redraw }, { isAborted, limitMs });
+    return result.kind === "ran" && result.found !== null && !isExcusedUnlike(result.found, violation);
+  };
+
+  const isSuspect = ({ identity }: TakenChoice): boolean => plan.choices?.[identity] !== undefined;
+  const probing =
+    usual === RUNS || options.runs !== undefined ? undefined : { runs: PROBES_OF_PROGRAMS, isSuspect };
+  const found = await noReturn(
+    taken,
+    runs,
+    (choiceCount, seed) => fails(plan, { choiceCount, seed }),
+    probing,
+  );
+  const parts = await necessaryParts(plan, (candidate) => fails(candidate));
+  const necessary = parts.flatMap(({ part, index, isNecessary }) =>
+    part === "operation" && isNecessary ? (plan.operations[index]?.id ?? []) : [],
+  );
+  const explanation: FailureExplanation = {
+    plan,
+    violation,
+    fingerprint,
+    story: causalPast(events, violation, necessary),
+    noReturn: found,
+    jumpEvent: jumpEventOf(events, found),
+    parts,
+  };
+  const { calls, hideSecrets } = callRecording.result;
+  if (hideSecrets === undefined) return explanation;
+  const shown = hideSecrets({
+    events,
+    calls,
+    violation,
+    story: explanation.story,
+    jumpEvent: explanation.jumpEvent,
+  });
+  if (calls.length === 0)
+    return {
+      ...explanation,
+      story: shown.story.map((step) => ({ ...step, reached: null })),
+      jumpEvent: shown.jumpEvent,
+    };
+  return {
+    ...explanation,
+    violation: shown.violation,
+    story: shown.story.map((step) => asServed(step, calls)),
+    callStory: callStory(shown, shown.violation),
+    jumpEvent: shown.jumpEvent && asServed(shown.jumpEvent, calls),
+  };
+}
+
+/** The event of a choice is recorded either just before the choice is made or right after. */
+function jumpEventOf(events: readonly TraceEvent[], { jump }: NoReturn): StoryStep | null {
+  if (jump === null) return null;
+  const { atUs, decisive } = jump;
+  const isOf = (event: TraceEvent | undefined): boolean =>
+    event?.timeUs === atUs && (decisive === null || event.activity === decisive.activity);
+  const near = decisive === null ? [] : [events[decisive.eventCount - 1], events[decisive.eventCount]];
+  const event = near.find(isOf) ?? events.find(isOf);
+  return event === undefined ? null : { ...event, event: event.index, reached: null };
+}

@@ -1,0 +1,45 @@
+import type { Plan } from "../../engine/contract/plan.ts";
+
+/** A part of the plan that can be removed alone, and whether the failure needs it. */
+export interface PlanPart {
+  readonly part: "operation" | "fault" | "change" | "detour" | "choice";
+  /** The index in the plan's list. For a detour or a choice, the index among the names. */
+  readonly index: number;
+  /** True if the plan passes without this part. */
+  readonly isNecessary: boolean;
+}
+
+/**
+ * Removes each fault, change, detour, choice that is set by hand, and operation, one at a time. A removed
+ * choice is drawn again, or becomes the mildest if the plan says so.
+ */
+export async function necessaryParts(
+  plan: Plan,
+  fails: (candidate: Plan) => Promise<boolean>,
+): Promise<PlanPart[]> {
+  const { faults, operations, changes = [], detours = {}, choices = {} } = plan;
+  const parts: PlanPart[] = [];
+  async function leaveOut(part: PlanPart["part"], index: number, rest: Plan): Promise<void> {
+    parts.push({ part, index, isNecessary: !(await fails(rest)) });
+  }
+  for (const index of faults.keys()) {
+    await leaveOut("fault", index, { ...plan, faults: faults.toSpliced(index, 1) });
+  }
+  for (const index of changes.keys()) {
+    await leaveOut("change", index, { ...plan, changes: changes.toSpliced(index, 1) });
+  }
+  for (const [index, left] of Object.keys(detours).entries()) {
+    await leaveOut("detour", index, { ...plan, detours: without(detours, left) });
+  }
+  for (const [index, left] of Object.keys(choices).entries()) {
+    await leaveOut("choice", index, { ...plan, choices: without(choices, left) });
+  }
+  for (const index of operations.keys()) {
+    await leaveOut("operation", index, { ...plan, operations: operations.toSpliced(index, 1) });
+  }
+  return parts;
+}
+
+function without(record: Readonly<Record<string, number>>, left: string): Record<string, number> {
+  return Object.fromEntries(Object.entries(record).filter(([name]) => name !== left));
+}

@@ -1,0 +1,65 @@
+/** Calls in the terminal. */
+import type { Violation } from "../../../engine/contract/invariant.ts";
+import { type CallStory, callStory } from "../../explain/calls/call-story.ts";
+import { instant } from "../../../engine/text/time-text.ts";
+import type { Replay } from "../../../engine/trace/replay.ts";
+import type { Page } from "../text/page.ts";
+import { counted } from "../text/units.ts";
+import { visible } from "../text/visible.ts";
+import { wrap } from "../text/wrap.ts";
+import { lineText } from "./call-text.ts";
+import { type CallStep, tellCalls } from "./told-calls.ts";
+
+const TEXT_WIDTH_MIN = 40;
+
+/** The story of a violation, after an empty line. Nothing for a run without calls. */
+export function renderStoryOf(replay: Replay, violation: Violation, page: Page): string[] {
+  return replay.calls.length === 0 ? [] : ["", ...renderCallStory(callStory(replay, violation), page)];
+}
+
+export function renderCallStory(story: CallStory, page: Page): string[] {
+  const { steps, observation, alternatives } = tellCalls(story);
+  const { style, width } = page;
+  const order = observation?.kind === "race" ? "when each was answered" : "when each was sent";
+  const places = (observation?.stacks ?? []).map((stack) => {
+    const [, ...callers] = new Set(stack.map(lineText));
+    return visible([`  ${stack[0]?.file}:${stack[0]?.line}`, ...callers].join(", from "));
+  });
+  return [
+    style.strong(`Calls that match the violation, in ms ${order} (replay --print calls lists all)`),
+    ...stepLines(steps, page),
+    ...(observation === null
+      ? []
+      : ["", ...wrap(visible(observation.text), width).map(style.notable), ...places]),
+    ...alternatives.flatMap(({ text }) => wrap(visible(`Also seen: ${text}`), width).map(style.faint)),
+  ];
+}
+
+export function renderCalls({ calls }: Replay, page: Page): string[] {
+  if (calls.length === 0) return ["no calls: only Node.js programs make them; --log all shows every event"];
+  const { steps } = tellCalls({ calls, events: [], pattern: null, alternatives: [] });
+  return [page.style.strong(`${counted(calls.length, "call")}, times in ms`), ...stepLines(steps, page)];
+}
+
+function stepLines(steps: readonly CallStep[], { style, width }: Page): string[] {
+  const rows = steps.map(({ timeUs, machine, operation, source }) =>
+    [instant(timeUs), machine ?? "", operation ?? "", source === null ? "" : lineText(source)].map(visible),
+  );
+  const widths = [0, 1, 2, 3].map((column) =>
+    rows.reduce((most, row) => Math.max(most, row[column]?.length ?? 0), 0),
+  );
+  return steps.flatMap(({ text, outcome, call }, at) => {
+    const cells = (rows[at] ?? []).map((cell, column) =>
+      cell[column === 0 ? "padStart" : "padEnd"](widths[column] ?? 0),
+    );
+    const head = `  ${cells.filter((cell) => cell !== "").join("  ")}  `;
+    const room = Math.max(TEXT_WIDTH_MIN, width - head.length);
+    const parts = (outcome === null ? [text] : [text, `→ ${outcome}`]).map(visible);
+    const lines =
+      parts.join(" ").length <= room ? [parts.join(" ")] : parts.flatMap((part) => wrap(part, room));
+    return lines.map(
+      (line, number) =>
+        (number === 0 ? head : " ".repeat(head.length)) + (call === null ? style.faint(line) : line),
+    );
+  });
+}

@@ -1,0 +1,115 @@
+/** The story of a violation as plain data in words. The terminal, the page and `--json` all show this. */
+import type { Call, CallMoment, SourceLine } from "../../../engine/contract/call.ts";
+import type { CallStory } from "../../explain/calls/call-story.ts";
+import type { Pattern } from "../../explain/calls/patterns.ts";
+import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
+import { eventText } from "../run/event-text.ts";
+import { span } from "../text/units.ts";
+import { askedText, outcomeText, patternText } from "./call-text.ts";
+
+export interface CallStep {
+  readonly timeUs: number;
+  /** The event of the trace, or the last one before the call. */
+  readonly event: number;
+  /** Orders the steps after one event. */
+  readonly order: number;
+  readonly machine: string | null;
+  readonly operation: string | null;
+  /** The id of its call. Null for a fault or for output. */
+  readonly call: number | null;
+  readonly text: string;
+  readonly outcome: string | null;
+  readonly source: SourceLine | null;
+}
+
+interface Observation {
+  readonly kind: Pattern["kind"];
+  readonly text: string;
+  /** Ids. */
+  readonly calls: readonly number[];
+  /** The distinct stacks of these calls. */
+  readonly stacks: readonly (readonly SourceLine[])[];
+}
+
+export interface ToldCalls {
+  readonly steps: readonly CallStep[];
+  /** The pattern that the steps show. */
+  readonly observation: Observation | null;
+  readonly alternatives: readonly Observation[];
+  /** The calls of the steps, in full. */
+  readonly calls: readonly Call[];
+}
+
+/** Of a printed stack trace, the first frame is enough. */
+const LATER_FRAMES = /( \| at [^|]*) \| at .*/;
+const OUTPUT_LENGTH_MAX = 240;
+
+export function tellCalls({ calls, events, pattern, alternatives }: CallStory): ToldCalls {
+  // A race is decided by the order in which the receiver handles calls, and not by that of sending.
+  const momentOf = ({ sentAt, answeredAt, receivedAt }: Call): CallMoment =>
+    pattern?.kind === "race" ? (answeredAt ?? receivedAt ?? sentAt) : sentAt;
+  const placed = [...calls.flatMap((call) => stepsOf(call, momentOf(call))), ...events.map(eventStep)];
+  return {
+    steps: placed.sort((a, b) => a.event - b.event || a.order - b.order),
+    observation: pattern && observationOf(pattern),
+    alternatives: alternatives.map(observationOf),
+    calls,
+  };
+}
+
+function stepsOf(call: Call, at: CallMoment): CallStep[] {
+  const { id, from, operation, source, fate, sentAt, endedAt } = call;
+  const step = {
+    ...at,
+    machine: from,
+    operation,
+    call: id,
+    text: askedText(call),
+    outcome: outcomeText(call),
+    source,
+  };
+  if (endedAt === null || (fate !== "late" && fate !== "abandoned")) return [step];
+  return [
+    step,
+    {
+      ...step,
+      ...endedAt,
+      text: `gave up after ${span((endedAt.timeUs - sentAt.timeUs) / 1000)}`,
+      outcome: null,
+    },
+  ];
+}
+
+function eventStep(event: TraceEvent): CallStep {
+  const { index, timeUs, machine } = event;
+  const {
+    startMs = 0,
+    endMs = 0,
+    lastsMs,
+  } = event.kind === "fault.start" ? (event.data as Record<string, number>) : {};
+  const text =
+    shortened(eventText(event, undefined).replace(LATER_FRAMES, "$1"), OUTPUT_LENGTH_MAX) +
+    (endMs > startMs && lastsMs === undefined ? `, for ${span(endMs - startMs)}` : "");
+  return {
+    timeUs,
+    event: index,
+    order: 0,
+    machine,
+    operation: null,
+    call: null,
+    text,
+    outcome: null,
+    source: null,
+  };
+}
+
+function observationOf(pattern: Pattern): Observation {
+  const { kind, calls } = pattern;
+  const stacks = new Map(
+    calls
+      .filter(({ stack }) => stack.length > 0)
+      .map(({ stack }) => [stack.map(({ file, line }) => `${file}:${line}`).join(), stack]),
+  );
+  return { kind, text: patternText(pattern), calls: calls.map(({ id }) => id), stacks: [...stacks.values()] };
+}

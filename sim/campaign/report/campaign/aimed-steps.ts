@@ -1,0 +1,37 @@
+/** Which steps of programs a campaign has tried with which faults. */
+import type { CampaignRow } from "../../search/ledger.ts";
+import { HIT_FEATURE } from "../../../engine/contract/program-steps.ts";
+import type { Page } from "../text/page.ts";
+import { visible } from "../text/visible.ts";
+import { indented, wrap } from "../text/wrap.ts";
+
+/** For each step, the number of runs by effect. */
+function triedIn(rows: readonly CampaignRow[]): Map<string, Map<string, number>> {
+  const steps = new Map<string, Map<string, number>>();
+  for (const [feature, runs] of rows.flatMap(({ tally }) => tally.behaviour.features)) {
+    if (!feature.startsWith(HIT_FEATURE)) continue;
+    const [, effect = "", ...parts] = feature.split("/");
+    const effects = steps.get(parts.join("/")) ?? new Map<string, number>();
+    steps.set(parts.join("/"), effects);
+    if (effect !== "") effects.set(effect, (effects.get(effect) ?? 0) + runs);
+  }
+  return steps;
+}
+
+export function renderAimedSteps(rows: readonly CampaignRow[], isFull: boolean, { width }: Page): string[] {
+  const steps = [...triedIn(rows)];
+  if (steps.length === 0) return [];
+  const title = `Aimed faults hit ${steps.filter(([, effects]) => effects.size > 0).length} of ${steps.length} kinds of steps`;
+  if (!isFull) return ["", ...wrap(`${title}; --full lists them`, width)];
+  return [
+    "",
+    ...wrap(`${title} (runs by effect):`, width),
+    ...steps.flatMap(([step, effects]) => [
+      `  ${visible(step)}`,
+      ...indented(
+        wrap([...effects].map((each) => each.join(" ")).join(", ") || "never hit", width - 4),
+        "    ",
+      ),
+    ]),
+  ];
+}

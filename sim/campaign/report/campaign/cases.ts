@@ -1,0 +1,133 @@
+import { expectationOf } from "../../../engine/check/measures/expectations.ts";
+import { isInvariantFile } from "../../../engine/contract/invariant-file.ts";
+import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
+import { type CampaignDocument, documentFindings, type DocumentRow } from "../../search/document/document.ts";
+import { type FindingGroup, findingIdentity, groupFindings } from "../../search/finding-groups.ts";
+import { type Finding, untestedReasons } from "../../search/findings.ts";
+import { releaseFlags, replayCommand, strategyFlag } from "../text/command-line.ts";
+import { groupSeeds } from "./group-text.ts";
+
+/** One thing that a campaign checked, as build servers count them: a promise of a policy in a scenario. */
+export interface Case {
+  readonly scenario: string;
+  readonly policy: string;
+  readonly name: string;
+  /** `partial`: nothing was found until the campaign was stopped. `untested`: no run of the row tested it. */
+  readonly status: "passed" | "failed" | "known" | "partial" | "untested";
+  /** Empty when it was not broken; one for each cause, what is new first. */
+  readonly problems: readonly CaseProblem[];
+  readonly file: string;
+}
+
+/** What is wrong with a case. */
+export interface CaseProblem {
+  /** Of this case alone. */
+  readonly here: FindingGroup;
+  /** Of the whole campaign: the same defect may break many cases. */
+  readonly whole: FindingGroup;
+}
+
+/** Besides the invariants, what every run has to do. */
+const ENDS = "every run ends";
+const SAME = "runs are the same twice";
+
+const TESTS = "the runs test something";
+
+/** Why a case is reported as skipped, by its status. */
+export const SKIPPED: Partial<Readonly<Record<Case["status"], string>>> = {
+  partial: "stopped before the end",
+  untested: "no run tested it",
+};
+
+/** Row by row, in the order of the invariants. */
+export function casesOf(document: CampaignDocument, { known }: BaselineComparison): Case[] {
+  const unexpected = documentFindings(document).filter(({ isExpected }) => !isExpected);
+  const knownNames = new Set(known.map(nameOf));
+  const isKnown = (finding: Finding): boolean => knownNames.has(nameOf(finding));
+  const groupOf = new Map(
+    groupFindings(unexpected).flatMap((whole) => whole.findings.map((finding) => [finding, whole] as const)),
+  );
+  const problemsOf = (findings: readonly Finding[]): CaseProblem[] => {
+    const { news, known } = groupCompared({
+      news: findings.filter((finding) => !isKnown(finding)),
+      known: findings.filter(isKnown),
+      vanished: [],
+    });
+    return [...news, ...known].map((here) => ({ here, whole: groupOf.get(here.finding) ?? here }));
+  };
+  // A shard says nothing of a bound that is about all runs together.
+  const isPart = document.campaign.shard !== null;
+  return document.rows.flatMap((row) => {
+    const own = unexpected.filter(
+      ({ scenario, policy }) => scenario === row.scenario && policy === row.policy,
+    );
+    const caseOf = (name: string, findings: readonly Finding[]): Case => ({
+      scenario: row.scenario,
+      policy: row.policy,
+      name,
+      status: statusOf(row, findings, isKnown),
+      problems: problemsOf(findings),
+      file: row.file,
+    });
+    const broken = (kind: Finding["kind"], name?: string): Finding[] =>
+      own.filter((finding) => finding.kind === kind && (name === undefined || finding.name === name));
+    // What was measured only, but counts in a strict campaign.
+    const others = new Set(broken("violation").map(({ name }) => name));
+    for (const name of row.mustHold) others.delete(name);
+    return [
+      ...(broken("untested").length > 0 ? [caseOf(TESTS, broken("untested"))] : []),
+      caseOf(ENDS, broken("error")),
+      caseOf(SAME, broken("nondeterminism")),
+      ...[...row.mustHold, ...others].map((name) => caseOf(name, broken("violation", name))),
+      ...row.tally.gates
+        .filter(({ bound }) => !isPart || expectationOf(bound).measure.isOfRun === true)
+        .map(({ bound }) => caseOf(bound, broken("bound", bound))),
+    ];
+  });
+}
+
+function statusOf(
+  row: DocumentRow,
+  findings: readonly Finding[],
+  isKnown: (finding: Finding) => boolean,
+): Case["status"] {
+  if (findings.length > 0) return findings.every(isKnown) ? "known" : "failed";
+  if (untestedReasons(row.tally).length > 0) return "untested";
+  return row.isComplete ? "passed" : "partial";
+}
+
+function nameOf({ scenario, ...finding }: Finding): string {
+  return `${scenario} ${findingIdentity({ scenario, ...finding })}`;
+}
+
+/** What a build server shows of a case: every problem with the command that shows it, and where else it shows. */
+export function caseText({ problems, file }: Case): string {
+  return problems
+    .map(({ here, whole }) => {
+      const isOnlyHere = whole.findings.length === here.findings.length;
+      return [
+        here.finding.summary,
+        groupSeeds(here),
+        ...(isOnlyHere ? [] : [`the same bug, ${whole.id}: ${groupSeeds(whole)}`]),
+        findingCommand(here.finding, file),
+      ].join("\n");
+    })
+    .join("\n\n");
+}
+
+/** The command that shows a finding again. */
+export function findingCommand(
+  { policy, system, strategy, releases, seed, kind, name }: Finding,
+  file: string,
+  invariantFiles: readonly string[] = isInvariantFile(name) ? [name] : [],
+  flags: readonly string[] = [],
+): string {
+  const invariants = invariantFiles.flatMap((each) => ["--invariant", each]);
+  return replayCommand(file, { policy, system }, seed, [
+    ...strategyFlag(strategy),
+    ...releaseFlags(releases),
+    ...invariants,
+    ...(kind === "nondeterminism" ? ["--twice"] : []),
+    ...flags,
+  ]);
+}

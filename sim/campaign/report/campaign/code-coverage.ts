@@ -1,0 +1,73 @@
+/** What a campaign has run of the user's code: as a tracefile of lcov (see `man geninfo`), and in a few lines. */
+import type { CampaignRow } from "../../search/ledger.ts";
+import { type CodePoint, type FileCoverage, mergeCoverage } from "../../../engine/contract/code-coverage.ts";
+
+const LISTED_MAX = 30;
+
+const filesOf = (rows: readonly CampaignRow[]): FileCoverage[] =>
+  mergeCoverage(rows.flatMap(({ tally }) => tally.code ?? []));
+
+function pointsOf({ file, points, counts }: FileCoverage, wanted: CodePoint[0]) {
+  return points.flatMap(([kind, line, column, name], at) =>
+    kind === wanted ? [{ file, line, column, name, count: counts[at] ?? 0 }] : [],
+  );
+}
+
+/** A line counts as often as what runs most on it. lcov wants a line for each function and branch. */
+function linesOf({ points, counts }: FileCoverage): { readonly line: number; readonly count: number }[] {
+  const lines = new Map<number, number>();
+  for (const [at, [, line]] of points.entries())
+    lines.set(line, Math.max(lines.get(line) ?? 0, counts[at] ?? 0));
+  return [...lines].map(([line, count]) => ({ line, count }));
+}
+
+type Counted = readonly { readonly count: number }[];
+const hitsOf = (list: Counted): number => list.filter(({ count }) => count > 0).length;
+const totals = (prefix: string, list: Counted): string[] => [
+  `${prefix}F:${list.length}`,
+  `${prefix}H:${hitsOf(list)}`,
+];
+
+export function lcovText(rows: readonly CampaignRow[]): string {
+  return filesOf(rows)
+    .map((file) => {
+      const [functions, branches, lines] = [
+        pointsOf(file, "function"),
+        pointsOf(file, "branch"),
+        linesOf(file),
+      ];
+      return [
+        "TN:",
+        `SF:${file.file}`,
+        ...functions.map(({ line, column, name }) => `FN:${line},${name}@${line}:${column}`),
+        ...functions.map(({ line, column, name, count }) => `FNDA:${count},${name}@${line}:${column}`),
+        ...totals("FN", functions),
+        ...branches.map(({ line, column, name, count }) => `BRDA:${line},${column},${name},${count}`),
+        ...totals("BR", branches),
+        ...lines.map(({ line, count }) => `DA:${line},${count}`),
+        ...totals("L", lines),
+        "end_of_record\n",
+      ].join("\n");
+    })
+    .join("");
+}
+
+export function codeCoverageLines(rows: readonly CampaignRow[]): string[] {
+  const files = filesOf(rows);
+  if (files.length === 0) return [];
+  const catches = files.flatMap((file) => pointsOf(file, "catch"));
+  const lists = {
+    lines: files.flatMap(linesOf),
+    branches: files.flatMap((file) => pointsOf(file, "branch")),
+    "catch blocks": catches,
+  };
+  const shares = Object.entries(lists).map(([name, list]) => `${hitsOf(list)} of ${list.length} ${name}`);
+  const missed = catches.filter(({ count }) => count === 0).map(({ file, line }) => `${file}:${line}`);
+  const more = missed.length > LISTED_MAX ? `, and ${missed.length - LISTED_MAX} more` : "";
+  return [
+    `Code coverage: ${shares.join(", ")}`,
+    ...(missed.length === 0
+      ? []
+      : [`Catch blocks that never ran: ${missed.slice(0, LISTED_MAX).join(", ")}${more}`]),
+  ];
+}

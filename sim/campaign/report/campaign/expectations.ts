@@ -1,0 +1,102 @@
+import type { Unit } from "../../../engine/check/measures/measure.ts";
+import { figureText } from "../../search/expectations/missed-expectations.ts";
+import type { ExpectationTally } from "../../search/expectations/expectation-tally.ts";
+import { type JudgedExpectation, judgeExpectation } from "../../search/expectations/judge-expectation.ts";
+import type { CampaignRow } from "../../search/ledger.ts";
+import { alignedLines, type Cell } from "../text/columns.ts";
+import type { Page } from "../text/page.ts";
+import { count } from "../text/units.ts";
+import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
+import { visible } from "../text/visible.ts";
+import { indented } from "../text/wrap.ts";
+
+/** One bound of a row, in words. */
+export interface ExpectationRow {
+  readonly scenario: string;
+  readonly policy: string;
+  readonly bound: string;
+  /** Over all runs; or in how many it was crossed. */
+  readonly measured: string;
+  /** "48.2 ms (seed 17)"; "-" when nothing was measured. */
+  readonly worst: string;
+  readonly verdict: JudgedExpectation["verdict"] | "open";
+}
+
+/**
+ * The bounds of all rows. One that is about all runs together is open as long as they have not all been run.
+ *
+ * @param isWhole false for a part of a campaign
+ */
+export function expectationRows(rows: readonly CampaignRow[], isWhole: boolean): ExpectationRow[] {
+  return rows.flatMap(({ scenario, policy, tally, isComplete }) =>
+    tally.gates.map((each): ExpectationRow => {
+      const judged = judgeExpectation(each);
+      const { expectation, value } = judged;
+      const isOpen = judged.verdict !== "crossed" || expectation.measure.isOfRun !== true;
+      return {
+        scenario,
+        policy,
+        bound: each.bound,
+        measured: measuredText(each, value, expectation.measure.unit),
+        worst: worstText(each, expectation.measure.unit),
+        verdict: isOpen && !(isWhole && isComplete) ? "open" : judged.verdict,
+      };
+    }),
+  );
+}
+
+function measuredText(
+  { bound, measuredCount, beyondCount }: ExpectationTally,
+  value: number | null,
+  unit: Unit,
+): string {
+  if (measuredCount === 0) return "nothing";
+  return value === null
+    ? `beyond it in ${count(beyondCount)} of ${count(measuredCount)} runs`
+    : figureText(value, unit, bound);
+}
+
+function worstText({ bound, worst }: ExpectationTally, unit: Unit): string {
+  return worst === null ? "-" : `${figureText(worst.value, unit, bound)} (seed ${worst.seed})`;
+}
+
+const WORDS = { met: "met", crossed: "CROSSED", unmeasured: "not measured", open: "open" } as const;
+
+export function verdictWord({ verdict }: ExpectationRow): string {
+  return WORDS[verdict];
+}
+
+/** The bounds that the scenarios expect, with what was measured. Nothing when there are none. */
+export function renderExpectations(
+  rows: readonly CampaignRow[],
+  isWhole: boolean,
+  { style }: Page,
+): string[] {
+  const expectations = expectationRows(rows, isWhole);
+  if (expectations.length === 0) return [];
+  const titles = [
+    "scenario",
+    subjectTitle(rows.map(({ policy }) => policy)),
+    "bound",
+    "",
+    "measured",
+    "worst run",
+  ].map((text) => ({
+    text,
+    set: style.faint,
+  }));
+  const colours = { met: style.good, crossed: style.bad, unmeasured: style.notable, open: style.notable };
+  const lines = expectations.map((expectation): Cell[] => [
+    { text: visible(expectation.scenario) },
+    { text: visible(subjectName(expectation.policy)) },
+    { text: visible(expectation.bound) },
+    { text: verdictWord(expectation), set: colours[expectation.verdict] },
+    { text: expectation.measured },
+    { text: expectation.worst },
+  ]);
+  const aligned = alignedLines(
+    [titles, ...lines],
+    titles.map(() => "left" as const),
+  );
+  return ["", "What the scenarios expect:", ...indented(aligned, "  ")];
+}

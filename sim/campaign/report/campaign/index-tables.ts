@@ -1,0 +1,111 @@
+import type { CampaignDocument } from "../../search/document/document.ts";
+import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
+import { seedsByName } from "../../search/finding-groups.ts";
+import { type Finding, rowVerdict } from "../../search/findings.ts";
+import { recoveryQuantileUs } from "../../search/recovery-tally.ts";
+import { escapeHtml } from "../html/skeleton.ts";
+import { type HtmlCell, htmlTable, nameHtml } from "../html/table.ts";
+import { count, span } from "../text/units.ts";
+import { visible } from "../text/visible.ts";
+import { expectationRows, verdictWord } from "./expectations.ts";
+
+/** Every scenario and policy: how it ended first, then how much was run. */
+export function rowsTable({ rows }: CampaignDocument, findings: readonly Finding[]): string {
+  return htmlTable({
+    label: "Scenarios and policies",
+    columns: [
+      { title: "scenario", kind: "text" },
+      { title: subjectTitle(rows.map((row) => row.policy)), kind: "text" },
+      { title: "verdict", kind: "fact" },
+      { title: "broken (seeds)", kind: "text" },
+      { title: "seeds", kind: "number" },
+      { title: "virtual time", kind: "number" },
+      { title: "operations", kind: "number" },
+    ],
+    rows: rows.map((row) => {
+      const { scenario, policy, tally } = row;
+      const own = findings.filter((finding) => finding.scenario === scenario && finding.policy === policy);
+      const broken = seedsByName(own).map(({ name, seedCount }) => `${text(name)} ${count(seedCount)}`);
+      return [
+        text(scenario),
+        nameHtml(visible(subjectName(policy))),
+        verdictCell(rowVerdict(row, own)),
+        broken.join(", "),
+        count(tally.seedCount),
+        span(tally.virtualUs / 1000),
+        count(tally.operations.total),
+      ];
+    }),
+  });
+}
+
+function verdictCell(verdict: ReturnType<typeof rowVerdict>): HtmlCell {
+  if (verdict === "failed") return { html: "FAILED", means: "bad" };
+  return { html: verdict, means: verdict === "clean" ? "ok" : "notable" };
+}
+
+/** What the scenarios expect, and what was measured; nothing where they expect nothing. */
+export function gatesSection({ rows, campaign }: CampaignDocument): string {
+  const expectations = expectationRows(rows, campaign.shard === null);
+  if (expectations.length === 0) return "";
+  const title = "What the scenarios expect";
+  const meaning = { met: "ok", crossed: "bad", unmeasured: "notable", open: "notable" } as const;
+  const table = htmlTable({
+    label: title,
+    columns: [
+      { title: "scenario", kind: "text" },
+      { title: subjectTitle(rows.map((row) => row.policy)), kind: "text" },
+      { title: "bound", kind: "fact" },
+      { title: "verdict", kind: "fact" },
+      { title: "measured", kind: "fact" },
+      { title: "worst run", kind: "fact" },
+    ],
+    rows: expectations.map((expectation) => [
+      text(expectation.scenario),
+      nameHtml(visible(subjectName(expectation.policy))),
+      text(expectation.bound),
+      { html: verdictWord(expectation), means: meaning[expectation.verdict] },
+      text(expectation.measured),
+      text(expectation.worst),
+    ]),
+  });
+  return `<section class="card"><h2>${title}</h2>${table}</section>`;
+}
+
+/** How long recovery took after each kind of fault; nothing without faults. */
+export function recoveriesSection({ rows }: CampaignDocument): string {
+  const recovered = rows.flatMap(({ scenario, policy, tally }) =>
+    tally.recoveries.map((recovery) => ({ scenario, policy, recovery })),
+  );
+  if (recovered.length === 0) return "";
+  const table = htmlTable({
+    label: "Recovery",
+    columns: [
+      { title: "scenario", kind: "text" },
+      { title: subjectTitle(rows.map((row) => row.policy)), kind: "text" },
+      { title: "fault", kind: "fact" },
+      { title: "runs", kind: "number" },
+      { title: "p50", kind: "number" },
+      { title: "p99", kind: "number" },
+    ],
+    rows: recovered.map(({ scenario, policy, recovery }) => {
+      const time = (share: number): string => {
+        const us = recoveryQuantileUs(recovery, share);
+        return us === null ? "never" : span(us / 1000);
+      };
+      return [
+        text(scenario),
+        nameHtml(visible(subjectName(policy))),
+        text(recovery.kind),
+        count(recovery.count),
+        time(0.5),
+        time(0.99),
+      ];
+    }),
+  });
+  return `<section class="card"><details><summary><h2>Recovery after the last fault</h2></summary>${table}</details></section>`;
+}
+
+function text(value: string): string {
+  return escapeHtml(visible(value));
+}

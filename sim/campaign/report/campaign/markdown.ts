@@ -1,0 +1,206 @@
+import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
+import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
+import { type CampaignDocument, documentFindings, type DocumentRow } from "../../search/document/document.ts";
+import type { FindingGroup } from "../../search/finding-groups.ts";
+import { type Finding, rowVerdict } from "../../search/findings.ts";
+import { count, counted, span } from "../text/units.ts";
+import { visible } from "../text/visible.ts";
+import { findingCommand } from "./cases.ts";
+import { COVERAGE_TITLES, coverageOf, kindText, noveltyText } from "./coverage.ts";
+import { expectationRows, verdictWord } from "./expectations.ts";
+import { fit } from "./fit.ts";
+import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
+import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
+import { verdictText } from "./verdict.ts";
+import { campaignWarnings } from "./warnings.ts";
+import { listedWarnings, warningTitle } from "./check-warnings.ts";
+
+/** GitHub shows no summary at all that is longer than 1 MiB, with what other commands of the step have written. */
+const BYTES_MAX = 1_000_000;
+const LISTED_MAX = 50;
+const ROWS_MAX = 1000;
+/** Characters of what is said of one finding. */
+const TEXT_MAX = 10_000;
+
+/** How much is shown of what there may be any number of. */
+interface Shown {
+  readonly listedMax: number;
+  readonly rowsMax: number;
+  readonly textMax: number;
+}
+
+/** A summary for a pull request: how it ended, what is new, and the table. Of much, so much that GitHub shows it. */
+export function markdownSummary(document: CampaignDocument, comparison: BaselineComparison): string {
+  for (let divisor = 1; ; divisor *= 2) {
+    const [listedMax, rowsMax, textMax] = [LISTED_MAX, ROWS_MAX, TEXT_MAX].map((most) =>
+      Math.ceil(most / divisor),
+    ) as [number, number, number];
+    const shown = { listedMax, rowsMax, textMax };
+    const text = summaryOf(document, comparison, shown);
+    if (Buffer.byteLength(text) <= BYTES_MAX || divisor > ROWS_MAX) return text;
+  }
+}
+
+function summaryOf(document: CampaignDocument, comparison: BaselineComparison, shown: Shown): string {
+  const { listedMax, rowsMax, textMax } = shown;
+  const findings = documentFindings(document);
+  const title = subjectTitle(document.rows.map(({ policy }) => policy));
+  const { news, known, vanished } = groupCompared(comparison);
+  const fileOf = new Map(document.rows.map(({ scenario, file }) => [scenario, file]));
+  const list = (title: string, listed: readonly FindingGroup[]): string[] =>
+    listed.length === 0
+      ? []
+      : [
+          `### ${title}`,
+          "",
+          ...listed.slice(0, listedMax).flatMap((group) => {
+            const { finding } = group;
+            const others = groupOthers(group);
+            return [
+              `- **${cell(groupTitle(group))}** (${cell(groupSeeds(group))})  `,
+              `  ${cell(fit(finding.summary, textMax))}${others === null ? "" : "  "}`,
+              ...(others === null ? [] : [`  ${cell(others)}`]),
+              "",
+              ...fenced(findingCommand(finding, fileOf.get(finding.scenario) ?? finding.scenario)),
+              "",
+            ];
+          }),
+          ...andMore(listed.length, listedMax),
+        ];
+  return [
+    `## cache-sim: ${verdictText(document, comparison)}`,
+    "",
+    ...keptPlans(document, shown),
+    ...list("New", news),
+    ...list("Known", known),
+    ...(vanished.length === 0
+      ? []
+      : [
+          "### Gone",
+          "",
+          ...vanished.slice(0, listedMax).map((group) => `- ${cell(groupTitle(group))} :tada:`),
+          "",
+        ]),
+    ...listedWarnings(document.rows)
+      .slice(0, listedMax)
+      .flatMap((warning) => [
+        `- **${cell(warningTitle(warning))}**  `,
+        `  ${cell(fit(warning.summary, shown.textMax))}`,
+        "",
+        ...fenced(warning.replay),
+        "",
+      ]),
+    ...campaignWarnings(document.rows)
+      .slice(0, listedMax)
+      .flatMap((text) => [`> ${cell(text)}`, ""]),
+    `| scenario | ${title} | seeds | virtual time | operations | verdict | broken, but not promised |`,
+    "| --- | --- | ---: | ---: | ---: | --- | --- |",
+    ...document.rows.slice(0, rowsMax).map((row) => tableRow(row, findings)),
+    ...andMore(document.rows.length, rowsMax),
+    "",
+    ...gateTable(document, rowsMax),
+    ...coverageTable(document, listedMax),
+  ].join("\n");
+}
+
+function keptPlans({ keptPlans: plans }: CampaignDocument, { listedMax, textMax }: Shown): string[] {
+  if (plans.length === 0) return [];
+  return [
+    "### Kept plans with an unexpected result",
+    "",
+    ...plans
+      .slice(0, listedMax)
+      .flatMap((plan) => [
+        `- **${cell(keptPlanTitle(plan))}**  `,
+        `  ${cell(fit(plan.summary, textMax))}`,
+        "",
+        ...fenced(keptPlanCommand(plan)),
+        "",
+      ]),
+    ...andMore(plans.length, listedMax),
+  ];
+}
+
+function coverageTable({ rows, campaign }: CampaignDocument, listedMax: number): string[] {
+  const coverage = coverageOf(rows, campaign.seeds).slice(0, listedMax);
+  if (coverage.length === 0) return [];
+  const titles = [
+    subjectTitle(coverage.map(({ policy }) => policy)),
+    ...COVERAGE_TITLES,
+    "new in the last tenth of the seeds",
+  ];
+  return [
+    "<details><summary>Coverage</summary>",
+    "",
+    `| ${titles.join(" | ")} |`,
+    `| --- |${titles
+      .slice(1)
+      .map(() => " ---: |")
+      .join("")}`,
+    ...coverage.map(({ policy, kinds, novelty }) => {
+      return `| ${[cell(subjectName(policy)), ...kinds.map(kindText), noveltyText(novelty)].join(" | ")} |`;
+    }),
+    "",
+    ...coverage.flatMap(({ policy, kinds }) =>
+      kinds.flatMap(({ title, missed }) =>
+        missed.length === 0
+          ? []
+          : [`- never under ${cell(subjectName(policy))}, ${title}: ${missed.map(cell).join(", ")}`],
+      ),
+    ),
+    "",
+    "</details>",
+    "",
+  ];
+}
+
+function gateTable({ rows, campaign }: CampaignDocument, rowsMax: number): string[] {
+  const expectations = expectationRows(rows, campaign.shard === null);
+  if (expectations.length === 0) return [];
+  const lines = expectations.slice(0, rowsMax).map((expectation) => {
+    const word = expectation.verdict === "crossed" ? "**CROSSED**" : verdictWord(expectation);
+    const texts = [expectation.scenario, subjectName(expectation.policy), expectation.bound].map(cell);
+    return `| ${[...texts, word, cell(expectation.measured), cell(expectation.worst)].join(" | ")} |`;
+  });
+  return [
+    `| scenario | ${subjectTitle(rows.map(({ policy }) => policy))} | expected | verdict | measured | worst run |`,
+    "| --- | --- | --- | --- | --- | --- |",
+    ...lines,
+    ...andMore(expectations.length, rowsMax),
+    "",
+  ];
+}
+
+function andMore(count: number, shown: number): string[] {
+  return count > shown ? ["", `and ${count - shown} more, which the JSON and HTML reports have`, ""] : [];
+}
+
+function tableRow(row: DocumentRow, findings: readonly Finding[]): string {
+  const own = findings.filter(({ scenario, policy }) => scenario === row.scenario && policy === row.policy);
+  const measured = own.filter(({ isExpected }) => isExpected);
+  const verdict = rowVerdict(row, own);
+  const cells = [
+    cell(row.scenario),
+    cell(subjectName(row.policy)),
+    count(row.tally.seedCount),
+    span(row.tally.virtualUs / 1000),
+    count(row.tally.operations.total),
+    verdict === "failed" ? "**FAILED**" : verdict === "expected" ? "as expected" : verdict,
+    measured.map(({ name, seedCount }) => `${cell(name)} ${counted(seedCount, "seed")}`).join(", "),
+  ];
+  return `| ${cells.join(" | ")} |`;
+}
+
+/** Text that stays text: names come from files of strangers. */
+function cell(text: string): string {
+  return visible(text).replaceAll(/[\\`*_[\]<>|#~&!]/g, (sign) =>
+    sign === "<" ? "&lt;" : sign === ">" ? "&gt;" : sign === "&" ? "&amp;" : `\\${sign}`,
+  );
+}
+
+/** A fence that is longer than any within. */
+function fenced(code: string): string[] {
+  const longest = Math.max(2, ...[...code.matchAll(/`+/g)].map(([run]) => run.length));
+  const fence = "`".repeat(longest + 1);
+  return [`  ${fence}sh`, `  ${code}`, `  ${fence}`];
+}

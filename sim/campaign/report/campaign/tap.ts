@@ -1,0 +1,54 @@
+import type { BaselineComparison } from "../../search/document/baseline.ts";
+import type { CampaignDocument } from "../../search/document/document.ts";
+import { visible } from "../text/visible.ts";
+import { casesOf, caseText, findingCommand, SKIPPED } from "./cases.ts";
+import { groupSeeds } from "./group-text.ts";
+import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
+
+/** The Test Anything Protocol, version 14 (testanything.org): a point for each policy and promise. */
+export function tapText(document: CampaignDocument, comparison: BaselineComparison): string {
+  const cases = casesOf(document, comparison);
+  const lines = cases.flatMap((each, index) => {
+    const { scenario, policy, name, status, problems, file } = each;
+    const [problem] = problems;
+    const description = escaped(`${scenario}, ${policy}: ${name}`);
+    const point = `${index + 1} - ${description}`;
+    if (status in SKIPPED) return [`ok ${point} # SKIP ${SKIPPED[status]}`];
+    if (problem === undefined) return [`ok ${point}`];
+    // A failure that is known is what TAP calls something to do: it is reported, and does not fail.
+    return [
+      `not ok ${point}${status === "known" ? " # TODO known" : ""}`,
+      "  ---",
+      `  message: ${JSON.stringify(visible(problem.here.finding.summary))}`,
+      `  severity: fail`,
+      `  seeds: ${JSON.stringify(visible(groupSeeds(problem.here)))}`,
+      `  replay: ${JSON.stringify(findingCommand(problem.here.finding, file))}`,
+      ...(problems.length === 1 ? [] : [`  all: ${JSON.stringify(visible(caseText(each)))}`]),
+      "  ...",
+    ];
+  });
+  const kept = document.keptPlans.flatMap((plan, index) => [
+    `not ok ${cases.length + index + 1} - ${escaped(`${KEPT_PLANS}: ${keptPlanTitle(plan)}`)}`,
+    "  ---",
+    `  message: ${JSON.stringify(visible(plan.summary))}`,
+    "  severity: fail",
+    `  replay: ${JSON.stringify(keptPlanCommand(plan))}`,
+    "  ...",
+  ]);
+  const stopped = document.isComplete
+    ? []
+    : [`# stopped before the end by ${document.stoppedBy ?? "a signal"}`];
+  return [
+    "TAP version 14",
+    `1..${cases.length + document.keptPlans.length}`,
+    ...lines,
+    ...kept,
+    ...stopped,
+    "",
+  ].join("\n");
+}
+
+/** A description ends at a number sign. */
+function escaped(text: string): string {
+  return visible(text).replaceAll("\\", "\\\\").replaceAll("#", "\\#");
+}

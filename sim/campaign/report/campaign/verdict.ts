@@ -1,0 +1,41 @@
+import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
+import type { CampaignDocument } from "../../search/document/document.ts";
+import { counted, span } from "../text/units.ts";
+
+const STOPPED = {
+  signal: "interrupted",
+  time: "stopped by its time budget",
+  failures: "stopped at the last failure allowed",
+} as const;
+
+/** How a campaign ended, in a sentence without colours. */
+export function verdictText(document: CampaignDocument, comparison: BaselineComparison): string {
+  const { rows, keptPlans, stoppedBy } = document;
+  const { news, known } = groupCompared(comparison);
+  const problems = news.length + keptPlans.length;
+  const runs = rows.reduce((sum, { tally }) => sum + tally.seedCount, 0);
+  const virtualUs = rows.reduce((sum, { tally }) => sum + tally.virtualUs, 0);
+  const old = known.length > 0 ? `, ${known.length} known` : "";
+  const verdict = problems > 0 ? `FAILED, ${counted(problems, "new problem")}` : "nothing unexpected";
+  const why = missingText(document) ?? (stoppedBy === null ? null : STOPPED[stoppedBy]);
+  const partial = why === null ? "" : ` (partial: ${why})`;
+  return `${verdict}${old}${partial}; ${counted(runs, "run")}, ${span(virtualUs / 1000)} of virtual time`;
+}
+
+/** Which shards a merged report lacks; null when it has them all. */
+export function missingText({ missingShards = [] }: CampaignDocument): string | null {
+  if (missingShards.length === 0) return null;
+  return `no report of ${missingShards.length === 1 ? "shard" : "shards"} ${rangesText(missingShards)}`;
+}
+
+/** For example "2, 5..8". */
+function rangesText(numbers: readonly number[]): string {
+  const starts = numbers.filter((number, at) => numbers[at - 1] !== number - 1);
+  const ends = numbers.filter((number, at) => numbers[at + 1] !== number + 1);
+  return starts.map((start, at) => (start === ends[at] ? start : `${start}..${ends[at]}`)).join(", ");
+}
+
+/** Whether a build fails: something is wrong that was not known. */
+export function isFailure({ keptPlans }: CampaignDocument, { news }: BaselineComparison): boolean {
+  return news.length > 0 || keptPlans.length > 0;
+}

@@ -1,0 +1,62 @@
+import { isAssertionFeature, neverHappened } from "../../search/assertion-tally.ts";
+import { FEATURES_KEPT } from "../../search/behaviour-tally.ts";
+import { untestedFindings } from "../../search/findings.ts";
+import type { CampaignRow } from "../../search/ledger.ts";
+import { subjectName } from "../../../engine/contract/subject.ts";
+import type { Page } from "../text/page.ts";
+import { visible } from "../text/visible.ts";
+import { wrap } from "../text/wrap.ts";
+import type { DocumentRow } from "../../search/document/document.ts";
+import { renderCheckWarnings } from "./check-warnings.ts";
+import { codeCoverageLines } from "./code-coverage.ts";
+
+const UNREACHABLE_MAX = 10;
+
+/** What a campaign has left untested although it may pass: operations that never succeeded, assertions that never happened, hosts that do not exist, and code that never ran. */
+export function campaignWarnings(all: readonly CampaignRow[]): string[] {
+  // The finding of a policy that tested nothing says all this.
+  const failed = new Set(untestedFindings(all).map(({ policy }) => policy));
+  const rows = all.filter(({ policy }) => !failed.has(policy));
+  const unanswered = [...new Set(rows.map(({ policy }) => policy))].flatMap((policy) => {
+    const own = rows.filter((row) => row.policy === policy);
+    const answered = namesOf("answered", own);
+    const names = [...namesOf("asked", own)].filter((name) => !answered.has(name));
+    if (names.length === 0) return [];
+    return `Never succeeded under ${subjectName(policy)}: ${names.join(", ")}; replay a seed with --log all to see why`;
+  });
+  const unreachable = [...namesOf("unreachable", rows)].slice(0, UNREACHABLE_MAX);
+  return [
+    ...unanswered,
+    ...assertionWarnings(rows),
+    ...unreachable.map((text) => `Unreachable: ${text}`),
+    ...codeCoverageLines(all),
+  ];
+}
+
+/** Variants share their source, so an assertion needs to happen in only one of them. */
+function assertionWarnings(rows: readonly CampaignRow[]): string[] {
+  const lists = rows.map(({ tally }) => tally.behaviour.features.map(([feature]) => feature));
+  if (lists.some((list) => isAssertionFeature(list[FEATURES_KEPT - 1] ?? ""))) {
+    return [
+      "Too many different assertions to tell which never happened: move what varies from messages to details",
+    ];
+  }
+  return neverHappened(new Set(lists.flat())).map((name) => `Never happened: ${name}`);
+}
+
+export function renderWarnings(rows: readonly DocumentRow[], page: Page): string[] {
+  const { width, style } = page;
+  const lines = campaignWarnings(rows).flatMap((text) => wrap(visible(text), width));
+  return [
+    ...renderCheckWarnings(rows, page),
+    ...(lines.length === 0 ? [] : ["", ...lines.map(style.notable)]),
+  ];
+}
+
+/** The names of the features `kind/name` of these rows. */
+function namesOf(kind: string, rows: readonly CampaignRow[]): ReadonlySet<string> {
+  const features = rows.flatMap(({ tally }) => tally.behaviour.features.map(([feature]) => feature));
+  return new Set(
+    features.filter((each) => each.startsWith(`${kind}/`)).map((each) => each.slice(kind.length + 1)),
+  );
+}

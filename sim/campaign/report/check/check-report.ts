@@ -1,0 +1,217 @@
+import type { CheckedRecording, RecordedVerdict } from "../../../engine/check/check-recording.ts";
+import type { HistoryFinding } from "../../../engine/check/check-history.ts";
+import type { Data, RecordedOperation } from "../../../engine/check/formats/recorded-history.ts";
+import type { Remedy } from "../../../engine/check/remedies.ts";
+import { alignedLines, type Cell } from "../text/columns.ts";
+import type { Page } from "../text/page.ts";
+import { commandLine } from "../text/command-line.ts";
+import { count, counted, span } from "../text/units.ts";
+import { visible, visibleAtMost } from "../text/visible.ts";
+import { indented, wrap } from "../text/wrap.ts";
+import { renderTransactions } from "./transactions-text.ts";
+
+/** One history that was checked, or why it could not be. */
+export interface CheckedFile {
+  readonly file: string;
+  /** What a verdict table says of it. */
+  readonly expected: RecordedVerdict | null;
+  readonly checked: CheckedRecording | null;
+  /** Lines to print when it could not be read. */
+  readonly problems: readonly string[];
+  readonly ms: number;
+}
+
+const INDENT = "  ";
+const VALUE_LENGTH_MAX = 40;
+const FINDINGS_SHOWN_MAX = 10;
+const OPERATIONS_SHOWN_MAX = 30;
+
+/** Whether the verdict is not the one that the table says; `unknown` is no verdict. */
+export function disagrees({ expected, checked }: CheckedFile): boolean {
+  if (expected === null) return false;
+  const verdict = checked?.report.verdict;
+  return isRight(expected) ? verdict === undefined || !isRight(verdict) : verdict !== expected;
+}
+
+function isRight(verdict: RecordedVerdict): boolean {
+  return verdict === "linearizable" || verdict === "valid";
+}
+
+/** One history with everything that was found in it. */
+export function renderCheck({ file, checked, ms }: CheckedFile, page: Page): string[] {
+  if (checked === null) return [];
+  if (checked.transactions !== undefined)
+    return renderTransactions({ file, ms }, checked, checked.transactions, page);
+  const { report, format, isFormatGuessed, model, isModelGuessed, reading, notes } = checked;
+  const guessed = (isGuessed: boolean) => (isGuessed ? " (guessed)" : "");
+  const shown = report.findings.slice(0, FINDINGS_SHOWN_MAX);
+  const hidden = report.findings.length - shown.length;
+  const facts = [
+    ["format", format + guessed(isFormatGuessed)],
+    [
+      "model",
+      `${model}${guessed(isModelGuessed)}, ${visibleAtMost(reading.initial, VALUE_LENGTH_MAX)} at first`,
+    ],
+    ["history", historyText(checked)],
+    ["checked", `${methodText(checked)}, in ${span(ms)}`],
+    ...notes.map((note) => ["note", visible(note)]),
+  ];
+  return [
+    `${page.style.strong(visible(file))}  ${verdictText(report.verdict, page)}`,
+    ...alignedLines(
+      facts.map(([name = "", text = ""]) => [{ text: name, set: page.style.faint }, { text }]),
+      ["left", "left"],
+    ),
+    ...shown.flatMap((finding) => ["", ...renderFinding(finding, page)]),
+    ...(hidden > 0 ? ["", page.style.faint(`… and ${counted(hidden, "more key")}`)] : []),
+  ];
+}
+
+/** Many histories, a row each, and what is not as a verdict table says. */
+export function renderChecks(files: readonly CheckedFile[], page: Page): string[] {
+  const { style } = page;
+  const header = ["history", "format", "model", "operations", "keys", "steps", "ms", "verdict"].map(
+    (text) => ({
+      text,
+      set: style.faint,
+    }),
+  );
+  const rows = files.map((each): Cell[] => {
+    const { file, checked, ms } = each;
+    const name = { text: visible(file) };
+    if (checked === null)
+      return [name, ...Array.from({ length: 6 }, () => ({ text: "" })), { text: "not read" }];
+    const { report, format, model } = checked;
+    const wrong = disagrees(each) ? `, but ${each.expected ?? ""} by the table` : "";
+    return [
+      name,
+      { text: format },
+      { text: model },
+      { text: count(report.operationCount) },
+      { text: count(report.keyCount) },
+      { text: count(report.steps) },
+      { text: ms.toFixed(1) },
+      { text: report.verdict + anomaliesText(checked) + wrong, set: setterOf(report.verdict, page) },
+    ];
+  });
+  const wrong = files.filter(disagrees);
+  const notes = files.flatMap(({ file, checked }) =>
+    (checked?.notes ?? []).map((note) => `${file}: ${note}`),
+  );
+  const isTabled = files.some(({ expected }) => expected !== null);
+  return [
+    ...alignedLines([header, ...rows], ["left", "left", "left", "right", "right", "right", "right", "left"]),
+    "",
+    `${counted(files.length, "histor").replace(/histors?$/, files.length === 1 ? "history" : "histories")}: ` +
+      VERDICTS.filter((verdict) => verdict !== "valid" || countOf(files, verdict) > 0)
+        .map((verdict) => `${count(countOf(files, verdict))} ${verdict}`)
+        .join(", "),
+    ...notes.map(visible),
+    ...(isTabled
+      ? [
+          wrong.length === 0
+            ? style.good("all as the table of verdicts says")
+            : style.bad(`${count(wrong.length)} not as the table of verdicts says:`),
+          ...wrong.map(
+            ({ file, expected, checked }) =>
+              `${INDENT}${visible(file)}: ${checked?.report.verdict ?? "not read"}, expected ${expected ?? ""}`,
+          ),
+        ]
+      : []),
+  ];
+}
+
+/** What transactions show that the expected level forbids: ": G-single-item, G2-item". */
+function anomaliesText({ transactions }: CheckedRecording): string {
+  const forbidden = transactions?.findings.filter(({ isForbidden }) => isForbidden) ?? [];
+  const names = [...new Set(forbidden.map(({ anomaly }) => anomaly))];
+  return names.length === 0 ? "" : `: ${names.join(", ")}`;
+}
+
+const VERDICTS: readonly RecordedVerdict[] = ["linearizable", "valid", "violation", "unknown"];
+
+function countOf(files: readonly CheckedFile[], verdict: RecordedVerdict): number {
+  return files.filter(({ checked }) => checked?.report.verdict === verdict).length;
+}
+
+/** What was read, and what was left out. */
+function historyText({ report, reading }: CheckedRecording): string {
+  const { operationCount, keyCount, silentCount } = report;
+  const { clientCount, keys, nemesisEventCount } = reading;
+  const left = [
+    nemesisEventCount === 0 ? null : `${counted(nemesisEventCount, "event")} of the nemesis left out`,
+    silentCount === 0
+      ? null
+      : `${counted(silentCount, "answer")} of nil ${silentCount === 1 ? "says" : "say"} nothing`,
+  ].filter((part) => part !== null);
+  const read = [
+    counted(operationCount, "operation"),
+    counted(keyCount, "key") + (keys === "pairs" ? " (in pairs with the values)" : ""),
+    counted(clientCount, "client"),
+  ];
+  return [read.join(", "), ...left].join("; ");
+}
+
+function methodText({ report }: CheckedRecording): string {
+  const { zoneKeys, searchedKeys, steps } = report;
+  const search = `${counted(searchedKeys, "key")} by search (${counted(steps, "step")})`;
+  if (!report.hasAnswers) return "nothing";
+  if (searchedKeys === 0) return "by zones: written values are unique";
+  return zoneKeys === 0 ? search : `${counted(zoneKeys, "key")} by zones, ${search}`;
+}
+
+function verdictText(verdict: RecordedVerdict, page: Page): string {
+  return setterOf(verdict, page)(verdict);
+}
+
+function setterOf(verdict: RecordedVerdict, { style }: Page) {
+  if (isRight(verdict)) return style.good;
+  return verdict === "violation" ? style.bad : style.notable;
+}
+
+function renderFinding(finding: HistoryFinding, page: Page): string[] {
+  const { verdict, key, summary, operations, remedies = [] } = finding;
+  const notes = [...finding.notes, ...remedies.map(remedyText)];
+  const { style, width } = page;
+  const title = key === null ? verdict : `${verdict}, key ${visibleAtMost(key, VALUE_LENGTH_MAX)}`;
+  const shown = operations.slice(0, OPERATIONS_SHOWN_MAX);
+  const hidden = operations.length - shown.length;
+  const header = ["line", "process", "what", "result"].map((text) => ({ text, set: style.faint }));
+  const rows = shown.map((operation) => [
+    { text: String(operation.line) },
+    { text: visible(operation.process) },
+    { text: `${visible(operation.f)}${dataText(operation.input)}` },
+    { text: answerText(operation) },
+  ]);
+  return [
+    setterOf(verdict, page)(title),
+    ...indented(wrap(visible(summary), width - INDENT.length), INDENT),
+    ...indented(alignedLines([header, ...rows], ["right", "left", "left", "left"]), INDENT),
+    ...(hidden > 0 ? [style.faint(`${INDENT}… and ${count(hidden)} more`)] : []),
+    ...notes.flatMap((note) => {
+      const [first = "", ...others] = wrap(visible(note), width - 2 * INDENT.length);
+      return [`${INDENT}- ${first}`, ...indented(others, INDENT + INDENT)];
+    }),
+  ];
+}
+
+function remedyText(remedy: Remedy): string {
+  if ("initial" in remedy) {
+    const value = JSON.stringify(remedy.initial);
+    return `It would be right if ${value} had been there in the beginning: ${commandLine(["--initial", value])}`;
+  }
+  if ("model" in remedy) return `It would be right if entries came out in any order: --model ${remedy.model}`;
+  if ("nilRead" in remedy) {
+    return "It would be right if a read of nil said nothing, as Knossos has it: --nil unknown";
+  }
+  return "It would be right if a failed cas said nothing, as Knossos has it: --failed-cas ignored";
+}
+
+function dataText(value: Data): string {
+  return value === null ? "" : ` ${visibleAtMost(JSON.stringify(value), VALUE_LENGTH_MAX)}`;
+}
+
+function answerText({ result, output, returnAt, isAbsent }: RecordedOperation): string {
+  if (result !== "ok") return returnAt === Number.POSITIVE_INFINITY ? `${result}, never returned` : result;
+  return isAbsent === true ? "ok, found nothing" : `ok${dataText(output)}`;
+}

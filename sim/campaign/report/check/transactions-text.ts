@@ -1,0 +1,112 @@
+import type { CheckedRecording } from "../../../engine/check/check-recording.ts";
+import { cycleSentences } from "../../../engine/check/transactions/cycle-sentences.ts";
+import { strongest, weakest } from "../../../engine/check/transactions/isolation-levels.ts";
+import type {
+  LevelVerdict,
+  ShownCycle,
+  TransactionFinding,
+  TransactionReport,
+} from "../../../engine/check/transactions/transaction-report.ts";
+import { alignedLines } from "../text/columns.ts";
+import type { Page } from "../text/page.ts";
+import { counted, span } from "../text/units.ts";
+import { visible, visibleAtMost } from "../text/visible.ts";
+import { indented, wrap } from "../text/wrap.ts";
+import type { CheckedFile } from "./check-report.ts";
+
+const INDENT = "  ";
+const FINDINGS_SHOWN_MAX = 10;
+const DID_LENGTH_MAX = 120;
+
+/** A history of transactions with the anomalies in it. */
+export function renderTransactions(
+  { file, ms }: Pick<CheckedFile, "file" | "ms">,
+  checked: CheckedRecording,
+  transactions: TransactionReport,
+  page: Page,
+): string[] {
+  const { style } = page;
+  const { report, format, isFormatGuessed, reading, notes } = checked;
+  const { expected, checks, undecided, levels, findings } = transactions;
+  const verdict = {
+    violation: style.bad(`violation, not ${expected}`),
+    unknown: style.notable(`unknown, perhaps not ${expected}`),
+    valid: style.good(expected),
+    linearizable: style.good(expected),
+  }[report.verdict];
+  const named = (verdict: LevelVerdict["verdict"]): string[] =>
+    levels.filter((level) => level.verdict === verdict).map(({ name }) => name);
+  const none = (known: string): string =>
+    `no isolation level${named("unknown").length === 0 ? "" : ` ${known}`}`;
+  const left =
+    reading.nemesisEventCount === 0
+      ? ""
+      : `; ${counted(reading.nemesisEventCount, "event")} of the nemesis left out`;
+  const facts = [
+    ["format", format + (isFormatGuessed ? " (guessed)" : "")],
+    ...(checked.model === "transactions" ? [] : [["judged", `as ${checked.model}`]]),
+    [
+      "history",
+      `${counted(report.operationCount, checked.model === "transactions" ? "transaction" : "operation")}, ` +
+        `${counted(report.keyCount, "key")}, ` +
+        counted(reading.clientCount, "client") +
+        left,
+    ],
+    ...(levels.length === 0
+      ? []
+      : [
+          ["keeps", strongest(named("valid")).join(", ") || none("that could be shown")],
+          ["breaks", weakest(named("invalid")).join(", ") || none("that could be ruled out")],
+        ]),
+    ...(named("unknown").length === 0 ? [] : [["unknown", weakest(named("unknown")).join(", ")]]),
+    ...(report.verdict === "unknown" && undecided !== undefined ? [["because", visible(undecided)]] : []),
+    ...(checks === undefined
+      ? []
+      : checks.split("; ").map((each, index) => [index === 0 ? "rules" : "", each])),
+    ["checked", `in ${span(ms)}`],
+    ...notes.map((note) => ["note", visible(note)]),
+  ];
+  const hidden = findings.length - FINDINGS_SHOWN_MAX;
+  return [
+    `${style.strong(visible(file))}  ${verdict}`,
+    ...alignedLines(
+      facts.map(([name = "", text = ""]) => [{ text: name, set: style.faint }, { text }]),
+      ["left", "left"],
+    ),
+    ...findings.slice(0, FINDINGS_SHOWN_MAX).flatMap((finding) => ["", ...renderFinding(finding, page)]),
+    ...(hidden > 0 ? ["", style.faint(`… and ${counted(hidden, "more finding")}`)] : []),
+  ];
+}
+
+function renderFinding(
+  { anomaly, breaks, isForbidden, summary, transactions, cycles, notes }: TransactionFinding,
+  page: Page,
+): string[] {
+  const { style, width } = page;
+  const header = ["", "line", "process", "result", "what"].map((text) => ({ text, set: style.faint }));
+  const rows = transactions.map(({ name, line, process, result, did }) => [
+    { text: name },
+    { text: line === 0 ? "" : String(line) },
+    { text: visible(process) },
+    { text: result },
+    { text: visibleAtMost(did, DID_LENGTH_MAX) },
+  ]);
+  return [
+    `${(isForbidden ? style.bad : style.notable)(anomaly)}, which breaks ${breaks}`,
+    ...indented(wrap(visible(summary), width - INDENT.length), INDENT),
+    ...indented(alignedLines([header, ...rows], ["left", "right", "left", "left", "left"]), INDENT),
+    ...cycles.flatMap((cycle) => renderCycle(cycle, width)),
+    ...notes.flatMap((note) => indented(wrap(visible(note), width - INDENT.length), INDENT)),
+  ];
+}
+
+function renderCycle(cycle: ShownCycle, width: number): string[] {
+  const { condition } = cycle;
+  return [
+    ...(condition === null ? [] : indented(wrap(visible(`${condition}:`), width - INDENT.length), INDENT)),
+    ...cycleSentences(cycle).flatMap((sentence) => {
+      const [first = "", ...others] = wrap(visible(sentence), width - 2 * INDENT.length);
+      return [`${INDENT}- ${first}`, ...indented(others, INDENT + INDENT)];
+    }),
+  ];
+}

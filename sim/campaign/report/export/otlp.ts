@@ -1,0 +1,187 @@
+import { createHash } from "node:crypto";
+import type { Call } from "../../../engine/contract/call.ts";
+import type { Operation } from "../../../engine/contract/history.ts";
+import { sendOf } from "../../../engine/trace/causality.ts";
+import type { Replay } from "../../../engine/trace/replay.ts";
+import { requestText, resultText } from "../run/certificate.ts";
+import { eventText } from "../run/event-text.ts";
+import type { Writer } from "../run/trace-lines.ts";
+import { outcomeText } from "../calls/call-text.ts";
+import { hasFailed, isRemote } from "../../explain/calls/patterns.ts";
+import { type Attributes, callAttributes, sourceAttributes } from "./call-attributes.ts";
+import { jsonDocument } from "./json-document.ts";
+
+/**
+ * An OTLP trace export request in its JSON encoding (OpenTelemetry protocol 1.x): ids in hexadecimal, times as
+ * strings of nanoseconds, enumerations as numbers. A client's operation is a trace with a root span; each message
+ * sent for it is a span from its send to its arrival, under the message or the operation that caused it. A call of a
+ * program is a client span, with a server span below it if another program has handled it.
+ *
+ * Virtual time has no date, and tools take a time of zero for a missing one: it starts with the year 2000.
+ */
+const EPOCH_NS = 946_684_800_000_000_000n;
+const KIND = { server: 2, client: 3, producer: 4 } as const;
+const STATUS = { ok: 1, error: 2 } as const;
+
+interface Span {
+  readonly service: string;
+  readonly traceId: string;
+  readonly spanId: string;
+  readonly parentSpanId?: string;
+  readonly name: string;
+  readonly kind: number;
+  readonly startUs: number;
+  readonly endUs: number;
+  readonly attributes: Attributes;
+  readonly status: object;
+}
+
+export function otlpLines(replay: Replay, { code }: Writer): Iterable<string> {
+  const byService = new Map<string, Span[]>();
+  for (const span of spansOf(replay)) {
+    const spans = byService.get(span.service);
+    if (spans === undefined) byService.set(span.service, [span]);
+    else spans.push(span);
+  }
+  const resources = [...byService].map(([service, spans]) => ({
+    resource: { attributes: attributes({ "service.name": service }) },
+    scopeSpans: [{ scope: { name: "cache-sim", version: code }, spans: spans.map(encode) }],
+  }));
+  return jsonDocument('{"resourceSpans":[\n', resources, "\n]}\n");
+}
+
+function* spansOf({ outcome, events, calls, traceHash }: Replay): Generator<Span> {
+  const { history, endUs } = outcome.record;
+  const traceOf = (activity: string) => idOf(`${traceHash} ${activity}`, 32);
+  const spanOf = (name: string) => idOf(`${traceHash} span ${name}`, 16);
+  const roots = new Set(history.map(({ id }) => id));
+  for (const operation of history)
+    yield operationSpan(operation, traceOf(operation.id), spanOf(operation.id), endUs);
+  yield* callSpans(calls, endUs, traceOf, spanOf);
+  /** The message in whose arrival an event has its cause. */
+  const within = new Map<number, number>();
+  for (const event of events) {
+    const { index, cause, kind, activity, timeUs, machine } = event;
+    const sent = sendOf(events, event);
+    const isEnd = sent !== null && (kind === "net.deliver" || kind === "net.drop");
+    const around = within.get(cause);
+    if (kind === "net.deliver" && sent !== null) within.set(index, index);
+    else if (around !== undefined) within.set(index, around);
+    if (!isEnd) continue;
+    const outer = within.get(sent.index);
+    const isSame = outer !== undefined && events[outer]?.activity === activity;
+    const parent = isSame ? spanOf(String(outer)) : roots.has(activity) ? spanOf(activity) : undefined;
+    yield {
+      service: sent.machine ?? "world",
+      traceId: traceOf(activity),
+      spanId: spanOf(String(index)),
+      ...(parent !== undefined && { parentSpanId: parent }),
+      name: `${sent.machine} to ${machine}`,
+      kind: KIND.producer,
+      startUs: sent.timeUs,
+      endUs: timeUs,
+      attributes: {
+        "cache_sim.event": index,
+        "cache_sim.send": sent.index,
+        "cache_sim.what": eventText(event, undefined),
+      },
+      status: kind === "net.drop" ? { code: STATUS.error, message: "lost" } : { code: STATUS.ok },
+    };
+  }
+}
+
+type IdOf = (name: string) => string;
+
+function* callSpans(calls: readonly Call[], endUs: number, traceOf: IdOf, spanOf: IdOf): Generator<Span> {
+  const isServed = (call: Call): boolean => isRemote(call) && call.receivedAt !== null;
+  const traceIds: string[] = [];
+  for (const call of calls) {
+    const { id, operation, sentAt, receivedAt, answeredAt, endedAt, answer } = call;
+    const parent = calls[call.parent ?? -1];
+    const above = parent === undefined ? operation : `${isServed(parent) ? "served" : "call"} ${parent.id}`;
+    const traceId = (traceIds[id] = traceIds[call.parent ?? -1] ?? traceOf(operation ?? `call ${id}`));
+    const spanId = spanOf(`call ${id}`);
+    const shared = { traceId, name: call.kind, attributes: callAttributes(call) };
+    yield {
+      ...shared,
+      service: call.from,
+      spanId,
+      ...(above !== null && { parentSpanId: spanOf(above) }),
+      kind: call.fate === "delivered" ? KIND.producer : KIND.client,
+      startUs: sentAt.timeUs,
+      endUs: endedAt?.timeUs ?? endUs,
+      attributes: { ...shared.attributes, ...sourceAttributes(call) },
+      status: hasFailed(call) ? { code: STATUS.error, message: outcomeText(call) } : { code: STATUS.ok },
+    };
+    if (receivedAt === null || !isServed(call)) continue;
+    yield {
+      ...shared,
+      service: call.to,
+      spanId: spanOf(`served ${id}`),
+      parentSpanId: spanId,
+      kind: KIND.server,
+      startUs: receivedAt.timeUs,
+      endUs: Math.max(receivedAt.timeUs, (answeredAt ?? endedAt)?.timeUs ?? endUs),
+      status: {
+        code:
+          answer === null || (answer.isError && !answer.status.startsWith("4")) ? STATUS.error : STATUS.ok,
+      },
+    };
+  }
+}
+
+function operationSpan(operation: Operation, traceId: string, spanId: string, endUs: number): Span {
+  const { id, client, machine, key, result } = operation;
+  return {
+    service: client,
+    traceId,
+    spanId,
+    name: requestText(operation),
+    kind: KIND.client,
+    startUs: operation.callUs,
+    endUs: Math.min(operation.returnUs, endUs),
+    attributes: { "cache_sim.operation": id, "cache_sim.machine": machine, "cache_sim.key": key },
+    status: result === "ok" ? { code: STATUS.ok } : { code: STATUS.error, message: resultText(operation) },
+  };
+}
+
+function encode({
+  traceId,
+  spanId,
+  parentSpanId,
+  name,
+  kind,
+  startUs,
+  endUs,
+  status,
+  ...span
+}: Span): object {
+  return {
+    traceId,
+    spanId,
+    ...(parentSpanId !== undefined && { parentSpanId }),
+    name,
+    kind,
+    startTimeUnixNano: nanos(startUs),
+    endTimeUnixNano: nanos(endUs),
+    attributes: attributes(span.attributes),
+    status,
+  };
+}
+
+function nanos(us: number): string {
+  return String(EPOCH_NS + BigInt(Math.round(us)) * 1000n);
+}
+
+function attributes(values: Attributes): object[] {
+  return Object.entries(values)
+    .filter(([, value]) => value !== null && value !== undefined)
+    .map(([key, value]) => ({
+      key,
+      value: typeof value === "number" ? { intValue: String(value) } : { stringValue: value },
+    }));
+}
+
+function idOf(text: string, length: number): string {
+  return createHash("sha256").update(text).digest("hex").slice(0, length);
+}

@@ -1,0 +1,69 @@
+/** Calls and their stories, as the page wants them. */
+import type { Call, CallMessage } from "../../../../engine/contract/call.ts";
+import type { Violation } from "../../../../engine/contract/invariant.ts";
+import { callStory } from "../../../explain/calls/call-story.ts";
+import { hasFailed } from "../../../explain/calls/patterns.ts";
+import type { Replay } from "../../../../engine/trace/replay.ts";
+import { askedText, outcomeText } from "../../calls/call-text.ts";
+import { tellCalls } from "../../calls/told-calls.ts";
+import type { PageCall, PagePrograms, PageStory } from "../../page/calls/payload.ts";
+import { pageRace } from "./page-race.ts";
+import { sourceExcerpts } from "./source-excerpts.ts";
+
+/** Null unless the machines ran programs. */
+export function pagePrograms(replay: Replay): PagePrograms | null {
+  if (replay.hideSecrets === undefined) return null;
+  const { machines } = replay.outcome.plan.cluster;
+  const calls: PageCall[] = [];
+  for (const call of replay.calls) calls.push(pageCall(call, machines, calls[call.parent ?? -1]));
+  return { calls, sources: sourceExcerpts(replay) };
+}
+
+function pageCall(call: Call, machines: readonly string[], parent: PageCall | undefined): PageCall {
+  const { id, protocol, isHousekeeping, sentAt, receivedAt, answeredAt, endedAt, stack, source } = call;
+  return {
+    id,
+    protocol,
+    isHousekeeping,
+    calledUs: call.calledUs,
+    sentAt,
+    receivedAt,
+    answeredAt,
+    endedAt,
+    stack,
+    source,
+    from: machines.indexOf(call.from),
+    to: machines.indexOf(call.to),
+    text: askedText(call),
+    outcome: outcomeText(call),
+    result: hasFailed(call) ? (call.fate === "answered" ? "error" : "unanswered") : "ok",
+    group: call.operation ?? parent?.group ?? `${call.from}, in the background`,
+    depth: parent === undefined ? 0 : parent.depth + 1,
+    request: messageText(call.request),
+    answer: call.answer && messageText(call.answer),
+  };
+}
+
+function messageText({ summary, headers = {}, body = "" }: CallMessage): string {
+  const head = [summary, ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`)].join("\n");
+  return summary.includes(body) ? head : `${head}\n\n${body}`;
+}
+
+/** For each invariant. A story takes a pass over all calls, and later ones are mostly alike. */
+const STORIES_MAX = 10;
+
+export function pageStory(replay: Replay, violation: Violation, all: readonly Violation[]): PageStory | null {
+  const rank = all.filter(({ invariant }) => invariant === violation.invariant).indexOf(violation);
+  if (replay.hideSecrets === undefined || rank >= STORIES_MAX) return null;
+  const story = callStory(replay, violation);
+  const { steps, observation, alternatives } = tellCalls(story);
+  const race = pageRace(replay.calls, story, violation);
+  const last = story.calls.findLast(({ source }) => source !== null) ?? story.calls.at(-1);
+  return {
+    steps,
+    observation: observation?.text ?? null,
+    alternatives: alternatives.map(({ text, calls }) => ({ text, call: calls.at(-1) ?? 0 })),
+    call: observation?.calls.at(-1) ?? race?.crossing ?? last?.id ?? null,
+    race,
+  };
+}

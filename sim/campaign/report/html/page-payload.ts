@@ -1,0 +1,198 @@
+import { withoutKey } from "../run/without-keys.ts";
+import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
+import type { Operation } from "../../../engine/contract/history.ts";
+import type { Violation } from "../../../engine/contract/invariant.ts";
+import { changeOf, nameOf } from "../../../engine/contract/members.ts";
+import type { Plan } from "../../../engine/contract/plan.ts";
+import { planText } from "../../../engine/plan/plan-text.ts";
+import type { Replay } from "../../../engine/trace/replay.ts";
+import { faultKind } from "../../../engine/world/faults/index.ts";
+import { failuresFirst, requestText, resultText } from "../run/certificate.ts";
+import { violationEvent } from "../run/event-log.ts";
+import type { Explanation } from "../run/explanation.ts";
+import {
+  PAGE_FORMAT,
+  PAGE_VERSION,
+  type PageExplanation,
+  type PageFault,
+  type PageOperation,
+  type PagePayload,
+} from "../page/payload.ts";
+import { faultTimes } from "../run/fault-times.ts";
+import { changesText, faultLabel, faultText } from "../run/plan-summary.ts";
+import type { Writer } from "../run/trace-lines.ts";
+import { count, span } from "../text/units.ts";
+import { pagePrograms, pageStory } from "./calls/page-calls.ts";
+import { eventColumns } from "./event-columns.ts";
+import { keyHistories } from "./key-histories.ts";
+import { pageAbsences, pageChanges } from "./page-members.ts";
+import { statePatches } from "./state-patches.ts";
+
+export interface PageOptions {
+  /** The command that replays the run. */
+  readonly command: string;
+  /** Says why a violation is no failure. Null if it is one. */
+  readonly whyExpected: (violation: Violation) => string | null;
+  readonly writer: Writer;
+  readonly explanation?: Explanation | undefined;
+  /** True if machines were processes, so that no time was virtual. */
+  readonly isReal?: boolean | undefined;
+  /** Further facts about the run: name and text. */
+  readonly facts?: readonly (readonly [name: string, text: string])[] | undefined;
+}
+
+const VIOLATIONS_MAX = 100;
+
+/** Everything that the page of a run shows. */
+export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
+  const { outcome, events, states, traceHash } = replay;
+  const { plan, record, violations } = outcome;
+  const { machines } = plan.cluster;
+  const changes = pageChanges(plan, events, record.endUs);
+  const shown = failuresFirst(violations, options.whyExpected).slice(0, VIOLATIONS_MAX);
+  const clients = plan.clients.map(({ id }) => id);
+  const placeOf = new Map(record.history.map(({ id }, place) => [id, place]));
+  const places = (operations: readonly Operation[]): number[] =>
+    operations.map(({ id }) => placeOf.get(id)).filter((place) => place !== undefined);
+  const programs = pagePrograms(replay);
+  const hasKeys = programs === null || record.isKeyed !== false;
+  return {
+    format: PAGE_FORMAT,
+    version: PAGE_VERSION,
+    scenario: plan.scenario,
+    policy: plan.policy,
+    seed: plan.seed,
+    traceHash,
+    command: options.command,
+    facts: [...facts(replay, options), ...(options.facts ?? [])],
+    plan: planText(plan),
+    machines,
+    clients,
+    healUs: plan.phases.healMs * 1000,
+    endUs: record.endUs,
+    faults: plan.faults.map((fault) => pageFault(fault, machines, events)),
+    operations: pageOperations(
+      hasKeys ? record.history : record.history.map((each) => ({ ...each, key: "" })),
+      clients,
+      events,
+    ),
+    changes,
+    absences: pageAbsences(plan, changes, record.endUs),
+    events: eventColumns(hasKeys ? events : events.map(withoutKey), machines),
+    violations: shown.map((violation) => ({
+      invariant: violation.invariant,
+      key: hasKeys ? violation.key : null,
+      summary: violation.summary,
+      notes: violation.notes,
+      operations: places(violation.operations),
+      event: violationEvent(events, violation),
+      expected: options.whyExpected(violation),
+      story: pageStory(replay, violation, shown),
+    })),
+    violationCount: violations.length,
+    brokenCount: violations.filter((violation) => options.whyExpected(violation) === null).length,
+    programs,
+    keys: hasKeys ? keyHistories(outcome, places) : [],
+    states: statePatches(machines, states),
+    explanation:
+      options.explanation === undefined ? null : pageExplanation(options.explanation, plan, shown, placeOf),
+  };
+}
+
+/** Every operation has a key, even if the system has no use for it. */
+/** Converts the indices of the plan's lists to those of the page. */
+function pageExplanation(
+  { invariant, key, necessary, ...others }: Explanation,
+  plan: Plan,
+  violations: readonly Violation[],
+  placeOf: ReadonlyMap<string, number>,
+): PageExplanation {
+  const violation = violations.findIndex((each) => each.invariant === invariant && each.key === key);
+  const ids = necessary.operations.map((place) => plan.operations[place]?.id ?? "");
+  return {
+    ...others,
+    violation: violation < 0 ? null : violation,
+    faults: necessary.faults,
+    operations: ids.map((id) => placeOf.get(id)).filter((place) => place !== undefined),
+    otherNecessary: necessary.others,
+    changes: necessary.changes.map((place) => nameOf(changeOf(plan.changes?.[place] ?? {}))),
+  };
+}
+
+function facts(
+  { outcome, events, calls }: Replay,
+  { writer, isReal = false }: PageOptions,
+): (readonly [string, string])[] {
+  const { statistics, plan, violations } = outcome;
+  const { operations, network } = statistics;
+  return [
+    [isReal ? "time" : "virtual time", span(statistics.virtualMs)],
+    ["events", count(events.length)],
+    [
+      "operations",
+      `${count(operations.ok)} ok, ${count(operations.fail)} fail, ${count(operations.indeterminate)} indeterminate`,
+    ],
+    ...(network.sent === 0
+      ? []
+      : [["messages", `${count(network.sent)} sent, ${count(network.delivered)} delivered`] as const]),
+    ...(calls.length === 0 ? [] : [["calls", count(calls.length)] as const]),
+    ["faults", count(plan.faults.length)],
+    ...membersFacts(plan),
+    ["violations", count(violations.length)],
+    ["written by", `cache-sim ${writer.code}, Node ${writer.node}`],
+  ];
+}
+
+/** Only for plans with changes of the members or spare machines. */
+function membersFacts(plan: Plan): (readonly [string, string])[] {
+  const { cluster, changes = [] } = plan;
+  const { spares = [] } = cluster;
+  return [
+    ...(spares.length === 0 ? [] : [["spares", spares.join(" ")] as const]),
+    ...(changes.length === 0 ? [] : [["changes", changesText(changes).join("; ")] as const]),
+  ];
+}
+
+function pageFault(
+  fault: Plan["faults"][number],
+  machines: readonly string[],
+  events: readonly TraceEvent[],
+): PageFault {
+  const times = faultTimes(fault, events);
+  const hit = times?.hit === undefined ? (faultKind(fault.kind)?.machines(fault) ?? []) : [times.hit.machine];
+  const startUs = fault.startMs * 1000;
+  return {
+    kind: fault.kind,
+    text: times === null ? `${faultText(fault)} (did not happen)` : faultText(times?.hit ?? fault),
+    label: faultLabel(fault),
+    machines: hit.map((machine) => machines.indexOf(machine)).filter((place) => place >= 0),
+    startUs: times?.startUs ?? startUs,
+    endUs: times?.endUs ?? startUs,
+  };
+}
+
+function pageOperations(
+  history: readonly Operation[],
+  clients: readonly string[],
+  events: readonly TraceEvent[],
+): PageOperation[] {
+  const calls = new Map<string, number>();
+  const answers = new Map<string, number>();
+  for (const { kind, activity, index } of events) {
+    if (kind === "client.call") calls.set(activity, index);
+    if (kind === "client.return") answers.set(activity, index);
+  }
+  const clientPlace = new Map(clients.map((client, place) => [client, place]));
+  return history.map((operation) => ({
+    id: operation.id,
+    client: clientPlace.get(operation.client) ?? 0,
+    key: operation.key,
+    request: requestText(operation),
+    answer: resultText(operation),
+    result: operation.result,
+    callUs: operation.callUs,
+    returnUs: Number.isFinite(operation.returnUs) ? operation.returnUs : null,
+    callEvent: calls.get(operation.id) ?? null,
+    returnEvent: answers.get(operation.id) ?? null,
+  }));
+}

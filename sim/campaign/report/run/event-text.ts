@@ -1,0 +1,141 @@
+import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
+import type { Operation } from "../../../engine/contract/history.ts";
+import { requestText, resultText } from "./certificate.ts";
+import { faultText } from "./plan-summary.ts";
+import { programText } from "../page/program-text.ts";
+import { time } from "../../../engine/text/time-text.ts";
+import { visible } from "../text/visible.ts";
+
+type Data = Readonly<Record<string, unknown>>;
+
+/**
+ * One event of a trace in words, without its time and place. Any kind is readable, known ones best.
+ *
+ * @param asked the name of the operation that was answered, since an answer alone does not say it
+ */
+export function eventText(
+  { kind, data }: Pick<TraceEvent, "kind" | "data">,
+  asked: string | undefined,
+): string {
+  const fields: Data = typeof data === "object" && data !== null ? (data as Data) : { data };
+  if (kind === "client.return") {
+    const happens = fields["error"] === "deadline" ? "gives up" : "has its answer";
+    return `${text(fields["id"])} ${happens}: ${answerText(fields, asked)}`;
+  }
+  const words = WORDS[kind];
+  return words === undefined ? `${visible(kind)} ${dataText(data)}` : words(fields);
+}
+
+const WORDS: Readonly<Record<string, (data: Data) => string>> = {
+  "fault.wait": (data) => `fault waits: ${faultText(data as { kind: string } & Data)}`,
+  "fault.start": (data) => `fault begins: ${faultText(data as { kind: string } & Data)}`,
+  "fault.stop": (data) => `fault ends: ${faultText(data as { kind: string } & Data)}`,
+  "fault.step": ({ kind, what }) => `fault goes on: ${text(kind)} ${text(what)}`,
+  "machine.boot": ({ incarnation, release }) =>
+    `boots, life ${String(incarnation)}${release === undefined ? "" : `, release ${text(release)}`}`,
+  "machine.crash": ({ incarnation }) => `CRASHES, end of life ${String(incarnation)}`,
+  "machine.resume": ({ waitedUs }) => `takes up what has waited ${time(Number(waitedUs))}`,
+  "process.kill": ({ process }) => `background process ${text(process)} FAILS`,
+  "hook.detour": ({ detour }) => `takes the detour ${text(detour)}`,
+  "hook.crashpoint": ({ point }) => `is to die at ${text(point)}`,
+  "operator.call": (change) => `is asked by the operator to ${changeText(change)}`,
+  "operator.return": ({ isDone, problem, ...change }) =>
+    isDone === true
+      ? `tells the operator that it is done: ${changeText(change)}`
+      : `FAILS the operator (${text(problem)}): ${changeText(change)}`,
+  "client.call": (data) => `${text(data["id"])} asks: ${requestText(data as never)}`,
+  "net.send": ({ to, message }) => `sends to ${text(to)}: ${dataText(message)}`,
+  "net.deliver": ({ from, message }) => `receives from ${text(from)}: ${dataText(message)}`,
+  "net.drop": ({ from, reason, message }) =>
+    `LOST from ${text(from)} (${text(reason)}): ${dataText(message)}`,
+  "disk.append": ({ bytes }) => `writes ${String(bytes)} bytes to its disk`,
+  "disk.sync": ({ bytes }) => `has ${String(bytes)} bytes safe on its disk`,
+  "disk.replace": ({ bytes }) => `has replaced its file by ${String(bytes)} bytes`,
+  "disk.full": () => "DISK FULL, nothing written",
+  "disk.failure": ({ what }) => `DISK FAILS: ${text(what)}`,
+  "disk.loss": ({ bytes, of }) =>
+    `LOST the last ${String(bytes)} of ${String(of)} bytes that were not synced`,
+  "disk.rot": ({ byte }) => `BIT FLIPPED in byte ${String(byte)} of its file`,
+  "net.corrupt": ({ from, bits }) =>
+    `DAMAGED on the way from ${text(from)}: bit ${Array.isArray(bits) ? bits.map(text).join(", ") : text(bits)}`,
+  "net.hold": ({ from, message }) => `HELD UP from ${text(from)}: ${dataText(message)}`,
+  "net.reset": ({ peer }) => `learns that ${text(peer)} is down`,
+  "name.lookup": ({ host, addresses, problem }) =>
+    problem === null
+      ? `finds ${text(host)} at ${dataText(addresses)}`
+      : `CANNOT FIND ${text(host)} (${text(problem)})`,
+  "socket.connect": ({ to, problem }) =>
+    problem === null ? `is connected to ${text(to)}` : `CANNOT CONNECT to ${text(to)} (${text(problem)})`,
+  "socket.accept": ({ from }) => `accepts a connection from ${text(from)}`,
+  "socket.forgotten": ({ peer }) =>
+    `sends to ${text(peer)} what NOBODY PASSES ON: the connection was idle for too long`,
+  "socket.lost": ({ peer, problem }) => `LOSES its connection with ${text(peer)} (${text(problem)})`,
+  "machine.exit": ({ incarnation }) => `has no program any more, end of life ${String(incarnation)}`,
+  journal({ operation: _operation, ...note }) {
+    const { type, ...data } = note;
+    const words = programText(note)?.replaceAll(/\s*\n\s*/g, " | ");
+    return words === undefined ? `journal ${text(type)} ${dataText(data)}`.trimEnd() : text(words);
+  },
+};
+
+/** "add s1, remove n2": the lists of a change that are not empty. */
+function changeText(data: Data): string {
+  const words = ["add", "drain", "remove"].flatMap((verb) => {
+    const machines = data[verb];
+    return Array.isArray(machines) && machines.length > 0 ? [`${verb} ${machines.map(text).join(" ")}`] : [];
+  });
+  return words.length === 0 ? "change nothing" : words.join(", ");
+}
+
+function answerText(data: Data, asked: string | undefined): string {
+  const { result, value, error, effect, output } = data as never as Pick<
+    Operation,
+    "result" | "value" | "error" | "effect" | "output"
+  >;
+  const isRead = asked === undefined ? typeof value === "string" : asked === "get";
+  return resultText({
+    kind: output !== undefined ? "call" : isRead ? "get" : "set",
+    result,
+    value,
+    error,
+    ...(effect !== undefined && { effect, found: value }),
+    ...(output !== undefined && { output }),
+  });
+}
+
+function text(value: unknown): string {
+  return visible(String(value));
+}
+
+/** Data as short as it stays readable: `store key=k1 record={version=3.n1@1 value="x y"}`. */
+function dataText(data: unknown): string {
+  return visible(plainText(data, 0));
+}
+
+/** Deeper data is not for a line of text. */
+const DEPTH_MAX = 4;
+
+function plainText(data: unknown, depth: number): string {
+  if (typeof data !== "object" || data === null) return scalarText(data);
+  if (depth >= DEPTH_MAX) return "…";
+  if (Array.isArray(data)) return data.map((item) => nestedText(item, depth)).join(", ");
+  const fields = Object.entries(data).filter(([, value]) => value !== undefined && value !== null);
+  return fields
+    .map(([name, value], index) => {
+      const isTag = depth === 0 && index === 0 && typeof value === "string" && /^(kind|type|tag)$/.test(name);
+      return isTag ? value : `${name}=${nestedText(value, depth)}`;
+    })
+    .join(" ");
+}
+
+function nestedText(value: unknown, depth: number): string {
+  if (typeof value !== "object" || value === null) return scalarText(value);
+  const inner = plainText(value, depth + 1);
+  return Array.isArray(value) ? `[${inner}]` : `{${inner}}`;
+}
+
+function scalarText(value: unknown): string {
+  return typeof value === "string" && /^[^\s="{}[\],]+$/.test(value)
+    ? value
+    : (JSON.stringify(value) ?? "nothing");
+}

@@ -1,0 +1,101 @@
+import type { Tell } from "../../../engine/contract/system.ts";
+import type { FailureOdds } from "../../explain/no-return.ts";
+import type { FailureExplanation } from "../../explain/explain.ts";
+import { renderCallStory } from "../calls/render-calls.ts";
+import { renderViolation } from "./certificate.ts";
+import { shownViolation } from "./without-keys.ts";
+import type { Page } from "../text/page.ts";
+import { partText } from "./part-text.ts";
+import { tellDecision } from "./render-jump.ts";
+import { tellStory } from "./render-story.ts";
+import { instant } from "../../../engine/text/time-text.ts";
+import { count, counted, percent } from "../text/units.ts";
+import { visible } from "../text/visible.ts";
+import { wrap } from "../text/wrap.ts";
+
+const PARTS_SHOWN_MAX = 20;
+const BAR_WIDTH = 40;
+
+/**
+ * An explanation as a page of text.
+ *
+ * @param tell how the system under test words its own messages and journal entries
+ */
+export function renderExplanation(
+  explanation: FailureExplanation,
+  whyExpected: string | null,
+  tell: Tell,
+  page: Page,
+): string[] {
+  const { violation, callStory } = explanation;
+  const { style } = page;
+  return [
+    ...renderViolation(shownViolation(violation, explanation.plan), whyExpected, page),
+    "",
+    ...(callStory === undefined
+      ? [
+          style.strong("What led to it, times in ms, with the event that shows it (replay --log all):"),
+          ...storyLines(explanation, tell, page),
+        ]
+      : renderCallStory(callStory, page)),
+    "",
+    style.strong("When it was decided: how often it fails if all later choices are redrawn"),
+    ...noReturnLines(explanation, tell, page),
+    "",
+    style.strong("What it needs"),
+    ...partLines(explanation, page),
+  ];
+}
+
+/** One line for a terminal. */
+export function explainProgressText(runsDone: number): string {
+  return `explaining: ${counted(runsDone, "run")} with choices redrawn or a part left out`;
+}
+
+function storyLines({ story, plan }: FailureExplanation, tell: Tell, { style, width }: Page): string[] {
+  const { steps, leftOut } = tellStory(story, plan, tell);
+  const numberWidth = String(steps.length).length;
+  const timeWidth = Math.max(0, ...steps.map(({ step }) => instant(step.timeUs).length));
+  const eventWidth = Math.max(0, ...steps.map(({ step }) => String(step.event).length)) + 1;
+  const lines = steps.flatMap(({ step, text }, index) => {
+    const number = `${String(index + 1).padStart(numberWidth)}. `;
+    const place = `${instant(step.timeUs).padStart(timeWidth)}  ${`#${step.event}`.padStart(eventWidth)}  `;
+    const indent = " ".repeat(number.length + place.length);
+    const [first = "", ...others] = wrap(visible(text), Math.max(40, width - indent.length));
+    return [number + style.faint(place) + first, ...others.map((line) => indent + line)];
+  });
+  return leftOut === 0
+    ? lines
+    : [...lines, style.faint(`${counted(leftOut, "less important step")} left out`)];
+}
+
+function noReturnLines(explanation: FailureExplanation, tell: Tell, page: Page): string[] {
+  const { odds, jump } = explanation.noReturn;
+  const { style, width } = page;
+  const decision = wrap(visible(tellDecision(explanation, tell)), width);
+  return [
+    ...odds.map((each) => oddsLine(each, odds)),
+    ...(jump === null ? decision : decision.map(style.notable)),
+  ];
+}
+
+function oddsLine({ fromUs, failures, runs }: FailureOdds, all: readonly FailureOdds[]): string {
+  const from = (us: number): string => (us === Number.POSITIVE_INFINITY ? "as it is" : instant(us));
+  const fromWidth = Math.max(...all.map((each) => from(each.fromUs).length));
+  const bar = "#".repeat(Math.round((failures / runs) * BAR_WIDTH)).padEnd(BAR_WIDTH, ".");
+  return `  ${from(fromUs).padStart(fromWidth)}  ${bar}  ${percent(Math.round((failures / runs) * 100) / 100)} of ${count(runs)}`;
+}
+
+function partLines({ parts, plan }: FailureExplanation, { style }: Page): string[] {
+  const necessary = parts.filter(({ isNecessary }) => isNecessary);
+  const others = parts.length - necessary.length;
+  const shown = necessary.slice(0, PARTS_SHOWN_MAX).map((part) => `  ${visible(partText(part, plan))}`);
+  const hidden = necessary.length - shown.length;
+  return [
+    ...(necessary.length === 0 ? ["  nothing by itself: without any one part it still fails"] : shown),
+    ...(hidden === 0 ? [] : [style.faint(`  … and ${count(hidden)} more`)]),
+    ...(others === 0
+      ? []
+      : [style.faint(`  without any one of the other ${counted(others, "part")} it still fails`)]),
+  ];
+}

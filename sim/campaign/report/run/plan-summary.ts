@@ -1,0 +1,287 @@
+import { clocksBeyondSkew } from "../../../engine/plan/clock-band.ts";
+import { changeOf, nameOf, membersAtFirst } from "../../../engine/contract/members.ts";
+import { CALLS, isQuiet, type Plan } from "../../../engine/contract/plan.ts";
+import { runsPrograms } from "../../../engine/contract/program-steps.ts";
+import { runName } from "../../../engine/contract/subject.ts";
+import type { Fault } from "../../../engine/world/faults/index.ts";
+import { type AimedFault, isNamed, RARE } from "../../../engine/world/faults/aimed.ts";
+import { type Awaited, stepOf } from "../../../engine/world/faults/when.ts";
+import { bytesText } from "../../../engine/world/quantities/byte-quantity.ts";
+import type { LatencyModel } from "../../../engine/world/network/latency.ts";
+import type { Page } from "../text/page.ts";
+import { count, counted, exactSpan, intervals, percent } from "../text/units.ts";
+import { visible, visibleAtMost } from "../text/visible.ts";
+import { indented, wrapPhrases } from "../text/wrap.ts";
+
+const MACHINES_SHOWN_MAX = 9;
+
+type Facts = readonly (readonly [name: string, phrases: readonly string[]])[];
+
+/** What a plan does, in a few lines: the cluster, the clients, the faults and when they happen. */
+export function renderPlan(plan: Plan, page: Page): string[] {
+  const { clients, operations, phases, network, deadlineMs, protocol = CALLS } = plan;
+  const impatient = operations.filter((operation) => operation.deadlineMs !== undefined).length;
+  const choiceCount = Object.keys(plan.choices ?? {}).length;
+  const facts: Facts = [
+    ...(runsPrograms(plan) ? programFacts(plan) : clusterFacts(plan)),
+    ["network", networkText(network).split(" ")],
+    [
+      "clients",
+      [
+        `${count(clients.length)} with ${counted(operations.length, "operation")};`,
+        ...(protocol === CALLS ? [] : [`they speak ${visible(protocol)} to a server on their machine;`]),
+        ...(isQuiet(plan) ? ["nobody asks for anything before the final reads;"] : []),
+        `each is answered within ${exactSpan(deadlineMs)}${impatient === 0 ? "" : ","}`,
+        ...(impatient === 0 ? [] : [`${count(impatient)} of them sooner`]),
+      ],
+    ],
+    [
+      "phases",
+      [
+        `faults until ${exactSpan(phases.healMs)},`,
+        `recovered by ${exactSpan(phases.settleMs)},`,
+        `end at ${exactSpan(phases.endMs)}`,
+      ],
+    ],
+    ...clockFacts(plan),
+    ...settingFacts(plan),
+    ["checked", plan.invariants.join(", ").split(" ")],
+    ...(choiceCount > 0 ? [["choices", [`${count(choiceCount)} made by hand`]] as const] : []),
+  ];
+  return [
+    page.style.strong(visible(runName(plan))),
+    ...facts.flatMap(([name, words]) => factLines(name, wrapPhrases(words, page.width - FACT_WIDTH), page)),
+    ...factLines("faults", faultLines(plan.faults), page),
+    ...(plan.changes === undefined ? [] : factLines("changes", changesText(plan.changes), page)),
+  ];
+}
+
+function clusterFacts(plan: Plan): Facts {
+  const { cluster } = plan;
+  const { spares = [] } = cluster;
+  return [
+    [
+      "cluster",
+      [
+        `${names(membersAtFirst(plan))};`,
+        ...zonesText(cluster),
+        ...(cluster.transport === "connections" ? ["over connections;"] : []),
+        `each key on ${count(cluster.replication)}`,
+      ],
+    ],
+    ...(spares.length > 0 ? [["spares", [names(spares)]] as const] : []),
+    ...(cluster.durability === "journal" ? [["disks", diskText(plan).split(" ")] as const] : []),
+  ];
+}
+
+function programFacts({ cluster, disk }: Plan): Facts {
+  return [
+    ["machines", [names(cluster.machines)]],
+    ...(cluster.zones === undefined ? [] : [["zones", zonesText(cluster)] as const]),
+    ...(disk === undefined ? [] : [["disks", [`a sync takes ${latencyText(disk.sync)}`]] as const]),
+  ];
+}
+
+/** Only of plans that say something of clocks, or do something to them. */
+function clockFacts(plan: Plan): Facts {
+  const { clockSkewMs = 0, clockDriftPpm = 0 } = plan;
+  const isRelative = plan.cluster.ttlMode === "relative";
+  const beyond = clocksBeyondSkew(plan);
+  if (beyond !== null) {
+    return [["clocks", `NOT OWED is what depends on clocks: ${beyond}`.split(" ")]];
+  }
+  const words = [
+    ...(clockSkewMs > 0 ? [`wrong within a band of ${exactSpan(clockSkewMs)}`] : []),
+    ...(isRelative
+      ? [`values expire by monotonic ones, of rates wrong by ${clockDriftPpm} ppm at most`]
+      : []),
+  ];
+  return words.length === 0 ? [] : [["clocks", [words.join("; ")]]];
+}
+
+/** Only of plans that set the system otherwise than usual. */
+function settingFacts({ timing = {}, thresholds = {} }: Plan): Facts {
+  const words = [
+    ...Object.entries(timing).map(([name, ms]) => `${name} ${exactSpan(ms)}`),
+    ...Object.entries(thresholds).map(([name, value]) => `${name} ${value}`),
+  ];
+  return words.length === 0 ? [] : [["settings", words.join(", ").split(" ")]];
+}
+
+const FACT_WIDTH = 9;
+
+function factLines(name: string, lines: readonly string[], { style }: Page): string[] {
+  const [first = "none", ...others] = lines;
+  return [
+    style.faint(name.padEnd(FACT_WIDTH)) + visible(first),
+    ...indented(others.map(visible), " ".repeat(FACT_WIDTH)),
+  ];
+}
+
+/** @returns one line a fault, in the order of their beginnings */
+function faultLines(faults: readonly Fault[]): string[] {
+  const inOrder = [...faults].sort((a, b) => a.startMs - b.startMs);
+  const times = intervals(
+    inOrder.map(({ startMs, endMs }) => ({ fromUs: startMs * 1000, toUs: endMs * 1000 })),
+  );
+  return inOrder.map((fault, index) => `${times[index]} ms  ${faultText(fault)}`);
+}
+
+/** "at 2 s: add s1, remove n2", a line each, in the order in which they are made. */
+export function changesText(changes: NonNullable<Plan["changes"]>): string[] {
+  return changes.map(({ atMs, meanwhile, when, asks, givesUpMs, ...change }) => {
+    const start = `${meanwhile === true ? "meanwhile, " : ""}at ${exactSpan(atMs)}`;
+    const step = when === undefined ? "" : `${whenText(when)}, or else after ${exactSpan(when.withinMs)}`;
+    const how = asks === undefined ? "" : `, through ${asks}`;
+    const end = givesUpMs === undefined ? "" : `, given up after ${exactSpan(givesUpMs)}`;
+    return visible(`${start}${step}${how}: ${nameOf(changeOf(change))}${end}`);
+  });
+}
+
+/** A fault in a few words, without its times and machines: "clock jump -250 ms", "slow × 4", "lossy link 5 %". */
+export function faultLabel({ kind, startMs: _start, endMs: _end, ...rest }: Fault): string {
+  if ("effect" in rest) return `aimed ${rest.effect}`;
+  const values = Object.entries(rest).flatMap(([name, value]) => {
+    if (typeof value === "number") return [quantityText(name, value)];
+    return /^(shape|process|point)$/.test(name) ? [String(value)] : [];
+  });
+  return visibleAtMost([kind.replaceAll("-", " "), ...values].join(" "), 80);
+}
+
+/** The unit of a quantity is the end of its name. */
+function quantityText(name: string, value: number): string {
+  if (name.endsWith("Ms")) return exactSpan(value);
+  if (name === "share") return percent(value);
+  if (name === "factor") return `× ${value}`;
+  return name === "ppm" ? `${value} ppm` : `${name} ${value}`;
+}
+
+/** A fault without its times: "partition halves: n1 n2 | n3", "crash machine n3". */
+export function faultText(fault: { readonly kind: string }): string {
+  const { kind, startMs: _start, endMs: _end, when, ...rest } = fault as Fault & Record<string, unknown>;
+  const condition = when === undefined ? "" : `${whenText(when)}, for ${exactSpan(when.lastsMs)}`;
+  if (kind === "aimed") return visible(aimedText(fault as AimedFault));
+  if (kind === "partition") {
+    return visible(partitionText(fault as Extract<Fault, { kind: "partition" }>) + condition);
+  }
+  const fields = Object.entries(rest).map(([name, value]) => {
+    if (name === "keepsKernel") return value === true ? "(process killed)" : "(machine stopped)";
+    if (name === "keepsDisk") return value === true ? "disk kept" : "disk lost";
+    return `${name} ${Array.isArray(value) ? names(value.map(itemText)) : String(value)}`;
+  });
+  return visibleAtMost([kind, ...fields].join(" "), 200) + visible(condition);
+}
+
+/** "crash (shop-2), up to 300 ms, when shop sends POST /charges". Only the trace knows the machine. */
+function aimedText({
+  effect,
+  target,
+  number,
+  persists,
+  lastsMs,
+  machine,
+}: AimedFault & { readonly machine?: string }): string {
+  const name = {
+    lose: "lost message",
+    delay: "late message",
+    overlap: "late message and early operation",
+    stall: "pause before the message leaves",
+    repeat: "repeated request",
+  }[effect as string];
+  const whose = machine === undefined || target.startsWith(`${machine} `) ? "" : ` (${machine})`;
+  const length = effect === "lose" ? "" : `, up to ${exactSpan(lastsMs)},`;
+  const step = isNamed(target) ? `when ${target}` : target === RARE ? "at a rare step" : "at any step";
+  return `${name ?? effect}${whose}${length} ${step}${number === 1 || machine !== undefined ? "" : ` (occurrence ${number})`}${persists === true ? ", every time" : ""}`;
+}
+
+const HAS = { sends: "sent", receives: "received", reaches: "reached" } as const;
+
+/** ", once n2 has sent store-reply 3 times" */
+function whenText(when: Awaited): string {
+  const step = stepOf(when);
+  if (step === null) return "";
+  const { machine = "any machine", verb, names: words, number } = step;
+  const times = number === 1 ? "" : ` ${number} times`;
+  return `, once ${machine} has ${HAS[verb]} ${words.join(" or ")}${times}`;
+}
+
+/** Of what a fault lists, the machine and its times: "n2 100 to 250.5". */
+function itemText(item: unknown): string {
+  if (typeof item !== "object" || item === null) return String(item);
+  const { machine, startMs, endMs } = item as Record<string, unknown>;
+  return `${String(machine)} ${String(startMs)} to ${String(endMs)};`;
+}
+
+function partitionText({
+  shape,
+  left,
+  right,
+  bridge,
+  periodMs,
+}: Extract<Fault, { kind: "partition" }>): string {
+  const sides = right.length === 0 ? "" : ` ${shape === "one-way" ? ">" : "|"} ${names(right)}`;
+  const both = bridge === undefined ? "" : `, both reach ${bridge}`;
+  const period = periodMs === undefined ? "" : `, on and off every ${exactSpan(periodMs)}`;
+  return `partition ${shape}: ${names(left)}${sides}${both}${period}`;
+}
+
+function names(machines: readonly string[]): string {
+  if (machines.length <= MACHINES_SHOWN_MAX) return machines.join(" ");
+  const shown = machines.slice(0, MACHINES_SHOWN_MAX - 1);
+  return `${shown.join(" ")} and ${machines.length - shown.length} more`;
+}
+
+function diskText({ disk }: Plan): string {
+  const sync = disk === undefined ? "" : `; a sync takes ${latencyText(disk.sync)}`;
+  return `each machine keeps a write-ahead log${sync}`;
+}
+
+function zonesText({ zones = {} }: Plan["cluster"]): string[] {
+  return Object.entries(zones).map(([zone, members]) => `${zone}: ${names(members)};`);
+}
+
+type Network = Plan["network"];
+
+function networkText({ crossZone, links = [], ...network }: Network): string {
+  return [
+    linkText(network),
+    ...(crossZone === undefined ? [] : [`between zones ${linkText(crossZone)}`]),
+    ...(links.length === 0 ? [] : [`${counted(links.length, "rule")} for single links`]),
+  ].join("; ");
+}
+
+function linkText(link: NonNullable<Network["crossZone"]>): string {
+  const { latency, loss = 0, duplicate = 0, reorder = 0, corrupt = 0, bytesPerSecond, queueBytes } = link;
+  const shares = [
+    [loss, "lost"],
+    [duplicate, "twice"],
+    [reorder, "out of order"],
+    [corrupt, "damaged"],
+  ] as const;
+  const odds = shares.filter(([share]) => share > 0).map(([share, what]) => `${percent(share)} ${what}`);
+  return [
+    ...(latency === undefined ? [] : [`latency ${latencyText(latency)}`]),
+    ...odds,
+    ...(bytesPerSecond === undefined ? [] : [`${bytesText(bytesPerSecond)}/s`]),
+    ...(queueBytes === undefined ? [] : [`queue ${bytesText(queueBytes)}`]),
+  ].join(", ");
+}
+
+function latencyText(model: LatencyModel): string {
+  switch (model.kind) {
+    case "constant":
+      return exactSpan(model.ms);
+    case "uniform":
+      return `${exactSpan(model.minMs)} to ${exactSpan(model.maxMs)}`;
+    case "exponential":
+      return `exponential, mean ${exactSpan(model.meanMs)}, at least ${exactSpan(model.minMs)}`;
+    case "lognormal":
+      return `lognormal, median ${exactSpan(model.medianMs)}, p99 ${exactSpan(model.p99Ms)}`;
+    case "pareto":
+      return `Pareto, at least ${exactSpan(model.minMs)}, shape ${model.shape}`;
+    case "mixture":
+      return `a mixture of ${model.parts.map(({ kind }) => kind).join(", ")}`;
+    case "empirical":
+      return `measured at ${counted(model.points.length, "point")}, up to ${exactSpan(model.points.at(-1)?.[1] ?? 0)}`;
+  }
+}

@@ -1,0 +1,222 @@
+import { untestedIn } from "../../../engine/check/untested.ts";
+import { warningsOf } from "../../../engine/contract/built-in-checks.ts";
+import type { HandSetChoices } from "../../../engine/kernel/choices.ts";
+import type { DiskStatistics } from "../../../engine/world/disks/disk.ts";
+import type { RunStatistics } from "../../../engine/run/outcome.ts";
+import type { Violation } from "../../../engine/contract/invariant.ts";
+import type { Plan } from "../../../engine/contract/plan.ts";
+import type { Replay } from "../../../engine/trace/replay.ts";
+import { renderStoryOf } from "../calls/render-calls.ts";
+import { shownViolation, showsKeys, withoutKey } from "./without-keys.ts";
+import { failuresFirst, renderViolation, renderWarning } from "./certificate.ts";
+import { alignedLines } from "../text/columns.ts";
+import { eventsAround, LOG_EVENTS_MAX, mostTelling, renderEvents } from "./event-log.ts";
+import { faultTimes, waitsForStep } from "./fault-times.ts";
+import type { Page } from "../text/page.ts";
+import { renderPlan } from "./plan-summary.ts";
+import { count, counted, exactSpan } from "../text/units.ts";
+import { visible } from "../text/visible.ts";
+import { indented, wrap, wrapList } from "../text/wrap.ts";
+
+export type LogKind = "violation" | "all" | "none";
+
+/** How much to show of each event if all are shown. The trace file has all of it. */
+const WHOLE_TEXT_LENGTH_MIN = 300;
+const FRAMES_SHOWN_MAX = 8;
+const CHOICES_SHOWN_MAX = 10;
+/** How many violations --full prints. A broken run may have thousands. */
+const VIOLATIONS_SHOWN_MAX = 20;
+
+/**
+ * The full output of a replay. Equal replays give equal text.
+ *
+ * @param plainDigest the digest of the same plan when it runs without recording
+ * @param whyExpected says why a violation is no failure; null if it is one
+ * @param isFull shows more violations than the first
+ */
+export function renderReplay(
+  replay: Replay,
+  plainDigest: string,
+  whyExpected: (violation: Violation) => string | null,
+  log: LogKind,
+  page: Page,
+  isFull = false,
+): string[] {
+  const { outcome, traceHash } = replay;
+  const { violations, plan, digest, statistics } = outcome;
+  const { style } = page;
+  const events = showsKeys(plan) ? replay.events : replay.events.map(withoutKey);
+  const ranked = failuresFirst(violations, whyExpected);
+  const shown = ranked.slice(0, isFull ? VIOLATIONS_SHOWN_MAX : 1);
+  const [title = "", ...facts] = renderPlan(plan, page);
+  const untested = untestedIn(outcome.record);
+  return [
+    title,
+    "",
+    ...(plainDigest === digest ? [] : [style.bad(notTheSame(plainDigest, digest)), ""]),
+    violations.length === 0
+      ? style.good("no violation")
+      : style.strong(counted(violations.length, "violation")),
+    ...shown.flatMap((violation) => [
+      "",
+      ...renderViolation(shownViolation(violation, plan), whyExpected(violation), page),
+      ...renderStoryOf(replay, violation, page),
+    ]),
+    ...hiddenLines(ranked.slice(shown.length), isFull, page),
+    ...warningsOf(outcome.record).flatMap((warning) => ["", ...renderWarning(warning, page)]),
+    ...(untested === null ? [] : ["", ...wrap(visible(untested.summary), page.width).map(style.notable)]),
+    "",
+    ...facts,
+    "",
+    ...alignedLines(
+      [["trace hash", traceHash], ["digest", digest], ...statisticsFacts(statistics)].map(
+        ([name = "", text = ""]) => [{ text: name, set: style.faint }, { text }],
+      ),
+      ["left", "left"],
+    ),
+    ...handSetLines(outcome.choices, page),
+    ...waitedLines(replay, page),
+    // For programs, the story of their calls takes the place of the events around the violation.
+    ...logLines(events, replay.calls.length > 0 ? undefined : shown[0], plan.cluster.machines, log, page),
+  ];
+}
+
+/** Counts the violations that are not shown, by invariant. */
+function hiddenLines(hidden: readonly Violation[], isFull: boolean, { style, width }: Page): string[] {
+  if (hidden.length === 0) return [];
+  const counts = new Map<string, number>();
+  for (const { invariant } of hidden) counts.set(invariant, (counts.get(invariant) ?? 0) + 1);
+  const names = [...counts].map(([invariant, number]) => `${invariant} ${count(number)}`).join(", ");
+  const text = `… and ${counted(hidden.length, "more violation")}${isFull ? "" : " (--full shows more)"}: ${names}`;
+  return ["", ...wrap(visible(text), width).map(style.faint)];
+}
+
+/** A choice that the run never makes is usually misspelled. */
+function handSetLines({ appliedCount, notApplied }: HandSetChoices, { style, width }: Page): string[] {
+  const total = appliedCount + notApplied.length;
+  if (total === 0) return [];
+  const text = `${count(appliedCount)} of ${counted(total, "hand-set choice")} applied`;
+  if (notApplied.length === 0) return [style.faint(text)];
+  const shown = notApplied.slice(0, CHOICES_SHOWN_MAX).map((identity) => visible(`"${identity}"`));
+  const hidden = notApplied.length - shown.length;
+  const names = hidden === 0 ? shown : [...shown, `and ${count(hidden)} more`];
+  return [style.notable(`${text}; not applied:`), ...indented(wrapList(names, width - 2), "  ")];
+}
+
+/** A plan lists the faults that wait for a step, whether that step comes or not. */
+function waitedLines({ outcome, events }: Replay, { style, width }: Page): string[] {
+  const waiting = outcome.plan.faults.filter(waitsForStep);
+  const inVain = waiting.filter((fault) => faultTimes(fault, events) === null);
+  if (inVain.length === 0) return [];
+  const text = `${count(inVain.length)} of ${counted(waiting.length, "fault")} with a step did not happen:`;
+  const names = inVain.map(({ kind, startMs }) => `${kind} from ${exactSpan(startMs)}`);
+  return [style.faint(text), ...indented(wrapList(names, width - 2), "  ")];
+}
+
+function notTheSame(plainDigest: string, digest: string): string {
+  return (
+    `NOT DETERMINISTIC: the same plan gave digest ${plainDigest} and then ${digest}; ` +
+    "--twice shows the first event that differs"
+  );
+}
+
+/** A run that could not be finished. The stack is only shown if it may lead into the system under test. */
+export function renderFailedReplay(plan: Plan, error: unknown, page: Page): string[] {
+  const { name, message, stack = "" } = error instanceof Error ? error : new Error(String(error));
+  const isSelfExplaining = name === "NondeterminismError" || name === "RunawayError";
+  const frames = stack.split("\n").filter((line) => /^\s+at /.test(line));
+  return [
+    ...renderPlan(plan, page),
+    "",
+    ...wrap(`the run could not be finished: ${visible(`${name}: ${message}`)}`, page.width).map(
+      page.style.bad,
+    ),
+    ...(isSelfExplaining ? [] : frames.slice(0, FRAMES_SHOWN_MAX).map(visible)),
+  ];
+}
+
+function logLines(
+  events: Replay["events"],
+  violation: Violation | undefined,
+  machines: readonly string[],
+  log: LogKind,
+  page: Page,
+): string[] {
+  const { style } = page;
+  if (log === "all") {
+    const title = style.strong(`Event log, all ${counted(events.length, "event")}, times in ms`);
+    return ["", title, ...renderEvents(events, machines, page, WHOLE_TEXT_LENGTH_MIN)];
+  }
+  if (log === "none" || violation === undefined) return [];
+  const around = eventsAround(events, violation);
+  const shown = mostTelling(around, LOG_EVENTS_MAX);
+  const leftOut = around.length - shown.length;
+  const ofThese = leftOut > 0 ? `${counted(leftOut, "event")} of these operations and ` : "";
+  const about = visible(
+    violation.key === null ? violation.invariant : `${violation.invariant}, key ${violation.key}`,
+  );
+  const title = `Event log around the violation (${about}), times in ms`;
+  const others = events.length - around.length;
+  return [
+    "",
+    style.strong(title),
+    ...renderEvents(shown, machines, page),
+    style.faint(`${ofThese}${counted(others, "other event")} left out; --log all shows every one`),
+  ];
+}
+
+function statisticsFacts(statistics: RunStatistics): [string, string][] {
+  const { operations, network, disk, eventCount, virtualMs, crashCount, ghostCount } = statistics;
+  const { sent, delivered, lost, blocked, overflowed, refused, duplicated, corrupted, held, bytes } = network;
+  const fates: readonly (readonly [number, string])[] = [
+    [delivered, "delivered"],
+    [lost, "lost"],
+    [blocked, "cut off"],
+    [overflowed, "dropped at a full queue"],
+    [refused, "to a machine that was down"],
+    [duplicated, "repeated"],
+    [corrupted, "damaged"],
+    [held, "held up"],
+  ];
+  const messages = [
+    `${count(sent)} sent (${count(bytes)} bytes)`,
+    ...fates.filter(([number]) => number > 0).map(([number, what]) => `${count(number)} ${what}`),
+  ];
+  const crashes = crashCount === 0 ? "" : `, ${count(crashCount)} crash${crashCount === 1 ? "" : "es"}`;
+  const ghosts = ghostCount === 0 ? "" : `, ${counted(ghostCount, "effect")} of crashed processes dropped`;
+  return [
+    ["events", `${count(eventCount)} in ${exactSpan(virtualMs)} of virtual time${crashes}${ghosts}`],
+    [
+      "operations",
+      `${count(operations.total)}: ${count(operations.ok)} ok, ${count(operations.fail)} fail, ` +
+        `${count(operations.indeterminate)} indeterminate${unaskedText(operations)}`,
+    ],
+    ...(sent > 0 ? [["messages", messages.join(", ")] as [string, string]] : []),
+    ...(disk.bytesWritten > 0 ? [["disks", diskText(disk)] as [string, string]] : []),
+  ];
+}
+
+function unaskedText({ unasked = 0 }: RunStatistics["operations"]): string {
+  return unasked === 0 ? "" : `; ${count(unasked)} more were planned, and the run ended before`;
+}
+
+function diskText({
+  syncs,
+  bytesWritten,
+  bytesLost,
+  failures,
+  refused,
+  bitsFlipped,
+}: DiskStatistics): string {
+  const mishaps: readonly (readonly [number, string])[] = [
+    [bytesLost, "of them lost before they were synced"],
+    [failures, "failed"],
+    [refused, "refused by a full disk"],
+    [bitsFlipped, bitsFlipped === 1 ? "bit flipped" : "bits flipped"],
+  ];
+  return [
+    counted(syncs, "sync"),
+    `${counted(bytesWritten, "byte")} written`,
+    ...mishaps.filter(([number]) => number > 0).map(([number, what]) => `${count(number)} ${what}`),
+  ].join(", ");
+}

@@ -1,0 +1,37 @@
+import type { Job, SeedRange } from "../../engine/registry/job.ts";
+import { countSeeds } from "../../engine/registry/job.ts";
+
+/** Some seeds of one job, which a worker runs in one go. */
+export interface Batch {
+  readonly jobIndex: number;
+  readonly seeds: SeedRange;
+}
+
+/** A message to a worker takes about a tenth of the time of a run. With 100 runs it is negligible. */
+const BATCH_SEEDS_MAX = 100;
+/**
+ * Into how many batches to divide a worker's share of a job. With more batches, workers wait less for each
+ * other at the end.
+ */
+const BATCHES_PER_SHARE = 4;
+
+/** Generates every batch of a campaign in order. Batches get smaller towards the end of a job. */
+export function* batchesOf(jobs: readonly Job[], seeds: SeedRange, workerCount: number): Generator<Batch> {
+  for (const jobIndex of jobs.keys()) {
+    let first = seeds.first;
+    while (first <= seeds.last) {
+      const left = countSeeds({ first, last: seeds.last });
+      const size = Math.min(BATCH_SEEDS_MAX, Math.ceil(left / (BATCHES_PER_SHARE * workerCount)));
+      yield { jobIndex, seeds: { first, last: first + size - 1 } };
+      first += size;
+    }
+  }
+}
+
+/** The rest of a batch without one seed. */
+export function without({ jobIndex, seeds }: Batch, seed: number): Batch[] {
+  return [
+    { first: seeds.first, last: seed - 1 },
+    { first: seed + 1, last: seeds.last },
+  ].flatMap((part) => (countSeeds(part) > 0 ? [{ jobIndex, seeds: part }] : []));
+}

@@ -1,0 +1,337 @@
+import { performance } from "node:perf_hooks";
+import { type Batch, batchesOf, without } from "./batches.ts";
+import { guidedSeed } from "./guided/guide.ts";
+import type { Executor } from "./executor.ts";
+import { countSeeds, type Job, type SeedRange, SEEDS_MAX } from "../../engine/registry/job.ts";
+import { type CampaignRow, createLedger, type Ledger, type SeedResults, type RowTiming } from "./ledger.ts";
+import { createLocalExecutor } from "./local-executor.ts";
+import { hasFailed } from "./run-batch.ts";
+import type { Schedule } from "./schedule.ts";
+import { shareBudget } from "./share-budget.ts";
+import { tallyError } from "./tally.ts";
+import { createQueue, type Queue } from "./queue.ts";
+import { createWatchdog, type SlowRun, type Watchdog } from "./watchdog.ts";
+import { startWorkers } from "./worker-pool.ts";
+
+export interface CampaignOptions {
+  readonly jobs: readonly Job[];
+  readonly seeds: SeedRange;
+  /** The seeds to run here, if several machines share the campaign. Default: all. */
+  readonly slice?: SeedRange | undefined;
+  /** Chooses the batches. By default the jobs run one after the other, or share the time if there is a budget. */
+  readonly schedule?: Schedule | undefined;
+  /** Any violation is a failure, whatever the policy promises. */
+  readonly isStrict?: boolean | undefined;
+  /**
+   * Ends the campaign with this many failed seeds, counted job by job and seed by seed. If the jobs share the time, they
+   * count as they come.
+   */
+  readonly failuresMax?: number | undefined;
+  /** The identities of the failures of a baseline. They do not count for `failuresMax`. */
+  readonly known?: ReadonlySet<string> | undefined;
+  /** Ends the campaign after this much real time, which the jobs share, but not before one run has ended. */
+  readonly timeBudgetMs?: number | undefined;
+  /** Ends a run after this much real time, and counts it as an error. Default: 60 s. */
+  readonly runLimitMs?: number | undefined;
+  /** How often a worker hands over its results, in real time. Default: 2 s. */
+  readonly batchMs?: number | undefined;
+  /**
+   * The number of worker threads. With 0, everything runs in this thread. Nothing else should run in it then:
+   * other code would get few turns, and what it does between two events would count as an action of the
+   * system under test.
+   */
+  readonly workers: number;
+  /** A module that exports `systems`, the systems under test. */
+  readonly systemsModule: URL;
+  /** Workers that have been started already. The campaign ends them. By default it starts its own. */
+  readonly executor?: Executor | undefined;
+  /** Ends the campaign early, with the results so far. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called a few times a second with the progress of the campaign. */
+  readonly onProgress?: ((progress: CampaignProgress) => void) | undefined;
+  /** Called at most once for each batch, with a run that will exceed its time limit. */
+  readonly onSlowRun?: ((run: SlowRun) => void) | undefined;
+  /** Called every ten seconds with the results so far, in case the process is killed. */
+  readonly onCheckpoint?: ((report: CampaignReport) => void) | undefined;
+  /** Called with the results of each batch. */
+  readonly onResults?: ((jobIndex: number, results: SeedResults) => void) | undefined;
+  /** Called with each row once it and all rows before it are complete. */
+  readonly onRow?: ((row: CampaignRow, timing: RowTiming) => void) | undefined;
+}
+
+export interface CampaignProgress {
+  readonly seedsDone: number;
+  readonly seedsTotal: number;
+  readonly violatingSeeds: number;
+  readonly elapsedMs: number;
+  /** The job of the latest batch. */
+  readonly job: Job;
+}
+
+/**
+ * The result of a campaign. Everything except `timings` depends only on the jobs and the seeds, and not on
+ * the number of workers, unless the campaign was stopped.
+ */
+export interface CampaignReport {
+  readonly seeds: SeedRange;
+  readonly isComplete: boolean;
+  /** Why the report is not complete. Null if it is. */
+  readonly stoppedBy: StoppedBy | null;
+  /** In the order of the jobs. If the campaign was stopped, only jobs that had begun. */
+  readonly rows: readonly CampaignRow[];
+  readonly timings: {
+    readonly workers: number;
+    readonly elapsedMs: number;
+    /** One for each row. */
+    readonly rows: readonly RowTiming[];
+  };
+}
+
+/** A signal, the time budget, or the allowed number of failures. */
+export type StoppedBy = "signal" | "time" | "failures";
+
+const PROGRESS_EVERY_MS = 100;
+const CHECKPOINT_EVERY_MS = 10_000;
+export const RUN_LIMIT_MS = 60_000;
+/**
+ * If the process is killed, results that workers have not handed over are lost. This is short compared with
+ * the time between checkpoints.
+ */
+const BATCH_MS = 2000;
+/** A longer timer fires at once. */
+const TIMER_MS_MAX = 2_147_483_647;
+/**
+ * How long a stopped campaign waits for its workers. They check for a stop between runs, and about every 10
+ * ms within one.
+ */
+const STOP_PATIENCE_MS = 3000;
+
+/** Runs every job with every seed. */
+export async function runCampaign(options: CampaignOptions): Promise<CampaignReport> {
+  const { jobs, seeds, slice = seeds, isStrict = false, failuresMax = null } = options;
+  const { signal, timeBudgetMs, known } = options;
+  const seedCount = countSeeds(slice);
+  if (!(seedCount >= 1 && countSeeds(seeds) <= SEEDS_MAX)) {
+    throw new RangeError(`a campaign has 1 to ${SEEDS_MAX} seeds, not ${countSeeds(seeds)}`);
+  }
+  const startedMs = performance.now();
+  const executor = options.executor ?? (await createExecutor(options));
+  const { control, slotCount } = executor;
+  const schedule =
+    options.schedule ??
+    (timeBudgetMs === undefined
+      ? null
+      : shareBudget(jobs, slice, () => slotCount * (timeBudgetMs - performance.now() + startedMs)));
+  const ledger = createLedger({
+    jobs,
+    seeds: slice,
+    failuresMax: schedule === null ? failuresMax : null,
+    onRow: (row, timing) => options.onRow?.(row, timing),
+  });
+  const batches = schedule ?? batchesOf(jobs, slice, slotCount);
+  const queue = createQueue({ batches, jobs, seeds: slice, ledger });
+  const watchdog = createWatchdog(control, slotCount, options.runLimitMs ?? RUN_LIMIT_MS);
+  const stopper = createStopper(() => {
+    queue.close();
+    control.requestStop();
+  });
+  const onAbort = (): void => stopper.stop("signal");
+  if (signal?.aborted === true) onAbort();
+  else signal?.addEventListener("abort", onAbort, { once: true });
+  let isTimeUp = false;
+  const seedsDone = (): number =>
+    control.allProgress().reduce((total, { doneCount }) => total + doneCount, ledger.seedsDone);
+  // A campaign without a single run would pass, and have tested nothing.
+  const stopIfTimeUp = (): void => {
+    if (isTimeUp && seedsDone() > 0) stopper.stop("time");
+  };
+  const timeUp = (): void => {
+    isTimeUp = true;
+    stopIfTimeUp();
+  };
+  const budget =
+    timeBudgetMs === undefined ? undefined : setTimeout(timeUp, Math.min(timeBudgetMs, TIMER_MS_MAX));
+  const progressTimer = setInterval(() => {
+    stopIfTimeUp();
+    for (const slow of watchdog.look()) options.onSlowRun?.(slow);
+    const running = control.allProgress();
+    options.onProgress?.({
+      seedsDone: seedsDone(),
+      seedsTotal: seedCount * jobs.length,
+      violatingSeeds:
+        ledger.violatingSeeds + running.reduce((total, { violatingCount }) => total + violatingCount, 0),
+      elapsedMs: performance.now() - startedMs,
+      job: jobs[queue.latestJobIndex] as Job,
+    });
+  }, PROGRESS_EVERY_MS);
+
+  const reportSoFar = (stoppedBy: StoppedBy | null): CampaignReport => {
+    const rows = ledger.rows();
+    const { isComplete } = ledger;
+    return {
+      seeds,
+      isComplete,
+      stoppedBy: isComplete ? null : stoppedBy,
+      rows: rows.map(([row]) => row),
+      timings: {
+        workers: executor.workerCount,
+        elapsedMs: performance.now() - startedMs,
+        rows: rows.map(([, timing]) => timing),
+      },
+    };
+  };
+  // If the process is killed, this is the last report. It then says that a signal stopped the campaign.
+  const checkpointTimer = setInterval(
+    () => options.onCheckpoint?.(reportSoFar("signal")),
+    CHECKPOINT_EVERY_MS,
+  );
+
+  try {
+    const batchMs = options.batchMs ?? BATCH_MS;
+    let failures = 0;
+    const add = (jobIndex: number, results: SeedResults): void => {
+      ledger.add(jobIndex, results);
+      schedule?.add(jobIndex, results);
+      options.onResults?.(jobIndex, results);
+      failures += results.failedSeeds.length;
+      if (schedule !== null && failures >= (failuresMax ?? Infinity)) stopper.stop("failures");
+    };
+    const workshop = {
+      jobs,
+      seeds,
+      queue,
+      executor,
+      ledger,
+      add,
+      watchdog,
+      stopper,
+      isStrict,
+      known,
+      batchMs,
+    };
+    const slots = Array.from({ length: slotCount }, (_, slot) => runSlot(slot, workshop));
+    await Promise.race([Promise.all(slots), stopper.isOverdue]);
+    if (ledger.cut !== null && stopper.reason === "failures") await finishAtCut(workshop);
+  } finally {
+    queue.close();
+    clearTimeout(budget);
+    clearInterval(progressTimer);
+    clearInterval(checkpointTimer);
+    signal?.removeEventListener("abort", onAbort);
+    await executor.close();
+  }
+
+  return reportSoFar(stopper.reason);
+}
+
+async function createExecutor({ workers, systemsModule }: CampaignOptions): Promise<Executor> {
+  return workers > 0 ? startWorkers({ systemsModule, workers }) : createLocalExecutor(systemsModule);
+}
+
+interface Workshop {
+  readonly jobs: readonly Job[];
+  readonly seeds: SeedRange;
+  readonly queue: Queue;
+  readonly executor: Executor;
+  readonly ledger: Ledger;
+  /** Adds to the ledger, and tells whoever wants to know. */
+  readonly add: (jobIndex: number, results: SeedResults) => void;
+  readonly watchdog: Watchdog;
+  readonly stopper: Stopper;
+  readonly isStrict: boolean;
+  readonly known: ReadonlySet<string> | undefined;
+  readonly batchMs: number;
+}
+
+/** Keeps one worker busy until no batches are left. */
+async function runSlot(slot: number, workshop: Workshop): Promise<void> {
+  const { queue, ledger, add, stopper } = workshop;
+  for (let batch = await queue.take(); batch !== undefined; batch = await queue.take()) {
+    ledger.begin(batch.jobIndex);
+    const parts = await runOne(slot, batch, workshop);
+    for (const part of parts) add(batch.jobIndex, part);
+    queue.noteResults();
+    if (ledger.cut !== null) stopper.stop("failures");
+  }
+}
+
+/**
+ * Runs a batch as far as it gets in its time, and returns the rest to the queue. If the worker died, the seed
+ * that it was running gets an error, and the other seeds go back to the queue.
+ */
+async function runOne(slot: number, batch: Batch, workshop: Workshop): Promise<readonly SeedResults[]> {
+  const { jobs, seeds: campaign, queue, executor, watchdog, isStrict, known, batchMs } = workshop;
+  const job = jobs[batch.jobIndex] as Job;
+  const { first, last } = batch.seeds;
+  const generations = queue.generationsOf(batch);
+  try {
+    const task = { job, seeds: batch.seeds, generations, campaign, slot, isStrict, known, budgetMs: batchMs };
+    const { tally, busyMs, failedSeeds } = await executor.execute(task, watchdog.watch(slot, job));
+    if (tally.seedCount === 0) return [];
+    const next = first + tally.seedCount;
+    if (next <= last) queue.putBack([{ ...batch, seeds: { first: next, last } }]);
+    return [{ seeds: { first, last: next - 1 }, tally, busyMs, failedSeeds }];
+  } catch (error) {
+    if (queue.isClosed) return [];
+    const died = executor.control.progress(slot);
+    if (died === null) throw error;
+    executor.control.clear(slot);
+    const { seed: place } = died;
+    const seed = generations === undefined ? place : guidedSeed(place, generations);
+    const message = error instanceof Error ? error.message : String(error);
+    const tooLong = watchdog.reasonOf(slot);
+    const tally =
+      tooLong === null
+        ? tallyError(seed, "WorkerDied", `the worker died: ${message}`)
+        : tallyError(seed, "RunTooLong", `${tooLong.summary}: ${tooLong.advice}`, tooLong.summary);
+    queue.putBack(without(batch, place));
+    const failedSeeds = hasFailed({ job, known }, tally, () => false) ? [place] : [];
+    return [{ seeds: { first: place, last: place }, tally, busyMs: 0, failedSeeds }];
+  }
+}
+
+/**
+ * Some batches went beyond the last seed of the campaign. This runs the missing seeds before it, and drops
+ * the results after it.
+ */
+async function finishAtCut(workshop: Workshop): Promise<void> {
+  const { ledger, executor, queue } = workshop;
+  const { cut } = ledger;
+  if (cut === null) return;
+  executor.control.resume();
+  const missing = ledger.cutOff(cut);
+  const again = missing === null ? [] : [{ jobIndex: cut.jobIndex, seeds: missing }];
+  const rest = { ...queue, isClosed: false, putBack: (batches: readonly Batch[]) => again.push(...batches) };
+  for (let batch = again.pop(); batch !== undefined; batch = again.pop()) {
+    const parts = await runOne(0, batch, { ...workshop, queue: rest });
+    for (const part of parts) ledger.add(cut.jobIndex, part);
+  }
+}
+
+interface Stopper {
+  /** The first reason counts. */
+  stop(reason: StoppedBy): void;
+  readonly reason: StoppedBy | null;
+  /** Resolves some time after the campaign was stopped, because a worker may be too busy to notice. */
+  readonly isOverdue: Promise<void>;
+}
+
+function createStopper(onStop: () => void): Stopper {
+  let reason: StoppedBy | null = null;
+  let over: () => void = () => {};
+  const isOverdue = new Promise<void>((resolve) => {
+    over = resolve;
+  });
+  return {
+    stop(why) {
+      if (reason !== null) return;
+      reason = why;
+      onStop();
+      setTimeout(over, STOP_PATIENCE_MS).unref();
+    },
+    get reason() {
+      return reason;
+    },
+    isOverdue,
+  };
+}

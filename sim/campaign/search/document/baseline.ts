@@ -1,0 +1,97 @@
+import { policyIdentity } from "../../../engine/contract/policy-names.ts";
+import {
+  type FindingGroup,
+  findingIdentity,
+  groupFindings,
+  identitiesOf,
+  isKnownIn,
+} from "../finding-groups.ts";
+import type { Finding } from "../findings.ts";
+import { type CampaignDocument, documentFindings } from "./document.ts";
+import { type Shift, shiftsIn } from "./shifted.ts";
+import { type Silenced, silencedIn } from "./silenced.ts";
+
+/**
+ * Findings compared with those of an earlier report, by their fingerprints. A known finding is not new in
+ * another scenario.
+ */
+export interface BaselineComparison {
+  /** Unexpected findings that the earlier report does not have. They fail a build. */
+  readonly news: readonly Finding[];
+  /** Unexpected findings that the earlier report has too. */
+  readonly known: readonly Finding[];
+  /** Findings of the earlier report that are gone, although their scenario and policy ran again. */
+  readonly vanished: readonly Finding[];
+  /** What happened in the runs of the earlier report, and no longer does. */
+  readonly silenced: readonly Silenced[];
+  /** What there is clearly more or less of than in these runs, the clearest first. */
+  readonly shifts: readonly Shift[];
+}
+
+/** @param baseline null if there is none; all findings are then new */
+export function compareWith(
+  document: CampaignDocument,
+  baseline: CampaignDocument | null,
+): BaselineComparison {
+  const found = unexpected(document);
+  const earlier = baseline === null ? [] : unexpected(baseline);
+  const identities = new Set(found.flatMap(identitiesOf));
+  const knownIdentities = knownIn(baseline);
+  const isKnown = (finding: Finding): boolean => isKnownIn(knownIdentities, finding);
+  const wasRun = new Set(
+    document.rows
+      .filter(({ isComplete }) => isComplete)
+      .map(({ scenario, policy }) => jobName({ scenario, policy })),
+  );
+  return {
+    news: found.filter((finding) => !isKnown(finding)),
+    known: found.filter(isKnown),
+    vanished: earlier.filter(
+      (finding) => !identities.has(findingIdentity(finding)) && wasRun.has(jobName(finding)),
+    ),
+    silenced: baseline === null ? [] : silencedIn(document, baseline),
+    shifts: baseline === null ? [] : shiftsIn(document, baseline),
+  };
+}
+
+function unexpected(document: CampaignDocument): Finding[] {
+  return documentFindings(document).filter(({ isExpected }) => !isExpected);
+}
+
+/** The identities of the failures that a report has. */
+export function knownIn(baseline: CampaignDocument | null): ReadonlySet<string> {
+  return new Set(baseline === null ? [] : unexpected(baseline).map(findingIdentity));
+}
+
+function jobName({ scenario, policy }: Pick<Finding, "scenario" | "policy">): string {
+  return JSON.stringify([scenario, policyIdentity(policy)]);
+}
+
+/** The result of a comparison, with one entry for each defect. */
+export interface ComparedGroups {
+  /** Groups with something new. They contain only the new findings. */
+  readonly news: readonly FindingGroup[];
+  /** Groups in which everything was known. */
+  readonly known: readonly FindingGroup[];
+  /** Groups of which nothing is left. */
+  readonly vanished: readonly FindingGroup[];
+}
+
+export function groupCompared({
+  news,
+  known,
+  vanished,
+}: Pick<BaselineComparison, keyof ComparedGroups>): ComparedGroups {
+  const present = [...news, ...known];
+  const fresh = groupFindings(news, present);
+  const old = groupFindings(known, present);
+  const without = (groups: readonly FindingGroup[], others: readonly FindingGroup[]): FindingGroup[] => {
+    const ids = new Set(others.map(({ id }) => id));
+    return groups.filter(({ id }) => !ids.has(id));
+  };
+  return {
+    news: fresh,
+    known: without(old, fresh),
+    vanished: without(groupFindings(vanished, [...present, ...vanished]), [...fresh, ...old]),
+  };
+}

@@ -1,0 +1,238 @@
+import { z } from "zod";
+import { parseBound } from "../../../engine/check/measures/bounds.ts";
+import { FINDING_KINDS } from "../findings.ts";
+import { DOCUMENT_KIND, DOCUMENT_VERSION } from "./document.ts";
+
+/** The schema of a campaign's report. It is published as docs/schemas/campaign.schema.json. */
+
+const count = z.int().min(0);
+const seed = z.int().min(0);
+// The simulator writes these files, and must read all that it has written: only their size is limited.
+const text = z.string();
+const name = text;
+const seeds = z.strictObject({ first: seed, last: seed }).describe("Both ends belong to the range.");
+const atUs = z.union([z.number(), z.literal("never")]);
+
+const operation = z
+  .strictObject({
+    id: name,
+    client: name,
+    machine: name,
+    kind: name,
+    key: text,
+    value: text.nullable(),
+    ttlMs: z.number().nullable(),
+    callUs: atUs,
+    takenUs: atUs.optional(),
+    returnUs: atUs,
+    deadlineUs: atUs,
+    result: z.enum(["ok", "fail", "indeterminate"]),
+    error: text.nullable(),
+  })
+  .catchall(z.json());
+
+const violation = z.strictObject({
+  invariant: name,
+  key: text.nullable(),
+  summary: text.describe("One sentence that says what is wrong."),
+  operations: z.array(operation).describe("The few operations that cannot all be right."),
+  notes: z.array(text),
+  endedBy: name.optional().describe("What ended the policy's promise in that run."),
+});
+
+const problem = <Example extends z.ZodType>(example: Example) =>
+  z.strictObject({
+    name,
+    shape: z
+      .array(text)
+      .optional()
+      .describe("Of a failure: what its fingerprint has besides the name and the policy."),
+    seedCount: count.describe("In how many seeds."),
+    seed: seed.describe("The lowest of them."),
+    example,
+  });
+const problems = <Example extends z.ZodType>(example: Example) => z.array(problem(example));
+
+const bars = z.array(z.tuple([count, count]));
+
+const expectation = z.strictObject({
+  bound: text.refine((bound) => !("problem" in parseBound(bound)), "expected a bound of a known measure"),
+  measuredCount: count.describe("Runs that say something of the measure."),
+  beyondCount: count.describe("Those that are beyond the bound by themselves."),
+  part: z.number().describe("Of a share or a mean: so much of so much."),
+  whole: z.number(),
+  valueCount: count.describe("Of a quantile: single values, those below the limit, and those not above it."),
+  lessCount: count,
+  atMostCount: count,
+  bars: bars.describe("Histogram of the values, 64 bars an octave; milliseconds in microseconds."),
+  worst: z.strictObject({ seed, value: z.union([z.number(), z.literal("never")]) }).nullable(),
+});
+
+const tally = z.strictObject({
+  seedCount: count,
+  violatingSeedCount: count,
+  operations: z.strictObject({
+    total: count,
+    ok: count,
+    fail: count,
+    indeterminate: count,
+    unasked: count
+      .optional()
+      .describe("Further ones of the plans, which the clients did not come to before the runs ended."),
+    quietRuns: count.optional().describe("Runs in which nobody asked for anything before the final reads."),
+  }),
+  eventCount: count,
+  virtualUs: count,
+  probes: z.array(name).describe("What happened in the system's code at least once."),
+  behaviour: z
+    .strictObject({
+      features: z
+        .array(z.tuple([name, count]))
+        .describe("What happened, as kind/name, and in how many runs."),
+      transitions: z
+        .array(z.tuple([count, seed]))
+        .describe(
+          "Hashes of transitions of the cluster's abstract state, and the lowest seed that shows each.",
+        ),
+    })
+    .optional()
+    .describe("What was exercised."),
+  amounts: z
+    .array(z.tuple([name, count, count]))
+    .optional()
+    .describe(
+      "How much there was of what happened, and what it cost: sums over the runs of the logarithm in eighths of an octave, and of its square.",
+    ),
+  recoveries: z
+    .array(
+      z.strictObject({
+        kind: name,
+        count,
+        neverCount: count,
+        maxUs: count,
+        bars,
+      }),
+    )
+    .describe("How long recovery took after each kind of fault, as a histogram."),
+  gates: z
+    .array(expectation)
+    .optional()
+    .describe("What the runs say of each bound that the scenario has for the policy."),
+  violations: problems(violation).describe("By invariant, failures by their fingerprint as well."),
+  excused: problems(violation).describe("Of runs in which the policy's promise had ended."),
+  errors: problems(text).describe("Runs that could not be finished, by kind of error."),
+  rerunCount: count.describe("Seeds that were run twice."),
+  mismatches: problems(z.strictObject({ summary: text, divergence: z.json() })).describe(
+    "Runs that were not the same the second time.",
+  ),
+  untested: problems(text).optional().describe("Runs that tested nothing, by the reason."),
+  warnings: problems(text).optional().describe("What the built-in checks of programs warn of."),
+  code: z
+    .array(
+      z.strictObject({
+        file: text,
+        points: z
+          .array(z.tuple([z.enum(["statement", "function", "branch", "catch"]), count, count, name]))
+          .describe("Kind, line, column, and the name of a function or the number of an arm."),
+        counts: z.array(count),
+      }),
+    )
+    .optional()
+    .describe("With --output lcov: how often each part of the programs' code ran."),
+});
+
+const row = z.strictObject({
+  scenario: name,
+  policy: name,
+  system: name.optional().describe("The file of the system, if it is one of the user's own."),
+  replication: count,
+  strategy: name.optional(),
+  releases: z
+    .record(name, text)
+    .optional()
+    .describe("Where the releases were that some machines ran, by name."),
+  tally,
+  isComplete: z.boolean(),
+  file: text,
+  mustHold: z.array(name).describe("Breaking one of these is a failure, anything else a measurement."),
+  reachable: z.array(name).optional().describe("What the runs could exercise, as kind/name."),
+});
+
+export const documentSchema = z
+  .strictObject({
+    kind: z.literal(DOCUMENT_KIND),
+    version: z.literal(DOCUMENT_VERSION),
+    campaign: z.strictObject({
+      identity: name,
+      jobs: z
+        .array(z.strictObject({ scenario: name, policy: name, digest: name }))
+        .optional()
+        .describe("Every scenario under every policy, with a digest of what the scenario says."),
+      seeds,
+      isStrict: z.boolean(),
+      shard: z.strictObject({ index: count, count }).nullable(),
+    }),
+    isComplete: z.boolean(),
+    stoppedBy: z.enum(["signal", "time", "failures"]).nullable(),
+    missingShards: z.array(count).optional().describe("Of a merged report: those that left none."),
+    regressions: z.strictObject({ replayed: count, wrong: z.array(name) }),
+    keptPlans: z
+      .array(z.strictObject({ from: z.enum(["regressions", "corpus"]), file: text, summary: text }))
+      .optional()
+      .describe("Plans of earlier failures that did not end as they have to."),
+    rows: z.array(row),
+    findings: z
+      .array(
+        z.strictObject({
+          id: name.describe("Of the defect: the same in every campaign that finds it."),
+          kind: z.enum(FINDING_KINDS),
+          name,
+          policy: name,
+          shape: z.array(text).nullable(),
+          seedCount: count.describe("In how many seeds, of all scenarios."),
+          scenarios: z.array(name),
+          scenario: name.describe("The one to look at, with the seed."),
+          seed,
+          summary: text,
+          isKnown: z.boolean().describe("Whether the baseline has it."),
+          replay: text.describe("The command that shows it."),
+          policies: z.array(name).optional(),
+          fingerprints: z
+            .array(
+              z.strictObject({
+                id: name,
+                name,
+                policy: name,
+                shape: z.array(text).nullable(),
+                seedCount: count,
+                scenario: name,
+                seed,
+              }),
+            )
+            .optional()
+            .describe(
+              "The ways in which it shows: what is broken, and the kinds of operations that prove it.",
+            ),
+        }),
+      )
+      .optional()
+      .describe("The failures, each defect once; made from the rows."),
+    warnings: z
+      .array(
+        z.strictObject({
+          name,
+          policy: name,
+          summary: text,
+          seedCount: count,
+          scenario: name,
+          seed,
+          replay: text,
+        }),
+      )
+      .optional()
+      .describe("The warnings of built-in checks, each once; made from the rows."),
+    timings: z
+      .strictObject({ workers: count, elapsedMs: z.number(), busyMs: z.array(z.number()) })
+      .describe("All that depends on the machine."),
+  })
+  .describe("A campaign of cache-sim, or a part of one.");

@@ -1,0 +1,171 @@
+/**
+ * The report of a campaign or of a part of it, as plain JSON. It is written to a file, merged with the other
+ * parts, compared with an earlier one, and rendered in all formats for build servers.
+ */
+import type { CampaignReport, StoppedBy } from "../campaign.ts";
+import { type IsExpected, type Finding, rowFindings, untestedFindings } from "../findings.ts";
+import { findPolicy } from "../../../engine/registry/registry.ts";
+import type { Job, SeedRange, Shard } from "../../../engine/registry/job.ts";
+import type { System } from "../../../engine/contract/system.ts";
+import { reachableIn } from "../reachable.ts";
+import type { CampaignRow } from "../ledger.ts";
+import { identify, type JobIdentity } from "./identity.ts";
+
+export const DOCUMENT_KIND = "cache-sim campaign";
+export const DOCUMENT_VERSION = 1;
+
+export interface CampaignDocument {
+  readonly kind: typeof DOCUMENT_KIND;
+  readonly version: typeof DOCUMENT_VERSION;
+  readonly campaign: {
+    /** Equal for campaigns that run the same scenarios under the same policies with the same seeds. */
+    readonly identity: string;
+    /** Says what differs between two campaigns. Earlier reports do not have it. */
+    readonly jobs?: readonly JobIdentity[];
+    readonly seeds: SeedRange;
+    readonly isStrict: boolean;
+    /** Which part of the campaign this is. Null for the whole. */
+    readonly shard: Shard | null;
+  };
+  readonly isComplete: boolean;
+  readonly stoppedBy: StoppedBy | null;
+  /** In a merged report: the shards that have no report. */
+  readonly missingShards?: readonly number[] | undefined;
+  readonly regressions: RegressionCounts;
+  /** The regressions and plans of the corpus that fail the campaign. */
+  readonly keptPlans: readonly KeptPlan[];
+  readonly rows: readonly DocumentRow[];
+  /** For programs that read the report. They are computed from the rows whenever a document is written. */
+  readonly findings?: readonly ListedFinding[];
+  readonly warnings?: readonly ListedWarning[];
+  /** Everything that depends on the machine and its load. */
+  readonly timings: {
+    readonly workers: number;
+    readonly elapsedMs: number;
+    readonly busyMs: readonly number[];
+  };
+}
+
+export interface DocumentRow extends CampaignRow {
+  /** The path of the scenario, as commands name it. */
+  readonly file: string;
+  /** The invariants whose violation is a failure. Violations of all others are measurements. */
+  readonly mustHold: readonly string[];
+  /** Everything that can occur in the runs, as the features of `Behaviour`. */
+  readonly reachable: readonly string[];
+}
+
+/** One defect, as far as a campaign can tell, with all seeds and scenarios in which it shows. */
+export interface ListedFinding {
+  readonly id: string;
+  readonly kind: Finding["kind"];
+  readonly name: string;
+  readonly policy: string;
+  readonly shape: readonly string[] | null;
+  readonly seedCount: number;
+  readonly scenarios: readonly string[];
+  /** The example to look at: its scenario, with the lowest seed. */
+  readonly scenario: string;
+  readonly seed: number;
+  readonly summary: string;
+  readonly isKnown: boolean;
+  /** The command that replays the example. */
+  readonly replay: string;
+  /** The policies under which it shows. */
+  readonly policies?: readonly string[];
+  /** The ways in which it shows. */
+  readonly fingerprints?: readonly ListedFingerprint[];
+}
+
+/** What a built-in check of programs warns of. */
+export type ListedWarning = Pick<
+  ListedFinding,
+  "name" | "policy" | "summary" | "seedCount" | "scenario" | "seed" | "replay"
+>;
+
+/** One way in which a defect shows, with the seed whose certificate has the fewest operations. */
+export interface ListedFingerprint extends Pick<
+  ListedFinding,
+  "id" | "name" | "policy" | "shape" | "seedCount" | "scenario" | "seed"
+> {}
+
+export interface RegressionCounts {
+  readonly replayed: number;
+  /** The names of the plans with an unexpected result. */
+  readonly wrong: readonly string[];
+}
+
+/** A plan of an earlier failure whose replay had an unexpected result. */
+export interface KeptPlan {
+  readonly from: "regressions" | "corpus";
+  /** The path, as commands name it. */
+  readonly file: string;
+  readonly summary: string;
+}
+
+/** A job and the path of its scenario. */
+export interface NamedJob extends Job {
+  readonly file: string;
+}
+
+export interface DocumentOptions {
+  readonly jobs: readonly NamedJob[];
+  readonly isStrict: boolean;
+  /** A hunt has no last seed. Its parts belong together, whatever seeds they have come to. */
+  readonly isHunt?: boolean;
+  readonly shard: Shard | null;
+  readonly regressions: RegressionCounts;
+  readonly keptPlans: readonly KeptPlan[];
+  /** The names of all checked invariants, apart from those of the systems. */
+  readonly invariants: readonly string[];
+  readonly isExpected: IsExpected;
+  readonly systems: readonly System[];
+}
+
+export function documentOf(report: CampaignReport, options: DocumentOptions): CampaignDocument {
+  const { jobs, isStrict, isHunt = false, shard, regressions, keptPlans, invariants, isExpected } = options;
+  const { seeds } = report;
+  const fileOf = new Map(jobs.map(({ scenario, file }) => [scenario.name, file]));
+  const reachableOf = ({ scenario, policy }: CampaignRow): string[] => {
+    const job = jobs.find((each) => each.scenario.name === scenario && each.policy === policy);
+    const found = findPolicy(options.systems, policy);
+    return job === undefined || found === undefined ? [] : reachableIn(job, found);
+  };
+  const mustHold = ({ policy, replication }: CampaignRow): string[] => {
+    const own = findPolicy(options.systems, policy)?.system.invariants ?? [];
+    const names = new Set([...invariants, ...own.map(({ name }) => name)]);
+    return [...names].filter((name) => !isExpected(policy, name, replication));
+  };
+  return {
+    kind: DOCUMENT_KIND,
+    version: DOCUMENT_VERSION,
+    campaign: { ...identify(jobs, isHunt ? null : seeds, isStrict), seeds, isStrict, shard },
+    isComplete: report.isComplete,
+    stoppedBy: report.stoppedBy,
+    regressions,
+    keptPlans,
+    rows: report.rows.map((row) => ({
+      ...row,
+      file: fileOf.get(row.scenario) ?? row.scenario,
+      reachable: reachableOf(row),
+      mustHold: mustHold(row),
+    })),
+    timings: {
+      workers: report.timings.workers,
+      elapsedMs: report.timings.elapsedMs,
+      busyMs: report.timings.rows.map(({ busyMs }) => busyMs),
+    },
+  };
+}
+
+/** The findings of all rows. Each row says which of them are expected. */
+export function documentFindings({ rows, campaign }: CampaignDocument): Finding[] {
+  const scope = campaign.shard === null ? "whole" : "runs";
+  const found = rows.flatMap((row) => rowFindings(row, expectationIn(row, campaign.isStrict), scope));
+  return [...untestedFindings(rows), ...found];
+}
+
+export function expectationIn({ mustHold }: DocumentRow, isStrict: boolean): IsExpected {
+  return (_policy, invariant, _replication, hasPromiseEnded = false) =>
+    !isStrict && (hasPromiseEnded || !mustHold.includes(invariant));
+}

@@ -1,0 +1,91 @@
+import { existsSync } from "node:fs";
+import { readBytes, readTextFile } from "../../../engine/plan/load/load-file.ts";
+import { findingsOf } from "../../../engine/plan/load/load-issues.ts";
+import { type Problem, problemsOf, renderProblem } from "../../../engine/plan/load/load-problem.ts";
+import { type FileKind, readText } from "../../../engine/plan/load/load-text.ts";
+import { emptyTally } from "../tally.ts";
+import type { CampaignDocument, KeptPlan } from "./document.ts";
+import { DOCUMENT_KIND, DOCUMENT_VERSION } from "./document.ts";
+import { documentSchema } from "./document-schema.ts";
+import { reviveNever } from "./document-text.ts";
+
+/** The file is not the report of a campaign, or cannot be used. The message is one line. */
+export class DocumentError extends Error {
+  override readonly name = "DocumentError";
+  /** True for what a lost machine leaves: no file, an empty one, or the beginning of a report. */
+  readonly isRemnant: boolean;
+
+  constructor(message: string, isRemnant = false) {
+    super(message);
+    this.isRemnant = isRemnant;
+  }
+}
+
+const reportFile: FileKind = {
+  what: "the report of a campaign",
+  bytesMax: 256 * 1024 * 1024,
+  hint: "`cache-sim run --output json=FILE` writes one",
+};
+
+/** @throws DocumentError with the name of the file */
+export function readDocument(file: string): CampaignDocument {
+  const text = readTextFile(file, reportFile);
+  if (!text.ok) throw documentError(text.problems, isRemnant(file));
+  const read = readText(text.value, file, reportFile);
+  if ("problems" in read) throw documentError(read.problems, isRemnant(file));
+  const { source } = read;
+  const { kind, version } = headOf(source.value);
+  if (kind !== DOCUMENT_KIND) throw new DocumentError(`${file}: not ${reportFile.what}; ${reportFile.hint}`);
+  if (version === String(DOCUMENT_VERSION))
+    throw new DocumentError(
+      `${file}: expected version ${DOCUMENT_VERSION}, got "${DOCUMENT_VERSION}": write numbers without quotes`,
+    );
+  if (version !== DOCUMENT_VERSION)
+    throw new DocumentError(
+      `${file}: a report of version ${JSON.stringify(version)}, and this cache-sim reads version ${DOCUMENT_VERSION}; write it anew`,
+    );
+  const checked = documentSchema.safeParse(source.value);
+  if (!checked.success) {
+    const findings = findingsOf(documentSchema, source.value, checked.error.issues);
+    throw documentError(problemsOf(file, source, findings));
+  }
+  // This keeps the order of the file, because the result of merging must not depend on the schema.
+  const document = JSON.parse(JSON.stringify(source.value), reviveNever) as CampaignDocument;
+  // The tallies of earlier reports have fewer fields.
+  const rows = document.rows.map((row) => ({
+    ...row,
+    tally: { ...emptyTally, ...row.tally },
+    reachable: row.reachable ?? [],
+  }));
+  return { ...document, keptPlans: document.keptPlans ?? wrongRegressions(document), rows };
+}
+
+/** Earlier reports only have the names of regressions. */
+function wrongRegressions({ regressions }: CampaignDocument): KeptPlan[] {
+  return regressions.wrong.map((name) => ({
+    from: "regressions",
+    file: `scenarios/regressions/${name}.json`,
+    summary: "did not end as it has to",
+  }));
+}
+
+function headOf(value: unknown): { kind?: unknown; version?: unknown } {
+  return typeof value === "object" && value !== null ? value : {};
+}
+
+/** Whether a file that cannot be read begins as reports do. After a power failure, it may consist of zeros. */
+function isRemnant(file: string): boolean {
+  const bytes = readBytes(file, reportFile);
+  if (!bytes.ok) return !existsSync(file);
+  const first = bytes.value.find((byte) => byte > SPACE);
+  return first === undefined || first === BRACE;
+}
+
+const SPACE = 0x20;
+const BRACE = 0x7b;
+
+/** Reports the first of the problems. */
+function documentError([problem]: readonly Problem[], wasCutOff = false): DocumentError {
+  const message = problem === undefined ? `not ${reportFile.what}` : renderProblem(problem);
+  return new DocumentError(message, wasCutOff);
+}

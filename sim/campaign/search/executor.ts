@@ -1,0 +1,38 @@
+import type { Control } from "../../engine/threads/control.ts";
+import type { Job, SeedRange } from "../../engine/registry/job.ts";
+import type { Generation } from "./guided/guide.ts";
+import type { BatchResult } from "./run-batch.ts";
+
+/** Some seeds of a job, which run in one go. */
+export interface BatchTask {
+  readonly job: Job;
+  readonly seeds: SeedRange;
+  /** If the job is guided: what its seeds learn from. */
+  readonly generations?: readonly Generation[] | undefined;
+  /** All seeds of the campaign. */
+  readonly campaign: SeedRange;
+  /** The number of the slot in which the batch runs, from 0. */
+  readonly slot: number;
+  /** Any violation is a failure, whatever the policy promises. */
+  readonly isStrict: boolean;
+  /** The identities of the failures of a baseline. A seed that has only these has not failed. */
+  readonly known?: ReadonlySet<string> | undefined;
+  /** After this much real time the batch ends with the present seed. */
+  readonly budgetMs: number;
+}
+
+/** Where batches run. */
+export interface Executor {
+  /** How many batches can run at the same time. */
+  readonly slotCount: number;
+  /** The number of worker threads, or 0 if there are none. */
+  readonly workerCount: number;
+  readonly control: Control;
+  /**
+   * @param signal ends the thread that runs the batch, because code that never yields cannot be stopped in
+   *   any other way
+   */
+  execute(task: BatchTask, signal?: AbortSignal): Promise<BatchResult>;
+  /** Ends the threads together with their batches. */
+  close(): Promise<void>;
+}

@@ -1,0 +1,78 @@
+import { type Bound, meets } from "../../../engine/check/measures/bounds.ts";
+import { type Expectation, expectationOf } from "../../../engine/check/measures/expectations.ts";
+import { barAtRank, lowerEndOf, upperEndOf } from "../histogram.ts";
+import { BARS_PER_OCTAVE, type ExpectationTally } from "./expectation-tally.ts";
+
+/** Whether runs meet an expectation, and the measured value. */
+export interface JudgedExpectation {
+  readonly expectation: Expectation;
+  /** `unmeasured`: no run has a value for the measure. This is neither good nor bad. */
+  readonly verdict: "met" | "crossed" | "unmeasured";
+  /**
+   * Over all runs, in the unit of the measure. Quantiles are accurate to 2%. Null if each run has a value of
+   * its own.
+   */
+  readonly value: number | null;
+}
+
+/**
+ * A measure with one value for each run, such as the recovery time, must meet the bound in every run. Shares,
+ * means and quantiles are computed over all runs together, and each operation counts once.
+ */
+export function judgeExpectation(tally: ExpectationTally): JudgedExpectation {
+  const expectation = expectationOf(tally.bound);
+  const { bound, measure } = expectation;
+  if (measure.isOfRun === true) {
+    const verdict = tally.beyondCount > 0 ? "crossed" : tally.measuredCount > 0 ? "met" : "unmeasured";
+    return { expectation, verdict, value: null };
+  }
+  if (tally.measuredCount === 0) {
+    const isFine = measure.isBestUnmeasured === true;
+    return { expectation, verdict: isFine ? "unmeasured" : "crossed", value: null };
+  }
+  if (tally.valueCount > 0) {
+    const isMet = meetsByRank(bound, tally, rankOf(measure.quantile ?? 0.5, tally.valueCount));
+    return { expectation, verdict: isMet ? "met" : "crossed", value: quantileOf(expectation, tally, isMet) };
+  }
+  const value = (tally.part / tally.whole) * (measure.unit === "per thousand" ? 1000 : 1);
+  return { expectation, verdict: meets(bound, value) ? "met" : "crossed", value };
+}
+
+function rankOf(quantile: number, count: number): number {
+  return Math.max(1, Math.ceil(quantile * count - 1e-9));
+}
+
+/** The value at the rank is below the limit exactly if enough values are. */
+function meetsByRank(
+  { operator }: Bound,
+  { lessCount, atMostCount }: ExpectationTally,
+  rank: number,
+): boolean {
+  const isLess = lessCount >= rank;
+  const isAtMost = atMostCount >= rank;
+  switch (operator) {
+    case "<":
+      return isLess;
+    case "<=":
+      return isAtMost;
+    case "=":
+      return isAtMost && !isLess;
+    case ">=":
+      return !isLess;
+    case ">":
+      return !isAtMost;
+  }
+}
+
+/** The end of the bar that does not contradict the verdict. */
+function quantileOf(
+  { bound, measure }: Expectation,
+  { bars, valueCount }: ExpectationTally,
+  isMet: boolean,
+): number | null {
+  const bar = barAtRank(bars, rankOf(measure.quantile ?? 0.5, valueCount));
+  if (bar === null) return null;
+  const isUpper = (bound.operator === "<" || bound.operator === "<=") !== isMet;
+  const end = (isUpper ? upperEndOf : lowerEndOf)(bar, BARS_PER_OCTAVE);
+  return measure.unit === "ms" ? end / 1000 : end;
+}

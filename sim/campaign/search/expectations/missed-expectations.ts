@@ -1,0 +1,65 @@
+import type { Unit } from "../../../engine/check/measures/measure.ts";
+import type { ProblemKind } from "../tally.ts";
+import type { ExpectationTally, WorstRun } from "./expectation-tally.ts";
+import { type JudgedExpectation, judgeExpectation } from "./judge-expectation.ts";
+
+/**
+ * Which expectations of a row can be judged now: only those for each run, or also those for all runs
+ * together.
+ */
+export type JudgedScope = "runs" | "whole";
+
+/**
+ * Returns the missed expectations. Each has the run that exceeds the bound most.
+ *
+ * @param all the number of all runs and their first seed, for what no run has measured
+ */
+export function missedExpectations(
+  expectations: readonly ExpectationTally[],
+  scope: JudgedScope,
+  all: Pick<ProblemKind<string>, "seedCount" | "seed"> = { seedCount: 0, seed: 0 },
+): ProblemKind<string>[] {
+  return expectations.flatMap((tally) => {
+    const judged = judgeExpectation(tally);
+    if (judged.verdict !== "crossed") return [];
+    if (scope === "runs" && judged.expectation.measure.isOfRun !== true) return [];
+    const { bound, worst, beyondCount } = tally;
+    return [
+      {
+        name: bound,
+        ...(worst === null ? all : { seedCount: beyondCount, seed: worst.seed }),
+        example: sentence(tally, judged, worst),
+      },
+    ];
+  });
+}
+
+function sentence(
+  { bound, measuredCount, beyondCount }: ExpectationTally,
+  { expectation: { measure }, value }: JudgedExpectation,
+  worst: WorstRun | null,
+): string {
+  if (worst === null) return `expected ${bound}, and no run has anything to measure`;
+  const runs = `${measuredCount} ${measuredCount === 1 ? "run" : "runs"}`;
+  const measured =
+    value === null
+      ? `beyond it in ${beyondCount} of ${runs}`
+      : `measured ${figureText(value, measure.unit, bound)} over ${runs}`;
+  return `expected ${bound}, ${measured}; the worst is seed ${worst.seed} with ${figureText(worst.value, measure.unit, bound)}`;
+}
+
+/**
+ * Formats a measured value: "12.3 ms", "97.2 %", "41.7 messages", "did not end".
+ *
+ * @param bound the bound that is printed beside it; a time gets the same unit
+ */
+export function figureText(value: WorstRun["value"], unit: Unit, bound: string): string {
+  if (value === "never") return "no end";
+  if (unit === "share") return `${digits(value * 100)} %`;
+  if (unit === "ms" && /\d\s*s\b/.test(bound)) return `${digits(value / 1000)} s`;
+  return `${digits(value)} ${unit}`;
+}
+
+function digits(value: number): string {
+  return String(Number(value.toPrecision(4)));
+}

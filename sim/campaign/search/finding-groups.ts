@@ -1,0 +1,124 @@
+import { createHash } from "node:crypto";
+import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
+import { policyIdentity } from "../../engine/contract/policy-names.ts";
+import { causeOf, principalsAmong } from "./finding-causes.ts";
+import type { Finding } from "./findings.ts";
+import { comparableShape } from "../../engine/shrink/signature.ts";
+
+/** All findings with the same cause, in whatever scenarios and ways it shows. */
+export interface FindingGroup {
+  /** Eight hexadecimal digits of the cause's hash, short enough for the title of an issue. */
+  readonly id: string;
+  /** The example to look at: the first one with the fewest operations in its certificate. */
+  readonly finding: Finding;
+  readonly findings: readonly Finding[];
+  /**
+   * The number of seeds in which the example's invariant was broken, in all scenarios and under all policies.
+   */
+  readonly seedCount: number;
+}
+
+/**
+ * Groups findings by cause, in the order in which the causes first occur.
+ *
+ * @param among all findings of the campaign, if `findings` is a part of them; they may show which causes are
+ *   the same
+ */
+export function groupFindings(
+  findings: readonly Finding[],
+  among: readonly Finding[] = findings,
+): FindingGroup[] {
+  const principalOf = principalsAmong(among);
+  const groups = groupBy(findings, (finding) => causeOf(finding, principalOf));
+  return [...groups].map(([cause, group]) => {
+    const principals = group.filter((finding) => finding.name === principalOf(finding));
+    const toLookAt = smallestProof(principals.length > 0 ? principals : group);
+    return {
+      id: shortHash(cause),
+      finding: toLookAt,
+      findings: group,
+      seedCount: seedsOf(group.filter(({ name }) => name === toLookAt.name)),
+    };
+  });
+}
+
+/** The fields that identify a fingerprint. */
+type Fingerprinted = Pick<Finding, "kind" | "policy" | "name" | "shape" | "scenario">;
+
+/** Groups findings by fingerprint: the ways in which a defect shows. */
+export function groupFingerprints(findings: readonly Finding[]): FindingGroup[] {
+  return [...groupBy(findings, fingerprintIdentity)].map(([identity, group]) => ({
+    id: shortHash(identity),
+    finding: smallestProof(group),
+    findings: group,
+    seedCount: seedsOf(group),
+  }));
+}
+
+/** Equal for findings with the same fingerprint. Nondeterminism and missed bounds have none. */
+function fingerprintIdentity({ kind, policy, name, shape, scenario }: Fingerprinted): string {
+  const isOfScenario = kind === "nondeterminism" || kind === "bound";
+  return JSON.stringify([kind, policyIdentity(policy), name, shape, ...(isOfScenario ? [scenario] : [])]);
+}
+
+/**
+ * Identifies a finding across campaigns. This is the fingerprint, so that a known way to break a promise does
+ * not hide a new one. For an invariant of the user it is the invariant alone, because its author decides
+ * which operations to show, and these change with the seed.
+ */
+export function findingIdentity(finding: Fingerprinted): string {
+  const isOwn = finding.kind === "violation" && isInvariantFile(finding.name);
+  return fingerprintIdentity({ ...finding, shape: isOwn ? null : comparableShape(finding.shape) });
+}
+
+/** The identities of a finding: its own, and the one that it has in reports without fingerprints. */
+export function identitiesOf(finding: Finding): string[] {
+  return [findingIdentity(finding), findingIdentity({ ...finding, shape: null })];
+}
+
+/** @param known the identities of the findings of an earlier report */
+export function isKnownIn(known: ReadonlySet<string>, finding: Finding): boolean {
+  // No baseline makes a campaign pass that has tested nothing.
+  return finding.kind !== "untested" && identitiesOf(finding).some((identity) => known.has(identity));
+}
+
+/** The findings of a row, with the seeds of all fingerprints of an invariant added up. */
+export function seedsByName(
+  findings: readonly Finding[],
+): Pick<Finding, "kind" | "name" | "seedCount" | "isExpected">[] {
+  const groups = groupBy(findings, ({ kind, name, isExpected }) => JSON.stringify([kind, name, isExpected]));
+  return [...groups.values()].map((group) => {
+    const { kind, name, isExpected } = group[0] as Finding;
+    return { kind, name, isExpected, seedCount: seedsOf(group) };
+  });
+}
+
+function groupBy(
+  findings: readonly Finding[],
+  keyOf: (finding: Finding) => string,
+): ReadonlyMap<string, readonly Finding[]> {
+  const groups = new Map<string, Finding[]>();
+  for (const finding of findings) {
+    const key = keyOf(finding);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [finding]);
+    else group.push(finding);
+  }
+  return groups;
+}
+
+function seedsOf(findings: readonly Finding[]): number {
+  return findings.reduce((sum, { seedCount }) => sum + seedCount, 0);
+}
+
+function smallestProof(findings: readonly Finding[]): Finding {
+  return findings.toSorted((a, b) => proofSize(a) - proofSize(b))[0] as Finding;
+}
+
+function proofSize({ violation }: Finding): number {
+  return violation?.operations.length ?? 0;
+}
+
+function shortHash(text: string): string {
+  return createHash("sha256").update(text).digest("hex").slice(0, 8);
+}

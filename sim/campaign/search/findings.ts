@@ -1,0 +1,214 @@
+import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
+import { isBroken } from "../../engine/check/untested.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import { LOSSY_NETWORK, steadyLoss } from "../../engine/run/loss-budget.ts";
+import { REAL_TIME } from "../../engine/run/real-time.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { ReleasePaths } from "../../engine/contract/release.ts";
+import type { Divergence } from "../../engine/trace/divergence.ts";
+import type { CampaignReport } from "./campaign.ts";
+import { missedExpectations, type JudgedScope } from "./expectations/missed-expectations.ts";
+import { findPolicy, type Registry, promisesFor } from "../../engine/registry/registry.ts";
+import type { CampaignRow } from "./ledger.ts";
+import type { JobTally, ProblemKind } from "./tally.ts";
+
+/**
+ * - `violation`: an invariant was broken.
+ * - `bound`: an expectation of the scenario was not met.
+ * - `error`: a run could not be finished.
+ * - `nondeterminism`: a run differed when it was repeated.
+ * - `untested`: no run of a policy tested anything.
+ */
+export const FINDING_KINDS = ["violation", "bound", "error", "nondeterminism", "untested"] as const;
+
+/** A problem that a campaign has found, with the lowest seed that shows it. */
+export interface Finding {
+  readonly scenario: string;
+  readonly policy: string;
+  /** The path of the system, if it is the user's own. */
+  readonly system?: string | undefined;
+  /** The strategy, if the campaign set one. */
+  readonly strategy?: string | undefined;
+  /** The paths of other releases, by name. */
+  readonly releases?: ReleasePaths | undefined;
+  readonly kind: (typeof FINDING_KINDS)[number];
+  /** The invariant, the bound, or the kind of the error. */
+  readonly name: string;
+  /** The rest of the fingerprint. Null if there is none, as for expected violations. */
+  readonly shape: readonly string[] | null;
+  /** How many seeds show the problem, and how many ran. */
+  readonly seedCount: number;
+  readonly seedsRun: number;
+  readonly seed: number;
+  /** One sentence. */
+  readonly summary: string;
+  readonly violation: Violation | null;
+  /** The first event that differed when the run was repeated, if it is known. */
+  readonly divergence: Divergence | null;
+  /** True for a measurement: the policy does not promise the invariant, or not in these runs. */
+  readonly isExpected: boolean;
+}
+
+export type Verdict = "clean" | "expected" | "failed";
+
+/** Returns whether a policy may break an invariant without failing the campaign. */
+export type IsExpected = (
+  policy: string,
+  invariant: string,
+  replication: number,
+  hasPromiseEnded?: boolean,
+) => boolean;
+
+/** @param isStrict true to treat every violation as a failure */
+export function expectedViolations({ systems, invariants }: Registry, isStrict: boolean): IsExpected {
+  const unconditional = new Set(
+    invariants.filter(({ isUnconditional }) => isUnconditional).map(({ name }) => name),
+  );
+  return (policy, invariant, replication, hasPromiseEnded = false) => {
+    if (hasPromiseEnded) return !isStrict;
+    const promises = promisesFor(systems, policy, replication);
+    return !isStrict && !promises.includes(invariant) && !unconditional.has(invariant);
+  };
+}
+
+/**
+ * Says why a violation of this plan is expected, as a phrase that follows "expected: ". Null if it is a
+ * failure. In a plan that was edited by hand, clocks may be further apart than it says; promises that depend
+ * on clocks then do not hold.
+ */
+export function reasonOf(
+  registry: Registry,
+  plan: Plan,
+  isStrict: boolean,
+): (violation: Violation) => string | null {
+  const isExpected = expectedViolations(registry, isStrict);
+  const beyondSkew = isStrict ? null : clocksBeyondSkew(plan);
+  return ({ invariant, endedBy }) => {
+    if (isExpected(plan.policy, invariant, plan.cluster.replication, endedBy !== undefined)) {
+      if (endedBy === undefined) return "the policy does not promise this";
+      if (endedBy === REAL_TIME) return "in real time it also depends on what else this computer does";
+      return endedBy === LOSSY_NETWORK
+        ? lossText(registry, plan)
+        : `the policy promises this until "${endedBy}", and that happened`;
+    }
+    return registry.invariants.find(({ name }) => name === invariant)?.dependsOnClocks ? beyondSkew : null;
+  };
+}
+
+function lossText({ systems }: Registry, plan: Plan): string {
+  const { lossMax = 1 } = findPolicy(systems, plan.policy)?.card.faultBudget ?? {};
+  const percent = (share: number): string => `${Number((share * 100).toPrecision(3))} %`;
+  return `the policy promises this where at most ${percent(lossMax)} of messages are lost for good, and here it is ${percent(steadyLoss(plan))}`;
+}
+
+/** The findings of a campaign: what tested nothing, then row by row errors, violations by invariant, and missed bounds. */
+export function findingsOf(report: CampaignReport, isExpected: IsExpected): Finding[] {
+  return [...untestedFindings(report.rows), ...report.rows.flatMap((row) => rowFindings(row, isExpected))];
+}
+
+/** Why no run of a row has tested its policy, the most frequent reason first. Empty if one has. */
+export function untestedReasons({
+  untested = [],
+  errors,
+  seedCount,
+}: JobTally): readonly ProblemKind<string>[] {
+  const count = [...untested, ...errors].reduce((sum, problem) => sum + problem.seedCount, 0);
+  return count < seedCount ? [] : untested.toSorted((a, b) => b.seedCount - a.seedCount);
+}
+
+/**
+ * Fails a policy of which no run tested anything. A scenario may skip all operations under some policies: that fails only
+ * if the whole campaign is skipped.
+ */
+export function untestedFindings(rows: readonly CampaignRow[]): Finding[] {
+  const ran = rows.filter(({ tally }) => tally.seedCount > 0);
+  const tested = new Set(
+    ran.filter(({ tally }) => untestedReasons(tally).length === 0).map(({ policy }) => policy),
+  );
+  const isAllSkipped =
+    tested.size === 0 &&
+    ran.every(({ tally }) => untestedReasons(tally).every(({ name }) => name === "skipped"));
+  return ran
+    .filter(({ policy }) => !tested.has(policy))
+    .flatMap((row) =>
+      untestedReasons(row.tally)
+        .filter(({ name }) => isAllSkipped || isBroken(name))
+        .map((problem) => findingIn(row, "untested", problem, problem.example)),
+    );
+}
+
+function findingIn(
+  { scenario, policy, system, strategy, releases, tally }: CampaignRow,
+  kind: Finding["kind"],
+  { name, shape, seedCount, seed }: ProblemKind<unknown>,
+  summary: string,
+): Finding {
+  return {
+    scenario,
+    policy,
+    ...(system !== undefined && { system }),
+    ...(strategy !== undefined && { strategy }),
+    ...(releases !== undefined && { releases }),
+    kind,
+    name,
+    shape: shape ?? null,
+    seedCount,
+    seedsRun: kind === "nondeterminism" ? tally.rerunCount : tally.seedCount,
+    seed,
+    summary,
+    violation: null,
+    divergence: null,
+    isExpected: false,
+  };
+}
+
+/**
+ * @param scope whether the row has all seeds of the campaign, which expectations for all runs together
+ *   require
+ */
+export function rowFindings(
+  row: CampaignRow,
+  isExpected: IsExpected,
+  scope: JudgedScope = "runs",
+): Finding[] {
+  const { policy, replication, tally } = row;
+  const broken = (problem: ProblemKind<Violation>, hasPromiseEnded: boolean): Finding => ({
+    ...findingIn(row, "violation", problem, problem.example.summary),
+    violation: problem.example,
+    isExpected: isExpected(policy, problem.name, replication, hasPromiseEnded),
+  });
+  return [
+    ...tally.errors.map((problem) => findingIn(row, "error", problem, problem.example)),
+    ...tally.mismatches.map((problem) => ({
+      ...findingIn(row, "nondeterminism", problem, problem.example.summary),
+      divergence: problem.example.divergence,
+    })),
+    ...tally.violations.map((problem) => broken(problem, false)),
+    ...tally.excused.map((problem) => broken(problem, true)),
+    ...missedExpectations(tally.gates, row.isComplete ? scope : "runs", allRuns(tally)).map((problem) =>
+      findingIn(row, "bound", problem, problem.example),
+    ),
+  ];
+}
+
+/** The first run is among those that were the first to show something. */
+function allRuns({ seedCount, behaviour }: JobTally): Pick<ProblemKind<unknown>, "seedCount" | "seed"> {
+  const seeds = behaviour.transitions.map(([, seed]) => seed);
+  return { seedCount, seed: seeds.length === 0 ? 0 : Math.min(...seeds) };
+}
+
+export function verdictOf(findings: readonly Finding[]): Verdict {
+  if (findings.length === 0) return "clean";
+  return findings.every(({ isExpected }) => isExpected) ? "expected" : "failed";
+}
+
+/** The verdict of a row, which claims nothing of seeds that did not run, or of runs that tested nothing. */
+export function rowVerdict(
+  { tally, isComplete }: CampaignRow,
+  findings: readonly Finding[],
+): Verdict | "untested" | "partial" {
+  const verdict = verdictOf(findings);
+  if (verdict === "failed") return verdict;
+  if (untestedReasons(tally).length > 0) return "untested";
+  return isComplete ? verdict : "partial";
+}

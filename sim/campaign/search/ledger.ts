@@ -1,0 +1,172 @@
+import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
+import { pathsOf, type ReleasePaths } from "../../engine/contract/release.ts";
+import { emptyTally, mergeTallies, type JobTally } from "./tally.ts";
+
+/** A row of a campaign's table: all results of one job. */
+export interface CampaignRow {
+  readonly scenario: string;
+  readonly policy: string;
+  /** The path of the system, if it is the user's own. */
+  readonly system?: string | undefined;
+  /** The number of owners of each key. Promises may depend on it. */
+  readonly replication: number;
+  /** The strategy, if the campaign set one. */
+  readonly strategy?: string | undefined;
+  /** The paths of other releases, by name. */
+  readonly releases?: ReleasePaths | undefined;
+  readonly tally: JobTally;
+  /** False if the campaign was stopped before the row's last seed. */
+  readonly isComplete: boolean;
+}
+
+/** Separate from the row, because everything else in a campaign is independent of the machine. */
+export interface RowTiming {
+  /** The time of the row's runs, summed over the workers. */
+  readonly busyMs: number;
+}
+
+export type TimedRow = readonly [row: CampaignRow, timing: RowTiming];
+
+/** The results of some seeds of one job. */
+export interface SeedResults {
+  readonly seeds: SeedRange;
+  readonly tally: JobTally;
+  readonly busyMs: number;
+  readonly failedSeeds: readonly number[];
+}
+
+/** The last seed of a campaign that ends because enough seeds have failed. */
+export interface CampaignEnd {
+  readonly jobIndex: number;
+  readonly seed: number;
+}
+
+/** Adds up the results of batches, in whatever order they arrive. */
+export interface Ledger {
+  begin(jobIndex: number): void;
+  add(jobIndex: number, part: SeedResults): void;
+  /** The results of a job so far. */
+  tallyOf(jobIndex: number): JobTally;
+  /** The rows of all jobs that have begun, in the order of the jobs. */
+  rows(): readonly TimedRow[];
+  /**
+   * The seed with the last allowed failure, counted job by job and seed by seed. Null until everything before
+   * it is known.
+   */
+  readonly cut: CampaignEnd | null;
+  /** Drops all results after the cut. @returns the seeds before it that must run again, if there are any */
+  cutOff(cut: CampaignEnd): SeedRange | null;
+  readonly seedsDone: number;
+  readonly violatingSeeds: number;
+  readonly isComplete: boolean;
+}
+
+interface Entry {
+  /** In any order. They are merged unless `cutOff` may have to separate them again. */
+  parts: SeedResults[];
+  tally: JobTally;
+  busyMs: number;
+  hasBegun: boolean;
+}
+
+export interface LedgerOptions {
+  readonly jobs: readonly Job[];
+  /** The seeds of each job. */
+  readonly seeds: SeedRange;
+  /** The campaign ends after this many failed seeds. Null for never. */
+  readonly failuresMax: number | null;
+  /** Called with each row once it and all rows before it are complete. */
+  readonly onRow: (row: CampaignRow, timing: RowTiming) => void;
+}
+
+export function rowOf(job: Job, tally: JobTally, isComplete: boolean): CampaignRow {
+  const { scenario, policy, system, strategy } = job;
+  const { replication } = scenario.cluster;
+  const asked = {
+    ...(system !== undefined && { system }),
+    ...(strategy !== undefined && { strategy }),
+    ...(scenario.releases !== undefined && { releases: pathsOf(scenario.releases) }),
+  };
+  return { scenario: scenario.name, policy, replication, ...asked, tally, isComplete };
+}
+
+export function createLedger({ jobs, seeds, failuresMax, onRow }: LedgerOptions): Ledger {
+  const seedsPerJob = countSeeds(seeds);
+  const entries = jobs.map((): Entry => ({ parts: [], tally: emptyTally, busyMs: 0, hasBegun: false }));
+  let rowsTold = 0;
+  let cut: CampaignEnd | null = null;
+
+  const entryOf = (jobIndex: number): Entry => entries[jobIndex] as Entry;
+  const isDone = (entry: Entry | undefined): boolean => entry?.tally.seedCount === seedsPerJob;
+  const sum = (field: "seedCount" | "violatingSeedCount"): number =>
+    entries.reduce((total, { tally }) => total + tally[field], 0);
+
+  function rowAt(index: number): TimedRow {
+    const entry = entryOf(index);
+    const { tally, busyMs } = entry;
+    const row = rowOf(jobs[index] as Job, tally, isDone(entry));
+    return [row, { busyMs }];
+  }
+
+  function count(entry: Entry, { tally, busyMs }: SeedResults): void {
+    entry.tally = mergeTallies(entry.tally, tally);
+    entry.busyMs += busyMs;
+  }
+
+  /** Goes through jobs and seeds in order, up to the first gap. */
+  function findCut(failuresAllowed: number): CampaignEnd | null {
+    let failures = 0;
+    for (const [jobIndex, { parts }] of entries.entries()) {
+      let next = seeds.first;
+      for (const part of parts.toSorted((a, b) => a.seeds.first - b.seeds.first)) {
+        if (part.seeds.first !== next) return null;
+        const seed = part.failedSeeds[failuresAllowed - failures - 1];
+        if (seed !== undefined) return { jobIndex, seed };
+        failures += part.failedSeeds.length;
+        next = part.seeds.last + 1;
+      }
+      if (next <= seeds.last) return null;
+    }
+    return null;
+  }
+
+  return {
+    begin(jobIndex) {
+      entryOf(jobIndex).hasBegun = true;
+    },
+    add(jobIndex, part) {
+      const entry = entryOf(jobIndex);
+      count(entry, part);
+      if (failuresMax !== null) {
+        entry.parts.push(part);
+        cut ??= findCut(failuresMax);
+      }
+      const end = cut?.jobIndex ?? entries.length;
+      while (rowsTold < end && isDone(entries[rowsTold])) onRow(...rowAt(rowsTold++));
+    },
+    tallyOf: (jobIndex) => entryOf(jobIndex).tally,
+    rows: () => [...entries.keys()].filter((index) => entryOf(index).hasBegun).map(rowAt),
+    get cut() {
+      return cut;
+    },
+    cutOff({ jobIndex, seed }) {
+      for (const [index, entry] of entries.entries()) {
+        if (index < jobIndex) continue;
+        const kept = index === jobIndex ? entry.parts.filter(({ seeds: { last } }) => last <= seed) : [];
+        Object.assign(entry, { parts: [], tally: emptyTally, busyMs: 0, hasBegun: index === jobIndex });
+        for (const part of kept) count(entry, part);
+      }
+      const next = seeds.first + entryOf(jobIndex).tally.seedCount;
+      return next > seed ? null : { first: next, last: seed };
+    },
+    get seedsDone() {
+      return sum("seedCount");
+    },
+    get violatingSeeds() {
+      return sum("violatingSeedCount");
+    },
+    get isComplete() {
+      return entries.every(isDone);
+    },
+  };
+}

@@ -1,0 +1,95 @@
+import { GUIDED } from "../../engine/plan/strategy.ts";
+import type { Job, SeedRange } from "../../engine/registry/job.ts";
+import type { Batch } from "./batches.ts";
+import { createGuide, type Generation, type Guide } from "./guided/guide.ts";
+import type { Ledger } from "./ledger.ts";
+
+/** The batches that no worker has taken yet. */
+export interface Queue {
+  /** Waits while the next batch has to learn from runs that other workers have not finished. */
+  take(): Promise<Batch | undefined>;
+  /** Returns batches that must run again. */
+  putBack(batches: readonly Batch[]): void;
+  /** Call this when results have reached the ledger. */
+  noteResults(): void;
+  /** What the seeds of a guided job have to learn from. Undefined for other jobs. */
+  generationsOf(batch: Batch): readonly Generation[] | undefined;
+  /** Makes the queue empty from now on. */
+  close(): void;
+  readonly isClosed: boolean;
+  readonly latestJobIndex: number;
+}
+
+export interface QueueOptions {
+  readonly batches: Iterator<Batch, undefined>;
+  readonly jobs: readonly Job[];
+  /** The seeds of each job. */
+  readonly seeds: SeedRange;
+  readonly ledger: Pick<Ledger, "tallyOf">;
+}
+
+export function createQueue({ batches, jobs, seeds, ledger }: QueueOptions): Queue {
+  const guides = jobs.map(({ scenario }): Guide | null =>
+    scenario.strategy === GUIDED ? createGuide(seeds) : null,
+  );
+  const again: Batch[] = [];
+  let next: Batch | undefined;
+  let isClosed = false;
+  let latestJobIndex = 0;
+  let wake: () => void = () => {};
+  let news = new Promise<void>((resolve) => (wake = resolve));
+
+  function noteResults(): void {
+    wake();
+    news = new Promise<void>((resolve) => (wake = resolve));
+  }
+
+  /** Takes the part of the next batch that may run now. Null if there is none. */
+  function takeOpen(batch: Batch): Batch | null {
+    const guide = guides[batch.jobIndex];
+    if (guide === null || guide === undefined) {
+      next = undefined;
+      return batch;
+    }
+    const { first, last } = batch.seeds;
+    if (!guide.isOpen(first)) {
+      const { seedCount, behaviour } = ledger.tallyOf(batch.jobIndex);
+      if (seedCount < guide.last - seeds.first + 1) return null;
+      guide.learn(behaviour.transitions);
+    }
+    next = last > guide.last ? { ...batch, seeds: { first: guide.last + 1, last } } : undefined;
+    return { ...batch, seeds: { first, last: Math.min(last, guide.last) } };
+  }
+
+  return {
+    async take() {
+      for (;;) {
+        if (isClosed) return undefined;
+        const returned = again.pop();
+        if (returned !== undefined) return returned;
+        next ??= batches.next().value;
+        if (next === undefined) return undefined;
+        latestJobIndex = next.jobIndex;
+        const open = takeOpen(next);
+        if (open !== null) return open;
+        await news;
+      }
+    },
+    putBack(returned) {
+      again.push(...returned);
+      noteResults();
+    },
+    noteResults,
+    generationsOf: ({ jobIndex, seeds: wanted }) => guides[jobIndex]?.generationsOf(wanted),
+    close() {
+      isClosed = true;
+      noteResults();
+    },
+    get isClosed() {
+      return isClosed;
+    },
+    get latestJobIndex() {
+      return latestJobIndex;
+    },
+  };
+}

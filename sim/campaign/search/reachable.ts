@@ -1,0 +1,38 @@
+import { parsePolicy } from "../../engine/contract/policy-text.ts";
+import type { FoundPolicy } from "../../engine/registry/registry.ts";
+import type { Job } from "../../engine/registry/job.ts";
+
+/**
+ * Everything that can occur in the runs of a job, as the features of `Behaviour`, sorted: the faults of the
+ * scenario, and the system's hook points and messages that can occur under the policy and in this scenario.
+ */
+export function reachableIn(
+  { scenario, policy }: Pick<Job, "scenario" | "policy">,
+  { system, card }: FoundPolicy,
+): string[] {
+  const parameters = parsePolicy(policy)?.parameters ?? {};
+  const { detours = {}, probes = {}, crashpoints = {}, needs = {} } = system.hooks ?? {};
+  const isShortOfRoom = scenario.thresholds?.["shortPercent"] !== undefined;
+  const isOffered = (need: string | undefined): boolean => {
+    if (need === undefined) return true;
+    if (need === "changes") return scenario.changes.length > 0;
+    if (need === "room") return isShortOfRoom;
+    if (need === "grace") return isShortOfRoom || scenario.timing?.["graceMs"] !== undefined;
+    return need === "ttl" ? scenario.workload.ttl !== undefined : (parameters[need] ?? 0) > 0;
+  };
+  const named = (kind: string, names: readonly string[]): string[] =>
+    names
+      .filter((name) => (card.reach?.includes(name) ?? true) && isOffered(needs[name]))
+      .map((name) => `${kind}/${name}`);
+  const ambushes = scenario.faults.filter(({ kind }) => kind === "crash-point");
+  return [
+    ...new Set([
+      ...scenario.faults.map(({ kind }) => `fault/${kind}`),
+      ...named("detour", scenario.detours.share > 0 ? Object.keys(detours) : []),
+      ...named("probe", Object.keys(probes)),
+      ...named("message", system.messages ?? []),
+      ...named("state", scenario.faults.length > 0 ? (system.stateChanges ?? []) : []),
+      ...named("crash point", ambushes.length > 0 ? Object.keys(crashpoints) : []),
+    ]),
+  ].sort();
+}

@@ -1,0 +1,173 @@
+import { performance } from "node:perf_hooks";
+import { type Expectation, expectationsFor } from "../../engine/check/measures/expectations.ts";
+import { holdGuards } from "../../engine/kernel/guards.ts";
+import { AbortedError } from "../../engine/kernel/kernel.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { run, type RunOptions } from "../../engine/run/run.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import { runTwice } from "../../engine/trace/determinism.ts";
+import type { Control } from "../../engine/threads/control.ts";
+import type { BatchTask } from "./executor.ts";
+import { isKnownIn } from "./finding-groups.ts";
+import { expectedViolations, type IsExpected, rowFindings } from "./findings.ts";
+import { guidedSeed } from "./guided/guide.ts";
+import { type Registry, optionsFor, planOf } from "../../engine/registry/registry.ts";
+import { isChecked, isRerun, type Job } from "../../engine/registry/job.ts";
+import { emptyTally, mergeTallies, type JobTally, tallyError, tallyOutcome, tallyRerun } from "./tally.ts";
+import { GUIDED } from "../../engine/plan/strategy.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import { withProgramNovelty } from "./guided/program-novelty.ts";
+import { needsSteps } from "../../engine/contract/program-steps.ts";
+
+export interface BatchResult {
+  readonly tally: JobTally;
+  /** The time for drawing, running and checking, without repeated runs. */
+  readonly busyMs: number;
+  /** False if the batch ended before its last seed, because it was stopped or its time was over. */
+  readonly isComplete: boolean;
+  /** The seeds with an unexpected problem. */
+  readonly failedSeeds: readonly number[];
+}
+
+/** Runs some seeds of a job one after the other. An error that a run throws is a result of its seed. */
+export async function runBatch(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
+  // The guards are held for all runs, because each run takes only a few milliseconds.
+  const letGo = holdGuards();
+  try {
+    return await runSeeds(task, registry, control);
+  } finally {
+    letGo();
+  }
+}
+
+async function runSeeds(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
+  const { job, seeds, generations, campaign, slot } = task;
+  const isExpected = expectedViolations(registry, task.isStrict);
+  const { replication } = job.scenario.cluster;
+  const isFailure = ({ invariant, endedBy }: Violation): boolean =>
+    !isExpected(job.policy, invariant, replication, endedBy !== undefined);
+  const failedSeeds: number[] = [];
+  let tally = emptyTally;
+  let busyMs = 0;
+  const startedMs = performance.now();
+  const result = (isComplete: boolean): BatchResult => {
+    control.clear(slot);
+    return { tally, busyMs, isComplete, failedSeeds };
+  };
+  for (let seed = seeds.first; seed <= seeds.last; seed++) {
+    if (control.isStopRequested()) return result(false);
+    control.show(slot, { seed, doneCount: tally.seedCount, violatingCount: tally.violatingSeedCount });
+    const context = { registry, job, control, slot, isFailure, warns: isChecked(seed, campaign) };
+    const planSeed = generations === undefined ? seed : guidedSeed(seed, generations);
+    const done = await (isRerun(seed, campaign) ? runSeedTwice : runSeed)(context, planSeed);
+    if (done === "stopped") return result(false);
+    if (hasFailed(task, done.tally, isExpected)) failedSeeds.push(seed);
+    tally = mergeTallies(tally, planSeed === seed ? done.tally : learnedAt(seed, done.tally));
+    busyMs += done.busyMs;
+    if (performance.now() - startedMs >= task.budgetMs) return result(seed === seeds.last);
+  }
+  return result(true);
+}
+
+/** Its problems keep the seed that draws the plan again, and what it showed counts for the seed in whose place it ran. */
+function learnedAt(seed: number, tally: JobTally): JobTally {
+  const transitions = tally.behaviour.transitions.map(([transition]) => [transition, seed] as const);
+  return { ...tally, behaviour: { ...tally.behaviour, transitions } };
+}
+
+/** Whether the tally of a seed has a problem that is neither expected nor known. */
+export function hasFailed(
+  { job, known = new Set() }: Pick<BatchTask, "job" | "known">,
+  tally: JobTally,
+  isExpected: IsExpected,
+): boolean {
+  const { scenario, policy } = job;
+  const { errors, mismatches, violations, excused, gates } = tally;
+  if (errors.length + mismatches.length + violations.length + excused.length + gates.length === 0) {
+    return false;
+  }
+  const { replication } = scenario.cluster;
+  const row = { scenario: scenario.name, policy, replication, tally, isComplete: true };
+  return rowFindings(row, isExpected).some((finding) => !finding.isExpected && !isKnownIn(known, finding));
+}
+
+function expectationsOf({ scenario, policy }: Job): readonly Expectation[] {
+  return scenario.expect.length === 0 ? [] : expectationsFor(scenario, policy);
+}
+
+interface Done {
+  readonly tally: JobTally;
+  readonly busyMs: number;
+}
+
+interface BatchContext {
+  readonly registry: Registry;
+  readonly job: Job;
+  readonly control: Control;
+  readonly slot: number;
+  readonly warns: boolean;
+  readonly isFailure: (violation: Violation) => boolean;
+}
+
+async function runSeed(context: BatchContext, seed: number): Promise<Done | "stopped"> {
+  const { registry, job } = context;
+  const startedMs = performance.now();
+  const busyMs = (): number => performance.now() - startedMs;
+  try {
+    const plan = planOf(registry, job, seed);
+    const outcome = await run(plan, watched(context, plan, 1));
+    return { tally: tallyRun(context, seed, outcome), busyMs: busyMs() };
+  } catch (error) {
+    if (error instanceof AbortedError) return "stopped";
+    return { tally: tallyFailure(seed, error), busyMs: busyMs() };
+  }
+}
+
+/** Runs a seed twice and compares the runs. The measured time is that of the run without recording. */
+async function runSeedTwice(context: BatchContext, seed: number): Promise<Done | "stopped"> {
+  const { registry, job } = context;
+  try {
+    const plan = planOf(registry, job, seed);
+    const { first, second, mismatch } = await runTwice(plan, watched(context, plan, 2));
+    const tally =
+      first.outcome === null ? tallyFailure(seed, first.error) : tallyRun(context, seed, first.outcome);
+    return { tally: mergeTallies(tally, tallyRerun(seed, mismatch)), busyMs: second.elapsedMs };
+  } catch (error) {
+    if (error instanceof AbortedError) return "stopped";
+    return { tally: mergeTallies(tallyFailure(seed, error), tallyRerun(seed, null)), busyMs: 0 };
+  }
+}
+
+/** Run options with which several runs of a plan can be stopped, and report their progress. */
+function watched(
+  { registry, job, control, slot, warns }: BatchContext,
+  plan: Plan,
+  runCount: number,
+): RunOptions {
+  const endUs = plan.phases.endMs * 1000;
+  const covers = job.reportsCode === true || job.scenario.strategy === GUIDED;
+  let doneCount = 0;
+  let latestUs = 0;
+  return {
+    ...optionsFor(registry, plan),
+    warns: warns || covers || needsSteps(plan),
+    covers,
+    isAborted(nowUs) {
+      if (nowUs < latestUs) doneCount++;
+      latestUs = nowUs;
+      control.showShare(slot, (doneCount + nowUs / endUs) / runCount);
+      return control.isStopRequested();
+    },
+  };
+}
+
+function tallyRun({ job, isFailure }: BatchContext, seed: number, outcome: Outcome): JobTally {
+  const seen = job.scenario.strategy === GUIDED ? withProgramNovelty(outcome) : outcome;
+  const tally = tallyOutcome(seed, seen, isFailure, expectationsOf(job));
+  return job.reportsCode === true ? { ...tally, code: outcome.coverage?.code } : tally;
+}
+
+function tallyFailure(seed: number, error: unknown): JobTally {
+  const { name, message } = error instanceof Error ? error : new Error(String(error));
+  return tallyError(seed, name, message);
+}

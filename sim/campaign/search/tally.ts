@@ -1,0 +1,300 @@
+import type { Expectation } from "../../engine/check/measures/expectations.ts";
+import { untestedIn } from "../../engine/check/untested.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import { isQuiet } from "../../engine/contract/plan.ts";
+import {
+  type BehaviourTally,
+  mergeBehaviours,
+  noBehaviour,
+  tallyBehaviour,
+  withAnswers,
+} from "./behaviour-tally.ts";
+import {
+  type ExpectationTally,
+  mergeExpectations,
+  tallyExpectations,
+} from "./expectations/expectation-tally.ts";
+import { mergeRecoveries, type RecoveryTally, tallyRecovery } from "./recovery-tally.ts";
+import { fingerprintOf, namelessText } from "../../engine/shrink/signature.ts";
+import type { Mismatch } from "../../engine/trace/determinism.ts";
+import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
+import { warningsOf } from "../../engine/contract/built-in-checks.ts";
+import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-coverage.ts";
+
+/**
+ * The results of many seeds of one job, in a few numbers and examples. Its size does not depend on the number
+ * of seeds. Merging is associative and commutative, and all numbers are whole. So the result is the same to
+ * the last byte, however the seeds were distributed over batches, workers and machines.
+ */
+export interface JobTally {
+  /** The number of seeds that ran, including those with errors. */
+  readonly seedCount: number;
+  /** The number of seeds that broke at least one invariant. */
+  readonly violatingSeedCount: number;
+  readonly operations: OperationCounts;
+  readonly eventCount: number;
+  readonly virtualUs: number;
+  /** The names of the probes that fired in any run, sorted. */
+  readonly probes: readonly string[];
+  /** What occurred in the runs, and the first seed that showed it. */
+  readonly behaviour: BehaviourTally;
+  /** How much of it occurred, and what it cost. */
+  readonly amounts: readonly AmountTally[];
+  /** By kind of fault. */
+  readonly recoveries: readonly RecoveryTally[];
+  /**
+   * The expectations of the scenario for the policy, in its order. The field keeps the name that it has had
+   * in all reports.
+   */
+  readonly gates: readonly ExpectationTally[];
+  /**
+   * By invariant, and for failures also by fingerprint. Only the first violation of an invariant in a run
+   * counts. The example is that of the lowest seed.
+   */
+  readonly violations: readonly ProblemKind<Violation>[];
+  /** The same for runs in which the policy's promise had ended: see `endedPromises`. */
+  readonly excused: readonly ProblemKind<Violation>[];
+  /** Runs that could not be finished, by the kind of the error and its message without names and numbers. */
+  readonly errors: readonly ProblemKind<string>[];
+  /** The number of seeds that ran twice. */
+  readonly rerunCount: number;
+  /** Runs that differed when they were repeated. At most one entry. */
+  readonly mismatches: readonly ProblemKind<Mismatch>[];
+  /** Runs that tested nothing, by the reason: see `untestedIn`. Left out if there are none. */
+  readonly untested?: readonly ProblemKind<string>[] | undefined;
+  /** What the built-in checks of programs warn of. Left out if there is nothing. */
+  readonly warnings?: readonly ProblemKind<string>[] | undefined;
+  /** Only if the job asks for it. */
+  readonly code?: readonly FileCoverage[] | undefined;
+}
+
+export interface OperationCounts {
+  readonly total: number;
+  readonly ok: number;
+  readonly fail: number;
+  readonly indeterminate: number;
+  /** See the field of the same name in the statistics of a run. */
+  readonly unasked?: number | undefined;
+  /** The number of runs in which clients did nothing before the final reads. Left out if there are none. */
+  readonly quietRuns?: number | undefined;
+}
+
+/** A kind of problem: how many seeds have it, and an example from the lowest of them. */
+export interface ProblemKind<Example> {
+  readonly name: string;
+  /**
+   * The rest of the fingerprint of a failure. Shrinking keeps it, so it distinguishes failures before they
+   * are shrunk.
+   */
+  readonly shape?: readonly string[];
+  readonly seedCount: number;
+  readonly seed: number;
+  readonly example: Example;
+}
+
+/** How many kinds of problems to keep of each sort. A system may throw any number of different errors. */
+const PROBLEMS_MAX = 100;
+
+/** The most characters to keep of an error, because build servers refuse reports with very long texts. */
+const MESSAGE_MAX = 10_000;
+
+export const emptyTally: JobTally = {
+  seedCount: 0,
+  violatingSeedCount: 0,
+  operations: { total: 0, ok: 0, fail: 0, indeterminate: 0 },
+  eventCount: 0,
+  virtualUs: 0,
+  probes: [],
+  behaviour: noBehaviour,
+  amounts: [],
+  recoveries: [],
+  gates: [],
+  violations: [],
+  excused: [],
+  errors: [],
+  rerunCount: 0,
+  mismatches: [],
+};
+
+/**
+ * @param isFailure returns whether a violation breaks a promise; only those get a fingerprint
+ * @param expectations the bounds that the scenario has for the policy
+ */
+export function tallyOutcome(
+  seed: number,
+  outcome: Outcome,
+  isFailure: (violation: Violation) => boolean = () => false,
+  expectations: readonly Expectation[] = [],
+): JobTally {
+  const { statistics, violations, plan, record } = outcome;
+  const shapeOf = (violation: Violation): readonly string[] | undefined =>
+    isFailure(violation) ? fingerprintOf(plan.policy, violation, record.history).shape : undefined;
+  const untested = untestedIn(record);
+  const warnings = warningsOf(record).map(({ invariant: name, summary }) => ({
+    name,
+    shape: [summary],
+    seedCount: 1,
+    seed,
+    example: summary,
+  }));
+  return {
+    ...emptyTally,
+    seedCount: 1,
+    violatingSeedCount: violations.length > 0 ? 1 : 0,
+    operations: { ...statistics.operations, ...(isQuiet(plan) && { quietRuns: 1 }) },
+    eventCount: statistics.eventCount,
+    virtualUs: Math.round(statistics.virtualMs * 1000),
+    probes: statistics.probes,
+    behaviour: tallyBehaviour(seed, withAnswers(outcome)),
+    amounts: tallyAmounts(outcome),
+    recoveries: tallyRecovery(outcome),
+    gates: tallyExpectations(seed, outcome, expectations),
+    violations: problemsOf(
+      seed,
+      violations.filter(({ endedBy }) => endedBy === undefined),
+      shapeOf,
+    ),
+    excused: problemsOf(
+      seed,
+      violations.filter(({ endedBy }) => endedBy !== undefined),
+      shapeOf,
+    ),
+    ...(untested !== null && {
+      untested: [{ name: untested.reason, seedCount: 1, seed, example: untested.summary }],
+    }),
+    ...(warnings.length > 0 && { warnings: warnings.sort(byIdentity) }),
+  };
+}
+
+function problemsOf(
+  seed: number,
+  violations: readonly Violation[],
+  shapeOf: (violation: Violation) => readonly string[] | undefined,
+): ProblemKind<Violation>[] {
+  const firstByInvariant = new Map<string, Violation>();
+  for (const violation of violations) {
+    if (!firstByInvariant.has(violation.invariant)) firstByInvariant.set(violation.invariant, violation);
+  }
+  return [...firstByInvariant]
+    .map(([name, example]): ProblemKind<Violation> => {
+      const shape = shapeOf(example);
+      return { name, ...(shape !== undefined && { shape }), seedCount: 1, seed, example };
+    })
+    .sort(byIdentity);
+}
+
+/** @param summary the part of the message that all errors of the same kind share, if that is not all of it */
+export function tallyError(seed: number, name: string, message: string, summary = message): JobTally {
+  const shape = [namelessText(summary)];
+  const example = message.length > MESSAGE_MAX ? `${message.slice(0, MESSAGE_MAX)}…` : message;
+  return { ...emptyTally, seedCount: 1, errors: [{ name, shape, seedCount: 1, seed, example }] };
+}
+
+/** How many runs ended in an error. They have no verdict, so they tested nothing. */
+export function countErrors({ errors }: Pick<JobTally, "errors">): number {
+  return errors.reduce((sum, { seedCount }) => sum + seedCount, 0);
+}
+
+/**
+ * The result of repeating a seed that has been counted already. `mismatch` is the difference, if there was
+ * one.
+ */
+export function tallyRerun(seed: number, mismatch: Mismatch | null): JobTally {
+  const mismatches =
+    mismatch === null ? [] : [{ name: "nondeterminism", seedCount: 1, seed, example: mismatch }];
+  return { ...emptyTally, rerunCount: 1, mismatches };
+}
+
+export function mergeTallies(a: JobTally, b: JobTally): JobTally {
+  const untested = mergeProblems(a.untested ?? [], b.untested ?? []);
+  const warnings = mergeProblems(a.warnings ?? [], b.warnings ?? []);
+  return {
+    seedCount: a.seedCount + b.seedCount,
+    violatingSeedCount: a.violatingSeedCount + b.violatingSeedCount,
+    operations: addOperations(a.operations, b.operations),
+    eventCount: a.eventCount + b.eventCount,
+    virtualUs: a.virtualUs + b.virtualUs,
+    probes: mergeNames(a.probes, b.probes),
+    behaviour: mergeBehaviours(a.behaviour, b.behaviour),
+    amounts: mergeAmounts(a.amounts, b.amounts),
+    recoveries: mergeRecoveries(a.recoveries, b.recoveries),
+    gates: mergeExpectations(a.gates, b.gates),
+    violations: mergeProblems(a.violations, b.violations),
+    excused: mergeProblems(a.excused, b.excused),
+    errors: mergeProblems(a.errors, b.errors),
+    rerunCount: a.rerunCount + b.rerunCount,
+    mismatches: mergeProblems(a.mismatches, b.mismatches),
+    ...(untested.length > 0 && { untested }),
+    ...(warnings.length > 0 && { warnings }),
+    ...((a.code ?? b.code) !== undefined && { code: mergeCoverage([...(a.code ?? []), ...(b.code ?? [])]) }),
+  };
+}
+
+/** Usually nothing is new, and then this creates no list. */
+function mergeNames(a: readonly string[], b: readonly string[]): readonly string[] {
+  const news = b.filter((name) => !a.includes(name));
+  return news.length === 0 ? a : [...a, ...news].sort();
+}
+
+function mergeProblems<Example>(
+  a: readonly ProblemKind<Example>[],
+  b: readonly ProblemKind<Example>[],
+): readonly ProblemKind<Example>[] {
+  if (a.length === 0) return b;
+  if (b.length === 0) return a;
+  const merged = new Map(a.map((problem) => [identityOf(problem), problem]));
+  for (const problem of b) {
+    const identity = identityOf(problem);
+    const other = merged.get(identity);
+    merged.set(identity, other === undefined ? problem : mergeSame(other, problem));
+  }
+  return withinLimit([...merged.values()].sort(byIdentity));
+}
+
+/**
+ * Keeps the first shape of each name, then the second, and so on. So an invariant that is broken in very many ways hides no
+ * other one. What is left does not depend on the order of merging, because a smaller part never puts a kind further back.
+ */
+function withinLimit<Example>(sorted: readonly ProblemKind<Example>[]): readonly ProblemKind<Example>[] {
+  if (sorted.length <= PROBLEMS_MAX) return sorted;
+  const counts = new Map<string, number>();
+  const ranked = sorted.map((problem) => {
+    const rank = counts.get(problem.name) ?? 0;
+    counts.set(problem.name, rank + 1);
+    return { problem, rank };
+  });
+  // Sorting is stable, so kinds of the same rank stay in their order.
+  return ranked
+    .sort((a, b) => a.rank - b.rank)
+    .slice(0, PROBLEMS_MAX)
+    .map(({ problem }) => problem)
+    .sort(byIdentity);
+}
+
+function mergeSame<Example>(a: ProblemKind<Example>, b: ProblemKind<Example>): ProblemKind<Example> {
+  const lowest = b.seed < a.seed ? b : a;
+  return { ...lowest, seedCount: a.seedCount + b.seedCount };
+}
+
+function identityOf({ name, shape }: ProblemKind<unknown>): string {
+  return JSON.stringify([name, ...(shape ?? [])]);
+}
+
+function byIdentity(a: ProblemKind<unknown>, b: ProblemKind<unknown>): number {
+  const [first, second] = [identityOf(a), identityOf(b)];
+  return first < second ? -1 : first > second ? 1 : 0;
+}
+
+function addOperations(a: OperationCounts, b: OperationCounts): OperationCounts {
+  const unasked = (a.unasked ?? 0) + (b.unasked ?? 0);
+  const quietRuns = (a.quietRuns ?? 0) + (b.quietRuns ?? 0);
+  return {
+    total: a.total + b.total,
+    ok: a.ok + b.ok,
+    fail: a.fail + b.fail,
+    indeterminate: a.indeterminate + b.indeterminate,
+    ...(unasked > 0 && { unasked }),
+    ...(quietRuns > 0 && { quietRuns }),
+  };
+}

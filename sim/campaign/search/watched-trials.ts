@@ -1,0 +1,75 @@
+import { AbortedError } from "../../engine/kernel/kernel.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { Experiment, ExperimentRunner } from "../explain/experiment.ts";
+import { explain, type ExplainOptions, type FailureExplanation } from "../explain/explain.ts";
+import { shrink, type Shrinking, type ShrinkOptions } from "../../engine/shrink/shrink.ts";
+import type { TrialLimits, TrialResult } from "../../engine/shrink/trial.ts";
+import { isDeath } from "../../engine/threads/worker-threads.ts";
+import {
+  hasOwnCode,
+  requireEndIn,
+  type RequireEndOptions,
+  type TrialThread,
+  withTrialThread,
+} from "./require-end.ts";
+
+const LOOK_EVERY_MS = 100;
+
+/** @param ending unless the plan is known to end: how to check that first, with the errors of `requireEnd` */
+export function shrinkWatched(
+  plan: Plan,
+  options: ShrinkOptions,
+  ending?: RequireEndOptions,
+): Promise<Shrinking> {
+  return watched(plan, ending, (runner) => shrink(plan, options, runner));
+}
+
+/** @param ending as for {@link shrinkWatched} */
+export function explainWatched(
+  plan: Plan,
+  options: ExplainOptions,
+  ending?: RequireEndOptions,
+): Promise<FailureExplanation | null> {
+  return watched(plan, ending, (runner) => explain(plan, options, runner));
+}
+
+/**
+ * The user's own code may loop without ever waiting on a changed plan, and nothing in the same thread can
+ * interrupt that. So the work gets a runner that does the trials of such code in another thread.
+ */
+async function watched<Result>(
+  plan: Plan,
+  ending: RequireEndOptions | undefined,
+  work: (runner?: ExperimentRunner) => Promise<Result>,
+): Promise<Result> {
+  if (!hasOwnCode(plan)) return work();
+  return withTrialThread(plan, async (thread) => {
+    if (ending !== undefined) await requireEndIn(thread, ending);
+    return work((trial, limits) => runIn(thread, trial, limits));
+  });
+}
+
+async function runIn(
+  thread: TrialThread,
+  trial: Experiment,
+  { isAborted, limitMs }: TrialLimits,
+): Promise<TrialResult> {
+  const stop = new AbortController();
+  const looking = setInterval(() => {
+    if (isAborted()) stop.abort();
+  }, LOOK_EVERY_MS);
+  let limit: NodeJS.Timeout | undefined;
+  try {
+    // The limit is for the run, not for loading its code.
+    await thread.perform("load", stop.signal);
+    limit = setTimeout(() => stop.abort(), limitMs);
+    return (await thread.perform(trial, stop.signal)) as TrialResult;
+  } catch (error) {
+    if (isAborted()) throw new AbortedError("the run was stopped");
+    if (stop.signal.aborted || isDeath(error)) return { kind: "unfinished" };
+    throw error;
+  } finally {
+    clearInterval(looking);
+    clearTimeout(limit);
+  }
+}

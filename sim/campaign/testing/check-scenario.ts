@@ -1,0 +1,115 @@
+import { type Untested, untestedIn } from "../../engine/check/untested.ts";
+import { readPlan } from "../../engine/plan/load/load-file.ts";
+import { shown, valueOf } from "../../engine/plan/load/load-problem.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { ReleasePaths } from "../../engine/contract/release.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import { run } from "../../engine/run/run.ts";
+import { alternatives } from "../../engine/text/suggest.ts";
+import { type Registry, namesOf, optionsFor, planOf } from "../../engine/registry/registry.ts";
+import { withFilesOf, withPolicyFiles, withReleases } from "../../engine/registry/with-files.ts";
+import type { SeedRange } from "../../engine/registry/job.ts";
+import { withReleasesGiven } from "../../engine/registry/releases.ts";
+import { keepPage } from "./kept-page.ts";
+import { forgetPlan, keepPlan, keptPlans, replayLineOf } from "./kept-plans.ts";
+import { completeScenarioOf, type ScenarioGiven } from "./scenario-of.ts";
+import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
+import { errorText, failureText, unexpectedIn } from "./verdict.ts";
+import { createWarner } from "./warnings.ts";
+
+export interface CheckScenarioOptions {
+  /** As for `cache-sim run --policy`. Default: `abd`. */
+  readonly policy?: string | undefined;
+  /** The path of your own system, and the name of its variant. */
+  readonly system?: string | undefined;
+  readonly variant?: string | undefined;
+  /** The number of seeds, from seed 1 on, or a range. Default: 20. */
+  readonly seeds?: number | SeedRange | undefined;
+  /** The folder of each other release that the scenario names, such as `{ old: "../old-release" }`. */
+  readonly releases?: ReleasePaths | undefined;
+  /** Whether any violation is a failure, even if the policy does not promise the invariant. Default: false. */
+  readonly isStrict?: boolean | undefined;
+  /**
+   * What to do with failing plans. `keep` (the default) writes them to `failing-plans/` beside the test, and
+   * runs them first from then on. `until-passed` also removes a plan that passes. `never` writes and reads
+   * none.
+   */
+  readonly failingPlans?: "keep" | "until-passed" | "never" | undefined;
+}
+
+const KEEPING: readonly string[] = ["keep", "until-passed", "never"];
+
+function policyOf({ policy, system, variant }: CheckScenarioOptions): string {
+  if (system === undefined) {
+    if (variant === undefined) return policy ?? "abd";
+    throw new RangeError(`variant: ${shown(variant)} is one of a system: add system, the path of its file`);
+  }
+  if (policy !== undefined) {
+    throw new RangeError("policy: the system is one of your own: leave out policy, or write variant instead");
+  }
+  return variant === undefined ? system : `${system}#${variant}`;
+}
+
+/**
+ * Runs a scenario with many seeds until one fails. Plans that failed earlier run first.
+ *
+ * @param folder where to keep failing plans
+ * @returns the message of the failing test, or null if every plan keeps the promises of the policy and one tests something
+ * @throws RangeError for a scenario, a policy or a kept plan that cannot be used
+ */
+export async function checkScenario(
+  among: Registry,
+  folder: string,
+  scenario: ScenarioGiven,
+  options: CheckScenarioOptions,
+): Promise<string | null> {
+  const { isStrict = false, failingPlans = "keep" } = options;
+  if (!KEEPING.includes(failingPlans)) {
+    throw new RangeError(`failingPlans: expected ${alternatives(KEEPING)}, got ${shown(failingPlans)}`);
+  }
+  const { first, last } = seedsOf(options.seeds ?? SEEDS_USUAL);
+  const policy = policyOf(options);
+  const withSystem = await withPolicyFiles(among, [policy]);
+  const complete = await completeScenarioOf(scenario, withSystem, policy);
+  const job = { scenario: withReleasesGiven(complete, options.releases), policy };
+  const registry = await withFilesOf(withSystem, job);
+
+  const untested: (Untested | null)[] = [];
+  const warn = createWarner(folder, failingPlans !== "never");
+
+  async function failureOf(plan: Plan, keep: () => string | null): Promise<string | null> {
+    const runOptions = optionsFor(await withReleases(registry, plan.releases), plan);
+    let outcome: Outcome;
+    try {
+      outcome = await run(plan, { ...runOptions, warns: true });
+    } catch (error) {
+      const file = keep();
+      return errorText(plan, error, file === null ? null : replayLineOf(file));
+    }
+    warn(outcome);
+    untested.push(untestedIn(outcome.record));
+    const unexpected = unexpectedIn(outcome, registry, isStrict);
+    if (unexpected.length === 0) return null;
+    const file = keep();
+    if (file === null) return failureText(outcome, unexpected, null);
+    const page = await keepPage(file, plan, registry, isStrict);
+    return failureText(outcome, unexpected, replayLineOf(file), page);
+  }
+
+  for (const file of failingPlans === "never" ? [] : keptPlans(folder)) {
+    const failure = await failureOf(valueOf(readPlan(file, namesOf(registry))), () => file);
+    if (failure !== null) return failure;
+    if (failingPlans === "until-passed") forgetPlan(file);
+  }
+  for (let seed = first; seed <= last; seed++) {
+    const plan = planOf(registry, job, seed);
+    const keep = (): string | null =>
+      failingPlans === "never" ? null : keepPlan(folder, `seed-${seed}`, plan);
+    const failure = await failureOf(plan, keep);
+    if (failure !== null) return failure;
+  }
+  const isTested = untested.some((each) => each === null || each.reason === "policy-unused");
+  return isTested
+    ? null
+    : `${job.scenario.name} tested nothing under ${job.policy}:\n  ${untested[0]?.summary}`;
+}

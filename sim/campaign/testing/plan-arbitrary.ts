@@ -1,0 +1,78 @@
+import { Arbitrary, type Random, Stream, toStringMethod, Value } from "fast-check";
+import type { KnownNames } from "../../engine/plan/load/load-names.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { type Registry, namesOf, planOf } from "../../engine/registry/registry.ts";
+import type { SeedRange } from "../../engine/registry/job.ts";
+import { planText } from "../../engine/plan/plan-text.ts";
+import { type SearchPlace, smallerPlans } from "./smaller-plans.ts";
+
+export interface ArbitraryPlanOptions {
+  readonly registry: Registry;
+  readonly scenario: Scenario;
+  /** As for `cache-sim run --policy`, also with parameters. */
+  readonly policy: string;
+  /** The seeds from which plans are drawn. Default: any. */
+  readonly seeds?: SeedRange | undefined;
+}
+
+const ANY_SEED: SeedRange = { first: 1, last: 2_147_483_647 };
+
+/**
+ * Generates whole plans, as a campaign draws them from a scenario. When a property fails, the plan shrinks:
+ * first operations, then faults, machines, choices, numbers and times. Every plan that it generates or
+ * shrinks to can be saved and replayed.
+ *
+ * @throws RangeError if the harness has no policy of that name
+ */
+export function arbitraryPlan({ registry, scenario, policy, seeds }: ArbitraryPlanOptions): Arbitrary<Plan> {
+  const job = { scenario, policy };
+  // This reports problems now, and not in the middle of a property.
+  planOf(registry, job, seeds?.first ?? ANY_SEED.first);
+  return new PlanArbitrary(namesOf(registry), (seed) => planOf(registry, job, seed), seeds ?? ANY_SEED);
+}
+
+class PlanArbitrary extends Arbitrary<Plan> {
+  private readonly known: KnownNames;
+  private readonly draw: (seed: number) => Plan;
+  private readonly seeds: SeedRange;
+
+  constructor(known: KnownNames, draw: (seed: number) => Plan, seeds: SeedRange) {
+    super();
+    this.known = known;
+    this.draw = draw;
+    this.seeds = seeds;
+  }
+
+  generate(random: Random): Value<Plan> {
+    return new Value(printable(this.draw(random.nextInt(this.seeds.first, this.seeds.last))), null);
+  }
+
+  /** Plans that are given as examples shrink too. */
+  canShrinkWithoutContext(value: unknown): value is Plan {
+    return typeof value === "object" && value !== null && "format" in value && "operations" in value;
+  }
+
+  shrink(plan: Plan, context: unknown): Stream<Value<Plan>> {
+    const { known } = this;
+    function* values(): IterableIterator<Value<Plan>> {
+      for (const { plan: smaller, place } of smallerPlans(plan, known, placeIn(context))) {
+        yield new Value(printable(smaller), place);
+      }
+    }
+    return new Stream(values());
+  }
+}
+
+function placeIn(context: unknown): SearchPlace | null {
+  return typeof context === "object" && context !== null && isPlace(context) ? context : null;
+}
+
+function isPlace(context: object): context is SearchPlace {
+  return "step" in context && "cut" in context && "edit" in context;
+}
+
+/** fast-check prints a counterexample as a plan that can be saved, with a line for each operation. */
+function printable(plan: Plan): Plan {
+  return Object.defineProperty(plan, toStringMethod, { value: () => planText(plan), enumerable: false });
+}

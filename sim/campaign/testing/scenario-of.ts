@@ -1,0 +1,74 @@
+import { existsSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { type Loaded, shown, valueOf } from "../../engine/plan/load/load-problem.ts";
+import { loadScenario } from "../../engine/plan/load/load-scenario.ts";
+import { RecordingError } from "../../engine/plan/recorded/recording.ts";
+import type { Scenario, ScenarioInput } from "../../engine/plan/scenario/scenario.ts";
+import { isLoaded } from "../../engine/registry/given-plan.ts";
+import { type Registry, namesFor, namesOf } from "../../engine/registry/registry.ts";
+import { createRecordingReader } from "../../engine/files/recordings.ts";
+import { readScenarioFile } from "../../engine/files/scenario-file.ts";
+import { isShippedScenario, shippedFile, shippedFolder } from "../../engine/files/shipped-files.ts";
+
+/**
+ * A scenario as programs pass it: the path of a file, the name of a scenario in the folder `scenarios` or in
+ * this package, or an object, either loaded or with the content of a file.
+ */
+export type ScenarioGiven = string | Scenario | ScenarioInput | Loaded<Scenario>;
+
+/**
+ * @param policy if it is one of a user's system, the user's scenario may name the invariants of that system
+ * @throws RangeError with everything that is wrong with the scenario
+ */
+export function scenarioOf(given: ScenarioGiven, registry: Registry, policy?: string): Scenario {
+  const known = policy === undefined ? namesOf(registry) : namesFor(registry, policy);
+  if (typeof given === "string") {
+    const file = scenarioFileOf(given);
+    return valueOf(readScenarioFile(file, isShippedScenario(file) ? namesOf(registry) : known));
+  }
+  const scenario = isLoaded(given) ? valueOf(given) : given;
+  if (typeof scenario !== "object" || scenario === null) {
+    throw new RangeError(`expected a scenario, or the path of one, got ${shown(scenario)}`);
+  }
+  if (isRead(scenario)) return scenario;
+  return valueOf(loadScenario(JSON.stringify(scenario, null, 2), "scenario", known));
+}
+
+/** A loaded scenario has all defaults, and its times are numbers. */
+function isRead(scenario: Scenario | ScenarioInput): scenario is Scenario {
+  return typeof (scenario as Partial<Scenario>).phases?.safetyMs === "number";
+}
+
+/**
+ * Also reads the rows of the recorded trace, if the scenario names one.
+ *
+ * @throws RangeError with everything that is wrong with it
+ */
+export async function completeScenarioOf(
+  scenario: ScenarioGiven,
+  registry: Registry,
+  policy?: string,
+): Promise<Scenario> {
+  const found = scenarioOf(scenario, registry, policy);
+  if (typeof scenario !== "string") return found;
+  try {
+    return await createRecordingReader().complete(found, scenarioFileOf(scenario));
+  } catch (error) {
+    throw error instanceof RecordingError ? new RangeError(error.message) : error;
+  }
+}
+
+/**
+ * The path for a word: the word itself if it is a path, or else a scenario in the folder `scenarios` or in
+ * this package.
+ */
+export function scenarioFileOf(word: string): string {
+  if (statSync(word, { throwIfNoEntry: false })?.isFile() === true) return word;
+  const isPath = /\.(ya?ml|json)$/.test(word) || /[/\\]/.test(word);
+  const cwd = process.cwd();
+  const file = isPath ? word : join("scenarios", `${word}.yaml`);
+  const found = shippedFile(file, cwd) ?? file;
+  // If no file exists, the loader suggests the nearest name, for which it needs a folder that exists.
+  const isHopeless = !isPath && found === file && !existsSync("scenarios");
+  return isHopeless ? join(shippedFolder("scenarios", cwd), `${word}.yaml`) : found;
+}

@@ -1,0 +1,18 @@
+import { shown } from "../../engine/plan/load/load-problem.ts";
+import type { SeedRange } from "../../engine/registry/job.ts";
+
+/**
+ * Converts the seeds of a test to a range. They are given as a number, counted from seed 1, or as a range.
+ *
+ * @throws RangeError
+ */
+export function seedsOf(seeds: number | SeedRange): SeedRange {
+  const range = typeof seeds === "number" ? { first: 1, last: seeds } : seeds;
+  const { first, last } = (range ?? {}) as Partial<SeedRange>;
+  const isRange = [first, last].every((seed) => Number.isSafeInteger(seed) && Number(seed) >= 0);
+  if (isRange && Number(first) <= Number(last)) return range;
+  const got = first === undefined || last === undefined ? shown(seeds) : `${first}..${last}`;
+  throw new RangeError(`seeds: expected how many, or a range { first, last }, got ${got}`);
+}
+
+export const SEEDS_USUAL = 20;

@@ -1,0 +1,94 @@
+import { expect, test } from "vitest";
+import { optionsGiven } from "../../engine/plan/given.ts";
+import { type Loaded, shown } from "../../engine/plan/load/load-problem.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { run } from "../../engine/run/run.ts";
+import type { Registry } from "../../engine/registry/registry.ts";
+import { readyPlan } from "../../engine/registry/ready-plan.ts";
+import { checkScenario } from "./check-scenario.ts";
+import { keepPlan, keptFolder, replayLineOf } from "./kept-plans.ts";
+import type { ScenarioGiven } from "./scenario-of.ts";
+import { readTestOptions, type SimTestOptions } from "./test-options.ts";
+import { failureText, unexpectedIn } from "./verdict.ts";
+
+export interface SimTesting {
+  /**
+   * Defines a test that runs a scenario with many seeds. It fails with the first one that breaks a promise of
+   * the policy.
+   *
+   * @param scenario the path of a file, the name of one in `scenarios/`, or an object, either loaded or with
+   *   the content of a file
+   */
+  readonly simTest: (name: string, scenario: ScenarioGiven, options?: SimTestOptions) => void;
+  /**
+   * Runs a plan, and checks the invariants that it names.
+   *
+   * @param plan the plan, or the result of loading one
+   * @throws RangeError for a plan that cannot be run, and for unknown names
+   */
+  readonly runPlan: (plan: Plan | Loaded<Plan>) => Promise<Outcome>;
+  /** The matcher behind `expect(outcome).toSatisfyInvariants()`. Pass it to `expect.extend`. */
+  readonly toSatisfyInvariants: (outcome: Outcome, options?: SatisfyOptions) => MatcherResult;
+}
+
+export interface SatisfyOptions {
+  /** Whether any violation is a failure, even if the policy does not promise the invariant. Default: false. */
+  readonly isStrict?: boolean | undefined;
+  /** Whether to keep a failing plan beside the test, so that it can be replayed. Default: true. */
+  readonly isKept?: boolean | undefined;
+}
+
+export interface MatcherResult {
+  readonly pass: boolean;
+  readonly message: () => string;
+}
+
+/** While a property shrinks, each smaller plan that fails replaces the one before it. */
+const LATEST = "latest";
+
+/** Creates the helpers for a registry. `cache-sim/vitest` exports those with the default one. */
+export function createSimTesting(registry: Registry): SimTesting {
+  return {
+    simTest(name, scenario, given) {
+      const { timeoutMs, ...options } = readTestOptions(given);
+      test(name, { timeout: timeoutMs }, async ({ task }) => {
+        const folder = keptFolder(task.file.filepath, name);
+        const failure = await checkScenario(registry, folder, scenario, options);
+        if (failure !== null) expect.fail(failure);
+      });
+    },
+
+    async runPlan(given) {
+      const { plan, ...options } = await readyPlan(given, {}, registry);
+      return run(plan, options);
+    },
+
+    toSatisfyInvariants(outcome, options) {
+      const { isStrict = false, isKept = true } = optionsGiven("toSatisfyInvariants", options, {
+        isStrict: true,
+        isKept: true,
+      });
+      if (!Array.isArray(outcome?.violations)) {
+        throw new RangeError(
+          `expected the outcome of a run, as await runPlan(plan) gives it, got ${shown(outcome)}`,
+        );
+      }
+      const { plan } = outcome;
+      const unexpected = unexpectedIn(outcome, registry, isStrict);
+      const pass = unexpected.length === 0;
+      const { testPath, currentTestName = "" } = expect.getState();
+      const replayLine =
+        pass || !isKept || testPath === undefined
+          ? null
+          : replayLineOf(keepPlan(keptFolder(testPath, currentTestName), LATEST, plan));
+      return {
+        pass,
+        message: () =>
+          pass
+            ? `${plan.scenario} with seed ${plan.seed} keeps what ${plan.policy} promises, and was expected not to`
+            : failureText(outcome, unexpected, replayLine),
+      };
+    },
+  };
+}

@@ -1,0 +1,161 @@
+import type { KnownNames } from "../../engine/plan/load/load-names.ts";
+import { checkPlan } from "../../engine/plan/load/load-plan-check.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
+import { planText } from "../../engine/plan/plan-text.ts";
+import { cut as cutTime, momentsOf, withTimes } from "../../engine/shrink/earlier-times.ts";
+import { isFair } from "../../engine/shrink/fair.ts";
+import { withChanges, withDetours, withFaults } from "../../engine/shrink/remove-faults.ts";
+import { withoutMachine } from "../../engine/shrink/remove-machines.ts";
+import { withOperations } from "../../engine/shrink/remove-operations.ts";
+import { plainerWorlds } from "../../engine/shrink/simplify-world.ts";
+import { SETTINGS, withSettings } from "../../engine/shrink/usual-settings.ts";
+import { type Cut, cuts, without } from "./cuts.ts";
+import { weakerFaults } from "./weaker-faults.ts";
+
+/** How a plan was derived from a larger one. If the search continues with this plan, it starts here. */
+export interface SearchPlace {
+  readonly step: number;
+  readonly cut: Cut | null;
+  readonly edit: number;
+}
+
+export interface SmallerPlan {
+  readonly plan: Plan;
+  readonly place: SearchPlace;
+}
+
+/** A step removes parts of a list, or tries one change after the other. */
+type Step =
+  | { readonly count: (plan: Plan) => number; readonly leaveOut: (plan: Plan, cut: Cut) => Plan }
+  | { readonly edits: (plan: Plan) => Iterable<Plan> };
+
+/**
+ * Generates plans that are a little simpler than the given one, with the largest changes first. fast-check
+ * tries them when a property fails. Each can be loaded, and demands no more of the system than the larger
+ * plan (`isFair`).
+ *
+ * If one of them is chosen, the search continues at the place where it was found, and returns to the earlier
+ * changes at the end. So when no plan is chosen any more, no single step makes the plan smaller, and all
+ * steps together were tried about twice. Every step removes something or makes a number rounder or closer to
+ * zero, so the search always ends.
+ */
+export function* smallerPlans(
+  plan: Plan,
+  known: KnownNames,
+  from: SearchPlace | null,
+): Iterable<SmallerPlan> {
+  const text = planText(plan);
+  for (const candidate of candidates(plan, from)) {
+    if (planText(candidate.plan) === text) continue;
+    if (checkPlan(candidate.plan, known).length > 0 || !isFair(plan, candidate.plan)) continue;
+    yield candidate;
+  }
+}
+
+function* candidates(plan: Plan, from: SearchPlace | null): Iterable<SmallerPlan> {
+  const first = from?.step ?? 0;
+  for (let turn = 0; turn <= steps.length; turn++) {
+    const number = (first + turn) % steps.length;
+    const step = steps[number] as Step;
+    const start = turn === 0 ? from : null;
+    if ("count" in step) {
+      for (const cut of cuts(step.count(plan), start?.cut ?? null)) {
+        yield { plan: step.leaveOut(plan, cut), place: { step: number, cut, edit: 0 } };
+      }
+      continue;
+    }
+    let edit = 0;
+    for (const edited of step.edits(plan)) {
+      if (edit >= (start?.edit ?? 0)) yield { plan: edited, place: { step: number, cut: null, edit } };
+      edit++;
+    }
+  }
+}
+
+const steps: readonly Step[] = [
+  { edits: withoutClients },
+  { edits: withoutKeys },
+  {
+    count: ({ operations }) => operations.length,
+    leaveOut: (plan, cut) => withOperations(plan, without(plan.operations, cut)),
+  },
+  {
+    count: ({ faults }) => faults.length,
+    leaveOut: (plan, cut) => withFaults(plan, without(plan.faults, cut)),
+  },
+  {
+    count: ({ changes = [] }) => changes.length,
+    leaveOut: (plan, cut) => withChanges(plan, without(plan.changes ?? [], cut)),
+  },
+  {
+    count: ({ detours = {} }) => Object.keys(detours).length,
+    leaveOut: (plan, cut) => withDetours(plan, without(Object.entries(plan.detours ?? {}), cut)),
+  },
+  { edits: withFewerMachines },
+  { edits: (plan) => [allPlain(plan), ...plainerWorlds.map((edit) => edit(plan))] },
+  ...SETTINGS.map((group): Step => ({
+    count: (plan) => Object.keys(plan[group] ?? {}).length,
+    leaveOut: (plan, cut) => withSettings(plan, group, without(Object.entries(plan[group] ?? {}), cut)),
+  })),
+  { edits: withMildChoices },
+  { edits: weakerFaults },
+  { edits: withLessIdleTime },
+  { edits: withRoundTimes },
+];
+
+function* withoutClients(plan: Plan): Iterable<Plan> {
+  for (const client of new Set(plan.operations.map((operation) => operation.client))) {
+    yield withOperations(
+      plan,
+      plan.operations.filter((operation) => operation.client !== client),
+    );
+  }
+}
+
+function* withoutKeys(plan: Plan): Iterable<Plan> {
+  for (const key of new Set(plan.operations.map((operation) => operation.key))) {
+    yield withOperations(
+      plan,
+      plan.operations.filter((operation) => operation.key !== key),
+    );
+  }
+}
+
+function* withFewerMachines(plan: Plan): Iterable<Plan> {
+  const acting = new Set(plan.operations.map(({ client }) => client));
+  yield { ...plan, clients: plan.clients.filter(({ id }) => acting.has(id)) };
+  for (const machine of plan.cluster.machines.toReversed()) {
+    const smaller = withoutMachine(plan, machine);
+    if (smaller !== null) yield smaller;
+  }
+  const { cluster } = plan;
+  if (cluster.replication > 1) {
+    yield { ...plan, cluster: { ...cluster, replication: cluster.replication - 1 } };
+  }
+}
+
+function allPlain(plan: Plan): Plan {
+  return plainerWorlds.reduce((changed, edit) => edit(changed), plan);
+}
+
+function* withMildChoices(given: Plan): Iterable<Plan> {
+  const { choices: _, ...plan } = given;
+  yield { ...plan, otherChoices: "mildest" };
+}
+
+/** Generates plans without one of the periods in which nothing begins or ends, or with half of it. */
+function* withLessIdleTime(plan: Plan): Iterable<Plan> {
+  const moments = momentsOf(plan);
+  for (const [index, toMs] of moments.entries()) {
+    const idleMs = toMs - (moments[index - 1] ?? 0);
+    for (const share of [1, 1 / 2]) {
+      const lengthMs = wholeMicros(idleMs * share);
+      if (lengthMs >= 1) yield cutTime(plan, toMs, lengthMs);
+    }
+  }
+}
+
+function* withRoundTimes(plan: Plan): Iterable<Plan> {
+  for (const stepMs of [100, 10, 1]) yield withTimes(plan, (ms) => Math.floor(ms / stepMs) * stepMs);
+}

@@ -1,0 +1,39 @@
+import { optionsGiven } from "../../engine/plan/given.ts";
+import type { CheckScenarioOptions } from "./check-scenario.ts";
+import { SEEDS_USUAL } from "./seeds-of.ts";
+
+export interface SimTestOptions extends CheckScenarioOptions {
+  /** The time limit for all seeds together, in milliseconds. Default: a minute for each seed, and one for loading. */
+  readonly timeoutMs?: number | undefined;
+}
+
+const KNOWN: Readonly<Record<keyof SimTestOptions, true>> = {
+  policy: true,
+  system: true,
+  variant: true,
+  seeds: true,
+  releases: true,
+  isStrict: true,
+  failingPlans: true,
+  timeoutMs: true,
+};
+
+/** As long as a campaign gives each run. Test runners allow a few seconds, which are not enough to load a service. */
+const RUN_MS = 60_000;
+/** A longer timer fires at once. */
+const TIMER_MS_MAX = 2_147_483_647;
+
+/** @throws RangeError for an option that does not exist */
+export function readTestOptions(
+  given: SimTestOptions | undefined,
+): SimTestOptions & { readonly timeoutMs: number } {
+  const options = optionsGiven("simTest", given, KNOWN);
+  return { ...options, timeoutMs: options.timeoutMs ?? timeoutFor(options) };
+}
+
+/** The test itself reports seeds that make no sense. */
+function timeoutFor({ seeds }: SimTestOptions): number {
+  const range = seeds ?? SEEDS_USUAL;
+  const count = typeof range === "object" ? range.last - range.first + 1 : range;
+  return Math.min(TIMER_MS_MAX, RUN_MS * (count >= 1 ? count + 1 : 1));
+}

@@ -1,0 +1,84 @@
+/** The harness as a library: everything that is public, in one list. */
+export type { CheckBytesOptions, CheckedHistory } from "../../engine/check/check-bytes.ts";
+export type {
+  CheckHistoryOptions,
+  HistoryFinding,
+  HistoryReport,
+  HistoryVerdict,
+} from "../../engine/check/check-history.ts";
+export type { CheckedRecording } from "../../engine/check/check-recording.ts";
+export type { TransactionFinding, TransactionReport } from "../../engine/check/transactions/transaction-report.ts";
+export { type Dialect, type HistoryFormat, historyFormats } from "../../engine/check/formats/history-format.ts";
+export type { Data, RecordedHistory, RecordedOperation } from "../../engine/check/formats/recorded-history.ts";
+export { type HistoryWriter, historyWriters } from "../../engine/check/formats/write-history.ts";
+export { invariantByName, invariants } from "../../cache/invariants/index.ts";
+export type { Figure } from "../../engine/check/measures/figure.ts";
+export { measureByName, measures } from "../../engine/check/measures/index.ts";
+export type { Measure } from "../../engine/check/measures/measure.ts";
+export type { Call } from "../../engine/check/models/call.ts";
+export { models } from "../../engine/check/models/index.ts";
+export type { Model, ModelSpec } from "../../engine/check/models/model.ts";
+export type { Staleness, StaleRead } from "../../engine/check/register/register-staleness.ts";
+export type { Chooser, HandSetChoices, Site } from "../../engine/kernel/choices.ts";
+export type { TraceEvent, TraceSink } from "../../engine/kernel/trace-sink.ts";
+export { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
+export { NondeterminismError } from "../../engine/kernel/tripwire.ts";
+export {
+  checkBytes,
+  type CheckBytesChoice,
+  checkHistory,
+  type CheckHistoryChoice,
+  checkRecording,
+  type CheckRecordingChoice,
+  estimate,
+} from "../library/check.ts";
+export { defineModel } from "../library/define-model.ts";
+export { drawPlan, type DrawOptions } from "../library/draw-plan.ts";
+export {
+  clocksBeyondSkew,
+  createStateRecording,
+  fingerprintOf,
+  fingerprintText,
+  isSameFingerprint,
+  measureStaleness,
+  recordedRun,
+  toRegression,
+} from "../library/evidence.ts";
+export { loadPlan, loadScenario, loadTrace, readPlan, readScenario, readTrace } from "../library/load.ts";
+export { exportLines, htmlPage } from "../library/render.ts";
+export { recordTwice, replay, run, type RunChoice, runTwice } from "../library/run.ts";
+export { explain, readRegression, replayRegression, shrink } from "../library/search.ts";
+export type { History, Operation, OperationKind, ResultKind } from "../../engine/contract/history.ts";
+export type { Invariant, RunRecord, Violation } from "../../engine/contract/invariant.ts";
+export type { OwnInvariant, OwnViolation } from "../../engine/contract/invariant-file.ts";
+export { createRecordingReader, type RecordingReader } from "../../engine/files/recordings.ts";
+export { RecordingError } from "../../engine/plan/recorded/recording.ts";
+export type { Outcome, RunStatistics } from "../../engine/run/outcome.ts";
+export { type AnyPlan as Plan, anyPlanSchema as planSchema } from "../../engine/contract/former-plan.ts";
+export type { RunOptions, StateOf } from "../../engine/run/run.ts";
+export type { Scenario, ScenarioInput } from "../../engine/plan/scenario/scenario.ts";
+export type { PolicyCard, Snapshot, SystemNode, Tell, Told } from "../../engine/contract/system.ts";
+export type { GivenSystem as System } from "../../engine/registry/given-system.ts";
+export type {
+  CacheAnswer as OperationAnswer,
+  CacheRequest as OperationRequest,
+} from "../../cache/workload/cache-request.ts";
+export type { Explanation } from "../../campaign/report/run/explanation.ts";
+export type { ExportKind } from "../../campaign/report/export/kinds.ts";
+export type { PageOptions } from "../../campaign/report/html/index.ts";
+export type { ExplainOptions, FailureExplanation } from "../../campaign/explain/explain.ts";
+export type { Fingerprint } from "../../engine/shrink/signature.ts";
+export type { RegressionResult } from "../../engine/regressions/regressions.ts";
+export type { Shrinking, ShrinkOptions, Shrunk } from "../../engine/shrink/shrink.ts";
+export type { Mismatch, RecordedTwice, Twice } from "../../engine/trace/determinism.ts";
+export { cacheSystem } from "../../cache/cache.ts";
+export { systems } from "../../cache/index.ts";
+export type { Divergence } from "../../engine/trace/divergence.ts";
+export { createRecording } from "../../engine/trace/recording.ts";
+export type { Call as ProgramCall, SourceLine } from "../../engine/contract/call.ts";
+export type { Replay } from "../../engine/trace/replay.ts";
+export type { StateChange, States } from "../../engine/trace/state-recording.ts";
+export type { LoadedTrace } from "../../engine/trace/load-trace.ts";
+export { createTraceHash } from "../../engine/trace/trace-hash.ts";
+export { faultKinds } from "../../engine/world/faults/index.ts";
+export type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";

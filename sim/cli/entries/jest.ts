@@ -1,0 +1,66 @@
+/**
+ * Tests under injected faults, for Jest (`cache-sim/jest`). Jest replaces `process`, the module loader and the globals, which the
+ * simulator needs as Node.js has them. So each test runs in a process of its own.
+ */
+import { fork } from "node:child_process";
+import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import type { Answer, Question } from "../library/jest-process.ts";
+import type { ScenarioGiven } from "../../campaign/testing/scenario-of.ts";
+import { readTestOptions, type SimTestOptions } from "../../campaign/testing/test-options.ts";
+
+export type { SimTestOptions } from "../../campaign/testing/test-options.ts";
+
+interface Jest {
+  readonly test: (name: string, body: () => Promise<void>, timeoutMs: number) => void;
+  readonly expect: { getState(): { readonly testPath: string } };
+}
+
+const load = createRequire(import.meta.url);
+/** Jest answers for this name itself, also without `injectGlobals`. */
+const JEST = "@jest/globals";
+
+/**
+ * A test that runs a scenario with many seeds, and fails with the first that breaks a promise.
+ *
+ * @param scenario a file, the name of one in `scenarios/`, or a scenario, loaded or written as in a file
+ */
+export function simTest(name: string, scenario: ScenarioGiven, given?: SimTestOptions): void {
+  const { timeoutMs, ...options } = readTestOptions(given);
+  const { test, expect } = load(JEST) as Jest;
+  // Jest shows the line at which an error was made.
+  const error = new Error();
+  Error.captureStackTrace(error, simTest);
+  const frames = error.stack?.replace(/^.*/, "") ?? "";
+  async function check(): Promise<void> {
+    const { failure } = await ask(
+      { testFile: expect.getState().testPath, name, scenario, options },
+      timeoutMs,
+    );
+    if (failure !== null)
+      throw Object.assign(error, { message: failure, stack: `Error: ${failure}${frames}` });
+  }
+  test(name, check, timeoutMs);
+}
+
+function ask(question: Question, timeoutMs: number): Promise<Answer> {
+  return new Promise((resolve, reject) => {
+    const child = fork(join(dirname(fileURLToPath(import.meta.url)), "jest-process.js"), {
+      env: process.env,
+      execArgv: [],
+      serialization: "advanced",
+      timeout: Math.ceil(timeoutMs),
+      killSignal: "SIGKILL",
+    });
+    let answer: Answer | undefined;
+    child.on("message", (message: Answer) => (answer = message)).on("error", reject);
+    child.on("close", (code, signal) => {
+      const end = child.killed
+        ? `did not end within ${timeoutMs} ms: raise timeoutMs`
+        : `ended with ${signal ?? `code ${code}`} before its verdict`;
+      resolve(answer ?? { failure: `The simulation ${end}` });
+    });
+    child.send(question);
+  });
+}

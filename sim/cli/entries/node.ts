@@ -1,0 +1,64 @@
+/** Your own services, as you deploy them, on simulated machines (`cache-sim/node`): see `docs/simulator/services.md`. */
+export {
+  defineSystem,
+  type Environment,
+  type Machine,
+  type NamedMachine,
+  program,
+  type Restart,
+  type ServiceCall,
+  type ServiceInvariant,
+  type ServiceOperation,
+  type ServiceProgram,
+  type ServiceRun,
+  type ServiceSystem,
+  type ServiceVariant,
+} from "../../services/machine-file/service-system.ts";
+export { cache, type CacheSettings } from "../../cache/adapter/cache-machine.ts";
+export { objectsOf, s3, type S3Machine, type S3Object, type S3Settings } from "../../services/backends/s3/s3-machine.ts";
+export {
+  type Mail,
+  mailsOf,
+  smtp,
+  type SmtpMachine,
+  type SmtpSettings,
+} from "../../services/backends/smtp/smtp-machine.ts";
+export {
+  mongodb,
+  type MongodbMachine,
+  type MongodbSettings,
+} from "../../services/backends/installed/servers/mongodb-machine.ts";
+export { mysql, type MysqlMachine, type MysqlSettings } from "../../services/backends/installed/servers/mysql-machine.ts";
+export { documentsOf, replyOf, rowsOf } from "../../services/backends/final-state/final-state.ts";
+export type { Trouble } from "../../services/backends/trouble.ts";
+export {
+  http,
+  type HttpCall,
+  type HttpMachine,
+  type HttpSettings,
+  type HttpTls,
+  type HttpTrouble,
+  type WebhookOptions,
+} from "../../services/backends/http/http-machine.ts";
+export {
+  postgres,
+  type PostgresMachine,
+  type PostgresSettings,
+} from "../../services/backends/postgres/postgres-machine.ts";
+export { redis, type RedisMachine, type RedisSettings } from "../../services/backends/installed/servers/redis-machine.ts";
+export {
+  type GeneratedOperations,
+  openapi,
+  type OpenapiCheck,
+  type OpenapiSettings,
+  tests,
+  type TestsSettings,
+} from "../../services/workloads/declarations.ts";
+export { passwordLogin, type PasswordLoginSettings } from "../../services/workloads/password-login.ts";
+export { routes, type Shape } from "../../services/workloads/route-table.ts";
+export type { Setup, SetupProgram } from "../../services/backends/installed/setup.ts";
+export type { Data, Operation } from "../../engine/contract/history.ts";
+export type { Fact, LogLine } from "../../engine/contract/program-reports.ts";
+export type { RunRecord } from "../../engine/contract/invariant.ts";
+export type { OwnInvariant, OwnViolation } from "../../engine/contract/invariant-file.ts";
+export type { Draw } from "../../engine/kernel/draw.ts";

@@ -1,0 +1,36 @@
+/** What a system of your own is made of (`cache-sim/system`): see `docs/simulator/extending.md`. */
+export { ms } from "@phyxius/clock";
+export type { Call } from "../../engine/check/models/call.ts";
+export { models } from "../../engine/check/models/index.ts";
+export type { Model, ModelSpec } from "../../engine/check/models/model.ts";
+export { defineModel } from "../library/define-model.ts";
+export {
+  drawTransactions,
+  type TransactionChoice,
+  type TransactionPart,
+} from "../library/draw-transactions.ts";
+export type { Draw } from "../../engine/kernel/draw.ts";
+export type {
+  OwnAnswer,
+  OwnCall,
+  OwnNode,
+  OwnOperation,
+  OwnSetup,
+  OwnSystem,
+  OwnVariant,
+} from "../../engine/registry/custom/own-system.ts";
+export type { DataLoss } from "../../engine/contract/system.ts";
+export type { Data, Operation } from "../../engine/contract/history.ts";
+export type { RunRecord } from "../../engine/contract/invariant.ts";
+export type { OwnInvariant, OwnViolation } from "../../engine/contract/invariant-file.ts";
+export type { DiskPort } from "../../engine/world/disks/disk-port.ts";
+export type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
+export type {
+  Listening,
+  Socket,
+  SocketAddress,
+  SocketProblem,
+  SocketReader,
+  SocketsPort,
+} from "../../engine/world/sockets/port.ts";
+export type { Perform, ProcessLife, Programs, ProgramStart } from "../../engine/contract/programs.ts";

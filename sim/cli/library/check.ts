@@ -1,0 +1,162 @@
+import { named, optionsGiven } from "../../engine/plan/given.ts";
+import {
+  checkBytes as checkBytesOf,
+  type CheckBytesOptions,
+  type CheckedHistory,
+} from "../../engine/check/check-bytes.ts";
+import {
+  checkHistory as checkHistoryOf,
+  type CheckHistoryOptions,
+  type HistoryReport,
+} from "../../engine/check/check-history.ts";
+import {
+  type CheckedRecording,
+  checkRecording as checkRecordingOf,
+} from "../../engine/check/check-recording.ts";
+import {
+  type Dialect,
+  type HistoryFormat,
+  historyFormats,
+} from "../../engine/check/formats/history-format.ts";
+import type { RecordedHistory } from "../../engine/check/formats/recorded-history.ts";
+import type { Figure } from "../../engine/check/measures/figure.ts";
+import { measures } from "../../engine/check/measures/index.ts";
+import { estimate as estimateOf, type Measure } from "../../engine/check/measures/measure.ts";
+import { models } from "../../engine/check/models/index.ts";
+import { createModelGuess } from "../../engine/check/models/model-guess.ts";
+import type { Model } from "../../engine/check/models/model.ts";
+import { expectationNamed, whyNoExpectation } from "../../engine/check/expectation.ts";
+import { type Loaded, shown } from "../../engine/plan/load/load-problem.ts";
+
+/** Also accepts the names of models and formats. */
+export interface CheckBytesChoice extends Omit<CheckBytesOptions, "model" | "format"> {
+  readonly model?: Model | string | undefined;
+  readonly format?: HistoryFormat | string | undefined;
+}
+
+export interface CheckHistoryChoice extends Omit<CheckHistoryOptions, "model" | "dialect"> {
+  /** Default: the first model that knows all operations. */
+  readonly model?: Model | string | undefined;
+  /** Default: that of histories which cache-sim writes. */
+  readonly dialect?: Partial<Dialect> | undefined;
+}
+
+const HISTORY_OPTIONS: Readonly<Record<keyof CheckHistoryChoice, true>> = {
+  model: true,
+  dialect: true,
+  initial: true,
+  stepsMax: true,
+  bytesMax: true,
+  misses: true,
+  clockSkewMs: true,
+  findsRemedies: true,
+};
+
+const BYTES_OPTIONS: Readonly<Record<keyof CheckBytesChoice, true>> = {
+  ...HISTORY_OPTIONS,
+  format: true,
+  order: true,
+  keys: true,
+  isDrawn: true,
+};
+
+/**
+ * Reads a history from text or bytes and checks it. Options that are left out are guessed.
+ *
+ * @param file the name for messages
+ */
+export async function checkBytes(
+  bytes: string | Uint8Array | AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  file = "history",
+  options?: CheckBytesChoice,
+): Promise<Loaded<CheckedHistory>> {
+  return checkBytesOf(piecesOf(bytes), file, chosen(optionsGiven("checkBytes", options, BYTES_OPTIONS)));
+}
+
+/** Replaces the names of a model and a format by the objects. */
+function chosen({ model, format, ...others }: CheckBytesChoice): CheckBytesOptions {
+  return {
+    ...others,
+    model: model === undefined ? undefined : modelNamed(model),
+    format: format === undefined ? undefined : named("formats", format, historyFormats, "stream"),
+  };
+}
+
+export interface CheckRecordingChoice extends CheckBytesChoice {
+  /**
+   * The isolation level that transactions must keep, by any of its usual names; `eventual` for a set, a counter or a
+   * queue; `totals` for a bank. Default: strict serializability, or what a workload guarantees.
+   */
+  readonly expect?: string | undefined;
+  /** Whether the transfers of a bank may overdraw an account. */
+  readonly allowsOverdraft?: boolean | undefined;
+}
+
+/**
+ * The same for any history. Transactions are judged by the expected isolation level.
+ *
+ * @param file the name for messages
+ */
+export async function checkRecording(
+  bytes: string | Uint8Array | AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  file = "history",
+  options?: CheckRecordingChoice,
+): Promise<Loaded<CheckedRecording>> {
+  const known = { ...BYTES_OPTIONS, expect: true, allowsOverdraft: true } as const;
+  const { expect, allowsOverdraft, ...others } = optionsGiven("checkRecording", options, known);
+  const level = expect === undefined ? undefined : expectationNamed(expect);
+  if (expect !== undefined && level === undefined)
+    throw new RangeError(`expect: ${whyNoExpectation(expect)}`);
+  return checkRecordingOf(piecesOf(bytes), file, {
+    ...chosen(others),
+    expect: level,
+    allowsOverdraft,
+  });
+}
+
+/**
+ * Checks whether a recorded history is linearizable, key by key.
+ *
+ * @throws HistoryProblem if the history has something that the model does not know
+ */
+export function checkHistory(history: RecordedHistory, options?: CheckHistoryChoice): HistoryReport {
+  const { model, dialect, ...others } = optionsGiven("checkHistory", options, HISTORY_OPTIONS);
+  if (!Array.isArray(history?.operations)) {
+    throw new RangeError(
+      `expected a history, as recordedRun(outcome.record) gives it, got ${shown(history)}`,
+    );
+  }
+  const [usual] = historyFormats;
+  return checkHistoryOf(history, {
+    ...others,
+    model: model === undefined ? guessedModel(history) : modelNamed(model),
+    dialect: { ...(usual as HistoryFormat).dialect, ...dialect },
+  });
+}
+
+/** Computes a measure over several runs. Null if no run has a value. */
+export function estimate(measure: Measure | string, figures: readonly Figure[]): number | null {
+  const found = named("measures", measure, measures, "figure");
+  if (Array.isArray(figures)) return estimateOf(found, figures);
+  throw new RangeError(`estimate: expected a list of measure.figure(outcome), got ${shown(figures)}`);
+}
+
+function modelNamed(model: Model | string): Model {
+  return named("models", model, models, "prepare");
+}
+
+function guessedModel({ operations }: RecordedHistory): Model {
+  const guess = createModelGuess();
+  for (const operation of operations) guess.note(operation);
+  return guess.choose();
+}
+
+function piecesOf(
+  bytes: string | Uint8Array | AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): AsyncIterable<Uint8Array> | Iterable<Uint8Array> {
+  if (typeof bytes === "string") return [Buffer.from(bytes)];
+  if (bytes instanceof Uint8Array) return [bytes];
+  const isStream = typeof bytes === "object" && bytes !== null;
+  if (isStream && (Symbol.iterator in bytes || Symbol.asyncIterator in bytes)) return bytes;
+  throw new RangeError(`expected the text or the bytes of a history, got ${shown(bytes)}`);
+}

@@ -1,0 +1,24 @@
+/** The process that runs one `simTest` of Jest. */
+import { checkScenario, type CheckScenarioOptions } from "../../campaign/testing/check-scenario.ts";
+import { keptFolder } from "../../campaign/testing/kept-plans.ts";
+import type { ScenarioGiven } from "../../campaign/testing/scenario-of.ts";
+import { registry } from "./registry.ts";
+
+export interface Question {
+  readonly testFile: string;
+  readonly name: string;
+  readonly scenario: ScenarioGiven;
+  readonly options: CheckScenarioOptions;
+}
+
+export interface Answer {
+  readonly failure: string | null;
+}
+
+const exit = process.exit.bind(process);
+process.once("disconnect", () => exit(1));
+process.once("message", ({ testFile, name, scenario, options }: Question) => {
+  void checkScenario(registry, keptFolder(testFile, name), scenario, options)
+    .catch(String)
+    .then((failure) => process.send?.({ failure } satisfies Answer, () => exit(0)));
+});

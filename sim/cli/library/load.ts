@@ -1,0 +1,96 @@
+import { fileURLToPath } from "node:url";
+import type { KnownNames } from "../../engine/plan/load/load-names.ts";
+import { readPlan as readPlanOf } from "../../engine/plan/load/load-file.ts";
+import { loadPlan as loadPlanOf } from "../../engine/plan/load/load-plan.ts";
+import { failed, type Loaded, shown } from "../../engine/plan/load/load-problem.ts";
+import { loadScenario as loadScenarioOf } from "../../engine/plan/load/load-scenario.ts";
+import { type AnyPlan as Plan, withFormerNames } from "../../engine/contract/former-plan.ts";
+import type { Plan as PresentPlan } from "../../engine/contract/plan.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { readScenarioFile } from "../../engine/files/scenario-file.ts";
+import { scenarioFileOf } from "../../campaign/testing/scenario-of.ts";
+import { type LoadedTrace, loadTrace as loadTraceOf } from "../../engine/trace/load-trace.ts";
+import { readTrace as readTraceOf } from "../../engine/trace/read-trace.ts";
+import { knownNames } from "./registry.ts";
+
+/**
+ * Reads a scenario from the text of a YAML or JSON file. Returns the scenario, or everything that is wrong
+ * with it. Pure.
+ *
+ * @param file the name for messages
+ * @param known the names that it may use; by default those of the cache
+ */
+export function loadScenario(text: string, file = "scenario", known?: Partial<KnownNames>): Loaded<Scenario> {
+  const problem = textProblem(text, file, "a scenario", "readScenario");
+  return problem ?? loadScenarioOf(text, file, namesGiven(known));
+}
+
+/** Reads a scenario from a file, by its path or by its name in `scenarios/`. */
+export function readScenario(file: string, known?: Partial<KnownNames>): Loaded<Scenario> {
+  return readScenarioFile(scenarioFileOf(fileGiven(file)), namesGiven(known));
+}
+
+/**
+ * Reads a plan from the text of a JSON file. Returns the plan, or everything that is wrong with it. Pure.
+ *
+ * @param file the name for messages
+ * @param known the names that it may use; by default those of the cache
+ */
+export function loadPlan(text: string, file = "plan", known?: Partial<KnownNames>): Loaded<Plan> {
+  const problem = textProblem(text, file, "a plan", "readPlan");
+  return problem ?? asBefore(loadPlanOf(text, file, namesGiven(known)));
+}
+
+export function readPlan(file: string, known?: Partial<KnownNames>): Loaded<Plan> {
+  return asBefore(readPlanOf(fileGiven(file), namesGiven(known)));
+}
+
+function asBefore(loaded: Loaded<PresentPlan>): Loaded<Plan> {
+  return loaded.ok ? { ok: true, value: withFormerNames(loaded.value) } : loaded;
+}
+
+/** Reads a recorded run from the bytes of a trace file. Returns the run, or what is wrong with it. Pure. */
+export function loadTrace(
+  bytes: Uint8Array,
+  file = "trace",
+  known?: Partial<KnownNames>,
+): Loaded<LoadedTrace> {
+  if (bytes instanceof Uint8Array) return loadTraceOf(bytes, file, namesGiven(known));
+  throw new RangeError(`expected the bytes of a trace, which readTrace(file) reads, got ${shown(bytes)}`);
+}
+
+export function readTrace(file: string, known?: Partial<KnownNames>): Loaded<LoadedTrace> {
+  return readTraceOf(fileGiven(file), namesGiven(known));
+}
+
+/** Says what is wrong if a value is not a text. Null if it is one. */
+function textProblem(text: unknown, file: string, what: string, reader: string): Loaded<never> | null {
+  const expected = `expected the text of ${what}`;
+  if (typeof text !== "string") throw new RangeError(`${expected}, got ${shown(text)}`);
+  if (!/^\S+\.(?:ya?ml|json)$/.test(text)) return null;
+  const message = `${expected}, got the path of a file, which ${reader} reads`;
+  return failed([{ file, position: null, path: "", message }]);
+}
+
+/** Converts the path or the URL of a file to a path. */
+export function fileGiven(file: unknown): string {
+  if (file instanceof URL) return fileURLToPath(file);
+  if (typeof file === "string") return file;
+  throw new RangeError(`expected the path of a file, got ${shown(file)}`);
+}
+
+/**
+ * Completes the known names of a caller. Kinds of names that it leaves out are not checked, except those that
+ * a file needs.
+ */
+function namesGiven(known: Partial<KnownNames> | undefined): KnownNames {
+  if (known === undefined || known === null) return knownNames;
+  const { systems, policies, invariants } = knownNames;
+  const names = { systems, policies, invariants, ...known };
+  for (const what of ["systems", "policies", "invariants"] as const) {
+    if (!Array.isArray(names[what])) {
+      throw new RangeError(`known.${what}: expected a list of names, got ${shown(names[what])}`);
+    }
+  }
+  return names;
+}

@@ -1,0 +1,65 @@
+import { optionsGiven } from "../../engine/plan/given.ts";
+import { shown } from "../../engine/plan/load/load-problem.ts";
+import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
+import { commandLine } from "../../campaign/report/text/command-line.ts";
+import { exportLines as linesOf } from "../../campaign/report/export/index.ts";
+import { EXPORT_KINDS, type ExportKind } from "../../campaign/report/export/kinds.ts";
+import { htmlPage as pageOf, type PageOptions } from "../../campaign/report/html/index.ts";
+import { reasonOf } from "../../campaign/search/findings.ts";
+import { packageVersion } from "../../engine/files/package-files.ts";
+import type { Replay } from "../../engine/trace/replay.ts";
+import { registryOf } from "./registry.ts";
+
+type Writer = PageOptions["writer"];
+
+/**
+ * Returns an HTML page that shows a run. It works offline.
+ *
+ * @param options.command the command that replays the run; by default that for the plan, saved as a file
+ * @param options.whyExpected says why a violation is no failure; by default because the policy does not
+ *   promise the invariant
+ */
+export function htmlPage(replay: Replay, options?: Partial<PageOptions>): string {
+  const given = optionsGiven("htmlPage", options, {
+    command: true,
+    whyExpected: true,
+    writer: true,
+    explanation: true,
+    facts: true,
+    isReal: true,
+  });
+  const { plan } = replayGiven(replay).outcome;
+  const { command, whyExpected, writer, ...others } = given;
+  return pageOf(replay, {
+    ...others,
+    command: command ?? commandLine(["npx", "cache-sim", "replay", `${plan.scenario}.plan.json`]),
+    whyExpected: whyExpected ?? reasonOf(registryOf(replay.outcome), plan, false),
+    writer: writer ?? thisWriter(),
+  });
+}
+
+/**
+ * Converts a run to the format of another tool. Returns consecutive pieces of text.
+ *
+ * @param writer the program to name in the output; by default this version of cache-sim
+ * @throws RangeError for an unknown format
+ */
+export function exportLines(kind: ExportKind, replay: Replay, writer?: Writer): Iterable<string> {
+  if (!EXPORT_KINDS.includes(kind)) {
+    const meant = typeof kind === "string" ? didYouMean(kind, EXPORT_KINDS) : "";
+    throw new RangeError(
+      `exportLines: expected ${oneOf("formats", EXPORT_KINDS)}, got ${shown(kind)}${meant}`,
+    );
+  }
+  const { outcome } = replayGiven(replay);
+  return linesOf(kind, replay, writer ?? thisWriter(), reasonOf(registryOf(outcome), outcome.plan, false));
+}
+
+function replayGiven(given: Replay): Replay {
+  if (given?.outcome?.plan !== undefined && Array.isArray(given.events)) return given;
+  throw new RangeError(`expected what replay(plan) gives, got ${shown(given)}`);
+}
+
+function thisWriter(): Writer {
+  return { code: packageVersion(), node: process.version };
+}

@@ -1,0 +1,77 @@
+import { optionsGiven } from "../../engine/plan/given.ts";
+import type { Loaded } from "../../engine/plan/load/load-problem.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import type { AnyPlan as Plan } from "../../engine/contract/former-plan.ts";
+import { run as runPlan, type RunOptions } from "../../engine/run/run.ts";
+import {
+  type RecordedTwice,
+  recordTwice as recordPlanTwice,
+  runTwice as runPlanTwice,
+  type Twice,
+} from "../../engine/trace/determinism.ts";
+import { type Replay, replay as replayPlan } from "../../engine/trace/replay.ts";
+import { type RunSubject, readyPlan } from "../../engine/registry/ready-plan.ts";
+import { noteSubject, registry } from "./registry.ts";
+
+/** `RunOptions`, all of them optional. By default the plan names its system and invariants. */
+export interface RunChoice
+  extends RunSubject, Omit<RunOptions, keyof RunSubject | "stopsUs" | "warns" | "covers" | "calls"> {
+  /** The former name of `fingerprinter`. */
+  readonly witness?: RunOptions["fingerprinter"];
+}
+
+const OPTIONS: Readonly<Record<keyof RunChoice, true>> = {
+  system: true,
+  invariants: true,
+  trace: true,
+  states: true,
+  chooser: true,
+  fingerprinter: true,
+  witness: true,
+  eventsMax: true,
+  isAborted: true,
+};
+
+/**
+ * Runs a plan. The outcome is a pure function of the plan and of the system's code. Only one run at a time is
+ * active in a thread.
+ *
+ * @param plan the plan, or the result of loading one
+ * @throws RangeError for a plan that cannot be run, and for unknown names
+ * @throws NondeterminismError if the system used real time, randomness, input or output
+ * @throws RunawayError if the system schedules work without end
+ */
+export async function run(plan: Plan | Loaded<Plan>, options?: RunChoice): Promise<Outcome> {
+  return runPlan(...(await argumentsOf("run", plan, options)));
+}
+
+/** Runs a plan again and records everything. Throws as `run` does. */
+export async function replay(
+  plan: Plan | Loaded<Plan>,
+  options?: Omit<RunChoice, "trace" | "states">,
+): Promise<Replay> {
+  const [ready, subject] = await argumentsOf("replay", plan, options);
+  const replayed = await replayPlan(ready, subject);
+  noteSubject(replayed.outcome, subject);
+  return replayed;
+}
+
+/** Runs a plan twice and compares the runs. Throws as `run` does. */
+export async function runTwice(plan: Plan | Loaded<Plan>, options?: RunChoice): Promise<Twice> {
+  return runPlanTwice(...(await argumentsOf("runTwice", plan, options)));
+}
+
+/** Like {@link runTwice}, but records both runs and compares them event by event. */
+export async function recordTwice(plan: Plan | Loaded<Plan>, options?: RunChoice): Promise<RecordedTwice> {
+  return recordPlanTwice(...(await argumentsOf("recordTwice", plan, options)));
+}
+
+async function argumentsOf(
+  what: string,
+  given: Plan | Loaded<Plan>,
+  options: RunChoice | undefined,
+): Promise<Parameters<typeof runPlan>> {
+  const { witness, ...choice } = optionsGiven(what, options, OPTIONS);
+  const { plan, system, invariants } = await readyPlan(given, choice, registry);
+  return [plan, { fingerprinter: witness, ...choice, system, invariants }];
+}

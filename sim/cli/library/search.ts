@@ -1,0 +1,89 @@
+import { optionsGiven } from "../../engine/plan/given.ts";
+import type { Loaded } from "../../engine/plan/load/load-problem.ts";
+import type { AnyPlan as Plan } from "../../engine/contract/former-plan.ts";
+import {
+  explain as explainPlan,
+  type ExplainOptions,
+  type FailureExplanation,
+} from "../../campaign/explain/explain.ts";
+import type { Registry } from "../../engine/registry/registry.ts";
+import {
+  readRegression as readRegressionOf,
+  type RegressionPlan,
+  type RegressionResult,
+  replayRegression as replayRegressionOf,
+} from "../../engine/regressions/regressions.ts";
+import { shrink as shrinkPlan, type Shrinking, type ShrinkOptions } from "../../engine/shrink/shrink.ts";
+import { registryGiven } from "./registry.ts";
+import { fileGiven } from "./load.ts";
+import { readyPlan } from "../../engine/registry/ready-plan.ts";
+
+/** Options without the registry. By default it contains the cache and its invariants. */
+type Usual<Options extends { readonly registry: Registry }> = Omit<Options, "registry"> & {
+  readonly harness?: Partial<Registry> | undefined;
+};
+
+/**
+ * Explains why a plan fails. Returns null if it does not fail.
+ *
+ * @throws RangeError for a plan that cannot be run, and for unknown names
+ * @throws AbortedError if it is stopped
+ */
+export async function explain(
+  plan: Plan | Loaded<Plan>,
+  options?: Usual<ExplainOptions>,
+): Promise<FailureExplanation | null> {
+  const choice = optionsGiven("explain", options, {
+    harness: true,
+    isMeant: true,
+    runs: true,
+    signal: true,
+    onProgress: true,
+  });
+  const found = await readyPlan(plan, {}, registryGiven(choice.harness));
+  return explainPlan(found.plan, { ...choice, registry: found.registry });
+}
+
+/**
+ * Reduces a failing plan to the smallest one that fails in the same way.
+ *
+ * @throws RangeError for a plan that cannot be run, and for unknown names
+ * @throws AbortedError if it is stopped
+ */
+export async function shrink(plan: Plan | Loaded<Plan>, options?: Usual<ShrinkOptions>): Promise<Shrinking> {
+  const choice = optionsGiven("shrink", options, {
+    harness: true,
+    isMeant: true,
+    preferred: true,
+    isThorough: true,
+    candidatesMax: true,
+    timeMsMax: true,
+    signal: true,
+    onProgress: true,
+  });
+  const found = await readyPlan(plan, {}, registryGiven(choice.harness));
+  return shrinkPlan(found.plan, { ...choice, registry: found.registry });
+}
+
+export function readRegression(file: string, harness?: Partial<Registry>): Loaded<RegressionPlan> {
+  return readRegressionOf(fileGiven(file), registryGiven(harness));
+}
+
+/**
+ * Runs a regression. A plan that must pass must not break its invariant in any way. One that must fail must
+ * do so in the way for which it was kept.
+ *
+ * @throws RangeError for a plan that is no regression or cannot be run
+ */
+export async function replayRegression(
+  plan: RegressionPlan | Loaded<RegressionPlan>,
+  harness?: Partial<Registry>,
+  options?: Parameters<typeof replayRegressionOf>[2],
+): Promise<RegressionResult> {
+  const found = await readyPlan(plan, {}, registryGiven(harness));
+  const { regression } = found.plan;
+  if (regression === undefined) {
+    throw new RangeError("the plan is no regression: toRegression(shrunk, expected, story) makes one");
+  }
+  return replayRegressionOf({ ...found.plan, regression }, found.registry, options);
+}

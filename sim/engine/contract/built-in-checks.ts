@@ -1,0 +1,29 @@
+/** The checks that all programs get. They warn, unless a system makes them invariants. `sim/services/calls/checks` carries them out. */
+import type { Invariant, RunRecord, Violation } from "./invariant.ts";
+
+const SUMMARIES = {
+  "no-duplicate-effects": "No request is retried without an idempotency key and takes effect twice.",
+  "no-hanging-calls": "No call without a timeout still waits after the faults are over.",
+  "no-leaks": "No transaction stays open, and no connections or intervals pile up.",
+  reconnects: "A program uses its backend again once that is back.",
+  "graceful-shutdown": "After SIGTERM, a program answers the requests that it has read.",
+};
+
+export type CheckName = keyof typeof SUMMARIES;
+export const CHECK_NAMES = Object.keys(SUMMARIES) as readonly CheckName[];
+
+export type CheckLevels = Readonly<Partial<Record<CheckName, "warn" | "fail" | "off">>>;
+
+export function failingChecks(levels: CheckLevels): Invariant[] {
+  return CHECK_NAMES.filter((name) => levels[name] === "fail").map((name) => ({
+    name,
+    summary: SUMMARIES[name],
+    isUnconditional: true,
+    looksInside: true,
+    check: ({ checkFindings = [] }) => checkFindings.filter(({ invariant }) => invariant === name),
+  }));
+}
+
+export function warningsOf({ checkFindings = [], plan }: RunRecord): Violation[] {
+  return checkFindings.filter(({ invariant }) => !plan.invariants.includes(invariant));
+}

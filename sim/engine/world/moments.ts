@@ -1,0 +1,70 @@
+/** Steps of the protocol that faults and changes of members wait for. `sim/engine/world/faults/when.ts` has the fields that name one. */
+
+export const STEP_VERBS = ["sends", "receives", "reaches"] as const;
+
+/**
+ * What a machine does in a step: it `sends` or `receives` a kind of message, or `reaches` a probe of the
+ * system or one of its states.
+ */
+export type StepVerb = (typeof STEP_VERBS)[number];
+
+export interface Step {
+  /** Undefined: the steps of all machines count. */
+  readonly machine: string | undefined;
+  readonly verb: StepVerb;
+  /** Each of them counts. */
+  readonly names: readonly string[];
+  /** For the how many-th time, counted from the moment at which somebody waits for it. */
+  readonly number: number;
+}
+
+/** A message that a program is about to write to a connection. */
+export interface Outgoing {
+  /** The connection breaks instead. */
+  lose(): void;
+  holdUntil(untilUs: number): void;
+  /** Returns a function that sends a copy on a new connection. Only for requests that need no session. */
+  readonly repeat?: (() => () => void) | undefined;
+}
+
+export type StepListener = (machine: string, verb: StepVerb, name: string, message?: Outgoing) => void;
+
+interface Waiting {
+  readonly step: Step;
+  readonly begin: () => boolean;
+  timesLeft: number;
+}
+
+/** Tells whoever waits for a step that it has just happened. */
+export class Moments {
+  /** Hears of all steps of programs. Null if no fault needs them. */
+  listener: StepListener | null = null;
+  private readonly waiting = new Map<object, Waiting>();
+
+  /** False if nobody waits, so that nobody needs to find out the kind of a message. */
+  get isAwaited(): boolean {
+    return this.waiting.size > 0;
+  }
+
+  /**
+   * @param begin called in the middle of the event in which the step happens. If it returns false, it is called again
+   *   when the step happens again.
+   */
+  wait(owner: object, step: Step, begin: () => boolean): void {
+    this.waiting.set(owner, { step, begin, timesLeft: step.number });
+  }
+
+  giveUp(owner: object): void {
+    this.waiting.delete(owner);
+  }
+
+  note(machine: string, verb: StepVerb, name: string, message?: Outgoing): void {
+    this.listener?.(machine, verb, name, message);
+    for (const [owner, each] of this.waiting) {
+      const { step, begin } = each;
+      if ((step.machine ?? machine) !== machine || step.verb !== verb || !step.names.includes(name)) continue;
+      if (--each.timesLeft > 0) continue;
+      if (begin()) this.waiting.delete(owner);
+    }
+  }
+}

@@ -1,0 +1,31 @@
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { Release } from "../../engine/contract/release.ts";
+import { invariantsOf, type Registry, systemOf } from "../../engine/registry/registry.ts";
+import { withFilesOfPlan } from "../../engine/registry/with-files.ts";
+import { planWith } from "./build.ts";
+
+/** The builds before and now. */
+export type Builds = readonly [before: Release, now: Release];
+
+export interface BothPlans {
+  /** Includes what the plans need. */
+  readonly registry: Registry;
+  readonly plans: readonly [before: Plan, now: Plan];
+}
+
+/** Returns the plan for either build, with the invariants that both of them have. */
+export async function bothPlans(registry: Registry, plan: Plan, builds: Builds): Promise<BothPlans> {
+  const [before, now] = [planWith(plan, builds[0]), planWith(plan, builds[1])];
+  const extended = await withFilesOfPlan(await withFilesOfPlan(registry, before), now);
+  const known = [before, now].map((each) => invariantsOf(extended, systemOf(extended, each)));
+  const invariants = plan.invariants.filter((wanted) =>
+    known.every((own) => own.some(({ name }) => name === wanted)),
+  );
+  return {
+    registry: extended,
+    plans: [
+      { ...before, invariants },
+      { ...now, invariants },
+    ],
+  };
+}

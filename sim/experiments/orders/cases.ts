@@ -1,0 +1,121 @@
+import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
+import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { loadScenario } from "../../engine/plan/load/load-scenario.ts";
+import { LATENCY_MS, MACHINES, OPERATIONS_MAX, START_MS } from "./scope.ts";
+import { crashingIn, isOrdered } from "./ordered-run.ts";
+import type { Scope } from "./step.ts";
+import { planOf, type Registry, namesOf } from "../../engine/registry/registry.ts";
+
+/** The crashed machine restarts after all operations. */
+const RESTART_MS = 1500;
+
+/** The search chooses when a disk has done its work. */
+const SYNC = { kind: "uniform", minMs: 0, maxMs: LATENCY_MS } as const;
+
+const SCENARIO = `
+name: orders
+story: A few clients use one key at the same time.
+network: { latency: { kind: uniform, min: 0ms, max: ${LATENCY_MS}ms }, reorder: 100% }
+cluster: { machines: ${MACHINES} }
+workload: { clients: ${OPERATIONS_MAX}, operations: 1, keys: 1 }
+detours: { share: 0% }
+phases: { safety: 2s, settle: 3s, audit: 2s }
+`;
+
+/** Some operations on one key, called by a client each, and at most one crash. */
+export interface OrderCase {
+  /** Such as `get, set; n2 crashes`. */
+  readonly name: string;
+  readonly plan: Plan;
+}
+
+/** How many plans are drawn at least, to see which operations the workload has. */
+const DRAWN = 300;
+const DRAWN_MAX = 30_000;
+
+const ROWS_MAX = 50_000;
+
+export class TooManyRows extends Error {}
+
+/**
+ * Every combination of so many operations of the workload, without a crash and with a crash of each machine.
+ *
+ * @throws TooManyRows
+ */
+export function casesOf(registry: Registry, policy: string, count: number): readonly OrderCase[] {
+  const { first, kinds, drawn } = drawOperations(registry, policy);
+  const clients = first.clients.map(({ id }) => id);
+  const rows = kinds.length ** count * (MACHINES + 1);
+  if (rows > ROWS_MAX)
+    throw new TooManyRows(`${count} of ${kinds.length} kinds of operations make ${rows} rows`);
+  const audit = first.operations.filter(({ atMs }) => atMs >= first.phases.settleMs);
+  const isOwn = isPolicyFile(first.system);
+  const crashes = [null, ...first.cluster.machines];
+  return combinations(kinds, count).flatMap((combination) =>
+    crashes.map((machine) => {
+      const operations = combination.flatMap((f, at) => drawn.get(`${clients[at]} ${f}`) ?? []);
+      const window = { startMs: START_MS, endMs: RESTART_MS };
+      const crash = { kind: "crash", ...window, machine, ...(isOwn && { keepsDisk: true }) };
+      return {
+        name: `${combination.join(", ")}${machine === null ? "" : `; ${machine} crashes`}`,
+        plan: {
+          ...first,
+          operations: [...operations, ...audit],
+          faults: machine === null ? [] : [crash as Plan["faults"][number]],
+          // A user's system may need what its disks have kept.
+          cluster: { ...first.cluster, clocksStopMs: START_MS, ...(isOwn && { durability: "journal" }) },
+          network: { ...first.network, slowLoopback: true },
+          ...(isOwn && { disk: { sync: SYNC } }),
+          otherChoices: "mildest",
+        },
+      };
+    }),
+  );
+}
+
+/** Draws plans until each client has asked for each kind of operation, and keeps the first of each. */
+function drawOperations(registry: Registry, policy: string) {
+  const loaded = loadScenario(SCENARIO, "orders.yaml", namesOf(registry));
+  if (!loaded.ok) throw new Error(loaded.problems.map(({ message }) => message).join("; "));
+  const systems = registry.systems.map((each) => ({
+    ...each,
+    workload: each.workload.evened?.() ?? each.workload,
+  }));
+  const planWith = (seed: number): Plan =>
+    planOf({ ...registry, systems }, { scenario: loaded.value, policy }, seed);
+  const first = planWith(1);
+  const drawn = new Map<string, PlanOperation>();
+  const kinds = new Set<string>();
+  for (let seed = 1; seed <= DRAWN || drawn.size < kinds.size * OPERATIONS_MAX; seed++) {
+    if (seed > DRAWN_MAX)
+      throw new Error(`${policy}: some clients never ask for one of ${[...kinds].join(", ")}`);
+    for (const operation of planWith(seed).operations.filter(({ atMs }) => atMs < first.phases.settleMs)) {
+      const name = `${operation.client} ${operation.f}`;
+      if (!drawn.has(name)) drawn.set(name, { ...operation, atMs: START_MS });
+      kinds.add(operation.f);
+    }
+  }
+  return { first, kinds: [...kinds].sort(), drawn };
+}
+
+/** What the search needs to know of a case. */
+export function scopeOf(plan: Plan, limits: Pick<Scope, "atOnce" | "isExact">): Scope {
+  const { cluster, clients, operations } = plan;
+  const calls = operations.filter(isOrdered).map((operation) => ({
+    id: operation.id,
+    machine: clients.find(({ id }) => id === operation.client)?.machine ?? "",
+    content: JSON.stringify(operation),
+  }));
+  return {
+    machines: cluster.machines,
+    calls,
+    crashing: crashingIn(plan),
+    ...limits,
+  };
+}
+
+/** Which client does what matters: the names of machines decide between writes with the same counter, for example. */
+function combinations(kinds: readonly string[], count: number): readonly (readonly string[])[] {
+  if (count === 0) return [[]];
+  return kinds.flatMap((kind) => combinations(kinds, count - 1).map((rest) => [kind, ...rest]));
+}

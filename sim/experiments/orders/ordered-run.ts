@@ -1,0 +1,149 @@
+/** Runs a plan with its steps in a given order, and notes what each step does. */
+import type { Operation } from "../../engine/contract/history.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { choiceIdentity, type Chooser } from "../../engine/kernel/choices.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import { run, type RunOptions } from "../../engine/run/run.ts";
+import { LATENCY_MS, START_MS, STEPS_MAX } from "./scope.ts";
+import { arrivalOf, callOf, type Sent, type Step, type StepName } from "./step.ts";
+import { watchMachines } from "./watched-system.ts";
+
+export interface OrderedRun {
+  readonly outcome: Outcome;
+  readonly steps: readonly Step[];
+  /** Whether an operation that was not answered in the steps went on to send messages. */
+  readonly goesOn: boolean;
+  /** Has the same order when it is replayed. */
+  readonly plan: Plan;
+}
+
+/** A crash loses everything that the disk has not made safe. */
+const LOSS = /^disk\/.+\/loss$/;
+const ALL = 0.999_999;
+const JOURNEY = /^net\/.+>(.+)\/(delay|reset)$/;
+const DISK_WORK = /^disk\/(.+)\/latency$/;
+/** Stops machines that answer each other without end, long before the usual limit would. */
+const EVENTS_MAX = 1_000_000;
+const START_US = START_MS * 1000;
+
+const timeUsOf = (place: number): number => START_US + 1 + place;
+
+/** Operations of the audit come later. */
+export function isOrdered({ atMs }: Plan["operations"][number]): boolean {
+  return atMs === START_MS;
+}
+
+export function crashingIn({ faults: [crash] }: Plan): string | null {
+  return crash?.kind === "crash" ? crash.machine : null;
+}
+
+/**
+ * Runs a plan that begins with the given steps. The others follow in the order in which they become possible. What timers set
+ * off afterwards takes no time.
+ *
+ * @param recalls whether to ask machines what they remember
+ */
+export async function runInOrder(
+  plan: Plan,
+  beginning: readonly StepName[],
+  options: RunOptions,
+  recalls: boolean,
+): Promise<OrderedRun> {
+  const names = [...beginning];
+  const placeOf = (name: StepName): number =>
+    names.includes(name) ? names.indexOf(name) : names.push(name) - 1;
+  const msOf = (name: StepName): number => timeUsOf(placeOf(name)) / 1000;
+  const timed: Plan = {
+    ...plan,
+    operations: plan.operations.map((each) =>
+      isOrdered(each) ? { ...each, atMs: msOf(callOf(each.id)) } : each,
+    ),
+    faults: plan.faults.map((fault) => ({ ...fault, startMs: msOf("crash") })),
+  };
+
+  const watch = watchMachines(options.system, recalls);
+  const seen: Omit<Step, "answers">[] = [];
+  let sent: Sent[] | null = null;
+  const underWay = new Map<StepName, Sent>();
+  let down: string | null = null;
+  function* stopsUs(): Generator<number> {
+    yield START_US;
+    watch.takeReceivers();
+    for (let place = 0; place < Math.min(names.length, STEPS_MAX); place++) {
+      sent = [];
+      yield timeUsOf(place);
+      const name = names[place] as StepName;
+      const arrival = underWay.get(name);
+      const receivers = watch.takeReceivers();
+      const isMade = name.startsWith("call")
+        ? receivers.length === 1
+        : receivers.join() === receiverOf(arrival, down);
+      seen.push({ name, isMade, sent, memory: watch.recall(arrival?.to ?? receivers[0] ?? "") });
+      if (name === "crash") down = crashingIn(plan);
+    }
+    sent = null;
+  }
+
+  const choices: Record<string, number> = {};
+  /** What has sent something outside the steps. */
+  const senders = new Set<string>();
+  const diskFreeUs = new Map<string, number>();
+  /** How long it takes until the step of what is sent now. Null if that has no step. */
+  function delayUsOf(label: string, nowUs: number): number | null {
+    const [, receiver, kind] = JOURNEY.exec(label) ?? DISK_WORK.exec(label) ?? [];
+    if (sent === null || receiver === undefined) return null;
+    const name = arrivalOf(seen.length, sent.length);
+    const dueUs = timeUsOf(placeOf(name));
+    const one: Sent =
+      kind === "delay"
+        ? { kind: "message", to: receiver, ...watch.sending() }
+        : { kind: kind === "reset" ? kind : "disk", to: receiver, content: "", exchange: null };
+    sent.push(one);
+    underWay.set(name, one);
+    if (kind !== undefined) return dueUs - nowUs;
+    // A disk begins its next work when the one before is done.
+    const beginUs = Math.max(nowUs, diskFreeUs.get(receiver) ?? 0);
+    diskFreeUs.set(receiver, dueUs);
+    return dueUs - beginUs;
+  }
+  const chooser = (_usual: Chooser, nowUs: () => number): Chooser => ({
+    quantile(site, cause, ordinal) {
+      if (LOSS.test(site.label)) return (choices[choiceIdentity(site, cause, ordinal)] = ALL);
+      if (sent === null && JOURNEY.test(site.label)) senders.add(cause.label);
+      const delayUs = sent === null ? null : delayUsOf(site.label, nowUs());
+      if (delayUs === null) return 0;
+      return (choices[choiceIdentity(site, cause, ordinal)] = delayUs / (LATENCY_MS * 1000));
+    },
+  });
+
+  const outcome = await run(timed, {
+    ...options,
+    system: watch.system,
+    chooser,
+    stopsUs: stopsUs(),
+    eventsMax: EVENTS_MAX,
+  });
+  const steps = seen.map((step, place) => ({
+    ...step,
+    answers: answersAt(timeUsOf(place), outcome.record.history),
+  }));
+  const goesOn = plan.operations.some(
+    (each) => isOrdered(each) && senders.has(each.id) && !steps.some(({ answers }) => answers.has(each.id)),
+  );
+  return { outcome, steps, goesOn, plan: { ...timed, choices } };
+}
+
+/** The machine whose system gets a message when this arrives. Empty for none. */
+function receiverOf(arrival: Sent | undefined, down: string | null): string {
+  return arrival?.kind === "message" && arrival.content !== null && arrival.to !== down ? arrival.to : "";
+}
+
+function answersAt(atUs: number, history: readonly Operation[]): Map<string, string> {
+  const ended = history.filter(({ returnUs }) => returnUs === atUs);
+  return new Map(
+    ended.map(({ id, result, value, effect, found, output }) => [
+      id,
+      JSON.stringify([result, value, effect, found, output]),
+    ]),
+  );
+}

@@ -1,0 +1,82 @@
+/** The search through the orders of one case, with what it has found. */
+import type { Violation } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { holdGuards } from "../../engine/kernel/guards.ts";
+import { optionsFor, type Registry } from "../../engine/registry/registry.ts";
+import { reasonOf } from "../../campaign/search/findings.ts";
+import { type OrderCase, scopeOf } from "./cases.ts";
+import { runInOrder } from "./ordered-run.ts";
+import { STATES_MAX, TRANSITIONS_MAX } from "./scope.ts";
+import { type OrderSearch, searchOrders } from "./search.ts";
+import type { Transitions } from "./transitions.ts";
+
+export interface RowOptions {
+  readonly registry: Registry;
+  /** Shared by all rows. */
+  readonly transitions: Transitions;
+  /** How many operations may be under way at a time. */
+  readonly atOnce: number;
+  /** Takes machines to remember everything, even if they tell what matters. */
+  readonly isExact: boolean;
+}
+
+export interface Found {
+  readonly violation: Violation;
+  readonly plan: Plan;
+  /** Why the violation is expected. Null for a broken promise. */
+  readonly reason: string | null;
+}
+
+export interface Row {
+  readonly name: string;
+  readonly plan: Plan;
+  /** By invariant: the first violation, and its plan. */
+  readonly broken: ReadonlyMap<string, Found>;
+  readonly soFar: () => OrderSearch;
+  /** Whether some operation sent messages after the steps, in an order that was not varied. */
+  readonly wentOn: () => boolean;
+  /** True if it is complete, or too large for the memory. */
+  readonly isOver: () => boolean;
+  /** Searches until it is over, or must pause. */
+  goOn(mustPause: () => boolean): Promise<void>;
+}
+
+export function createRow(
+  { name, plan }: OrderCase,
+  { registry, transitions, atOnce, isExact }: RowOptions,
+): Row {
+  const options = optionsFor(registry, plan);
+  const reasonFor = reasonOf(registry, plan, false);
+  const broken = new Map<string, Found>();
+  let wentOn = false;
+  const search = searchOrders(scopeOf(plan, { atOnce, isExact }), transitions, async (beginning) => {
+    const made = await runInOrder(plan, beginning, options, !isExact);
+    for (const violation of made.outcome.violations) {
+      if (broken.has(violation.invariant)) continue;
+      broken.set(violation.invariant, { violation, plan: made.plan, reason: reasonFor(violation) });
+    }
+    wentOn ||= made.goesOn;
+    return made.steps;
+  });
+  let soFar: OrderSearch = { orders: 0, states: 0, runs: 0, unmade: 0, isComplete: false };
+  const isOver = (): boolean =>
+    soFar.isComplete || soFar.states >= STATES_MAX || transitions.size >= TRANSITIONS_MAX;
+  return {
+    name,
+    plan,
+    broken,
+    soFar: () => soFar,
+    wentOn: () => wentOn,
+    isOver,
+    async goOn(mustPause) {
+      const letGo = holdGuards();
+      try {
+        while (!isOver() && !mustPause()) soFar = (await search.next()).value ?? soFar;
+      } finally {
+        letGo();
+      }
+      // This frees its states.
+      if (isOver()) await search.return();
+    },
+  };
+}

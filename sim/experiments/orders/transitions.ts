@@ -1,0 +1,180 @@
+/**
+ * What runs have shown of each machine: in this state, this input leads to that state, and the machine sends this. The search goes
+ * through the orders with these transitions, and needs a run only for one that it does not know yet.
+ */
+import type { Exchange } from "../../engine/contract/memory.ts";
+import { createFingerprints, type Fingerprint } from "./fingerprints.ts";
+import { memoized } from "./memoized.ts";
+import type { Sent, Step } from "./step.ts";
+
+/** What can happen to a machine. Equal inputs are one object. Machines are given by their index. */
+export interface Input extends Fingerprint {
+  readonly kind: Sent["kind"] | "call" | "crash";
+  readonly to: number;
+  /** The operation, if a client calls. */
+  readonly call: string | null;
+  /** The input changes nothing once this machine no longer awaits answers to this request. */
+  readonly purpose: { readonly asker: number; readonly request: number } | null;
+  /** Another machine asks for something. */
+  readonly isRequest: boolean;
+}
+
+/** The state of one machine. Equal states are one object. */
+export interface MachineState extends Fingerprint {
+  readonly machine: number;
+  readonly isDown: boolean;
+  readonly awaited: readonly number[];
+  /** The calls that it has got, in their order. */
+  readonly calls: readonly { readonly input: Input; readonly isOpen: boolean }[];
+  /** Null if the machine does not tell what it remembers. */
+  readonly parts: { readonly kept: Kept; readonly own: Own } | null;
+  readonly next: Map<Input, Transition>;
+}
+
+export interface Transition {
+  readonly state: MachineState;
+  readonly sent: readonly Input[];
+  readonly answers: ReadonlyMap<string, string>;
+}
+
+/** What decides a machine's answers to requests, with those that it gave without a change to its own operations. */
+interface Kept {
+  readonly served: Map<Input, { readonly kept: Kept; readonly sent: readonly Input[] } | null>;
+}
+
+/** The rest of a machine's memory, with the states that it is a part of. */
+interface Own {
+  readonly states: Map<Kept, MachineState>;
+}
+
+export interface Transitions {
+  /** How many are known. */
+  readonly size: number;
+  /** The state of each machine before the first step. */
+  readonly first: readonly MachineState[];
+  readonly fingerprint: () => Fingerprint;
+  call(to: number, id: string, content: string): Input;
+  crash(to: number): Input;
+  /** Undefined if no run has shown it yet. */
+  find(state: MachineState, input: Input): Transition | undefined;
+  /** Notes what a step did. Returns null if the machine has done something else in the same state before. */
+  learn(state: MachineState, input: Input, step: Step): Transition | null;
+}
+
+const NO_ANSWERS: ReadonlyMap<string, string> = new Map();
+
+export function createTransitions(machines: readonly string[]): Transitions {
+  const fingerprint = createFingerprints();
+  const inputs = new Map<string, Input>();
+  const kepts = new Map<string, Kept>();
+  const owns = new Map<string, Own>();
+  let size = 0;
+
+  function inputOf(kind: Input["kind"], to: number, key: string, fields: Partial<Input> = {}): Input {
+    return memoized(inputs, `${kind} ${to} ${key}`, () => {
+      const { call = null, purpose = null, isRequest = false } = fields;
+      const { high, low } = fingerprint();
+      return { high, low, kind, to, call, purpose, isRequest };
+    });
+  }
+
+  /** @param origin stands for a content that is not known */
+  function arrivalOf(from: number, { kind, to: name, content, exchange }: Sent, origin: string): Input {
+    const to = machines.indexOf(name);
+    const isRequest = exchange !== null && exchange.role !== "answer";
+    return inputOf(kind, to, `${from} ${content ?? origin}`, {
+      purpose: purposeOf(exchange, from, to),
+      isRequest,
+    });
+  }
+
+  function createState(fields: Omit<MachineState, keyof Fingerprint | "next">): MachineState {
+    const { machine, isDown, awaited, calls, parts } = fields;
+    const { high, low } = fingerprint();
+    return { high, low, machine, isDown, awaited, calls, parts, next: new Map() };
+  }
+
+  const blank = (machine: number, isDown: boolean): MachineState =>
+    createState({ machine, isDown, awaited: [], calls: [], parts: null });
+  const first = machines.map((_, machine) => blank(machine, false));
+  const emptied = machines.map((_, machine) => blank(machine, true));
+
+  function stateAfter(before: MachineState, input: Input, { memory, answers }: Step): MachineState {
+    const { machine } = before;
+    if (before.isDown) return before;
+    const isCrash = input.kind === "crash";
+    if (isCrash && before.parts !== null) return emptied[machine] as MachineState;
+    if (isCrash || memory === null) return before.next.get(input)?.state ?? blank(machine, isCrash);
+    const calls = [...before.calls, ...(input.kind === "call" ? [{ input, isOpen: true }] : [])].map(
+      (each) => (answers.has(each.input.call ?? "") ? { ...each, isOpen: false } : each),
+    );
+    const told = calls.map((each) => `${nameOf(each.input)} ${each.isOpen}`).join();
+    const kept = memoized(kepts, `${machine} ${memory.kept}`, () => ({ served: new Map() }));
+    const own = memoized(owns, `${machine} ${told} ${memory.own}`, () => ({ states: new Map() }));
+    const fields = { machine, isDown: false, awaited: memory.awaited, calls, parts: { kept, own } };
+    return memoized(own.states, kept, () => createState(fields));
+  }
+
+  /** A request gets the same answer whatever the machine's own operations are doing. */
+  function servedBefore(state: MachineState, input: Input): Transition | undefined {
+    const served = state.parts?.kept.served.get(input);
+    if (state.parts === null || served === undefined || served === null) return undefined;
+    const { own } = state.parts;
+    const { kept, sent } = served;
+    const after = memoized(own.states, kept, () => createState({ ...state, parts: { kept, own } }));
+    return keep(state, input, { state: after, sent, answers: NO_ANSWERS });
+  }
+
+  function keep(state: MachineState, input: Input, transition: Transition): Transition {
+    size++;
+    state.next.set(input, transition);
+    return transition;
+  }
+
+  const find: Transitions["find"] = (state, input) => state.next.get(input) ?? servedBefore(state, input);
+
+  function learn(before: MachineState, input: Input, step: Step): Transition | null {
+    const state = stateAfter(before, input, step);
+    const sent = step.sent.map((each, at) => arrivalOf(before.machine, each, `${nameOf(state)} ${at}`));
+    const shown = { state, sent, answers: step.answers };
+    const known = find(before, input);
+    if (known !== undefined) return areSame(known, shown) ? known : null;
+    if (input.isRequest && before.parts !== null && state.parts !== null) {
+      const { served } = before.parts.kept;
+      const isApart = state.parts.own === before.parts.own;
+      if (!served.has(input)) served.set(input, isApart ? { kept: state.parts.kept, sent } : null);
+    }
+    return keep(before, input, shown);
+  }
+
+  return {
+    get size() {
+      return size;
+    },
+    first,
+    fingerprint,
+    call: (to, id, content) => inputOf("call", to, content, { call: id }),
+    crash: (to) => inputOf("crash", to, ""),
+    find,
+    learn,
+  };
+}
+
+function nameOf({ high, low }: Fingerprint): string {
+  return `${high}/${low}`;
+}
+
+function purposeOf(exchange: Exchange | null, from: number, to: number): Input["purpose"] {
+  if (exchange === null || exchange.role === "request") return null;
+  return { asker: exchange.role === "read" ? from : to, request: exchange.request };
+}
+
+function areSame(a: Transition, b: Transition): boolean {
+  return (
+    a.state === b.state &&
+    a.sent.length === b.sent.length &&
+    a.sent.every((input, at) => input === b.sent[at]) &&
+    a.answers.size === b.answers.size &&
+    [...a.answers].every(([id, answer]) => b.answers.get(id) === answer)
+  );
+}

@@ -1,0 +1,56 @@
+import type { Memory } from "../../engine/contract/memory.ts";
+import type { System, SystemNode } from "../../engine/contract/system.ts";
+import { changedEnv } from "../../engine/run/changed-env.ts";
+import type { NetworkPort } from "../../engine/world/machines/machine-env.ts";
+import type { Sent } from "./step.ts";
+
+/** A view of what the machines of one run send and remember. */
+export interface MachinesWatch {
+  /** The run must use this in place of the system. */
+  readonly system: System;
+  recall(machine: string): Memory | null;
+  /** The machines that got a message or a call since this was asked last, once for each. */
+  takeReceivers(): readonly string[];
+  /** What a machine hands to the network at this moment. */
+  sending(): Pick<Sent, "content" | "exchange">;
+}
+
+/** @param recalls whether to ask machines what they remember */
+export function watchMachines(system: System, recalls: boolean): MachinesWatch {
+  const nodes = new Map<string, SystemNode>();
+  let frame: Uint8Array | null = null;
+  const receivers: string[] = [];
+
+  const boot: System["boot"] = (machine, plan) => {
+    const port = machine.network;
+    function send(to: string, bytes: Uint8Array): void {
+      frame = bytes;
+      port.send(to, bytes);
+      frame = null;
+    }
+    const onFrame: NetworkPort["onFrame"] = (receive) =>
+      port.onFrame((from, bytes) => {
+        receivers.push(machine.id);
+        receive(from, bytes);
+      });
+    const node = system.boot(changedEnv(machine, { network: { ...port, send, onFrame } }), plan, { recalls });
+    nodes.set(machine.id, node);
+    return {
+      ...node,
+      perform(request) {
+        receivers.push(machine.id);
+        return node.perform(request);
+      },
+    };
+  };
+
+  return {
+    system: { ...system, boot },
+    recall: (machine) => nodes.get(machine)?.recall?.() ?? null,
+    takeReceivers: () => receivers.splice(0),
+    sending: () => ({
+      content: frame === null ? null : Buffer.from(frame).toString("latin1"),
+      exchange: frame !== null && recalls ? (system.exchangeOf?.(frame) ?? null) : null,
+    }),
+  };
+}

@@ -1,0 +1,77 @@
+import { createCsvReader, type CsvRecord } from "../../../engine/plan/recorded/csv.ts";
+import { isBlank, withoutSeparatorLine } from "../../../engine/plan/recorded/dialect.ts";
+
+export interface Column {
+  /** Empty if the table has no header. */
+  readonly name: string;
+  /** From 1. */
+  readonly place: number;
+  /** Those with a text. */
+  readonly cells: readonly { readonly line: number; readonly text: string }[];
+}
+
+/** A comma comes last, because it may also be a decimal mark. The last one is for a single column. */
+const DELIMITERS = [";", "\t", "|", ",", "\0"];
+const REGULAR_SHARE_MIN = 0.8;
+
+/** Reads a small table with or without a header, whatever stands between its columns. */
+export function readColumns(text: string): Column[] {
+  const given = /^"?sep=([^"\n])"?(?=\n|$)/i.exec(text)?.[1];
+  const plain = withoutSeparatorLine(text.normalize("NFKC"));
+  const tables = (given === undefined ? DELIMITERS : [given]).map((delimiter) => rowsOf(plain, delimiter));
+  const rows = tables.find(isTable) ?? tables.at(-1) ?? [];
+  const width = usualWidth(rows);
+  // Titles and notes above the table have fewer fields.
+  const table = rows.filter(({ fields }) => fields.length >= width);
+  const heads = headCount(table);
+  return Array.from({ length: width }, (_, index) => ({
+    name: table
+      .slice(0, heads)
+      .map(({ fields }) => (fields[index] ?? "").trim())
+      .join(" ")
+      .trim(),
+    place: index + 1,
+    cells: table.slice(heads).flatMap(({ line, fields }) => {
+      const cell = (fields[index] ?? "").trim();
+      return cell === "" ? [] : [{ line, text: cell }];
+    }),
+  }));
+}
+
+/** How many rows stand above the values: names, perhaps with units below them or a title above. */
+function headCount(table: readonly CsvRecord[]): number {
+  const firstValue = table.findIndex(({ fields }) => fields.some(isValue));
+  const above = table.slice(0, firstValue < 0 ? table.length : firstValue);
+  // A value that nobody can read, such as "about 3", is not part of the names above it.
+  const names = above.findLastIndex(({ fields }) => fields.every((field) => !/\d/.test(field)));
+  return names < 0 ? above.length : names + 1;
+}
+
+function rowsOf(text: string, delimiter: string): CsvRecord[] {
+  const reader = createCsvReader(delimiter);
+  return [...reader.push(text), ...reader.end()].filter(
+    // Some programs begin a file with remarks.
+    (record) => !isBlank(record) && !/^\s*#\s/.test(record.fields[0] ?? ""),
+  );
+}
+
+function isTable(rows: readonly CsvRecord[]): boolean {
+  const width = usualWidth(rows);
+  const regular = rows.filter(({ fields }) => fields.length === width);
+  if (width < 2 || regular.length < rows.length * REGULAR_SHARE_MIN) return false;
+  // Rows such as `12,5` are single numbers with a decimal comma, unless a header names two columns.
+  const isOneNumber = ({ fields }: CsvRecord): boolean =>
+    fields.length === 2 && fields.every((field) => /^\d+$/.test(field));
+  return !regular.every((row, index) => isOneNumber(row) || (index === 0 && row.fields.length < 2));
+}
+
+function usualWidth(rows: readonly CsvRecord[]): number {
+  const counts = new Map<number, number>();
+  for (const { fields } of rows) counts.set(fields.length, (counts.get(fields.length) ?? 0) + 1);
+  return [...counts].reduce((best, next) => (next[1] > best[1] ? next : best), [0, 0])[0];
+}
+
+/** Whether a cell has a number, perhaps with a unit, or what programs write in place of one. */
+function isValue(text: string): boolean {
+  return /^\s*(?:p?\s?\d|(?:nan|[+-]?inf(?:inity)?|n\/?a|null|#\S+)\s*$)/i.test(text);
+}

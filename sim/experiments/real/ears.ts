@@ -1,0 +1,43 @@
+/** What the simulator hears of a program: the messages on its connections, and what the program tells. */
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { Programs } from "../../engine/contract/programs.ts";
+import { MachineStopped } from "../../engine/world/machines/hooks.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
+import type { StepVerb } from "../../engine/world/moments.ts";
+import type { Ear } from "./carry.ts";
+import type { FromInside } from "./program/link.ts";
+
+/**
+ * Hears the messages for which a fault or a change waits. Undefined if none waits for one of this machine.
+ *
+ * @param stepped called when the machine has sent or received a message
+ */
+export function earsOf(
+  machine: string,
+  { faults, changes = [] }: Plan,
+  { inside }: Programs,
+  stepped: (verb: StepVerb, name: string) => void,
+): (() => Ear) | undefined {
+  const isAwaited = [...faults.filter(({ when }) => when?.machine === machine), ...changes].some(
+    ({ when }) => when !== undefined && when.reaches === undefined,
+  );
+  if (!isAwaited || inside === undefined) return undefined;
+  const reader = (verb: StepVerb): ((bytes: Uint8Array) => void) => {
+    const read = inside.messages();
+    return (bytes) => {
+      for (const name of read(bytes)) stepped(verb, name);
+    };
+  };
+  return () => ({ sent: reader("sends"), received: reader("receives") });
+}
+
+/** Does in the simulator what has happened in the program. The machine may crash by that. */
+export function follow({ journal, hooks }: Pick<MachineEnv, "journal" | "hooks">, message: FromInside): void {
+  try {
+    if (message.kind === "note") journal(message.note);
+    else if (message.point === "probe") hooks.sometimes(message.name);
+    else hooks.crashpoint(message.name);
+  } catch (error) {
+    if (!(error instanceof MachineStopped)) throw error;
+  }
+}

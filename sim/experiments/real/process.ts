@@ -1,0 +1,98 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { connect } from "node:net";
+import process from "node:process";
+import { createInterface } from "node:readline";
+import type { Writable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ProgramStart } from "../../engine/contract/programs.ts";
+import { killGroup, signalGroup } from "./kill-group.ts";
+import { GO_ON } from "./program/link.ts";
+import type { Reaper } from "./reaper.ts";
+
+export interface ProcessWatcher {
+  line(stream: "stdout" | "stderr", text: string): void;
+  /** The process has ended, and nobody has killed it. */
+  ended(code: number | null, signal: NodeJS.Signals | null): void;
+}
+
+/** A program that runs, with everything that it has started itself. */
+export interface RunningProcess {
+  signal(name: "SIGSTOP" | "SIGCONT" | "SIGTERM"): void;
+  /** Lets a program go on that reads a byte from the file {@link GO_ON}, and so waits. */
+  goOn(): void;
+  /** Resolves when it has ended. */
+  kill(): Promise<void>;
+  isRunning(): boolean;
+}
+
+/** @throws Error if there is no such program */
+export async function startProcess(
+  { command, args, env }: ProgramStart,
+  folder: string,
+  reaper: Reaper,
+  watcher: ProcessWatcher,
+): Promise<RunningProcess> {
+  const child = spawn(command, args, {
+    cwd: folder,
+    env: { ...process.env, ...env },
+    stdio: ["ignore", "pipe", "pipe", "pipe"],
+    // A group of its own: signals of the terminal reach the simulator alone, and it can stop all of the group.
+    detached: true,
+  });
+  const id = child.pid as number;
+  if (id !== undefined) reaper.started(id);
+  await Promise.race([once(child, "spawn"), once(child, "error").then(([error]) => Promise.reject(error))]);
+  const signs = child.stdio[GO_ON] as Writable;
+  signs.on("error", () => {});
+  let isKilled = false;
+  const over = once(child, "exit").then(([code, signal]) => {
+    // Whatever it has started goes with it.
+    killGroup(id);
+    reaper.ended(id);
+    if (!isKilled) watcher.ended(code as number | null, signal as NodeJS.Signals | null);
+  });
+  watchOutput(child, watcher);
+  const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
+  return {
+    isRunning,
+    signal(name) {
+      if (isRunning()) signalGroup(id, name);
+    },
+    goOn: () => void signs.write("."),
+    kill() {
+      isKilled = true;
+      if (isRunning()) killGroup(id);
+      return over;
+    },
+  };
+}
+
+function watchOutput(child: ChildProcess, watcher: ProcessWatcher): void {
+  for (const stream of ["stdout", "stderr"] as const) {
+    const input = child[stream];
+    if (input !== null) createInterface({ input }).on("line", (text) => watcher.line(stream, text));
+  }
+}
+
+const LOOK_MS = 20;
+
+/** Resolves with true when somebody accepts connections at a port of 127.0.0.1, and with false if `isWanted` ends before. */
+export async function untilListening(port: number, isWanted: () => boolean): Promise<boolean> {
+  while (isWanted()) {
+    if (await isAccepting(port)) return isWanted();
+    await sleep(LOOK_MS);
+  }
+  return false;
+}
+
+function isAccepting(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ host: "127.0.0.1", port });
+    socket.once("connect", () => {
+      socket.destroy();
+      resolve(true);
+    });
+    socket.once("error", () => resolve(false));
+  });
+}

@@ -1,0 +1,73 @@
+/**
+ * Runs a program of the user as a process: the file in the first argument, with the rest of them. The
+ * environment says where the simulator listens. The program of the clients also does their operations.
+ */
+import { createRequire } from "node:module";
+import process from "node:process";
+import { packageFile } from "../../../engine/files/package-files.ts";
+import { Reporter, SINK_KEY } from "../../../services/nodejs/assertions/reporter.ts";
+import { createModules, type LoadSettings } from "../../../services/nodejs/program/modules.ts";
+import { stackReplacement } from "../../../services/nodejs/program/places.ts";
+import { projectFiles } from "../../../services/nodejs/program/resolve/module-files.ts";
+import { isInstalled } from "../../../services/nodejs/program/resolve/packages.ts";
+import { createRealScope } from "../../../services/nodejs/program/scope.ts";
+import type { ServiceSystem } from "../../../services/machine-file/service-system.ts";
+import { joinNetwork } from "./network.ts";
+import { serveFromShelf } from "./shelf.ts";
+import { serveClients } from "./serve-clients.ts";
+
+const GIVEN = ["cache-sim/node", "cache-sim/system"];
+/** A program whose modules take longer works in them, such as a worker with a loop. */
+const STARTING_MS_MAX = 1000;
+
+const [, , file = "", ...args] = process.argv;
+const address = process.env["CACHE_SIM_LINK"] ?? "";
+const isOfClients = process.env["CACHE_SIM_CLIENTS"] === "1";
+/** The name of a machine from the shelf, if this is one. The file is then that of the system. */
+const shelf = process.env["CACHE_SIM_SHELF"];
+const { settings, env } = JSON.parse(process.env["CACHE_SIM_LOADING"] ?? "{}") as {
+  readonly settings?: LoadSettings;
+  readonly env?: object;
+};
+Object.assign(process.env, env);
+for (const name of ["LINK", "LOADING", "CLIENTS", "SHELF"]) delete process.env[`CACHE_SIM_${name}`];
+process.argv.splice(1, process.argv.length, file, ...args);
+
+const isHarness = isOfClients || shelf !== undefined;
+const given = isHarness
+  ? Object.fromEntries(await Promise.all(GIVEN.map(async (name) => [name, await loadGiven(name)] as const)))
+  : {};
+const link = await joinNetwork(address);
+const reporter = new Reporter(
+  (note) => link.tell({ kind: "note", note, waits: false }),
+  () => process.cwd(),
+);
+Object.defineProperty(globalThis, SINK_KEY, { value: reporter });
+const modules = createModules({
+  scope: createRealScope(),
+  // Here a program writes to the real disk.
+  files: { ...projectFiles, isChanged: (path) => !isInstalled(path) },
+  builtIn: createRequire(file),
+  evaluating() {},
+});
+stackReplacement.install();
+const tellStart = (): void => link.tell({ kind: "started" });
+if (!isHarness) setTimeout(tellStart, STARTING_MS_MAX).unref();
+const exported = await modules.runMain(file, { ...settings, given, isHarness });
+if (shelf !== undefined) {
+  const { machines } = (exported as { readonly system: ServiceSystem }).system;
+  let isTroubled = true;
+  link.onCalm = () => (isTroubled = false);
+  await serveFromShelf(machines[shelf], file, () => isTroubled);
+}
+if (isOfClients) {
+  serveClients(link, (exported as { readonly system: ServiceSystem }).system);
+  // Clients do not end by having nothing to do.
+  setInterval(() => {}, 1_000_000);
+}
+// What the program does right after its start, such as listening, comes first.
+setImmediate(tellStart);
+
+async function loadGiven(name: string): Promise<object> {
+  return (await import(packageFile(`dist/bundle/${name.replace("cache-sim/", "")}.js`).href)) as object;
+}

@@ -1,0 +1,173 @@
+/**
+ * The ways from the processes into the simulated network. Each machine has a SOCKS5 proxy of its own, so it is
+ * known who calls. Programs that know no proxy have a port for each port of another machine instead.
+ */
+import { type AddressInfo, connect, createServer, type Server, type Socket as RealSocket } from "node:net";
+import type { Socket, SocketAddress, SocketProblem, SocketsPort } from "../../engine/world/sockets/port.ts";
+import { type Act, carry, type Ear } from "./carry.ts";
+import { answerSocksRequest, readSocksRequest } from "./socks.ts";
+
+const HOST = "127.0.0.1";
+/** How long a process may take to come for its connection. */
+const MEETING_MS = 10_000;
+const CONNECTION = { allowHalfOpen: true, noDelay: true } as const;
+
+/** What the doors of a machine lead to. */
+export interface Inside {
+  /** The connections of the present life. Null while the machine is down. */
+  readonly sockets: SocketsPort | null;
+  /** Runs code in the name of that machine. */
+  readonly act: Act;
+  /** Hears a new connection with another machine. */
+  readonly listen?: (() => Ear) | undefined;
+}
+
+/**
+ * Looks a name up and connects to the first address that answers.
+ *
+ * @returns a function that gives up
+ */
+function reach(
+  { sockets }: Inside,
+  { address, port }: SocketAddress,
+  told: (problem: SocketProblem | null, simulated: Socket | null) => void,
+): () => void {
+  let present: Socket | null = null;
+  let isOver = false;
+  const attempt = ([first, ...others]: readonly string[], before: SocketProblem): void => {
+    if (isOver) return;
+    if (first === undefined || sockets === null) {
+      told(before, null);
+      return;
+    }
+    const simulated = sockets.connect({ address: first, port }, (problem) => {
+      if (problem === null) told(null, simulated);
+      else attempt(others, problem);
+    });
+    present = simulated;
+  };
+  if (sockets === null) told("ECONNRESET", null);
+  else sockets.lookup(address, (problem, addresses) => attempt(addresses, problem ?? "ENOTFOUND"));
+  return () => {
+    isOver = true;
+    present?.reset();
+  };
+}
+
+export interface Doors {
+  /** The address of the machine's proxy. */
+  readonly proxy: string;
+  /** Opens a port that leads to one port of another machine. */
+  open(to: SocketAddress): Promise<SocketAddress>;
+  /**
+   * Connects to another machine, and opens a port at which the process can take over the connection.
+   *
+   * @param told called with the reason why there is no connection, or with the port
+   */
+  connect(to: SocketAddress, told: (problem: SocketProblem | null, port: number) => void): void;
+  /** Accepts connections from other machines for a port, and passes them on to a port of the process. */
+  admit(port: number, realPort: number): void;
+  close(): void;
+}
+
+export async function createDoors(inside: Inside): Promise<Doors> {
+  const servers = new Set<Server>();
+  const sockets = new Set<RealSocket>();
+  const byPort = new Map<string, Promise<SocketAddress>>();
+
+  const join = (socket: RealSocket, simulated: Socket): void =>
+    carry(socket, simulated, inside.act, inside.listen?.());
+
+  function keep(socket: RealSocket): RealSocket {
+    sockets.add(socket);
+    return socket.on("error", () => {}).on("close", () => sockets.delete(socket));
+  }
+
+  async function listen(take: (socket: RealSocket) => void): Promise<Server> {
+    const server = createServer(CONNECTION, (socket) => take(keep(socket)));
+    servers.add(server);
+    server.once("close", () => servers.delete(server));
+    await new Promise<void>((resolve, reject) => {
+      server.once("error", reject).listen(0, HOST, resolve);
+    });
+    return server;
+  }
+
+  /** @param answer called before the first byte */
+  function lead(
+    socket: RealSocket,
+    to: SocketAddress,
+    answer: (problem: SocketProblem | null) => void,
+  ): void {
+    inside.act(() => {
+      const giveUp = reach(inside, to, (problem, simulated) => {
+        answer(problem);
+        if (simulated === null) socket.destroySoon();
+        else join(socket, simulated);
+      });
+      // The process may give up before anybody answers.
+      socket.once("close", () => inside.act(giveUp));
+    });
+  }
+
+  /** Opens a port for one connection of the process, which is to be joined with a simulated one. */
+  async function meet(simulated: Socket): Promise<number> {
+    const server = await listen((socket) => {
+      clearTimeout(late);
+      server.close();
+      inside.act(() => join(socket, simulated));
+    });
+    const late = setTimeout(() => {
+      server.close();
+      inside.act(() => simulated.reset());
+    }, MEETING_MS);
+    late.unref();
+    return portOf(server);
+  }
+
+  const proxy = await listen((socket) => {
+    void readSocksRequest(socket).then((to) => {
+      if (to === null) socket.destroy();
+      else lead(socket, to, (problem) => answerSocksRequest(socket, problem));
+    });
+  });
+
+  return {
+    proxy: `${HOST}:${portOf(proxy)}`,
+    open(to) {
+      const name = `${to.address}:${to.port}`;
+      const known = byPort.get(name);
+      if (known !== undefined) return known;
+      const opened = listen((socket) =>
+        lead(socket, to, (problem) => {
+          if (problem !== null) socket.resetAndDestroy();
+        }),
+      ).then((server) => ({ address: HOST, port: portOf(server) }));
+      byPort.set(name, opened);
+      return opened;
+    },
+    connect(to, told) {
+      inside.act(() => {
+        reach(inside, to, (problem, simulated) => {
+          if (simulated === null) told(problem, 0);
+          else void meet(simulated).then((port) => told(null, port));
+        });
+      });
+    },
+    admit(port, realPort) {
+      inside.sockets?.listen({ address: "0.0.0.0", port }, (simulated) => {
+        const socket = keep(connect({ host: HOST, port: realPort, ...CONNECTION }));
+        socket.once("connect", () => inside.act(() => join(socket, simulated)));
+        socket.once("error", () => inside.act(() => simulated.reset()));
+      });
+    },
+    close() {
+      for (const server of servers) server.close();
+      for (const socket of sockets) socket.destroy();
+    },
+  };
+}
+
+function portOf(server: Server): number {
+  return (server.address() as AddressInfo).port;
+}

@@ -1,0 +1,142 @@
+/** Runs the machines of a plan as processes, on the simulated network, in real time. */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { performance } from "node:perf_hooks";
+import type { Host } from "../../engine/contract/host.ts";
+import { membersAtFirst } from "../../engine/contract/members.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { policyName } from "../../engine/contract/policy-text.ts";
+import type { Programs } from "../../engine/contract/programs.ts";
+import type { System, SystemNode } from "../../engine/contract/system.ts";
+import { createSupervisor } from "../../services/machine-file/supervisor.ts";
+import { backgroundCause } from "../../engine/kernel/cause.ts";
+import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
+import { createQuiescence } from "../../engine/kernel/quiescence.ts";
+import type { Tripwire } from "../../engine/kernel/tripwire.ts";
+import { lanesOf } from "../../engine/world/machines/lanes.ts";
+import { changeMembers } from "./members.ts";
+import { ProcessDisk } from "./process-disk.ts";
+import { ProcessPause } from "./process-pause.ts";
+import { RealKernel } from "./real-kernel.ts";
+import { RealMachine } from "./real-machine.ts";
+import { startReaper, type Reaper } from "./reaper.ts";
+
+/** Programs may start slowly on a computer that has much else to do. */
+const STARTING_MS_MAX = 90_000;
+
+/** Real programs may use the real world. */
+const NO_TRIPWIRE: Tripwire = { leaks: [], engage() {}, release() {} };
+
+/** Returns the same system with processes in place of simulated programs. */
+export function inProcesses(system: System, programs: Programs): System {
+  const probesOf = ({ policy }: Plan): string[] => {
+    const card = system.policies.find(({ name }) => name === policyName(policy));
+    return Object.keys(card?.promisesUntil ?? {});
+  };
+  return { ...system, host: (plan) => createRealHost(plan, programs, probesOf(plan)) };
+}
+
+/** @param unseen the probes that may fire in a process without anybody noticing */
+function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[]): Host {
+  const machines = new Map<string, RealMachine>();
+  let kernel: RealKernel | null = null;
+  let reaper: Reaper | null = null;
+  let folder: string | null = null;
+
+  /** Where the clients of the plan are, clients ask. */
+  const homes = new Set(plan.clients.map(({ machine }) => machine));
+  const isAsked = (id: string): boolean => programs.clientMachine === undefined || homes.has(id);
+
+  return {
+    tripwire: NO_TRIPWIRE,
+    quiescence: createQuiescence(),
+    clientMachine: null,
+    createKernel: (options) => (kernel = new RealKernel(options)),
+    createProcessor: (clock, id, lane) =>
+      new ProcessPause(clock, id, lane, (isStopped) => machines.get(id)?.stop(isStopped)),
+    createDisk: (...parts) => {
+      const [, { id }] = parts;
+      const faults = {
+        fill: (isFull: boolean) => machines.get(id)?.fill(isFull),
+        rot: () => machines.get(id)?.rot(),
+      };
+      return new ProcessDisk(faults, parts);
+    },
+    async begin(_kernel, world) {
+      folder = await mkdtemp(join(tmpdir(), "cache-sim-"));
+      reaper = startReaper();
+      reaper.keep(folder);
+      for (const [name, members] of Object.entries(programs.groups ?? {})) {
+        world.sockets.names.group(name, members);
+      }
+      const supervisor = createSupervisor(kernel as RealKernel, world);
+      const lanes = lanesOf(plan.cluster.machines);
+      for (const id of plan.cluster.machines) {
+        const machine = new RealMachine({
+          id,
+          lane: lanes.get(id) as number,
+          folder,
+          plan,
+          programs,
+          kernel: kernel as RealKernel,
+          reaper,
+          stepped: (verb, name) => world.moments.note(id, verb, name),
+          ended: (code, signal, hasLeft) => supervisor.ended(id, { code, signal }, hasLeft ? "no" : "always"),
+          isMember: membersAtFirst(plan).includes(id),
+        });
+        machines.set(id, machine);
+      }
+      await Promise.all([...machines.values()].map((machine) => machine.prepare()));
+    },
+    async ready() {
+      const startedMs = performance.now();
+      const isLate = (): boolean => performance.now() - startedMs > STARTING_MS_MAX;
+      await Promise.all([...machines.values()].map((machine) => machine.ready(isLate)));
+      kernel?.schedule(plan.phases.healMs * 1000, 0, WORLD_LANE, backgroundCause("calm"), () => {
+        for (const { inside } of machines.values()) inside.calm();
+      });
+    },
+    boot(env) {
+      const { id } = env;
+      for (const probe of unseen) env.hooks.sometimes(probe);
+      machines.get(id)?.begin(env);
+      return {
+        ...NOT_SEEN,
+        administer: (change) => inKernel(changeMembers(machines, id, change)),
+        processes: () => programs.inside?.processes(plan) ?? [],
+        kill: (process) => machines.get(id)?.inside.fail(process),
+      };
+    },
+    terminate: (id) => programs.isTerminated === true && machines.get(id)?.terminate() === true,
+    crashed: (id) => machines.get(id)?.crash(),
+    through(id) {
+      const { clientMachine = id } = programs;
+      const perform = machines.get(clientMachine)?.clients ?? null;
+      if (perform === null || machines.get(id)?.isUp !== true || !isAsked(id)) return null;
+      return { ...NOT_SEEN, perform: (request) => inKernel(perform(request, id)) };
+    },
+    async end() {
+      await Promise.all([...machines.values()].map((machine) => machine.close()));
+      await reaper?.close();
+      if (folder !== null) await rm(folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
+    },
+  };
+
+  /** The clock of the kernel moves when something happens in it, and an answer is such an event. */
+  function inKernel<Answer>(asked: Promise<Answer>): Promise<Answer> {
+    const goOn = (kernel as RealKernel).later();
+    return new Promise((resolve, reject) => {
+      asked.then(
+        (answer) => goOn(() => resolve(answer)),
+        (error: unknown) => goOn(() => reject(error)),
+      );
+    });
+  }
+}
+
+/** Nobody looks into a process. */
+const NOT_SEEN: SystemNode = {
+  perform: () => Promise.resolve({ result: "fail", value: null, error: "refused" }),
+  replicas: () => [],
+};

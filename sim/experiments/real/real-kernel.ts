@@ -1,0 +1,193 @@
+import { performance } from "node:perf_hooks";
+import type { Cause } from "../../engine/kernel/cause.ts";
+import { EventQueue } from "../../engine/kernel/event-queue.ts";
+import { AbortedError, type Kernel, type KernelOptions, type Scheduled } from "../../engine/kernel/kernel.ts";
+
+/** Events that are due within this time happen at once until the plan begins. No resending is so early. */
+const AT_ONCE_US = 150_000;
+/** The timers of Node are late by up to a millisecond or two, so the rest of a wait is made of short naps. */
+const TIMER_US = 2000;
+const NAP_MS = 0.1;
+
+/**
+ * A kernel whose time is real. Its events happen when they are due, or later if the machine is busy, and
+ * `nowUs` is the time at which the running event began. So whatever a run records are real times.
+ *
+ * Until `run` is called, messages take no time, so that programs can start: whatever comes from outside comes
+ * at 0, and what follows from it happens at once.
+ */
+export class RealKernel extends EventQueue implements Kernel {
+  private readonly isAborted: (nowUs: number) => boolean;
+  private readonly nap = new Int32Array(new SharedArrayBuffer(4));
+  private readonly createdMs = performance.now();
+  private beganMs: number | null = null;
+  private untilUs = Infinity;
+  private isActing = false;
+  private isOver = false;
+  /** What an event threw before the run. */
+  private failure: unknown;
+  private timer: NodeJS.Timeout | null = null;
+  private turn: NodeJS.Immediate | null = null;
+  private end: (error?: unknown) => void = (error) => {
+    this.failure ??= error;
+  };
+
+  constructor(options: KernelOptions) {
+    super(options);
+    this.isAborted = options.isAborted ?? (() => false);
+  }
+
+  override schedule(...event: Parameters<EventQueue["schedule"]>): Scheduled {
+    const scheduled = super.schedule(...event);
+    this.arm();
+    return scheduled;
+  }
+
+  override reschedule(event: Scheduled, dueUs: number, tie?: number): void {
+    super.reschedule(event, dueUs, tie);
+    this.arm();
+  }
+
+  goOn(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  inspect<T>(code: () => T): T {
+    return code();
+  }
+
+  /** No two runs in real time are equal. */
+  digest(): string {
+    return "";
+  }
+
+  /** Runs code that something outside has caused, such as bytes that have arrived from a process. */
+  act(cause: Cause, lane: number, work: () => void): void {
+    if (this.isOver) return;
+    this.perform(cause, lane, -1, 0, work);
+    this.arm();
+  }
+
+  /** Returns a function that goes on with the present event later, as with an answer to what it has asked. */
+  later(): (work: () => void) => void {
+    const { cause, lane, parent } = this;
+    return (work) => {
+      if (this.isOver) return;
+      this.perform(cause, lane, parent, 0, work);
+      this.arm();
+    };
+  }
+
+  /** Ends the run with an error. */
+  fail(error: unknown): void {
+    if (!this.isOver) this.end(error);
+  }
+
+  /** @throws AbortedError if the run is no longer wanted, and whatever an event threw before it */
+  requireGoing(): void {
+    if (this.failure !== undefined) throw this.failure;
+    if (this.isAborted(this.nowUs)) throw new AbortedError("the run was stopped");
+  }
+
+  run(untilUs: number): Promise<void> {
+    this.requireGoing();
+    return new Promise((resolve, reject) => {
+      this.untilUs = untilUs;
+      this.beganMs = performance.now();
+      const watch = setInterval(() => {
+        if (this.isAborted(this.readClock())) this.end(new AbortedError("the run was stopped"));
+      }, 100);
+      this.end = (error) => {
+        clearInterval(watch);
+        this.stop();
+        if (error === undefined) resolve();
+        else reject(error);
+      };
+      this.arm();
+    });
+  }
+
+  private readClock(): number {
+    if (this.beganMs === null) return 0;
+    return Math.max(this.nowUs, Math.floor((performance.now() - this.beganMs) * 1000));
+  }
+
+  private stop(): void {
+    this.isOver = true;
+    this.queue.clear();
+    this.disarm();
+  }
+
+  private disarm(): void {
+    if (this.timer !== null) clearTimeout(this.timer);
+    if (this.turn !== null) clearImmediate(this.turn);
+    this.timer = null;
+    this.turn = null;
+  }
+
+  /** How long nothing is due. 0 or less if something is. */
+  private idleUs(): number {
+    const dueUs = this.queue.peek()?.due ?? Infinity;
+    if (this.beganMs !== null) return Math.min(dueUs, this.untilUs) - this.readClock();
+    return dueUs <= AT_ONCE_US ? 0 : dueUs - (performance.now() - this.createdMs) * 1000;
+  }
+
+  /** Wakes up when the next event is due. */
+  private arm(): void {
+    if (this.isActing || this.isOver) return;
+    this.disarm();
+    const idleUs = this.idleUs();
+    if (idleUs === Infinity) return;
+    if (idleUs > TIMER_US) {
+      this.timer = setTimeout(
+        () => this.arm(),
+        Math.min(Math.floor((idleUs - TIMER_US) / 1000) + 1, 1_000_000),
+      );
+      return;
+    }
+    this.turn = setImmediate(() => {
+      // The other processes need the processor more than a loop that waits.
+      if (this.idleUs() > 0) Atomics.wait(this.nap, 0, 0, NAP_MS);
+      this.fireDue();
+    });
+  }
+
+  private fireDue(): void {
+    try {
+      while (this.idleUs() <= 0) {
+        const event = this.queue.peek();
+        // What is late still happens before the end.
+        if (event === undefined || event.due > this.untilUs) {
+          this.nowUs = this.readClock();
+          this.end();
+          return;
+        }
+        this.queue.pop();
+        this.perform(event.cause, event.lane, event.parent, event.due, event.fire);
+        // What it has answered must be seen before the next event.
+        if (!event.isQuiet) break;
+      }
+    } catch (error) {
+      this.end(error);
+      return;
+    }
+    this.arm();
+  }
+
+  private perform(cause: Cause, lane: number, parent: number, dueUs: number, work: () => void): void {
+    this.nowUs = this.beganMs === null ? dueUs : this.readClock();
+    this.cause = cause;
+    this.lane = lane;
+    this.parent = parent;
+    this.eventCount++;
+    this.sink?.step?.({ timeUs: this.nowUs, lane, activity: cause.label });
+    const wasActing = this.isActing;
+    this.isActing = true;
+    try {
+      work();
+    } finally {
+      this.isActing = wasActing;
+      if (this.beganMs === null) this.nowUs = 0;
+    }
+  }
+}

@@ -1,0 +1,305 @@
+/** A machine whose lives are processes of this computer. */
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { backgroundCause, type Cause } from "../../engine/kernel/cause.ts";
+import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
+import type { Perform, ProcessLife, Programs, ProgramStart } from "../../engine/contract/programs.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
+import type { StepVerb } from "../../engine/world/moments.ts";
+import { createDoors, type Doors, type Inside } from "./proxies.ts";
+import { earsOf, follow } from "./ears.ts";
+import { flipBit } from "./flip-bit.ts";
+import { openOwnDisk, type OwnDisk } from "./own-disk.ts";
+import type { FromInside } from "./program/link.ts";
+import { createProgramDoor, type ProgramDoor } from "./program-door.ts";
+import { freePort } from "./ports.ts";
+import { type RunningProcess, startProcess, untilListening } from "./process.ts";
+import type { RealKernel } from "./real-kernel.ts";
+import type { Reaper } from "./reaper.ts";
+
+export interface RealMachineOptions {
+  readonly id: string;
+  readonly lane: number;
+  /** The folder of the run. */
+  readonly folder: string;
+  readonly plan: Plan;
+  readonly programs: Programs;
+  readonly kernel: RealKernel;
+  readonly reaper: Reaper;
+  /** The machine has taken a step of its protocol. */
+  readonly stepped: (verb: StepVerb, name: string) => void;
+  /** The program has ended by itself. It is not wanted again if it has left its cluster. */
+  readonly ended: (code: number | null, signal: NodeJS.Signals | null, hasLeft: boolean) => void;
+  /** Whether the machine belongs to the cluster at first. Otherwise its program waits for `join`. */
+  readonly isMember: boolean;
+}
+
+const LOOK_MS = 20;
+/** Whoever ends so often before anybody asks for anything will not stay. */
+const ENDINGS_MAX = 3;
+/** How many lines of output an error shows. */
+const LINES_MAX = 6;
+
+export class RealMachine {
+  private readonly options: RealMachineOptions;
+  private readonly ports = new Map<string, Promise<number>>();
+  private readonly lastLines: string[] = [];
+  private doors: Doors | null = null;
+  private link: ProgramDoor | null = null;
+  /** Only for machines whose disk a fault fills. */
+  private disk: OwnDisk | null = null;
+  private diskNumber = 1;
+  private env: MachineEnv | null = null;
+  private process: RunningProcess | null = null;
+  private perform: Perform | null = null;
+  private isStopped = false;
+  private ending: Promise<void> = Promise.resolve();
+  private controller = new AbortController();
+  private membership: "in" | "leaving" | "out";
+  /** Why its program could not be started. */
+  private failure: unknown;
+  /** How often its program has ended by itself. */
+  private endings = 0;
+
+  constructor(options: RealMachineOptions) {
+    this.options = options;
+    this.membership = options.isMember ? "in" : "out";
+  }
+
+  private get folder(): string {
+    return join(this.options.folder, this.options.id);
+  }
+
+  /** A number for each disk, so that a machine with a new one finds nothing. */
+  private get diskFolder(): string {
+    return join(this.folder, `disk-${this.diskNumber}`);
+  }
+
+  /** Prepares the disk, and opens the ways to the other machines. Call it once, before the first life. */
+  async prepare(): Promise<void> {
+    const sockets = () => this.env?.sockets ?? null;
+    const { id, plan, programs, stepped, reaper } = this.options;
+    const cause = backgroundCause(`${id}/network`);
+    const inside: Inside = {
+      get sockets() {
+        return sockets();
+      },
+      act: (work) => this.act(cause, work),
+      listen: earsOf(id, plan, programs, stepped),
+    };
+    this.doors = await createDoors(inside);
+    this.link = await createProgramDoor(this.doors, inside, (message) => this.hear(message));
+    await mkdir(this.folder, { recursive: true });
+    const isFilled = plan.faults.some((fault) => fault.kind === "full-disk" && fault.machine === id);
+    if (isFilled) this.disk = await openOwnDisk(this.folder, reaper);
+  }
+
+  get isUp(): boolean {
+    return this.process?.isRunning() === true;
+  }
+
+  /** What clients use. Null while no program answers them. */
+  get clients(): Perform | null {
+    return this.isUp ? this.perform : null;
+  }
+
+  /** Whether the program has joined the cluster, and answers. */
+  get isIn(): boolean {
+    return this.membership === "in" && this.clients !== null;
+  }
+
+  get isOut(): boolean {
+    return this.membership === "out";
+  }
+
+  begin(env: MachineEnv): void {
+    this.env = env;
+    this.controller = new AbortController();
+    if (this.isOut) return;
+    // Whoever has crashed on the way out is back.
+    this.membership = "in";
+    this.diskNumber = env.disk.number;
+    const folder = this.diskFolder;
+    this.ending = this.ending
+      .then(() => this.start(env, folder))
+      .catch((error: unknown) => {
+        this.failure ??= error;
+        const text = `cannot be started: ${error instanceof Error ? error.message : String(error)}`;
+        this.print(env, backgroundCause(`${env.id}@${env.incarnation}/failure`), "stderr", text);
+      });
+  }
+
+  /** The simulated machine has crashed: kills the process. */
+  crash(): void {
+    this.env = null;
+    this.controller.abort();
+    this.perform = null;
+    const { process } = this;
+    this.process = null;
+    // It may still be starting, and finds out by itself then that nobody wants it.
+    if (process !== null) this.ending = Promise.all([this.ending, process.kill()]).then(() => undefined);
+  }
+
+  /** Starts the program of a machine that is no member: it joins by itself. */
+  join(): void {
+    if (!this.isOut) return;
+    this.membership = "in";
+    if (this.env !== null) this.begin(this.env);
+  }
+
+  /** Has the program hand over what it holds, and end. */
+  leave(): void {
+    if (this.membership !== "in" || this.clients === null) return;
+    this.membership = "leaving";
+    this.perform = null;
+    this.terminate();
+  }
+
+  terminate(): boolean {
+    this.process?.signal("SIGTERM");
+    return this.process !== null;
+  }
+
+  stop(isStopped: boolean): void {
+    this.isStopped = isStopped;
+    this.process?.signal(isStopped ? "SIGSTOP" : "SIGCONT");
+  }
+
+  /** Leaves no room on the disk, or makes room again. */
+  fill(isFull: boolean): void {
+    const { kernel } = this.options;
+    this.disk?.fill(isFull).catch((error: unknown) => kernel.fail(error));
+  }
+
+  /** Flips a bit on the disk as soon as the process has ended. */
+  rot(): void {
+    const { kernel } = this.options;
+    const { diskFolder: folder } = this;
+    this.ending = this.ending
+      .then(() => flipBit(this.disk?.outside(folder) ?? folder))
+      .catch((error: unknown) => kernel.fail(error));
+  }
+
+  /** Resolves when the program answers clients. @throws Error with its last lines if it ends before */
+  async ready(isLate: () => boolean): Promise<void> {
+    const { id, kernel } = this.options;
+    for (;;) {
+      kernel.requireGoing();
+      if (this.failure !== undefined) throw this.failure;
+      if (this.perform !== null || this.isOut) return;
+      const isHopeless = this.endings >= ENDINGS_MAX;
+      if (isHopeless || isLate()) {
+        const problem = isHopeless ? "ends again and again" : "does not answer clients";
+        throw new Error(`${id} ${problem}; it printed: ${this.lastLines.join(" | ") || "nothing"}`);
+      }
+      await sleep(LOOK_MS);
+    }
+  }
+
+  /** Does what a program does for the simulator. */
+  get inside(): Pick<ProgramDoor, "remove" | "fail" | "calm"> {
+    return this.link as ProgramDoor;
+  }
+
+  async close(): Promise<void> {
+    this.crash();
+    await this.ending;
+    this.disk?.close();
+    this.link?.close();
+    this.doors?.close();
+  }
+
+  /** The program has reached a hook point, or writes a note. A fault may begin here. */
+  private hear(message: FromInside): void {
+    const { env, process } = this;
+    const { kernel } = this.options;
+    if (env === null || process === null) return;
+    follow(env, message);
+    if (!message.waits) return;
+    kernel.schedule(kernel.nowUs, 0, WORLD_LANE, kernel.cause, () => {
+      if (this.process === process) process.goOn();
+    });
+  }
+
+  private act(cause: Cause, work: () => void): void {
+    this.options.kernel.act(cause, this.options.lane, work);
+  }
+
+  private async start(env: MachineEnv, folder: string): Promise<void> {
+    const { programs, plan, reaper } = this.options;
+    const isWanted = (): boolean => this.env === env;
+    if (!isWanted()) return;
+    await mkdir(folder, { recursive: true });
+    const life = this.lifeOf(env, folder);
+    const given = await programs.start(life, plan);
+    const start = this.disk === null ? given : await this.disk.inside(given, folder);
+    if (!isWanted()) return;
+    const cause = backgroundCause(`${env.id}@${env.incarnation}/output`);
+    const process = await startProcess(start, folder, reaper, {
+      line: (stream, text) => this.print(env, cause, stream, text),
+      ended: (code, signal) => {
+        if (!isWanted()) return;
+        this.print(env, cause, "stderr", `the process has ended (${signal ?? `code ${code}`})`);
+        this.endings++;
+        const hasLeft = this.membership === "leaving" && code === 0;
+        if (hasLeft) this.membership = "out";
+        this.act(cause, () => this.options.ended(code, signal, hasLeft));
+      },
+    });
+    if (!isWanted()) {
+      await process.kill();
+      return;
+    }
+    this.process = process;
+    if (this.isStopped) process.signal("SIGSTOP");
+    this.admit(start, cause, isWanted);
+    void this.letClientsIn(life, isWanted);
+  }
+
+  /** Clients go to other machines until the program answers, as after a refused connection. */
+  private async letClientsIn(life: ProcessLife, isWanted: () => boolean): Promise<void> {
+    const { programs, plan } = this.options;
+    while (isWanted() && !(await programs.isReady(life))) await sleep(LOOK_MS);
+    if (!isWanted()) return;
+    const perform = await programs.clients(life, plan);
+    if (isWanted()) this.perform = perform;
+  }
+
+  private admit({ listens }: ProgramStart, cause: Cause, isWanted: () => boolean): void {
+    for (const [port, realPort] of Object.entries(listens)) {
+      void untilListening(realPort, isWanted).then((isListening) => {
+        if (isListening) this.act(cause, () => this.doors?.admit(Number(port), realPort));
+      });
+    }
+  }
+
+  private print(env: MachineEnv, cause: Cause, stream: "stdout" | "stderr", text: string): void {
+    // The places of an error tell less than its message.
+    if (!/^\s*(at .*)?$/.test(text)) this.lastLines.push(text.trim());
+    if (this.lastLines.length > LINES_MAX) this.lastLines.shift();
+    this.act(cause, () => env.journal({ type: stream, operation: null, edge: null, data: { text } }));
+  }
+
+  private lifeOf({ id, incarnation }: MachineEnv, folder: string): ProcessLife {
+    const doors = this.doors as Doors;
+    return {
+      machine: id,
+      incarnation,
+      folder,
+      signal: this.controller.signal,
+      proxy: doors.proxy,
+      link: this.link as ProgramDoor,
+      port: (name) => {
+        const known = this.ports.get(name) ?? freePort();
+        this.ports.set(name, known);
+        return known;
+      },
+      async addressOf(machine, port) {
+        const { address: host, port: own } = await doors.open({ address: machine, port });
+        return { host, port: own };
+      },
+    };
+  }
+}

@@ -1,0 +1,33 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+import { builtModule } from "../../engine/files/package-files.ts";
+
+/** Sees to it that nothing of a run outlives the simulator, even if that is killed. */
+export interface Reaper {
+  /** @param folder removed at the end */
+  keep(folder: string): void;
+  started(id: number): void;
+  ended(id: number): void;
+  /** Resolves when everything that was left has been killed and removed. */
+  close(): Promise<void>;
+}
+
+export function startReaper(): Reaper {
+  const child = spawn(process.execPath, [fileURLToPath(builtModule("reaper"))], {
+    stdio: ["pipe", "ignore", "ignore"],
+    detached: true,
+  });
+  const ended = once(child, "exit");
+  const tell = (line: string): void => void child.stdin.write(`${line}\n`);
+  return {
+    keep: (folder) => tell(`folder ${folder}`),
+    started: (id) => tell(`+${id}`),
+    ended: (id) => tell(`-${id}`),
+    async close() {
+      child.stdin.end();
+      await ended;
+    },
+  };
+}

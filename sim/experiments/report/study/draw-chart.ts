@@ -1,0 +1,129 @@
+/** Draws a chart as SVG, for a page or as a file. All coordinates of a `Chart` go from 0 to 1. */
+import { escapeHtml } from "../../../campaign/report/html/skeleton.ts";
+
+/** `low` and `high` are the ends of the interval of y. `text` is shown on hover. */
+export type Point = readonly [x: number, y: number, mark?: { low: number; high: number; text: string }];
+
+export type Ticks = readonly (readonly [at: number, text: string])[];
+
+export interface Chart {
+  readonly title: string;
+  readonly xLabel: string;
+  readonly yLabel: string;
+  /** Null leaves a gap. */
+  readonly lines: readonly { readonly name: string; readonly points: readonly (Point | null)[] }[];
+  /** Draws bars of this width in place of lines. */
+  readonly barWidth?: number;
+  /** Along x, how strongly to shade: where faults were. */
+  readonly bands?: readonly number[];
+  readonly xTicks: Ticks;
+  readonly yTicks: Ticks;
+}
+
+const WIDTH = 640;
+const HEIGHT = 290;
+const LEFT = 64;
+const RIGHT = 34;
+const BOTTOM = 46;
+const TOP = 32;
+const INNER_WIDTH = WIDTH - LEFT - RIGHT;
+/** In a file: the height of a line of text, and the width of a letter at most. */
+const LINE = 20;
+const LETTER = 7;
+
+const DASHES = ["none", "6 3", "2 2", "10 3 2 3"];
+const HUES = [220, 10, 150, 40, 280, 190, 330, 90];
+const LOOKS = 2 * HUES.length;
+
+/** Each hue once with each of two kinds of dashes: neighbours differ in both. */
+function lookStyle(look: number): string {
+  const dashes = DASHES[(look % 2) + 2 * Math.floor(look / HUES.length)] ?? "none";
+  return `.look-${look}{color:hsl(${HUES[look % HUES.length] ?? 0} 60% 50%);stroke:currentColor;stroke-dasharray:${dashes}}`;
+}
+
+export const CHART_STYLE = `.x{text-anchor:middle}.y{text-anchor:end;dominant-baseline:middle}
+.line{fill:none;stroke-width:2}
+${Array.from({ length: LOOKS }, (_, look) => lookStyle(look)).join("\n")}
+g.point{fill:currentColor;stroke-dasharray:none}.point rect{fill-opacity:.65}`;
+
+const x = (share: number): string => (LEFT + share * INNER_WIDTH).toFixed(1);
+const y = (share: number): string => (HEIGHT - BOTTOM - share * (HEIGHT - BOTTOM - TOP)).toFixed(1);
+
+export function chartFigure(chart: Chart): string {
+  const { title, xLabel, yLabel, lines } = chart;
+  const keys = lines.map(
+    ({ name }, index) =>
+      `<li><svg class="key" viewBox="0 0 24 8" aria-hidden="true">${key(chart, index)}</svg>${escapeHtml(name)}</li>`,
+  );
+  return `<figure class="chart">
+<figcaption>${escapeHtml(title)}</figcaption>
+<svg viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="${escapeHtml(`${title}: ${yLabel} by ${xLabel}. The table has the figures.`)}">
+${drawing(chart)}
+</svg>
+<ul class="keys">${keys.join("")}</ul>
+</figure>`;
+}
+
+/** With its own legend and background, so that Markdown can show it in any theme. */
+export function chartFile(chart: Chart): string {
+  let [left, top] = [LINE, HEIGHT + LINE / 2];
+  const keys = chart.lines.map(({ name }, index) => {
+    const width = 2.5 * LINE + LETTER * name.length;
+    if (left + width > WIDTH) [left, top] = [LINE, top + LINE];
+    left += width;
+    return `<g transform="translate(${left - width} ${top})">${key(chart, index)}<text x="30" y="8">${escapeHtml(name)}</text></g>`;
+  });
+  const height = top + LINE;
+  return `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}">
+<title>${escapeHtml(chart.title)}</title>
+<style>text{font:12px sans-serif;fill:#333}.grid{stroke:#ddd}${CHART_STYLE}</style>
+<rect width="100%" height="100%" fill="#fff"/>
+${drawing(chart)}
+${keys.join("")}
+</svg>
+`;
+}
+
+function key({ barWidth }: Chart, index: number): string {
+  return barWidth === undefined
+    ? `<path class="line look-${index % LOOKS}" d="M0 4H24"/>`
+    : `<g class="point look-${index % LOOKS}"><rect width="24" height="8"/></g>`;
+}
+
+function drawing({ xLabel, yLabel, lines, barWidth, bands = [], xTicks, yTicks }: Chart): string {
+  const shades = bands.map((strength, bin) =>
+    strength === 0
+      ? ""
+      : `<rect class="band" x="${x(bin / bands.length)}" y="${TOP}" width="${(INNER_WIDTH / bands.length + 0.5).toFixed(1)}" height="${HEIGHT - BOTTOM - TOP}" opacity="${(0.15 + 0.6 * strength).toFixed(2)}"/>`,
+  );
+  const grid = yTicks.map(
+    ([at, text]) =>
+      `<path class="grid" d="M${LEFT} ${y(at)}H${WIDTH - RIGHT}"/><text class="y" x="${LEFT - 6}" y="${y(at)}">${escapeHtml(text)}</text>`,
+  );
+  const feet = xTicks.map(
+    ([at, text]) => `<text class="x" x="${x(at)}" y="${HEIGHT - BOTTOM + 20}">${escapeHtml(text)}</text>`,
+  );
+  const curves = lines.map(({ name, points }, index) => {
+    const look = `look-${index % LOOKS}`;
+    const marks = points.map((point) => (point === null ? "" : drawMark(point, look, barWidth))).join("");
+    if (barWidth !== undefined) return marks;
+    // A point without neighbours is a short dash.
+    const steps = points.map((point, place) =>
+      point === null
+        ? ""
+        : `${points[place - 1] ? "L" : "M"}${x(point[0])} ${y(point[1])}${points[place - 1] || points[place + 1] ? "" : "m-3 0h6"}`,
+    );
+    return `<path class="line ${look}" d="${steps.join("")}"><title>${escapeHtml(name)}</title></path>${marks}`;
+  });
+  return `${[...shades, ...grid, ...feet, ...curves].join("")}
+<text x="8" y="16">${escapeHtml(yLabel)}</text><text class="x" x="${x(0.5)}" y="${HEIGHT - 6}">${escapeHtml(xLabel)}</text>`;
+}
+
+function drawMark([across, up, mark]: Point, look: string, barWidth: number | undefined): string {
+  if (mark === undefined) return "";
+  const shape =
+    barWidth === undefined
+      ? `<circle cx="${x(across)}" cy="${y(up)}" r="2.5"/>`
+      : `<rect x="${x(across - barWidth / 2)}" y="${y(up)}" width="${(barWidth * INNER_WIDTH).toFixed(1)}" height="${Math.max(0.5, up * (HEIGHT - BOTTOM - TOP)).toFixed(1)}"/>`;
+  return `<g class="point ${look}"><title>${escapeHtml(mark.text)}</title>${shape}<path d="M${x(across)} ${y(mark.low)}V${y(mark.high)}"/></g>`;
+}

@@ -1,0 +1,78 @@
+import { measureByName } from "../../../engine/check/measures/index.ts";
+import type { Estimate } from "../../study/statistics.ts";
+import { counted } from "../../../campaign/report/text/units.ts";
+
+/** A value of a measure with its unit, to three digits; "-" for what was not measured. */
+export function measured(name: string, value: number | null): string {
+  if (value === null || Number.isNaN(value)) return "-";
+  const unit = measureByName(name)?.unit;
+  if (unit === "share") return `${percentDigits(value)}%`;
+  if (unit === "ops/s") return `${digits(value)}/s`;
+  return unit === "ms" ? `${digits(value)}ms` : digits(value);
+}
+
+/** Nearly all is not all: 99.96 % keeps as many digits as it takes to say so. */
+function percentDigits(share: number): string {
+  const rounded = digits(share * 100);
+  if (share >= 1 || rounded !== "100") return rounded;
+  const missing = Number(((1 - share) * 100).toPrecision(1));
+  return String(Number((100 - missing).toFixed(10)));
+}
+
+/** What no run showed, or every run: "none" or "all". Null for everything else. */
+export function extremeOf(name: string, { value, low, high }: Estimate): "none" | "all" | null {
+  const unit = measureByName(name)?.unit;
+  if (unit !== "share" && unit !== "per thousand") return null;
+  if (value === null || low === high) return null;
+  if (value === 0) return "none";
+  return value === (unit === "share" ? 1 : 1000) ? "all" : null;
+}
+
+/** The value; of what no run showed, or every run, with how much there may be all the same: `0%, at most 1.8%`. */
+export function valueText(name: string, estimate: Estimate): string {
+  const value = measured(name, estimate.value);
+  const extreme = extremeOf(name, estimate);
+  if (extreme === null) return value;
+  return extreme === "none"
+    ? `${value}, at most ${measured(name, estimate.high)}`
+    : `${value}, at least ${measured(name, estimate.low)}`;
+}
+
+/** The value and how far its 95% interval reaches: `12.3ms [11.9ms, 12.8ms]`. */
+export function withInterval(name: string, estimate: Estimate): string {
+  const { value, low, high, isOpen, endlessCount } = estimate;
+  const text = valueText(name, estimate);
+  const endless = endlessCount === undefined ? null : endlessText(endlessCount);
+  if (value === null || extremeOf(name, estimate) !== null) return endless ?? text;
+  const interval = `[${measured(name, low)}, ${isOpen === true ? "or more" : measured(name, high)}]`;
+  return endless === null ? `${text} ${interval}` : `${text} ${interval}, ${endless}`;
+}
+
+/** Says in how many runs what is measured never ended. */
+export function endlessText(runCount: number): string {
+  return `no end in ${counted(runCount, "run")}`;
+}
+
+/** A difference, with its sign; "=" where its interval includes zero. */
+export function difference(name: string, { value, low, high }: Estimate): string {
+  if (value === null) return "-";
+  return low <= 0 && high >= 0 ? "=" : signed(name, value);
+}
+
+/** The same with its interval: `+1.2ms [0.8ms, 1.6ms]`. */
+export function differenceWithInterval(name: string, estimate: Estimate): string {
+  const { value, low, high } = estimate;
+  if (value === null || (low === 0 && high === 0)) return difference(name, estimate);
+  return `${difference(name, estimate)} [${signed(name, low)}, ${signed(name, high)}]`;
+}
+
+/** Shares differ by percentage points, which are no per cent of anything. */
+function signed(name: string, value: number): string {
+  const sign = value > 0 ? "+" : "";
+  const isShare = measureByName(name)?.unit === "share";
+  return sign + (isShare ? `${digits(value * 100)}pp` : measured(name, value));
+}
+
+function digits(value: number): string {
+  return String(Number(value.toPrecision(3)));
+}

@@ -1,0 +1,186 @@
+import { measureByName } from "../../../engine/check/measures/index.ts";
+import { type Conduct, conductsOf } from "../../study/conduct.ts";
+import type { StudyReport, StudyRow } from "../../study/explore.ts";
+import { htmlDocument } from "../../../campaign/report/html/document.ts";
+import { escapeHtml } from "../../../campaign/report/html/skeleton.ts";
+import { type HtmlCell, type HtmlColumn, htmlTable, nameHtml } from "../../../campaign/report/html/table.ts";
+import { chartsOf } from "./charts.ts";
+import { CHART_STYLE, chartFigure } from "./draw-chart.ts";
+import { plotsOf } from "./plots.ts";
+import { type Series, seriesOf, tablesOf } from "./series.ts";
+import { differenceWithInterval, withInterval } from "./figures.ts";
+import { OUTSIDE, promiseTexts, shortPromise } from "./promises.ts";
+import { summaryOf } from "./summary.ts";
+import { legend } from "./table.ts";
+import { type BrokenRun, brokenRunOf, brokenTexts, replayOf } from "./violations.ts";
+
+/** How the runs that break something can be seen again. */
+export interface ShownRuns {
+  /** The study's file, as commands name it. */
+  readonly studyFile: string;
+  /** The page of a run, from beside this one; null where none was written. */
+  readonly pageOf: (run: BrokenRun) => string | null;
+}
+
+/** A study as a page: every figure is in its tables; the script sorts them, and draws one measure against another. */
+export function studyPage(report: StudyReport, shown: ShownRuns): string {
+  const conducts = conductsOf(report);
+  const sentences = summaryOf(report, conducts).map((sentence) => `<li>${escapeHtml(sentence)}</li>`);
+  return htmlDocument({
+    title: report.name,
+    brand: "cache-sim study",
+    heading: report.name,
+    script: "study",
+    style: STYLE,
+    data: dataOf(report, conducts),
+    main: `<p>${escapeHtml(report.story)}</p>
+${promisesSection(conducts)}
+${seriesOf(report).map(seriesSection).join("\n")}<section class="card"><h2>Conclusions</h2><ul class="summary">${sentences.join("")}</ul></section>
+${frontSection(report)}
+${report.conditions.map((condition) => conditionSection(report, condition)).join("\n")}
+${brokenSection(report, shown)}
+<p class="quiet">${escapeHtml(legend(report))}</p>`,
+  });
+}
+
+function seriesSection(series: Series): string {
+  const tables = tablesOf(series).map(({ title, head, rows }) => {
+    const columns = head.map((text, index): HtmlColumn => ({
+      title: text,
+      kind: index === 0 ? "text" : "fact",
+    }));
+    const cells = rows.map((row) => row.map(escapeHtml));
+    return `<h3>${escapeHtml(title)}</h3>${htmlTable({ label: `${series.name}: ${title}`, columns, rows: cells })}`;
+  });
+  return `<section class="card series"><h2>${escapeHtml(series.name)}</h2>
+<div class="charts">${plotsOf(series).map(chartFigure).join("\n")}</div>
+<details><summary>Figures</summary>${tables.join("\n")}</details></section>`;
+}
+
+function frontSection({ measures, conditions }: StudyReport): string {
+  const choice = (id: string, title: string, names: readonly string[]): string =>
+    `<label>${title} <select id="${id}">${names.map((name) => `<option>${escapeHtml(name)}</option>`).join("")}</select></label>`;
+  return `<section class="card" aria-labelledby="front-title"><div class="bar"><h2 id="front-title">Trade-offs</h2>
+<div class="tools">${choice("across", "Across", measures)} ${choice("up", "Up", measures)} ${choice("under", "Under", conditions)}</div></div>
+<div id="front"></div><p class="quiet" id="front-text" role="status"></p></section>`;
+}
+
+/** First of all: what each policy promises, whether it kept it, and what it broke besides. */
+function promisesSection(conducts: readonly Conduct[]): string {
+  const { title, lines, remarks } = promiseTexts(conducts);
+  const table = htmlTable({
+    label: title,
+    columns: [
+      { title: "policy", kind: "text" },
+      { title: "promises", kind: "text" },
+      { title: "verdict", kind: "text" },
+      { title: OUTSIDE, kind: "text" },
+    ],
+    rows: lines.map(({ policy, promises, verdict, isBroken, others }) => [
+      nameHtml(policy),
+      escapeHtml(promises),
+      { html: escapeHtml(verdict), means: isBroken ? "bad" : "ok" },
+      escapeHtml(others),
+    ]),
+  });
+  return `<section class="card" id="promises"><h2>${escapeHtml(title)}</h2>
+${table}
+${remarks.map((remark) => `<p class="quiet">${withCode(escapeHtml(remark))}</p>`).join("")}</section>`;
+}
+
+/** What stands between backticks, as code. */
+function withCode(html: string): string {
+  return html.replaceAll(/`([^`]*)`/g, "<code>$1</code>");
+}
+
+function conditionSection(report: StudyReport, condition: string): string {
+  const rows = report.rows.filter((row) => row.condition === condition);
+  const measures = report.measures.map((name): HtmlColumn => {
+    return { title: name, kind: "fact", summary: measureByName(name)?.summary ?? "" };
+  });
+  const table = htmlTable({
+    label: `Figures, ${condition}`,
+    columns: [{ title: "policy", kind: "text" }, ...measures, { title: "broken", kind: "text" }],
+    rows: rows.map((row) => tableRow(report, row)),
+    isSortable: true,
+  });
+  return `<section class="card"><h2>${escapeHtml(condition === "all" ? "Results" : condition)}</h2>
+${table}
+<details class="curves"${report.sweeps === undefined ? " open" : ""}><summary>Curves</summary><div class="charts">${chartsOf(report, condition)}</div></details></section>`;
+}
+
+function tableRow(report: StudyReport, row: StudyRow): HtmlCell[] {
+  const cells = report.measures.map((name, index): HtmlCell => {
+    const [estimate, paired] = [row.estimates[index], row.differences[index]];
+    if (estimate === undefined || paired === undefined) return { html: "" };
+    const isBase = row.policy === report.baseline;
+    // The value, how far it reaches, and what it differs by: below each other where there is no room beside.
+    const [, value = "", reach = ""] = /^(\S*) ?(.*)$/.exec(withInterval(name, estimate)) ?? [];
+    const behind = isBase || paired.value === null ? "" : differenceWithInterval(name, paired);
+    const parts = [reach, behind].filter((part) => part !== "");
+    const quiet = parts.map((part) => ` <span class="quiet">${escapeHtml(part)}</span>`);
+    return { html: escapeHtml(value) + quiet.join(""), value: estimate.value };
+  });
+  const broken = brokenTexts(row).map(({ text, isPromised }) =>
+    isPromised ? `<strong>${escapeHtml(text)}</strong>` : '<a href="#broken">what it does not promise</a>',
+  );
+  return [{ html: nameHtml(row.policy) }, ...cells, { html: broken.join("<br>") }];
+}
+
+/** What each policy breaks under which conditions, with the line that shows it and, where there is one, its page. */
+function brokenSection(report: StudyReport, { studyFile, pageOf }: ShownRuns): string {
+  const rows = report.policies.flatMap((policy) =>
+    report.rows
+      .filter((row) => row.policy === policy)
+      .flatMap((row) => {
+        const run = brokenRunOf(row);
+        if (run === null) return [];
+        const page = pageOf(run);
+        const look =
+          page === null
+            ? ""
+            : `<a href="${escapeHtml(encodeURI(page))}">${escapeHtml(`The run of seed ${run.seed}`)}</a><br>`;
+        const broken = brokenTexts(row).map(({ text, isPromised }) =>
+          isPromised ? `<strong>${escapeHtml(text)}</strong>` : escapeHtml(text),
+        );
+        const command = `<code>${escapeHtml(replayOf(studyFile, run))}</code>`;
+        return [[nameHtml(policy), escapeHtml(row.condition), broken.join("<br>"), look + command]];
+      }),
+  );
+  const table = htmlTable({
+    label: "What breaks",
+    columns: ["policy", "under", "breaks", "see it"].map((title) => ({ title, kind: "text" })),
+    rows,
+  });
+  const nothing = `<p>No run broke anything.</p>`;
+  return `<section class="card" id="broken"><h2>What breaks</h2>${rows.length === 0 ? nothing : table}</section>`;
+}
+
+/** What the script draws from. */
+function dataOf({ measures, rows }: StudyReport, conducts: readonly Conduct[]): unknown {
+  const promises = new Map(conducts.map((conduct) => [conduct.policy, shortPromise(conduct)]));
+  return {
+    measures,
+    better: measures.map((name) => measureByName(name)?.better ?? "less"),
+    units: measures.map((name) => measureByName(name)?.unit ?? ""),
+    rows: rows.map(({ condition, policy, estimates }) => {
+      return { condition, policy, promise: promises.get(policy), estimates };
+    }),
+  };
+}
+
+const STYLE = `
+.summary{margin-top:10px;padding-left:20px;display:grid;gap:4px}
+@media (min-width:641px){.sortable td .quiet{display:block;font-size:12px}.sortable td,.sortable th{padding:4px 7px}.sortable td,.sortable thead th{white-space:normal}.sortable thead button{text-align:left}.sortable td.text{min-width:110px}}
+section.card>h2+*{margin-top:8px}.card>.scroll+.quiet{margin-top:8px}
+.charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,480px),1fr));gap:16px}
+.chart{margin:0}.chart>svg,#front svg{width:100%;height:auto;display:block}
+figcaption{font-weight:600;font-size:13px}
+.chart text,#front text{fill:var(--soft);font-size:11px}#front text{font-size:12px}
+#front svg{max-width:900px}#front ol{margin:4px 0 8px;padding-left:28px;font-size:13px;columns:auto 320px}
+@media (max-width:640px){.chart text{font-size:16px}}
+.grid{stroke:var(--line);fill:none}.band{fill:var(--fault)}
+${CHART_STYLE}
+.keys{list-style:none;display:flex;flex-wrap:wrap;gap:4px 16px;font-size:12px}.key{width:24px;height:8px;margin-right:6px;vertical-align:middle}
+.dot{fill:var(--accent)}.dot.off{fill:var(--soft)}.bar-line{stroke:var(--soft)}
+.front-line{fill:none;stroke:var(--accent);stroke-dasharray:4 4;opacity:.6}#front text.policy{fill:var(--ink);font-weight:600}`;

@@ -1,0 +1,40 @@
+/** The axis of a measure in a plot, with its unit. */
+import { measureByName } from "../../../engine/check/measures/index.ts";
+import type { Ticks } from "./draw-chart.ts";
+
+export interface Scale {
+  readonly label: string;
+  /** From 0 to 1. */
+  readonly place: (value: number) => number;
+  readonly ticks: Ticks;
+}
+
+/** Values that are further apart than this factor get a logarithmic axis. */
+const LINEAR_SPREAD_MAX = 30;
+const STEPS_MAX = 6;
+
+/** A linear axis begins at zero. */
+export function scaleOf(measure: string, values: readonly number[], mayBeLog: boolean): Scale {
+  const { unit = "" } = measureByName(measure) ?? {};
+  const [factor, unitText] = unit === "share" ? [100, "%"] : [1, unit === measure ? "per operation" : unit];
+  const [least, most] = [Math.min(...values), Math.max(0, ...values)];
+  const isLog = mayBeLog && least > 0 && most > least * LINEAR_SPREAD_MAX;
+  const step = roundStep((most || 1) / STEPS_MAX);
+  const stepsTo = (value: number): number => (isLog ? Math.log10(value) : value / step);
+  const first = isLog ? Math.floor(stepsTo(least)) : 0;
+  const count = Math.max(1, Math.ceil(stepsTo(most)) - first);
+  return {
+    label: `${measure} (${unitText}${isLog ? ", log scale" : ""})`,
+    place: (value) => (stepsTo(value) - first) / count,
+    ticks: Array.from({ length: count + 1 }, (_, index) => {
+      const value = factor * (isLog ? 10 ** (first + index) : index * step);
+      return [index / count, value.toLocaleString("en-US", { maximumSignificantDigits: 3 })];
+    }),
+  };
+}
+
+/** 1, 2 or 5 times a power of ten, not below. */
+function roundStep(width: number): number {
+  const power = 10 ** Math.floor(Math.log10(width));
+  return ([1, 2, 5].find((each) => each * power >= width) ?? 10) * power;
+}

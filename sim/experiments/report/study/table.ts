@@ -1,0 +1,219 @@
+import { conductsOf } from "../../study/conduct.ts";
+import type { StudyReport, StudyRow } from "../../study/explore.ts";
+import { alignedLines, type Cell, type Column } from "../../../campaign/report/text/columns.ts";
+import type { Page } from "../../../campaign/report/text/page.ts";
+import { counted } from "../../../campaign/report/text/units.ts";
+import { visible } from "../../../campaign/report/text/visible.ts";
+import { wrap } from "../../../campaign/report/text/wrap.ts";
+import { difference, extremeOf, measured, valueText, withInterval } from "./figures.ts";
+import { OUTSIDE, type PromiseTexts, promiseTexts } from "./promises.ts";
+import { type Series, seriesOf, tablesOf } from "./series.ts";
+import { summaryOf } from "./summary.ts";
+import { brokenRunOf, replayOf } from "./violations.ts";
+
+/**
+ * A study on a terminal: what is promised and kept, a table of costs for each condition, then what follows from both.
+ *
+ * @param studyFile the study's file, as commands name it
+ */
+export function renderStudy(report: StudyReport, studyFile: string, page: Page): string[] {
+  const { style } = page;
+  const broken = report.rows.flatMap((row) => brokenRunOf(row) ?? []).slice(0, 1);
+  const conducts = conductsOf(report);
+  return [
+    style.strong(visible(report.name)),
+    ...wrap(visible(report.story), page.width),
+    "",
+    ...promiseLines(promiseTexts(conducts), page),
+    "",
+    ...report.conditions.flatMap((condition) => [
+      style.strong(visible(condition)),
+      ...conditionTable(report, condition, page),
+      "",
+    ]),
+    ...wrap(legend(report), page.width).map(style.faint),
+    "",
+    ...seriesOf(report).flatMap((series) => seriesLines(series, page)),
+    ...summaryOf(report, conducts).flatMap((sentence) => wrap(visible(sentence), page.width)),
+    ...broken.flatMap((run) => [
+      "",
+      ...wrap("Replay a run with a violation (change policy, seed and condition for others):", page.width),
+      `  ${style.command(visible(replayOf(studyFile, run)))}`,
+    ]),
+  ];
+}
+
+function seriesLines(series: Series, { style, width }: Page): string[] {
+  return tablesOf(series).flatMap(({ title, head, rows }) => {
+    const [names = [], ...points] = head.map((text, column): Cell[] => [
+      { text: visible(text), set: style.faint },
+      ...rows.map((row) => ({ text: visible(row[column] ?? "") })),
+    ]);
+    const tables = beside(
+      widthOf(names),
+      points.map((column) => [column]),
+      width,
+    ).flatMap((columns) => {
+      const lines = names.map((name, line) => [
+        name,
+        ...columns.flat().map((column) => column[line] as Cell),
+      ]);
+      return [...alignedLines(lines, ["left", ...columns.map(() => "right" as const)]), ""];
+    });
+    return [style.strong(visible(`${series.name}: ${title}`)), ...tables];
+  });
+}
+
+/** Each policy with what is said of it behind its name, or below where names are long. */
+function promiseLines({ title, lines, remarks }: PromiseTexts, { style, width }: Page): string[] {
+  const names = lines.map(({ policy }) => visible(policy));
+  const longest = Math.max(...names.map((name) => name.length));
+  const isBeside = longest <= width / 3;
+  const indent = " ".repeat(isBeside ? longest + 2 : 2);
+  return [
+    style.strong(title),
+    ...lines.flatMap(({ promises, verdict, isBroken, others }, index) => {
+      const name = names[index] ?? "";
+      const texts = [
+        [promises, verdict].filter((text) => text !== "").join(": "),
+        ...(others === "" ? [] : [`${OUTSIDE}: ${others}`]),
+      ];
+      const text = texts.flatMap((part) => wrap(visible(part), width - indent.length));
+      const set = isBroken ? style.bad : (line: string) => line;
+      return isBeside
+        ? text.map((line, row) => (row === 0 ? name.padEnd(indent.length) : indent) + set(line))
+        : [name, ...text.map((line) => indent + set(line))];
+    }),
+    ...remarks.flatMap((remark) => wrap(visible(remark), width)).map(style.faint),
+  ];
+}
+
+/**
+ * A row for each policy, a column for each measure: the value, and the difference to the baseline. Measures that do
+ * not fit beside each other come below, and last of all what is broken.
+ */
+function conditionTable(report: StudyReport, condition: string, page: Page): string[] {
+  const { style } = page;
+  const rows = report.rows.filter((row) => row.condition === condition);
+  const names: Cell[] = [
+    { text: "" },
+    ...rows.map(({ policy }): Cell => {
+      return { text: visible(policy), set: policy === report.baseline ? style.strong : undefined };
+    }),
+  ];
+  const measures = report.measures.map((name, index): Cell[][] => [
+    [
+      { text: name, set: style.faint },
+      ...rows.map((row): Cell => ({ text: withShortInterval(name, row, index) })),
+    ],
+    [
+      { text: "" },
+      ...rows.map((row): Cell => {
+        const text = row.policy === report.baseline ? "" : differenceText(name, row, index);
+        return { text, set: style.faint };
+      }),
+    ],
+  ]);
+  const tables = beside(widthOf(names), measures, page.width).map((columns) => {
+    const aligns = columns.flatMap(() => ["right", "left"] as Column["align"][]);
+    const all = [names, ...columns.flat()];
+    const lines = names.map((_, line) => all.map((column) => column[line] as Cell));
+    return alignedLines(lines, ["left", ...aligns]);
+  });
+  const notes = rows.flatMap((row) => {
+    const set = row.broken.some(({ isPromised }) => isPromised) ? style.bad : style.faint;
+    return [
+      ...brokenNotes(row).map((text) => ({ text, set })),
+      ...failedNotes(row).map((text) => ({ text, set: style.bad })),
+    ];
+  });
+  return [
+    ...tables.flatMap((lines, index) => (index === 0 ? lines : ["", ...lines])),
+    ...notes.flatMap(({ text, set }) => wrap(visible(text), page.width - 2).map((line) => `  ${set(line)}`)),
+  ];
+}
+
+/** As many measures in each table as its width allows, but at least one. */
+function beside(nameWidth: number, measures: readonly Cell[][][], width: number): Cell[][][][] {
+  const tables: Cell[][][][] = [];
+  let left = 0;
+  for (const columns of measures) {
+    const own = columns.reduce((sum, column) => sum + 2 + widthOf(column), 0);
+    if (tables.length === 0 || own > left) {
+      tables.push([]);
+      left = width - nameWidth;
+    }
+    tables.at(-1)?.push(columns);
+    left -= own;
+  }
+  return tables;
+}
+
+function widthOf(column: readonly Cell[]): number {
+  return Math.max(...column.map(({ text }) => text.length));
+}
+
+function withShortInterval(name: string, row: StudyRow, index: number): string {
+  const estimate = row.estimates[index];
+  if (estimate?.endlessCount !== undefined) return withInterval(name, estimate);
+  if (estimate === undefined || estimate.value === null) return "-";
+  const { value, low, high, isOpen } = estimate;
+  const [below, above] = [value - low, high - value];
+  const isSkewed = below > 0 && above > 0 && (above > 3 * below || below > 3 * above);
+  if (isOpen === true || isSkewed || extremeOf(name, estimate) !== null) return withInterval(name, estimate);
+  const half = Math.max(below, above);
+  return half === 0 ? measured(name, value) : `${measured(name, value)} ±${measured(name, half)}`;
+}
+
+function differenceText(name: string, row: StudyRow, index: number): string {
+  const estimate = row.differences[index];
+  return estimate === undefined || estimate.value === null ? "" : difference(name, estimate);
+}
+
+/** What it promises and does not hold first. */
+function brokenNotes({ policy, broken }: StudyRow): string[] {
+  const promised = broken
+    .filter(({ isPromised }) => isPromised)
+    .map(({ invariant, seedCount, firstSeed }) => `${invariant} in ${seedCount} (seed ${firstSeed})`);
+  const others = broken
+    .filter(({ isPromised }) => !isPromised)
+    .map(({ invariant, firstSeed }) => `${invariant} (seed ${firstSeed})`);
+  return [
+    ...(promised.length === 0 ? [] : [`${policy} breaks ${promised.join(", ")}`]),
+    ...(others.length === 0 ? [] : [`${policy} does not hold, nor promise, ${others.join(", ")}`]),
+  ];
+}
+
+function failedNotes({ policy, failed: { count, first } }: StudyRow): string[] {
+  if (first === null) return [];
+  return [`${policy} could not finish ${counted(count, "run")}, first of seed ${first.seed}: ${first.why}`];
+}
+
+export function legend(report: StudyReport): string {
+  const { baseline, seeds } = report;
+  return [
+    `Seeds 1 to ${seeds}, the same for all. Values with 95% intervals (bootstrap over seeds; ± the longer side); behind ` +
+      `each the paired difference to ${baseline}, "=" where its interval includes zero; "-" where nothing was measured.`,
+    ...extremesTexts(report),
+    "Broken: invariants, with the first seed that shows it.",
+  ].join(" ");
+}
+
+/** What is meant by the values of what no run showed, and of what every run did: the first of each, in words. */
+function extremesTexts({ rows, measures, seeds }: StudyReport): string[] {
+  const found = new Map<string, string>();
+  for (const { estimates } of rows) {
+    for (const [index, estimate] of estimates.entries()) {
+      const name = measures[index] ?? "";
+      const extreme = extremeOf(name, estimate);
+      if (extreme === null || found.has(extreme)) continue;
+      const text = valueText(name, estimate);
+      const bound = text.slice(text.indexOf(", ") + 2);
+      found.set(
+        extreme,
+        `"${text}": ${extreme} in ${counted(seeds, "run")}, so ${bound} with 95% confidence.`,
+      );
+    }
+  }
+  return [...found.values()];
+}

@@ -1,0 +1,50 @@
+import { measureByName } from "../../engine/check/measures/index.ts";
+import type { Measure } from "../../engine/check/measures/measure.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import { createSampler, type Estimate } from "../study/statistics.ts";
+import { alignedLines } from "../../campaign/report/text/columns.ts";
+import type { Page } from "../../campaign/report/text/page.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+
+/** Runs of a scenario in the simulator, and with processes. */
+export interface ComparedWorlds {
+  readonly scenario: string;
+  readonly simulated: readonly Outcome[];
+  readonly real: readonly Outcome[];
+}
+
+const MEASURES = ["read-p50", "read-p99", "write-p50", "write-p99", "availability", "recovery"];
+
+/** Both worlds side by side, each value with its 95% interval. */
+export function renderWorlds(rows: readonly ComparedWorlds[], { style }: Page): string[] {
+  const header = ["scenario", "measure", "simulated", "real"].map((text) => ({ text, set: style.faint }));
+  const lines = rows.flatMap(({ scenario, simulated, real }) =>
+    MEASURES.flatMap((name, index) => {
+      const measure = measureByName(name);
+      if (measure === undefined) return [];
+      return [
+        [
+          { text: index === 0 ? visible(scenario) : "" },
+          { text: name.replace("-", " ") },
+          { text: estimateText(measure, simulated) },
+          { text: estimateText(measure, real) },
+        ],
+      ];
+    }),
+  );
+  return alignedLines([header, ...lines], ["left", "left", "right", "right"]);
+}
+
+function estimateText(measure: Measure, outcomes: readonly Outcome[]): string {
+  const estimated = createSampler(outcomes.length).estimate(measure, outcomes.map(measure.figure), null);
+  return estimated.value === null ? "-" : text(measure, estimated);
+}
+
+function text({ unit }: Measure, { value, low, high }: Estimate): string {
+  const [scale, word] = unit === "share" ? [100, "%"] : [1, "ms"];
+  const digits = (number: number): string => {
+    const scaled = number * scale;
+    return scaled < 10 ? scaled.toFixed(1) : scaled.toFixed(0);
+  };
+  return `${digits(value ?? 0)} ${word} (${digits(low)} to ${digits(high)})`;
+}

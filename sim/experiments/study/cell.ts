@@ -1,0 +1,204 @@
+import type { Figure } from "../../engine/check/measures/figure.ts";
+import { measureByName } from "../../engine/check/measures/index.ts";
+import { type ObservedHit, observedHits } from "../../engine/check/measures/staleness.ts";
+import { isAnswered, workloadOperations } from "../../engine/check/measures/workload-operations.ts";
+import { drawPlan } from "../../engine/plan/draw/draw-plan.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import type { Invariant } from "../../engine/contract/invariant.ts";
+import { parsePolicy } from "../../engine/contract/policy-text.ts";
+import { run } from "../../engine/run/run.ts";
+import type { Registry } from "../../engine/registry/registry.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import type { System } from "../../engine/contract/system.ts";
+import { type Promised, promisedBy } from "./promised.ts";
+import { type RegionSamples, samplesByRegion } from "./regions.ts";
+
+/** A scenario under a policy, with some seeds. A worker runs one at a time. */
+export interface CellTask {
+  readonly kind: "cell";
+  readonly scenario: Scenario;
+  readonly policy: string;
+  readonly firstSeed: number;
+  readonly lastSeed: number;
+  /** The names of the measures to take. */
+  readonly measures: readonly string[];
+}
+
+export interface CellResult {
+  readonly kind: "cell";
+  /** The promises of the policy in all of these runs. */
+  readonly promises: readonly Promised[];
+  /** In the order of the seeds. */
+  readonly runs: readonly SeedResult[];
+}
+
+/** The result of one run. */
+export interface SeedResult {
+  readonly seed: number;
+  /** One for each measure, in the same order. */
+  readonly figures: readonly Figure[];
+  /** The broken invariants. Promised ones come first. */
+  readonly broken: readonly BrokenInvariant[];
+  readonly curves: Curves;
+  /** Only if the network has regions. */
+  readonly regions?: readonly RegionSamples[];
+  /** Why the run could not be finished. Its figures are then meaningless. */
+  readonly error: string | null;
+}
+
+export interface BrokenInvariant {
+  readonly name: string;
+  readonly isPromised: boolean;
+}
+
+/** Counts for the curves of a report. Those of several runs can be added up. */
+export interface Curves {
+  /** Hits by the time since the last write, in powers of two from 1 ms: all hits, and stale ones. */
+  readonly hits: readonly number[];
+  readonly staleHits: readonly number[];
+  /** Operations by the time of their call, in 40 equal parts of the run until everything has settled. */
+  readonly called: readonly number[];
+  readonly answered: readonly number[];
+  /** By the same parts: hits of keys that had been written, and the stale ones among them. */
+  readonly found: readonly number[];
+  readonly foundStale: readonly number[];
+  readonly faulty: readonly number[];
+}
+
+export const AGE_BINS = 16;
+export const TIME_BINS = 40;
+
+/** Runs all seeds of the task, one after the other. */
+export async function runCell(task: CellTask, registry: Registry): Promise<CellResult> {
+  const judged = judgedBy(task, registry);
+  const runs: SeedResult[] = [];
+  for (let seed = task.firstSeed; seed <= task.lastSeed; seed++) runs.push(await runSeed(task, judged, seed));
+  return { kind: "cell", promises: judged.promises, runs };
+}
+
+/** A policy with everything that is needed to run and judge it. */
+interface Judged {
+  readonly system: System;
+  readonly checked: readonly Invariant[];
+  readonly promises: readonly Promised[];
+}
+
+/** @throws RangeError if no system has the policy */
+export function judgedBy(
+  { scenario, policy }: Pick<CellTask, "scenario" | "policy">,
+  registry: Registry,
+): Judged {
+  const { name } = parsePolicy(policy) ?? {};
+  const system = registry.systems.find(({ policies }) => policies.some((card) => card.name === name));
+  const card = system?.policies.find((each) => each.name === name);
+  if (system === undefined || card === undefined) throw new RangeError(`no policy is called "${policy}"`);
+  const known = system.invariants ?? registry.invariants;
+  const checked = known.filter((invariant) => scenario.invariants?.includes(invariant.name) ?? true);
+  const { parameters = {} } = parsePolicy(policy, card.parameters) ?? {};
+  const promises = promisedBy(card, parameters, scenario.cluster.replication, checked);
+  return { system, checked, promises };
+}
+
+async function runSeed(
+  { scenario, policy, measures }: CellTask,
+  { system, checked, promises }: Judged,
+  seed: number,
+): Promise<SeedResult> {
+  /** Every policy must keep the unconditional invariants. */
+  const promised = new Set([
+    ...checked.filter(({ isUnconditional }) => isUnconditional === true).map(({ name }) => name),
+    ...promises.map(({ invariant }) => invariant),
+  ]);
+  const plan = drawPlan(scenario, {
+    seed,
+    policy,
+    system,
+    invariants: checked.map(({ name }) => name),
+  });
+  try {
+    const outcome = await run(plan, { system, invariants: checked });
+    const broken = [...new Set(outcome.violations.map(({ invariant }) => invariant))];
+    const ended = new Set(
+      outcome.violations.filter(({ endedBy }) => endedBy !== undefined).map(({ invariant }) => invariant),
+    );
+    return {
+      seed,
+      figures: figuresOf(outcome, measures),
+      broken: broken
+        .map((each) => ({ name: each, isPromised: promised.has(each) && !ended.has(each) }))
+        .sort((a, b) => Number(b.isPromised) - Number(a.isPromised)),
+      curves: curvesOf(outcome),
+      ...(scenario.network.regions !== undefined && { regions: samplesByRegion(outcome) }),
+      error: null,
+    };
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    return {
+      seed,
+      figures: measures.map(() => NOTHING),
+      broken: [],
+      curves: noCurves(),
+      error: error.message,
+    };
+  }
+}
+
+/** The figure of a run that has no value for a measure. */
+export const NOTHING: Figure = { kind: "value", value: null };
+
+function figuresOf(outcome: Outcome, names: readonly string[]): Figure[] {
+  const known = new Map<unknown, Figure>();
+  return names.map((name) => {
+    const measure = measureByName(name);
+    if (measure === undefined) throw new RangeError(`no measure is called "${name}"`);
+    if (measure.isEndless?.(outcome) === true) return { kind: "value", value: null, isEndless: true };
+    const figure = known.get(measure.figure) ?? measure.figure(outcome);
+    known.set(measure.figure, figure);
+    return figure;
+  });
+}
+
+function noCurves(): { [Name in keyof Curves]: number[] } {
+  const zeros = (count: number): number[] => Array.from({ length: count }, () => 0);
+  return {
+    hits: zeros(AGE_BINS),
+    staleHits: zeros(AGE_BINS),
+    called: zeros(TIME_BINS),
+    answered: zeros(TIME_BINS),
+    found: zeros(TIME_BINS),
+    foundStale: zeros(TIME_BINS),
+    faulty: zeros(TIME_BINS),
+  };
+}
+
+function curvesOf(outcome: Outcome): Curves {
+  const { plan, record } = outcome;
+  const curves = noCurves();
+  const { settleMs } = plan.phases;
+  const timeBin = (ms: number): number => Math.floor((ms / settleMs) * TIME_BINS);
+  for (const { callMs, sinceMs, isStale } of observedHits(outcome)) {
+    count(curves.hits, ageBin(sinceMs));
+    count(curves.found, timeBin(callMs));
+    if (!isStale) continue;
+    count(curves.staleHits, ageBin(sinceMs));
+    count(curves.foundStale, timeBin(callMs));
+  }
+  for (const operation of workloadOperations(record)) {
+    const bin = timeBin(operation.callUs / 1000);
+    count(curves.called, bin);
+    if (isAnswered(operation)) count(curves.answered, bin);
+  }
+  for (let bin = 0; bin < TIME_BINS; bin++) {
+    const atMs = ((bin + 0.5) / TIME_BINS) * settleMs;
+    if (plan.faults.some(({ startMs, endMs }) => startMs <= atMs && atMs < endMs)) count(curves.faulty, bin);
+  }
+  return curves;
+}
+
+function ageBin(sinceMs: ObservedHit["sinceMs"]): number {
+  return Math.min(AGE_BINS - 1, Math.max(0, Math.ceil(Math.log2(Math.max(1, sinceMs)))));
+}
+
+function count(bins: number[], bin: number): void {
+  if (bin >= 0 && bin < bins.length) bins[bin] = (bins[bin] ?? 0) + 1;
+}

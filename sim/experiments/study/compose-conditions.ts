@@ -1,0 +1,179 @@
+import { findingsOf } from "../../engine/plan/load/load-issues.ts";
+import { type KnownNames, problem } from "../../engine/plan/load/load-names.ts";
+import type { ContentProblem, Path } from "../../engine/plan/load/load-problem.ts";
+import { checkScenario } from "../../engine/plan/scenario/scenario-check.ts";
+import { type Scenario, scenarioSchema } from "../../engine/plan/scenario/scenario.ts";
+import { type Condition, namesOf, ONLY, type StudyInput } from "./study.ts";
+import { pointsOf } from "./sweep.ts";
+
+/**
+ * Combines the axes of a study, and creates a scenario for every combination. Problems are reported at the
+ * part of the study that causes them.
+ */
+export function composeConditions(
+  { name, story, scenario, ...axes }: StudyInput,
+  known: KnownNames,
+): { conditions: Condition[]; findings: ContentProblem[] } {
+  const conditions: Condition[] = [];
+  const findings = new Map<string, ContentProblem>();
+  const entries = (axis: StudyInput["clusters"]): Entries =>
+    namesOf(axis).map((entry) => [entry, axis?.[entry]] as const);
+  for (const axis of ["settings", "clusters", "networks", "faults", "workloads", "sweeps"] as const) {
+    if (axes[axis] !== undefined && Object.keys(axes[axis]).length === 0) {
+      findings.set(
+        axis,
+        problem([axis], "expected at least one, or leave it out: of nothing there is no study"),
+      );
+    }
+  }
+  const settings = entries(axes.settings);
+  const combined = combinations(
+    entries(axes.clusters),
+    entries(axes.networks),
+    entries(axes.faults),
+    entries(axes.workloads),
+  ).flatMap((combination) => sweptBy(axes.sweeps).map((swept) => [...combination, swept] as const));
+  for (const [
+    [cluster, clusterPart],
+    [network, networkPart],
+    [faults, faultsPart],
+    [workload, workloadPart],
+    { parts, layers },
+  ] of combined) {
+    const scenarios = new Map<string, Scenario>();
+    for (const [setting, settingPart] of settings) {
+      const unswept = {
+        // Detours and missing faults would distort the costs of a policy.
+        swarm: false,
+        detours: { share: 0 },
+        ...set(set(scenario, clusterPart), settingPart),
+        name,
+        story,
+        ...(networkPart !== undefined && { network: networkPart }),
+        ...(faultsPart !== undefined && { faults: faultsPart }),
+        ...(workloadPart !== undefined && { workload: merged(scenario["workload"], workloadPart) }),
+      };
+      const composed = layers.reduce<Fields>((sofar, { changes }) => changed(sofar, changes), unswept);
+      const parsed = scenarioSchema.safeParse(composed);
+      const wrong = parsed.success
+        ? checkScenario(parsed.data, known)
+        : findingsOf(scenarioSchema, composed, parsed.error.issues);
+      const origins: Origins = {
+        setting: [setting, settingPart],
+        cluster: [cluster, clusterPart],
+        network: [network, networkPart],
+        faults: [faults, faultsPart],
+        workload: [workload, workloadPart],
+      };
+      for (const finding of wrong) {
+        const layer = layers.findLast(({ changes }) => says(changes, finding.path.slice(0, 2)));
+        const path =
+          layer === undefined ? pathInStudy(finding.path, origins) : [...layer.path, ...finding.path];
+        findings.set(`${path.join("/")} ${finding.message}`, { ...finding, path });
+      }
+      if (parsed.success) scenarios.set(setting, parsed.data);
+    }
+    if (scenarios.size === settings.length)
+      conditions.push({ cluster, network, faults, workload, ...parts, scenarios });
+  }
+  return { conditions, findings: [...findings.values()] };
+}
+
+/** A point of a sweep: its names, and what it changes, with the place of that in the file. */
+interface Swept {
+  readonly parts: Pick<Condition, "sweep" | "point">;
+  readonly layers: readonly { readonly path: Path; readonly changes: Fields }[];
+}
+
+function sweptBy(sweeps: StudyInput["sweeps"]): Swept[] {
+  if (sweeps === undefined) return [{ parts: {}, layers: [] }];
+  return Object.entries(sweeps).flatMap(([sweep, input]) =>
+    pointsOf(input).map(([point, changes]) => ({
+      parts: { sweep, point },
+      layers: [
+        { path: ["sweeps", sweep, "scenario"], changes: input.scenario },
+        { path: ["sweeps", sweep, "points", point], changes },
+      ],
+    })),
+  );
+}
+
+/** Replaces single fields of sections, such as `workload.mix`, each as a whole. */
+function changed(scenario: Fields, changes: Fields): Fields {
+  const sections = Object.entries(changes).map(([name, part]) => [name, merged(scenario[name], part)]);
+  return { ...scenario, ...Object.fromEntries(sections) };
+}
+
+type Entry = readonly [name: string, part: unknown];
+type Entries = readonly Entry[];
+
+/** All combinations with one entry of each axis. The last axis varies fastest. */
+function combinations(
+  clusters: Entries,
+  networks: Entries,
+  faults: Entries,
+  workloads: Entries,
+): (readonly [Entry, Entry, Entry, Entry])[] {
+  return clusters.flatMap((cluster) =>
+    networks.flatMap((network) =>
+      faults.flatMap((profile) =>
+        workloads.map((workload) => [cluster, network, profile, workload] as const),
+      ),
+    ),
+  );
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The fields of a scenario that settings may change, apart from those of `cluster`. */
+const BESIDE_CLUSTER: ReadonlySet<unknown> = new Set(["timing", "thresholds", "cpu", "disk"]);
+
+/** Applies settings to a scenario. Fields that they do not mention stay the same. */
+function set(scenario: Fields, part: unknown): Fields {
+  if (part === undefined) return scenario;
+  if (!isMapping(part)) return { ...scenario, cluster: part };
+  const fields = Object.entries(part);
+  const cluster = Object.fromEntries(fields.filter(([name]) => !BESIDE_CLUSTER.has(name)));
+  const others = fields.filter(([name]) => BESIDE_CLUSTER.has(name));
+  return {
+    ...scenario,
+    cluster: merged(scenario["cluster"] ?? {}, cluster),
+    ...Object.fromEntries(others.map(([name, value]) => [name, merged(scenario[name], value)])),
+  };
+}
+
+function merged(base: unknown, part: unknown): unknown {
+  return isMapping(base) && isMapping(part) ? { ...base, ...part } : part;
+}
+
+function isMapping(value: unknown): value is Fields {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** For each axis, the entry that the scenario contains. */
+type Origins = Readonly<Record<"setting" | "cluster" | "network" | "faults" | "workload", Entry>>;
+
+/**
+ * The path in the study's file for a path in a composed scenario. If several parts set the field, the last
+ * one counts.
+ */
+function pathInStudy([field, ...rest]: Path, origins: Origins): Path {
+  if (field === undefined) return [];
+  const { setting, cluster, network, faults, workload } = origins;
+  if (field === "network" && network[0] !== ONLY) return ["networks", network[0], ...rest];
+  if (field === "faults" && faults[0] !== ONLY) return ["faults", faults[0], ...rest];
+  if (field === "workload" && says(workload[1], rest)) return ["workloads", workload[0], ...rest];
+  const place = BESIDE_CLUSTER.has(field) ? [field, ...rest] : rest;
+  if (field === "cluster" || BESIDE_CLUSTER.has(field)) {
+    if (says(setting[1], place)) return ["settings", setting[0], ...place];
+    if (says(cluster[1], place)) return ["clusters", cluster[0], ...place];
+  }
+  return ["scenario", field, ...rest];
+}
+
+/** Whether a part has a value at the path, or something other than a mapping above it. */
+function says(part: unknown, [name, ...rest]: Path): boolean {
+  if (part === undefined || name === undefined) return part !== undefined;
+  if (!isMapping(part)) return true;
+  return Object.hasOwn(part, name) && (rest.length === 0 || says(part[name], rest));
+}

@@ -1,0 +1,120 @@
+import { isImpliedBy } from "../../engine/check/implied.ts";
+import type { StudyReport } from "./explore.ts";
+import type { Promised } from "./promised.ts";
+
+/** What a candidate promised over a whole study, whether it kept its promises, and what else it broke. */
+export interface Conduct {
+  readonly policy: string;
+  /** The runs that could be finished. */
+  readonly runCount: number;
+  /** Its promises, without those that others of them imply. */
+  readonly commitments: readonly Commitment[];
+  /** The invariants that it promised, or that no policy may break, and that it broke. */
+  readonly breaches: readonly Broken[];
+  /**
+   * Broken invariants without a promise: it never made one, a probe had ended it, or the network lost more
+   * messages than the policy tolerates.
+   */
+  readonly others: readonly Broken[];
+}
+
+export interface Commitment extends Promised {
+  /** The conditions under which the promise is made. */
+  readonly conditions: readonly string[];
+  readonly isEverywhere: boolean;
+  readonly isKept: boolean;
+}
+
+export interface Broken {
+  readonly invariant: string;
+  readonly runCount: number;
+  readonly first: { readonly condition: string; readonly seed: number };
+}
+
+/** The conduct of every candidate, in the order of the study. */
+export function conductsOf(report: StudyReport): Conduct[] {
+  return report.policies.map((policy) => {
+    const rows = report.rows.filter((row) => row.policy === policy);
+    const brokenOf = (isPromised: boolean): Broken[] => {
+      const found = new Map<string, Broken>();
+      for (const { condition, broken } of rows) {
+        for (const { invariant, seedCount, firstSeed } of broken.filter(
+          (each) => each.isPromised === isPromised,
+        )) {
+          const known = found.get(invariant);
+          const first = known?.first ?? { condition, seed: firstSeed };
+          found.set(invariant, { invariant, runCount: (known?.runCount ?? 0) + seedCount, first });
+        }
+      }
+      return [...found.values()];
+    };
+    const breaches = brokenOf(true);
+    const commitments = new Map<string, Commitment>();
+    for (const { condition, promises } of rows) {
+      for (const { invariant, until } of promises) {
+        const made = `${invariant} ${until.join(" ")}`;
+        const conditions = [...(commitments.get(made)?.conditions ?? []), condition];
+        const isKept = breaches.every((each) => each.invariant !== invariant);
+        const isEverywhere = conditions.length === report.conditions.length;
+        commitments.set(made, { invariant, until, conditions, isEverywhere, isKept });
+      }
+    }
+    const all = [...commitments.values()];
+    return {
+      policy,
+      runCount: rows.reduce((sum, { failed }) => sum + report.seeds - failed.count, 0),
+      commitments: all.filter((each) => !all.some((other) => other !== each && covers(other, each))),
+      breaches: withoutImplied(breaches),
+      others: withoutImplied(brokenOf(false)),
+    };
+  });
+}
+
+/** A promise that other candidates make and keep, and that this one does not, or not always. */
+export interface Loss {
+  readonly invariant: string;
+  /** Whether this candidate makes the promise too and breaks it. */
+  readonly isBroken: boolean;
+  /** Where this candidate does not make the promise. Empty if it makes it everywhere. */
+  readonly under: readonly string[] | "everywhere";
+  /** The probes that end the promise of this candidate, if it makes one. */
+  readonly after: readonly string[];
+}
+
+/** The promises that users lose if they choose a candidate instead of the others. */
+export function lossesOf({ commitments }: Conduct, others: readonly Conduct[]): Loss[] {
+  const losses = new Map<string, Loss>();
+  // The first promise of each candidate comes first.
+  const all = others.flatMap((other) => other.commitments.map((theirs, place) => ({ theirs, place })));
+  for (const { theirs } of all.sort((a, b) => a.place - b.place)) {
+    const { invariant, conditions } = theirs;
+    if (!theirs.isKept || losses.has(invariant) || commitments.some((ours) => covers(ours, theirs))) continue;
+    const ours = commitments.filter((each) => isAbout(each, invariant));
+    const under = conditions.filter((condition) => !ours.some((each) => each.conditions.includes(condition)));
+    losses.set(invariant, {
+      invariant,
+      isBroken: ours.some(({ isKept }) => !isKept),
+      under: under.length === conditions.length ? "everywhere" : under,
+      after: [...new Set(ours.flatMap(({ until }) => until))],
+    });
+  }
+  return withoutImplied([...losses.values()]);
+}
+
+function isAbout(commitment: Promised, invariant: string): boolean {
+  return commitment.invariant === invariant || isImpliedBy(invariant, commitment.invariant);
+}
+
+/** Whether a commitment is at least as strong as another one. */
+function covers(ours: Commitment, theirs: Commitment): boolean {
+  return (
+    isAbout(ours, theirs.invariant) &&
+    (ours.isKept || !theirs.isKept) &&
+    ours.until.every((probe) => theirs.until.includes(probe)) &&
+    theirs.conditions.every((condition) => ours.conditions.includes(condition))
+  );
+}
+
+function withoutImplied<Each extends { readonly invariant: string }>(all: readonly Each[]): Each[] {
+  return all.filter(({ invariant }) => !all.some((other) => isImpliedBy(invariant, other.invariant)));
+}

@@ -1,0 +1,46 @@
+import { measureByName } from "../../engine/check/measures/index.ts";
+import type { StudyReport, StudyRow } from "./explore.ts";
+
+/** One policy dominates another under a condition: it is better in some measure and worse in none. */
+export interface Dominance {
+  readonly condition: string;
+  readonly better: string;
+  readonly worse: string;
+  /** The measures in which it is better. The intervals do not overlap. */
+  readonly by: readonly string[];
+}
+
+/**
+ * Finds which policies dominate others, condition by condition. A better value must be better beyond its
+ * interval. A worse share always prevents dominance, because intervals of rare events such as lost data are
+ * wide. Another worse value, such as a latency, prevents it only beyond the other policy's interval. A policy
+ * with unfinished runs dominates no other.
+ */
+export function dominancesOf(report: StudyReport): Dominance[] {
+  return report.conditions.flatMap((condition) => {
+    const rows = report.rows.filter((row) => row.condition === condition);
+    return rows.flatMap((better) =>
+      rows.flatMap((worse): Dominance[] => {
+        const comparisons = report.measures.map((name, index) => compare(name, better, worse, index));
+        if (better === worse || better.failed.count > 0 || comparisons.includes("worse")) return [];
+        const by = report.measures.filter((_, index) => comparisons[index] === "better");
+        return by.length === 0 ? [] : [{ condition, better: better.policy, worse: worse.policy, by }];
+      }),
+    );
+  });
+}
+
+function compare(name: string, a: StudyRow, b: StudyRow, index: number): "better" | "worse" | "equal" {
+  const [ours, theirs] = [a.estimates[index], b.estimates[index]];
+  if ((ours?.endlessCount ?? 0) > (theirs?.endlessCount ?? 0)) return "worse";
+  if (ours === undefined || theirs === undefined || ours.value === null || theirs.value === null) {
+    return "equal";
+  }
+  const { better, unit } = measureByName(name) ?? {};
+  const sign = better === "less" ? 1 : -1;
+  const isRare = unit === "share" || unit === "per thousand";
+  const theirWorst = isRare ? theirs.value : sign > 0 ? theirs.high : theirs.low;
+  if (sign * (ours.value - theirWorst) > 0) return "worse";
+  const isApart = sign > 0 ? ours.high < theirs.low : ours.low > theirs.high;
+  return isApart ? "better" : "equal";
+}

@@ -1,0 +1,248 @@
+import { type Bound, parseBound, shareProblem } from "../../engine/check/measures/bounds.ts";
+import { whyUnmeasurable } from "../../engine/check/measures/expectations.ts";
+import { measures } from "../../engine/check/measures/index.ts";
+import { findingsOf } from "../../engine/plan/load/load-issues.ts";
+import {
+  checkName,
+  checkNames,
+  checkPolicyName,
+  type KnownNames,
+  problem,
+} from "../../engine/plan/load/load-names.ts";
+import {
+  failed,
+  type ContentProblem,
+  type Loaded,
+  type Path,
+  problemsOf,
+} from "../../engine/plan/load/load-problem.ts";
+import { type FileKind, readText } from "../../engine/plan/load/load-text.ts";
+import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { isSamePolicy } from "../../engine/contract/policy-names.ts";
+import { policyName, policyProblem } from "../../engine/contract/policy-text.ts";
+import { composeConditions } from "./compose-conditions.ts";
+import { expandPolicies } from "./grid.ts";
+import {
+  type Candidate,
+  candidateName,
+  CELLS_MAX,
+  type Condition,
+  isAbout,
+  namesOf,
+  ONLY,
+  scenariosOf,
+  someScenario,
+  type Study,
+  type StudyInput,
+  studySchema,
+} from "./study.ts";
+import { measuresOf, type Sweep, sweepOf } from "./sweep.ts";
+
+export const studyFile: FileKind = {
+  what: "a study",
+  bytesMax: 1_048_576,
+  hint: "it needs at least a name, a story and policies",
+};
+
+/**
+ * Reads a study from the text of a YAML or JSON file. Returns the study, or everything that is wrong with it,
+ * with line numbers. Pure.
+ *
+ * @param file the name for messages
+ */
+export function loadStudy(text: string, file: string, known: KnownNames): Loaded<Study> {
+  const read = readText(text, file, studyFile);
+  if ("problems" in read) return failed(read.problems);
+  const { source } = read;
+  const refused = (findings: readonly ContentProblem[]): Loaded<Study> =>
+    failed(problemsOf(file, source, [...findings]));
+
+  const parsed = studySchema.safeParse(source.value);
+  if (!parsed.success) return refused(findingsOf(studySchema, source.value, parsed.error.issues));
+  const input = parsed.data;
+  // This comes before any combinations are created, because a few lines can ask for more than fits in memory.
+  const tooMany = checkSize(input);
+  if (tooMany.length > 0) return refused(tooMany);
+  const { conditions, findings } = composeConditions(input, known);
+  if (findings.length > 0) return refused(findings);
+  const scenarios = [...scenariosOf({ conditions }).values()];
+  const replication = Math.min(...scenarios.map(({ cluster }) => cluster.replication));
+  const policies = expandPolicies(input.policies, input.grid ?? {});
+  const candidates = policies.flatMap((policy) =>
+    namesOf(input.settings).map((setting) => ({ name: candidateName(policy, setting), policy, setting })),
+  );
+  const baseline = candidates.find(({ name, policy }) =>
+    [name, policy].some((each) => isSamePolicy(each, input.baseline ?? name)),
+  );
+  const bounds = boundsOf(input, conditions);
+  const isSaid = Object.hasOwn(source.value as object, "measures");
+  const wanted = isSaid
+    ? input.measures
+    : input.measures.filter((name) => whyNowhere(name, conditions) === null);
+  const sweeps = Object.entries(input.sweeps ?? {}).map(([name, sweep]) => sweepOf(name, sweep));
+  const wrong = [
+    ...sweeps.flatMap((sweep) => checkPlots(sweep, conditions)),
+    ...checkPolicies(input, policies, known, replication),
+    ...(baseline === undefined ? checkBaseline(input, candidates) : []),
+    ...checkMeasures({ ...input, measures: wanted }, conditions),
+    ...bounds.findings,
+    ...(input.precision === 0 ? [problem(["precision"], "expected more than 0%")] : []),
+  ];
+  if (wrong.length > 0) return refused(wrong);
+  const needed = new Set([
+    ...wanted,
+    ...sweeps.flatMap(measuresOf),
+    input.cost,
+    ...bounds.bounds.map(({ measure }) => measure),
+  ]);
+  const { name, story, seeds, cost } = input;
+  return {
+    ok: true,
+    value: {
+      name,
+      story,
+      candidates,
+      conditions,
+      ...(sweeps.length > 0 && { sweeps }),
+      measures: [...needed],
+      baseline: (baseline as Candidate).name,
+      seeds,
+      precision: input.precision ?? null,
+      cost,
+      bounds: bounds.bounds,
+    },
+  };
+}
+
+function checkPolicies(
+  { policies: listed, grid = {} }: StudyInput,
+  policies: readonly string[],
+  known: KnownNames,
+  replication: number,
+): ContentProblem[] {
+  const check = (path: Path, policy: string): ContentProblem[] => {
+    const wrong = policyProblem(policy, known.cards ?? [], replication);
+    if (wrong !== null) return [problem(path, wrong)];
+    const name = policyName(policy);
+    return isPolicyFile(name) ? [] : checkPolicyName(path, name, known.policies);
+  };
+  const found = checkNames(["policies"], listed, check);
+  for (const policy of Object.keys(grid)) {
+    const path = ["grid", policy];
+    if (!listed.includes(policy))
+      found.push({ ...problem(path, "not among the policies: add it"), at: "key" });
+    else if (Object.keys(grid[policy] ?? {}).length === 0)
+      found.push(problem(path, "expected parameters with values"));
+    else if (found.length === 0) {
+      const [wrong] = expandPolicies([policy], grid).flatMap((each) => check(path, each));
+      if (wrong !== undefined) found.push(wrong);
+    }
+  }
+  return found;
+}
+
+function checkBaseline({ baseline = "" }: StudyInput, candidates: readonly Candidate[]): ContentProblem[] {
+  const names = [...new Set(candidates.flatMap(({ policy, name }) => [policy, name]))];
+  return checkName(["baseline"], "policies of the study", baseline, names);
+}
+
+function checkMeasures(
+  { measures: wanted, cost }: StudyInput,
+  conditions: readonly Condition[],
+): ContentProblem[] {
+  const check = (path: Path, name: string): ContentProblem[] => checkMeasure(path, name, conditions);
+  const isGain = measures.find(({ name }) => name === cost)?.better === "more";
+  const message = `${cost}: more of it is better: expected what a policy costs, such as messages or read-p99`;
+  const wrongCost = isGain ? [problem(["cost"], message)] : check(["cost"], cost);
+  return [...checkNames(["measures"], wanted, check), ...wrongCost];
+}
+
+function checkPlots({ name, plots }: Sweep, conditions: readonly Condition[]): ContentProblem[] {
+  const own = conditions.filter(({ sweep }) => sweep === name);
+  return plots.flatMap((plot, index) =>
+    measuresOf({ plots: [plot] }).flatMap((measure) =>
+      checkMeasure(["sweeps", name, "plots", index], measure, own),
+    ),
+  );
+}
+
+function checkMeasure(path: Path, name: string, conditions: readonly Condition[]): ContentProblem[] {
+  const unknown = checkName(
+    path,
+    "measures",
+    name,
+    measures.map((measure) => measure.name),
+  );
+  const why = whyNowhere(name, conditions);
+  if (unknown.length > 0 || why === null) return unknown;
+  return [
+    problem(path, `${name}: nothing to measure under any condition, since ${why}; take it out, or add some`),
+  ];
+}
+
+/** Why a measure has no value under any condition. Null if it has one under some. */
+function whyNowhere(measure: string, conditions: readonly Condition[]): string | null {
+  const whys = conditions.map((condition) => whyUnmeasurable(measure, someScenario(condition)));
+  return whys.includes(null) ? null : (whys[0] ?? null);
+}
+
+function boundsOf(
+  { bounds: texts }: StudyInput,
+  conditions: readonly Condition[],
+): { bounds: Bound[]; findings: ContentProblem[] } {
+  const parts = [
+    ...new Set(
+      conditions.flatMap(({ cluster, network, faults, workload, sweep = ONLY }) => [
+        cluster,
+        network,
+        faults,
+        workload,
+        sweep,
+      ]),
+    ),
+  ].filter((part) => part !== ONLY);
+  const findings: ContentProblem[] = [];
+  const bounds = texts.flatMap((text, index) => {
+    const bound = parseBound(text, {
+      word: "in",
+      what: "clusters, networks, faults and workloads",
+      names: parts,
+    });
+    if ("problem" in bound) {
+      findings.push(problem(["bounds", index], bound.problem));
+      return [];
+    }
+    const wrongShare = shareProblem(bound);
+    if (wrongShare !== null) findings.push(problem(["bounds", index], wrongShare));
+    const unmet = conditions
+      .filter((condition) => isAbout(bound, condition))
+      .map((condition) => whyUnmeasurable(bound.measure, someScenario(condition)));
+    if (unmet.every((why) => why !== null)) {
+      const message = `${bound.measure}: nothing to measure there, since ${unmet[0] ?? ""}; take it out, or add some`;
+      findings.push(problem(["bounds", index], message));
+    }
+    return [bound];
+  });
+  return { bounds, findings };
+}
+
+function checkSize({
+  policies,
+  grid = {},
+  settings,
+  clusters,
+  networks,
+  faults,
+  workloads,
+  sweeps = {},
+}: StudyInput): ContentProblem[] {
+  const product = (factors: readonly number[]): number => factors.reduce((all, each) => all * each, 1);
+  const policyCount = policies
+    .map((policy) => (Object.hasOwn(grid, policy) ? Object.values(grid[policy] ?? {}) : []))
+    .reduce((sum, values) => sum + product(values.map(({ length }) => length)), 0);
+  const axes = [settings, clusters, networks, faults, workloads].map((axis) => namesOf(axis).length);
+  const points = Object.values(sweeps).flatMap((sweep) => Object.keys(sweep.points));
+  const cells = policyCount * product(axes) * Math.max(1, points.length);
+  if (cells <= CELLS_MAX) return [];
+  return [problem(["policies"], `${cells} combinations: expected at most ${CELLS_MAX}; take some out`)];
+}

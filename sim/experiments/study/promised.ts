@@ -1,0 +1,32 @@
+import type { Invariant } from "../../engine/contract/invariant.ts";
+import { promisesOf } from "../../engine/contract/policy-text.ts";
+import type { PolicyCard, PolicyParameters } from "../../engine/contract/system.ts";
+
+/** A promise of a policy for the runs of a scenario. */
+export interface Promised {
+  readonly invariant: string;
+  /** The probes that end the promise in a run if they fire, such as that of a failover. Empty if none does. */
+  readonly until: readonly string[];
+}
+
+/**
+ * The promises of a policy among the checked invariants, in the order of the checks. Unconditional invariants
+ * are not included, because every policy must keep them.
+ *
+ * @param replication the number of owners of each key
+ */
+export function promisedBy(
+  card: PolicyCard,
+  parameters: PolicyParameters,
+  replication: number,
+  checked: readonly Invariant[],
+): Promised[] {
+  const always = promisesOf(card, parameters, replication);
+  const conditional = Object.entries(card.promisesUntil ?? {});
+  return checked.flatMap(({ name, isUnconditional }): Promised[] => {
+    if (isUnconditional === true) return [];
+    if (always.includes(name)) return [{ invariant: name, until: [] }];
+    const until = conditional.flatMap(([probe, promises = []]) => (promises.includes(name) ? [probe] : []));
+    return until.length === 0 ? [] : [{ invariant: name, until }];
+  });
+}

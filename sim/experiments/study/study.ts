@@ -1,0 +1,195 @@
+import { z } from "zod";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { nameSchema } from "../../engine/contract/plan.ts";
+import { share } from "../../engine/world/quantities/quantity.ts";
+import type { Bound } from "../../engine/check/measures/bounds.ts";
+import { type Sweep, sweepSchema } from "./sweep.ts";
+
+/**
+ * A study compares policies under the same networks, faults and workloads. It runs every combination with the
+ * same seeds, so that runs of two policies differ only in the policy.
+ */
+
+const SEEDS_MAX = 100_000;
+/** The most combinations. Each runs with every seed. */
+export const CELLS_MAX = 2000;
+
+const axis = z.record(nameSchema, z.unknown()).optional();
+const partOfScenario = z.record(z.string().max(64), z.unknown());
+const policyText = z.string().min(1).max(1024);
+const parameterValues = z.array(z.number().int().min(0).max(1_000_000)).min(1).max(100);
+
+export const studySchema = z.strictObject({
+  name: nameSchema.describe("What the study is called in reports."),
+  story: z.string().trim().min(1).max(10_000).describe("The question that it answers, in a few sentences."),
+  scenario: partOfScenario
+    .default({})
+    .describe("What all combinations have in common: the fields of a scenario, but for its name and story."),
+  policies: z
+    .array(policyText)
+    .min(1, "expected at least one policy")
+    .max(100)
+    .describe("The policies to compare, with parameters or without."),
+  grid: z
+    .record(policyText, z.record(z.string().max(64), parameterValues))
+    .optional()
+    .describe(
+      "For policies of the list: values of their parameters, of which every combination is compared.",
+    ),
+  settings: axis.describe(
+    "Ways to set the system, to choose from, by name: `timing`, `thresholds`, `cpu`, `disk` and fields of a scenario's `cluster`. Every policy " +
+      "is compared with each of them.",
+  ),
+  clusters: axis.describe(
+    "Clusters by name, each as a scenario's `cluster`, with `timing`, `thresholds`, `cpu` and `disk` besides; fields that are not there " +
+      "are those of `scenario`.",
+  ),
+  networks: axis.describe("Networks by name, each as a scenario's `network`. Default: that of `scenario`."),
+  faults: axis.describe(
+    "Profiles of faults by name, each as a scenario's `faults`. Default: those of `scenario`.",
+  ),
+  workloads: axis.describe("Workloads by name; fields that are not there are those of `scenario`."),
+  sweeps: z
+    .record(nameSchema, sweepSchema)
+    .optional()
+    .describe("Series of conditions by name, each with its plots."),
+  measures: z
+    .array(z.string().min(1).max(64))
+    .min(1)
+    .max(50)
+    .default([
+      "read-p99",
+      "write-p99",
+      "availability",
+      "stale-hits",
+      "lost-writes",
+      "broken-keys",
+      "messages",
+    ])
+    .describe("What is measured; `cache-sim explore --measures` lists them all."),
+  baseline: policyText.optional().describe("The policy that the others are compared to. Default: the first."),
+  seeds: z.number().int().min(2).max(SEEDS_MAX).default(100).describe("At most so many seeds, from 1 on."),
+  precision: share
+    .optional()
+    .describe(
+      "The study ends sooner when all intervals are narrower than this share of their values, either side.",
+    ),
+  cost: z
+    .string()
+    .min(1)
+    .max(64)
+    .default("messages")
+    .describe("The measure by which a policy is cheaper than another, among those that meet all bounds."),
+  bounds: z
+    .array(z.string().min(1).max(200))
+    .max(50)
+    .default([])
+    .describe('What has to be met, such as "read-p99 < 20ms" or "lost-writes = 0 in zone-outage".'),
+});
+
+/** A study as its file contains it, with defaults. */
+export type StudyInput = z.infer<typeof studySchema>;
+
+/** What a study compares: a policy with settings. */
+export interface Candidate {
+  /** The name in reports. */
+  readonly name: string;
+  /** The policy with its parameters. */
+  readonly policy: string;
+  /** The name of the settings, or `ONLY` if the study has none. */
+  readonly setting: string;
+}
+
+/** One combination of all axes except the settings. Candidates are compared within a condition. */
+export interface Condition {
+  readonly cluster: string;
+  readonly network: string;
+  readonly faults: string;
+  readonly workload: string;
+  /** Only in a study with sweeps. */
+  readonly sweep?: string;
+  readonly point?: string;
+  /** One for each setting, by its name. */
+  readonly scenarios: ReadonlyMap<string, Scenario>;
+}
+
+/** A study that is ready to run: every policy under every condition. */
+export interface Study {
+  readonly name: string;
+  readonly story: string;
+  readonly candidates: readonly Candidate[];
+  readonly conditions: readonly Condition[];
+  readonly sweeps?: readonly Sweep[];
+  readonly measures: readonly string[];
+  /** The name of a candidate. */
+  readonly baseline: string;
+  readonly seeds: number;
+  readonly precision: number | null;
+  readonly cost: string;
+  readonly bounds: readonly Bound[];
+}
+
+/** The names of the entries that make up a condition. */
+export type ConditionParts = Omit<Condition, "scenarios">;
+
+/** Whether a bound applies to a condition. */
+export function isAbout(
+  { within }: Bound,
+  { cluster, network, faults, workload, sweep }: ConditionParts,
+): boolean {
+  return within === null || [cluster, network, faults, workload, sweep].includes(within);
+}
+
+/** The name of a condition: the names of its parts, without those that all conditions share. */
+export function conditionName(parts: ConditionParts): string {
+  return scenarioName(ONLY, parts);
+}
+
+/** The name of a candidate. */
+export function candidateName(policy: string, setting: string): string {
+  return setting === ONLY ? policy : `${policy} (${setting})`;
+}
+
+/** The name of a condition together with the settings. It identifies a scenario. */
+export function scenarioName(
+  setting: string,
+  { cluster, network, faults, workload, sweep, point }: ConditionParts,
+): string {
+  return named([
+    setting,
+    cluster,
+    network,
+    faults,
+    workload,
+    sweep === undefined ? ONLY : `${sweep} ${point}`,
+  ]);
+}
+
+/** Every scenario of a study, by its name. */
+export function scenariosOf({ conditions }: Pick<Study, "conditions">): Map<string, Scenario> {
+  return new Map(
+    conditions.flatMap((condition) =>
+      [...condition.scenarios].map(
+        ([setting, scenario]) => [scenarioName(setting, condition), scenario] as const,
+      ),
+    ),
+  );
+}
+
+/** Any scenario of a condition. All of them have the same network, faults and workload. */
+export function someScenario({ scenarios }: Condition): Scenario {
+  return [...scenarios.values()][0] as Scenario;
+}
+
+function named(parts: readonly string[]): string {
+  const own = parts.filter((part) => part !== ONLY);
+  return own.length === 0 ? "all" : own.join(", ");
+}
+
+/** The names on an axis. */
+export function namesOf(axis: Readonly<Record<string, unknown>> | undefined): string[] {
+  return axis === undefined ? [ONLY] : Object.keys(axis);
+}
+
+/** The name of the single entry of an axis that the study does not mention. */
+export const ONLY = "-";

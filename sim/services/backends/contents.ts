@@ -1,0 +1,11 @@
+/** What a backend held at the end of a run, for invariants. */
+import type { RunRecord } from "../../engine/contract/invariant.ts";
+
+/** @throws TypeError unless the machine is of that kind */
+export function contentsOf(run: RunRecord, kind: string, machine: string): readonly unknown[] {
+  const all = (run.contents ?? []).filter((each) => each.kind === kind);
+  const found = all.find((each) => each.machine === machine);
+  if (found !== undefined) return found.items;
+  const names = all.map((each) => each.machine).join(", ") || "the system has none";
+  throw new TypeError(`expected the name of an ${kind}() machine (${names}), got ${JSON.stringify(machine)}`);
+}

@@ -1,0 +1,157 @@
+/** An installed server as a machine of the simulation: reset before each run, killed by a crash, and recovered by a restart. */
+import { renameSync } from "node:fs";
+import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
+import type { ProgramInstance } from "../../nodejs/program-instance.ts";
+import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
+import { ShelfError } from "../shelf-error.ts";
+import type { KeptDatabase, ShelfMachine } from "../shelf-machine.ts";
+import { type Snapshot, snapshotOf } from "./data-folder.ts";
+import { type Pair, watchPrimary } from "./failover.ts";
+import { Gateway, type Surroundings } from "./gateway.ts";
+import type { InstalledServer } from "./installed-server.ts";
+import { prepareFiles, type SetupStep } from "./prepare-files.ts";
+import { ServerProcess } from "./server-process.ts";
+import { serverProgram } from "./surroundings.ts";
+import { Transcript } from "./transcript.ts";
+import { createTemplate } from "./template.ts";
+
+/** Lets what a server has sent last leave its machine. */
+const EXIT_MS = 1;
+
+export interface InstalledService {
+  /** Of the system, absolute. */
+  readonly file: string;
+  readonly service: string;
+  /** With a replica there are two, and the first begins as the primary. */
+  readonly machines: readonly string[];
+  readonly setup: readonly SetupStep[];
+}
+
+/** @throws ShelfError */
+export async function loadInstalled(
+  server: InstalledServer,
+  installed: InstalledService,
+): Promise<ShelfMachine> {
+  const { service, machines } = installed;
+  const processes = machines.map(() => new ServerProcess(server));
+  const { snapshot, notes } = await prepareOnce(processes[0] as ServerProcess, installed);
+  const transcript = new Transcript();
+  const divergence = (): string | null =>
+    transcript.hasServerDiverged
+      ? `${server.software.name} on ${service} answered the same input differently, which is no bug of your services`
+      : null;
+  const template = server.isForked === true ? createTemplate(processes[0] as ServerProcess, snapshot) : null;
+
+  const shelfMachine: ShelfMachine = (run) => {
+    transcript.beginRun();
+    const pair: Pair = { service, machines, primary: machines[0] as string };
+    const disks = new Map<string, MachineEnv["disk"]>();
+    const running = new Set<ServerProcess>();
+    let isKept = false;
+    const failed = (error: unknown): void =>
+      run.abort(new ShelfError(`${service}: ${(error as Error).message}`, { cause: error }));
+
+    function begin(surroundings: Surroundings, instance: ProgramInstance): void {
+      const { machine } = instance;
+      const process = processes[machines.indexOf(machine.id)] as ServerProcess;
+      const isRestart = disks.has(machine.id);
+      const isFork = template !== null && !isRestart;
+      updateFiles(process, isFork ? template : snapshot, machine, disks.get(machine.id));
+      disks.set(machine.id, machine.disk);
+      const earlyMs = isRestart || isFork ? 0 : (server.bootMs ?? 0);
+      const seed = Math.floor(machine.random() * 2 ** 32);
+      if (isFork) process.fork(seed);
+      else
+        process.start(
+          { primary: pair.primary === machine.id ? undefined : pair.primary },
+          { seed, wallMs: surroundings.now().wallMs - earlyMs },
+        );
+      running.add(process);
+      instance.atEnd(() => {
+        if (isKept) return;
+        running.delete(process);
+        process.kill();
+      });
+      if (earlyMs > 0) process.runUntil("start", () => process.isReady);
+
+      const own = instance.builtIn("process") as NodeJS.Process;
+      function exited(code: number): void {
+        if (code !== 0) own.stderr.write(`${process.lastWords()}\n`);
+        surroundings.at(surroundings.now().monoMs + EXIT_MS, () => own.exit(code));
+      }
+      const gateway = new Gateway(process, surroundings, { isRestart, transcript, exited, failed });
+      instance.atEnd(() => gateway.close());
+      own.on("SIGTERM", () => {
+        process.requestStop();
+        gateway.step();
+      });
+      if (server.replication)
+        watchPrimary(run, pair, server.replication, { instance, surroundings, process, gateway });
+    }
+
+    function keep(): KeptDatabase {
+      isKept = true;
+      const process = processes[machines.indexOf(pair.primary)] as ServerProcess;
+      return {
+        kind: server.kind,
+        query(request) {
+          if (!running.has(process)) throw new Error("it is down at the end of the run");
+          process.runUntil("start", () => process.isReady);
+          const connection = process.connect();
+          try {
+            return server.query(connection, request);
+          } finally {
+            connection.close();
+          }
+        },
+        close() {
+          for (const each of running) each.kill();
+        },
+      };
+    }
+
+    const program = serverProgram((surroundings, instance) => {
+      try {
+        begin(surroundings, instance);
+      } catch (error) {
+        failed(error);
+      }
+    });
+    return { ...program, keep };
+  };
+  return Object.assign(shelfMachine, { notes, divergence, snapshot: snapshot.path });
+}
+
+interface Prepared {
+  readonly snapshot: Snapshot;
+  readonly notes: readonly string[];
+}
+
+/** The workers of a campaign use the snapshot of the thread that has started them. */
+async function prepareOnce(
+  process: ServerProcess,
+  { file, service, setup }: InstalledService,
+): Promise<Prepared> {
+  const key = JSON.stringify([import.meta.url, file, service]);
+  const inherited = getEnvironmentData(key) as Prepared | undefined;
+  if (inherited !== undefined) return inherited;
+  const notes = await prepareFiles(process, service, setup);
+  const path = `${process.data.path}-snapshot`;
+  renameSync(process.data.path, path);
+  const prepared = { snapshot: snapshotOf(path), notes };
+  setEnvironmentData(key, prepared);
+  return prepared;
+}
+
+/** Does to the real files what has happened to the machine's disk since its last life. */
+function updateFiles(
+  { data, server }: ServerProcess,
+  snapshot: Snapshot,
+  machine: MachineEnv,
+  before?: MachineEnv["disk"],
+): void {
+  const { number, powerLossCount } = machine.disk;
+  if (number !== before?.number) data.restore(snapshot);
+  else if (powerLossCount !== before.powerLossCount && server.isAppendOnly)
+    data.losePower(server.isAppendOnly, () => machine.random());
+}

@@ -1,0 +1,175 @@
+/** Writes the files from which all runs of a server start: an empty database, its schema, and what `setup` does to it. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
+import { stripVTControlCharacters } from "node:util";
+import { suspendGuards } from "../../../engine/kernel/guards.ts";
+import { createMachines } from "../../nodejs/machines.ts";
+import type { LoadSettings } from "../../nodejs/program/modules.ts";
+import { loadProgram, type Program } from "../../nodejs/program/program.ts";
+import { takeTurn } from "../../../engine/run/turn.ts";
+import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
+import { ShelfError } from "../shelf-error.ts";
+import { Gateway, type Surroundings } from "./gateway.ts";
+import { lastLines, type ServerProcess } from "./server-process.ts";
+import { serverProgram, THIS_COMPUTER } from "./surroundings.ts";
+
+/** A program of `setup`, with its paths resolved. */
+export interface SetupStep {
+  /** As the user wrote it. */
+  readonly name: string;
+  readonly file: string;
+  readonly args: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  readonly folder: string;
+  readonly loadSettings: LoadSettings;
+  readonly addressing?: Program["addressing"];
+  readonly isReal: boolean;
+}
+
+/** Virtual or real, as the program is. */
+const SETUP_S_MAX = 600;
+/** No service can have this name. */
+const SETUP_MACHINE = "clients";
+const LOOPBACK = "127.0.0.1";
+const NO_END = `has not ended after ${SETUP_S_MAX} s: does it close its connections?`;
+
+/** @returns notes for the user */
+export async function prepareFiles(
+  process: ServerProcess,
+  host: string,
+  setup: readonly SetupStep[],
+): Promise<readonly string[]> {
+  const { server } = process;
+  process.initialize();
+  process.start({ isPreparing: true }, { seed: 0, wallMs: WALL_START_MS - 2 * (server.bootMs ?? 0) });
+  try {
+    process.runUntil("start", () => process.isReady);
+    const notes = (await server.prepare?.(() => process.connect())) ?? [];
+    for (const [index, step] of setup.entries()) {
+      // Its seed is that of no run, or a service could draw the same ids again.
+      const problem = await (step.isReal
+        ? runReal(process, host, step)
+        : runSimulated(process, host, step, 2 ** 32 - 1 - index));
+      if (problem !== null) throw new ShelfError(`setup: ${step.name} ${stripVTControlCharacters(problem)}`);
+    }
+    process.requestStop();
+    process.runUntil("shut down", () => process.exitCode === 0);
+    return notes;
+  } finally {
+    process.kill();
+  }
+}
+
+/** @returns what went wrong */
+async function runSimulated(
+  process: ServerProcess,
+  host: string,
+  step: SetupStep,
+  seed: number,
+): Promise<string | null> {
+  const { file, loadSettings, env, args, folder } = step;
+  const program = { ...(await loadProgram(file, loadSettings, env)), addressing: step.addressing };
+  const problems: string[] = [];
+  const server = serverProgram((surroundings, instance) => {
+    const gateway = new Gateway(
+      process,
+      surroundings,
+      gatewayOptions(process, (problem) => problems.push(problem)),
+    );
+    instance.atEnd(() => gateway.close());
+  });
+  return takeTurn(async () => {
+    const restoreGuards = suspendGuards();
+    const machines = createMachines({
+      programs: { [host]: server, [SETUP_MACHINE]: program },
+      seed,
+      env,
+      start: { args, folder },
+      // What it writes should not be younger than the start of a run.
+      network: { latency: { kind: "constant", ms: 0.001 } },
+    });
+    const { kernel, endings, written } = machines;
+    try {
+      for (let ms = 100; ms <= SETUP_S_MAX * 1000 && endings.length + problems.length === 0; ms += 100)
+        await kernel.run(ms * 1000);
+    } finally {
+      machines.stop();
+      restoreGuards();
+    }
+    const [ending] = endings;
+    if (ending === undefined) return problems[0] ?? NO_END;
+    if (ending.code === 0) return null;
+    const why =
+      ending.error instanceof Error ? ending.error.message : written.map(({ text }) => text).join("");
+    return `${endText(ending.code ?? ending.signal, why)}. If it cannot run in the simulator, give it real: true`;
+  });
+}
+
+/** The server listens on a loopback port meanwhile. Its wall clock stays in virtual time. */
+async function runReal(
+  server: ServerProcess,
+  host: string,
+  { file, args, env, folder }: SetupStep,
+): Promise<string | null> {
+  const address = new RegExp(
+    `(?<=://(?:[^/\\s]*@)?)${host.replaceAll(".", "\\.")}(?::\\d+)?(?=[/?;]|$)`,
+    "g",
+  );
+  // Otherwise it would use the database of its own configuration, which may be a real one.
+  if (![...args, ...Object.values(env)].some((text) => text.search(address) >= 0))
+    return `runs as a real process, so its env or args need a URL with the host ${host}, which is replaced by the server's address`;
+  const problems: string[] = [];
+  const beganMs = performance.now();
+  const surroundings: Surroundings = {
+    ...THIS_COMPUTER,
+    now: (monoMs = performance.now()) => ({
+      monoMs,
+      wallMs: WALL_START_MS - SETUP_S_MAX * 1000 + monoMs - beganMs,
+    }),
+  };
+  const gateway = new Gateway(server, surroundings, {
+    ...gatewayOptions(server, (problem) => problems.push(problem)),
+    address: { host: LOOPBACK, port: 0 },
+  });
+  try {
+    if (problems[0] !== undefined) return problems[0];
+    await once(gateway.listener, "listening");
+    const { port } = gateway.listener.address() as AddressInfo;
+    const local = (text: string): string => text.replace(address, `${LOOPBACK}:${port}`);
+    const { PATH, HOME } = process.env;
+    const child = spawn(process.execPath, [file, ...args.map(local)], {
+      cwd: folder,
+      env: {
+        PATH,
+        HOME,
+        ...Object.fromEntries(Object.entries(env).map(([name, value]) => [name, local(value)])),
+      },
+      stdio: ["ignore", "pipe", "pipe"],
+      timeout: SETUP_S_MAX * 1000,
+      killSignal: "SIGKILL",
+    });
+    let output = "";
+    for (const stream of [child.stdout, child.stderr])
+      stream.setEncoding("utf8").on("data", (text: string) => (output += text));
+    const [code, signal] = (await once(child, "close")) as [number | null, string | null];
+    return problems[0] ?? (code === 0 ? null : child.killed ? NO_END : endText(code ?? signal, output));
+  } finally {
+    gateway.close();
+    gateway.listener.close();
+  }
+}
+
+function gatewayOptions(process: ServerProcess, report: (problem: string) => void) {
+  return {
+    isRestart: false,
+    exited: () => report(`has ended the server: ${process.lastWords()}`),
+    failed: (error: unknown) => report(`has failed: ${(error as Error).message}`),
+  };
+}
+
+function endText(how: number | string | null, output: string): string {
+  // Node prints the stack and the properties of an uncaught error after its message.
+  const words = /^\w*error\b.*: .+$/im.exec(output)?.[0] ?? lastLines(output);
+  return `ended ${typeof how === "number" ? "with code" : "by"} ${how}${words === "" ? "" : `: ${words}`}`;
+}

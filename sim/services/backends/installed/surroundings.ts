@@ -1,0 +1,42 @@
+/** The two places in which a gateway can work. */
+import net from "node:net";
+import { fileURLToPath } from "node:url";
+import { packageFile } from "../../../engine/files/package-files.ts";
+import type { Program } from "../../nodejs/program/program.ts";
+import { type ProgramInstance, runningInstance } from "../../nodejs/program-instance.ts";
+import type { Surroundings } from "./gateway.ts";
+
+const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+
+export const THIS_COMPUTER: Surroundings = {
+  net,
+  now: () => ({ monoMs: performance.now(), wallMs: Date.now() }),
+  at(monoMs, work) {
+    const timer = setTimeout(work, Math.min(Math.max(0, monoMs - performance.now()), TIMEOUT_MS_MAX));
+    return () => clearTimeout(timer);
+  },
+};
+
+/** The program of a simulated machine that only holds a server. */
+export function serverProgram(
+  begin: (surroundings: Surroundings, instance: ProgramInstance) => void,
+): Program {
+  return {
+    file: fileURLToPath(packageFile("dist/bundle/node.js")),
+    start() {
+      const instance = runningInstance() as ProgramInstance;
+      const { timers } = instance.machine;
+      const surroundings: Surroundings = {
+        net: instance.builtIn("net") as typeof net,
+        now: () => timers.now(),
+        at(monoMs, work) {
+          const timer = timers.start("mono", monoMs, () => instance.enter(work));
+          return () => void (instance.isOver || timers.stop(timer));
+        },
+      };
+      instance.hold(1);
+      begin(surroundings, instance);
+      return Promise.resolve({});
+    },
+  };
+}

@@ -1,0 +1,87 @@
+/**
+ * PostgreSQL itself, compiled to WebAssembly (PGlite). Making one takes seconds of processor time, so a process keeps it for all of its
+ * runs, and each of them finds it exactly as it was in the beginning. Its time and its chance are those of whoever asks it.
+ */
+import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
+import { applySchema, type AppliedSchema } from "../schema/apply-schema.ts";
+import type { Schema } from "../schema/read-schema.ts";
+import { createLibraries, offerExtensions } from "./extensions.ts";
+import { emptyFiles, loadPGlite, type Surroundings } from "./pglite.ts";
+import { message, messagesOf, STARTUP } from "./protocol.ts";
+import { offerSleep, SESSION_FUNCTIONS } from "./session-functions.ts";
+import { takeSnapshot } from "./wasm-snapshot.ts";
+
+export interface Database extends AppliedSchema {
+  /** Makes it as it was in the beginning, with its schema and nothing else. */
+  reset(): void;
+  /** What it tells each client at first of its settings, as messages. */
+  readonly parameters: Uint8Array;
+  /** Answers whole messages of PostgreSQL's protocol. */
+  answer(messages: Uint8Array, surroundings: Surroundings): Uint8Array;
+}
+
+/** Small, since all of its files are in memory anyway. */
+const START = ["-c", "shared_buffers=4MB", "-c", "max_connections=100"];
+/** Loads what PostgreSQL would otherwise load when somebody needs it first. */
+const WARM_UP = "select to_tsvector('english', 'cats'), pg_sleep(0)";
+
+const EXTENSION_ADVICE =
+  'PGlite does not ship it. For vector, install @electric-sql/pglite-pgvector; for others, use postgres({ server: "installed" })';
+
+/** @param from the file that asks for it */
+export async function createDatabase(from: string, schema: Schema): Promise<Database> {
+  let present = beginning();
+  const { PGlite, file } = loadPGlite(from, () => present);
+  const files = await emptyFiles(file, PGlite);
+  present = beginning();
+  const libraries = createLibraries();
+  const database = await PGlite.create({
+    startParams: [...PGlite.defaultStartParams, ...START],
+    loadDataDir: new Blob([files]),
+    extensions: { libraries: libraries.plugin },
+  });
+  const { FS } = database.Module;
+  // The usual ones draw many numbers at once, and keep them from one run to the next.
+  for (const name of ["random", "urandom"]) {
+    FS.unlink(`/dev/${name}`);
+    FS.createDevice("/dev", name, () => Math.floor(present.random() * 256), null);
+  }
+  offerSleep(database.Module, (ms) => present.sleep(ms));
+  await database.exec(SESSION_FUNCTIONS);
+  await database.exec(WARM_UP);
+  offerExtensions(database.Module, file);
+  const applied = await applySchema(
+    schema,
+    (messages) => database.execProtocolRawSync(messages),
+    EXTENSION_ADVICE,
+  );
+  await database.exec("discard all");
+  const greeting = messagesOf(database.execProtocolRawSync(STARTUP)).filter(({ type }) => type === "S");
+  const restoreLibraries = libraries.reserve(database.Module);
+  const restore = takeSnapshot(database.Module);
+  return {
+    ...applied,
+    parameters: Buffer.concat(greeting.map(({ type, body }) => message(type, body))),
+    reset() {
+      restore();
+      restoreLibraries();
+    },
+    answer(messages, surroundings) {
+      present = surroundings;
+      return database.execProtocolRawSync(messages);
+    },
+  };
+}
+
+/** The same in each process, until a run begins. */
+export function beginning(): Surroundings {
+  let state = 1;
+  return {
+    nowMs: () => WALL_START_MS,
+    sleep() {},
+    random() {
+      state = (state * 48_271) % 2_147_483_647;
+      return state / 2_147_483_647;
+    },
+  };
+}

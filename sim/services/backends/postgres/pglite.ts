@@ -1,0 +1,103 @@
+/** Loads PGlite, the package, in a way that it asks us for the time and for random numbers. */
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
+import { compileFunction } from "node:vm";
+import { threadId } from "node:worker_threads";
+import { createDate } from "../../nodejs/time/date.ts";
+import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
+import { findPackages } from "../optional-packages.ts";
+import type { EmscriptenModule } from "./wasm-snapshot.ts";
+
+const PACKAGE = "@electric-sql/pglite";
+
+/** What the database is to take for the present, and for chance. */
+export interface Surroundings {
+  readonly nowMs: () => number;
+  readonly random: () => number;
+  /** Advances `nowMs`, for `pg_sleep`. */
+  readonly sleep: (ms: number) => void;
+}
+
+export interface PGlite {
+  readonly Module: EmscriptenModule;
+  execProtocolRawSync(messages: Uint8Array): Uint8Array;
+  exec(statements: string): Promise<unknown>;
+  dumpDataDir(compression: "none"): Promise<Blob>;
+  close(): Promise<void>;
+}
+
+export interface PGliteClass {
+  readonly defaultStartParams: readonly string[];
+  create(options: object): Promise<PGlite>;
+}
+
+export interface LoadedPGlite {
+  readonly PGlite: PGliteClass;
+  /** Where it begins. */
+  readonly file: string;
+}
+
+type Body = (module: object, ...names: readonly unknown[]) => void;
+
+/** @param from the file that asks for it */
+export function loadPGlite(from: string, present: () => Surroundings): LoadedPGlite {
+  const [file] = findPackages("PostgreSQL", from, [PACKAGE]);
+  const realRequire = createRequire(file);
+  const fill = <T extends ArrayBufferView>(view: T): T => {
+    const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
+    for (let i = 0; i < bytes.length; i++) bytes[i] = Math.floor(present().random() * 256);
+    return view;
+  };
+  function require(id: string): unknown {
+    const name = id.replace(/^node:/, "");
+    if (name === "crypto") return { randomFillSync: fill };
+    return name === "module" ? { createRequire: () => require } : (realRequire(id) as unknown);
+  }
+  const module = { exports: {} };
+  const names = {
+    exports: module.exports,
+    require,
+    __filename: file,
+    __dirname: dirname(file),
+    importLate: async (id: string) => require(id),
+    Date: createDate({ watch: { look: () => ({ wallMs: present().nowMs() }) }, env: {} }),
+    performance: { now: () => present().nowMs() - WALL_START_MS },
+    // Its own timeouts would hit whichever client comes next: see `timeouts.ts`.
+    setTimeout() {},
+    crypto: { getRandomValues: fill },
+  };
+  // A text that is compiled so can import nothing by itself.
+  const text = readFileSync(file, "utf8").replaceAll(/\bimport\(/g, "importLate(");
+  const body = compileFunction(text, ["module", ...Object.keys(names)], { filename: file }) as Body;
+  body(module, ...Object.values(names));
+  return { PGlite: (module.exports as LoadedPGlite).PGlite, file };
+}
+
+/**
+ * The files of a database with nothing in it. Making them takes most of the time, so they are kept beside the package.
+ *
+ * @param main where the package begins
+ */
+export async function emptyFiles(main: string, PGlite: PGliteClass): Promise<Uint8Array<ArrayBuffer>> {
+  const packageFolder = dirname(dirname(main));
+  const { version } = JSON.parse(readFileSync(join(packageFolder, "package.json"), "utf8")) as {
+    readonly version: string;
+  };
+  const folder = join(packageFolder, "../../.cache-sim");
+  const file = join(folder, `postgres-${version}.tar`);
+  if (existsSync(file)) return new Uint8Array(readFileSync(file));
+  const database = await PGlite.create({ initDbStartParams: ["--wal-segsize=1"] });
+  const files = new Uint8Array(await (await database.dumpDataDir("none")).arrayBuffer());
+  await database.close();
+  try {
+    mkdirSync(folder, { recursive: true });
+    // Others may be doing the same, and must not find half of it.
+    const own = `${file}.${process.pid}-${threadId}`;
+    writeFileSync(own, files);
+    renameSync(own, file);
+  } catch {
+    // Where nothing may be written, it takes longer each time.
+  }
+  return files;
+}

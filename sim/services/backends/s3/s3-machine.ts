@@ -1,0 +1,60 @@
+/** An object store beside a user's services. */
+import type { RunRecord } from "../../../engine/contract/invariant.ts";
+import { identityFor } from "../../nodejs/tls/public-authority.ts";
+import { contentsOf } from "../contents.ts";
+import { findPackages } from "../optional-packages.ts";
+import { loadShelfProgram, type ShelfMachine } from "../shelf-machine.ts";
+import type { ProviderSettings } from "../trouble.ts";
+import type { serve } from "./s3-server.ts";
+
+export interface S3Settings extends ProviderSettings {
+  /** The buckets that exist when a run starts. Each also has the host name `BUCKET.MACHINE`. */
+  readonly buckets?: readonly string[];
+  /** By default it listens on 80 and, with TLS, on 443. */
+  readonly port?: number;
+}
+
+export interface S3Machine {
+  readonly s3: S3Settings;
+}
+
+export interface S3Object {
+  readonly bucket: string;
+  readonly key: string;
+  readonly body: Uint8Array;
+  /** The body, read as UTF-8. */
+  readonly text: string;
+  /** Such as `content-type` and `x-amz-meta-owner`. */
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+/** An S3 server that accepts any credentials. Faults cut it off, but don't crash it: what goes wrong there is its `trouble`. */
+export function s3(settings: S3Settings = {}): S3Machine {
+  return { s3: settings };
+}
+
+/** For invariants: the objects that an `s3()` machine held at the end of the run, sorted by bucket and key. */
+export function objectsOf(run: RunRecord, machine: string): readonly S3Object[] {
+  return contentsOf(run, "s3", machine) as readonly S3Object[];
+}
+
+/** @param file of the system */
+export async function loadS3(file: string, host: string, settings: S3Settings): Promise<ShelfMachine> {
+  const [s3rver] = findPackages("the S3 server", file, ["@20minutes/s3rver@4"]);
+  const server = await loadShelfProgram("s3-server");
+  const aliases = (settings.buckets ?? []).map((bucket) => `${bucket}.${host}`);
+  const identity = identityFor(host, aliases);
+  return ({ isTroubled }) => {
+    let objects = (): readonly S3Object[] => [];
+    return {
+      file,
+      aliases,
+      contents: () => ({ kind: "s3", items: objects() }),
+      async start(modules) {
+        const module = (await server.start(modules)) as { readonly serve: typeof serve };
+        objects = await module.serve(settings, { s3rver, host, identity, isTroubled });
+        return module;
+      },
+    };
+  };
+}

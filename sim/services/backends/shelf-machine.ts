@@ -1,0 +1,49 @@
+/** A machine that is no program of the user's own, ready for all runs of this process. */
+import { fileURLToPath } from "node:url";
+import type { BackendContents } from "../../engine/contract/invariant.ts";
+import { packageFile } from "../../engine/files/package-files.ts";
+import { loadProgram, type Program } from "../nodejs/program/program.ts";
+import type { Names } from "../../engine/world/sockets/names.ts";
+
+export interface ShelfRun {
+  /** Whether anything may still go wrong by chance. */
+  readonly isTroubled: () => boolean;
+  /** The host names of the run, once it has begun. */
+  readonly names: () => Names;
+  /** Ends the run with an error, for a failure that is no bug of the system under test. */
+  readonly abort: (error: Error) => void;
+  /** A route of `http()` is about to handle a POST or PATCH. @returns what to call when it has */
+  readonly watchRoute?: (machine: string, request: string, state: unknown) => (() => void) | undefined;
+}
+
+export interface ShelfProgram extends Program {
+  /** Further host names of its machine. */
+  readonly aliases?: readonly string[];
+  /** What it holds at the end of the run, for invariants. */
+  readonly contents?: () => Omit<BackendContents, "machine">;
+  /** Called before the programs are ended. Keeps a database running for invariants. */
+  readonly keep?: () => KeptDatabase;
+}
+
+export interface KeptDatabase {
+  readonly kind: string;
+  readonly query: (request: never) => unknown;
+  readonly close?: () => void;
+}
+
+/** Prepares a run, and returns what the machine executes in each of its lives. */
+export type ShelfMachine = ((run: ShelfRun) => ShelfProgram) & {
+  /** What its user should know about how it was loaded. */
+  readonly notes?: readonly string[];
+  /** For an installed server: the folder with the files from which each run starts. */
+  readonly snapshot?: string;
+  /** See `System.outsideDivergence`. */
+  readonly divergence?: () => string | null;
+};
+
+/** A program of the package's own, for a simulated machine: the names are those of `bundle.js`. */
+export function loadShelfProgram(
+  name: "http-server" | "s3-server" | "smtp-server" | "postgres-server",
+): Promise<Program> {
+  return loadProgram(fileURLToPath(packageFile(`dist/bundle/${name}.js`)), { isHarness: true });
+}

@@ -1,0 +1,60 @@
+/** A mail provider beside a user's services. */
+import type { RunRecord } from "../../../engine/contract/invariant.ts";
+import { identityFor } from "../../nodejs/tls/public-authority.ts";
+import { contentsOf } from "../contents.ts";
+import { findPackages } from "../optional-packages.ts";
+import { loadShelfProgram, type ShelfMachine } from "../shelf-machine.ts";
+import type { ProviderSettings } from "../trouble.ts";
+import type { serve } from "./smtp-server.ts";
+
+export interface SmtpSettings extends ProviderSettings {
+  /** By default it listens on 25 and 587 with STARTTLS, and on 465 with TLS. */
+  readonly port?: number;
+}
+
+export interface SmtpMachine {
+  readonly smtp: SmtpSettings;
+}
+
+/** A message that the server has accepted, decoded. A part that it lacks is empty. */
+export interface Mail {
+  /** The sender in the envelope. */
+  readonly from: string;
+  /** The recipients in the envelope, including Cc and Bcc. */
+  readonly to: readonly string[];
+  readonly subject: string;
+  readonly text: string;
+  readonly html: string;
+  /** The last value of each header, by its name in lower case. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly attachments: readonly { readonly filename: string; readonly body: Uint8Array }[];
+}
+
+/** A mail server that accepts any login. Faults cut it off, but don't crash it: what goes wrong there is its `trouble`. */
+export function smtp(settings: SmtpSettings = {}): SmtpMachine {
+  return { smtp: settings };
+}
+
+/** For invariants: the messages that an `smtp()` machine has accepted, oldest first. */
+export function mailsOf(run: RunRecord, machine: string): readonly Mail[] {
+  return contentsOf(run, "smtp", machine) as readonly Mail[];
+}
+
+/** @param file of the system */
+export async function loadSmtp(file: string, host: string, settings: SmtpSettings): Promise<ShelfMachine> {
+  const packages = findPackages("the mail server", file, ["smtp-server@3", "postal-mime@4"]);
+  const server = await loadShelfProgram("smtp-server");
+  const identity = identityFor(host);
+  return ({ isTroubled }) => {
+    const mails: Mail[] = [];
+    return {
+      file,
+      contents: () => ({ kind: "smtp", items: mails }),
+      async start(modules) {
+        const module = (await server.start(modules)) as { readonly serve: typeof serve };
+        module.serve(settings, { packages, identity, isTroubled, mails });
+        return module;
+      },
+    };
+  };
+}

@@ -1,0 +1,112 @@
+/** Finds transactions that stay open, and connections and intervals that pile up. */
+import { time } from "../../../engine/text/time-text.ts";
+import type { LiveCall } from "../live-call.ts";
+import {
+  type CheckedRun,
+  type CheckFinding,
+  groupBy,
+  isConfirmed,
+  isSubscription,
+  STUCK_US,
+} from "./checked-run.ts";
+
+/** Fewer may be one for each part of a program. */
+const PILE_MIN = 5;
+
+type Calls = readonly [LiveCall, ...LiveCall[]];
+const lastOf = (calls: Calls): LiveCall => calls.at(-1) as LiveCall;
+
+export function leaks(run: CheckedRun): Iterable<CheckFinding> {
+  const byConnection = groupBy(run.calls, ({ connection, request }) =>
+    run.open.has(connection) && request.isHousekeeping !== true ? connection : null,
+  );
+  const idle = [...byConnection.values()].filter(
+    (calls) => run.programs.has(calls[0].from) && calls.every(({ end }) => end?.fate === "answered"),
+  );
+  return [...openTransactions(run, idle), ...unusedConnections(run, idle), ...intervals(run)];
+}
+
+function* openTransactions(run: CheckedRun, connections: readonly Calls[]): Iterable<CheckFinding> {
+  const { record, serviceOf } = run;
+  for (const calls of connections) {
+    const { transaction, request, answer } = lastOf(calls);
+    const begin = calls.find((call) => call.transaction === transaction && call.request.edge === "begin");
+    if (begin === undefined || request.edge === "end" || !isConfirmed(begin)) continue;
+    // MySQL rolls back the victim of a deadlock.
+    if (answer?.status === "1213" || record.endUs - Math.max(begin.sentAt.timeUs, run.calmUs) < STUCK_US)
+      continue;
+    const isAtWork = run.calls.some(
+      ({ from, activity, end }) =>
+        from === begin.from &&
+        activity === begin.activity &&
+        (end?.fate === "crashed" || record.endUs - (end?.at.timeUs ?? Infinity) < STUCK_US),
+    );
+    if (isAtWork) continue;
+    yield {
+      summary: `${serviceOf(begin.from)} left a transaction open on ${serviceOf(begin.to)}`,
+      details: `${begin.from} began it at ${time(begin.sentAt.timeUs)}. Its last statement was ${request.kind}.`,
+      advice: "Commit or roll back on every path.",
+      operation: run.operationOf(begin),
+      stack: begin.origin.stack,
+    };
+  }
+}
+
+/** A pool opens a connection when all others are busy. A leak opens one although the one before is idle for good. */
+function* unusedConnections(run: CheckedRun, connections: readonly Calls[]): Iterable<CheckFinding> {
+  const { record, serviceOf } = run;
+  const groups = groupBy(connections, (calls) =>
+    calls.some(isSubscription) ? null : `${calls[0].from} ${calls[0].to}`,
+  );
+  for (const group of groups.values()) {
+    if (group.length < PILE_MIN) continue;
+    const pile: LiveCall[] = [];
+    let idleUs = -1;
+    for (const calls of group.toSorted((a, b) => lastOf(a).sentAt.order - lastOf(b).sentAt.order)) {
+      const last = lastOf(calls);
+      if ((run.open.get(last.connection) ?? 0) <= idleUs) continue;
+      // The work that has used it last may have held it until its own end.
+      const doneUs = run.calls.reduce(
+        (us, { activity, end }) =>
+          activity === last.activity ? Math.max(us, end?.at.timeUs ?? Infinity) : us,
+        0,
+      );
+      if (record.endUs - doneUs < STUCK_US) continue;
+      idleUs = doneUs;
+      pile.push(last);
+    }
+    const [first] = pile;
+    if (first === undefined || pile.length < PILE_MIN) continue;
+    yield {
+      summary: `${serviceOf(first.from)} leaks connections to ${serviceOf(first.to)}`,
+      details: `${first.from} opened ${pile.length} in turn, and neither reused nor closed them. The first was last used for ${first.request.kind} at ${time(first.sentAt.timeUs)}.`,
+      advice: "Close or release each connection, or share one client.",
+      operation: run.operationOf(first),
+      stack: first.origin.stack,
+    };
+  }
+}
+
+function* intervals({ record, observer, serviceOf, operationOf }: CheckedRun): Iterable<CheckFinding> {
+  const groups = groupBy(observer.timers.values(), ({ instance, timer, isInternal, createdUs }) =>
+    timer._repeat === null || isInternal || record.endUs - createdUs < STUCK_US
+      ? null
+      : `${instance.machine.id} ${timer._repeat} ${Function.prototype.toString.call(timer._onTimeout)}`,
+  );
+  const keyCount = new Set(record.history.map(({ key }) => key)).size;
+  for (const group of groups.values()) {
+    const [first] = group;
+    const { id } = first.instance.machine;
+    const count = new Set(group.map(({ createdUs }) => createdUs)).size;
+    // One for each connection is a heartbeat, and one for each key a refresh.
+    if (count < PILE_MIN || count <= Math.max(keyCount, observer.connectionCounts.get(first.instance) ?? 0))
+      continue;
+    yield {
+      summary: `${serviceOf(id)} leaks intervals of ${first.timer._repeat} ms`,
+      details: `${group.length} with the same callback were running on ${id} when the run ended, the first since ${time(first.createdUs)}.`,
+      advice: "Call clearInterval on every path.",
+      operation: operationOf(first),
+      stack: first.stack,
+    };
+  }
+}

@@ -1,0 +1,236 @@
+/**
+ * The calls of one connection. Bytes are decoded when they are written, so a request that never arrives is known too.
+ * Of reading, only the count matters: a message has arrived when the other side has read up to its last byte.
+ */
+import type { CallFate, CallMoment } from "../../engine/contract/call.ts";
+import type { Secrets } from "../../engine/text/secrets.ts";
+import type { StepListener } from "../../engine/world/moments.ts";
+import {
+  type Conversation,
+  type Decoder,
+  type Exchange,
+  type Request,
+  type Side,
+  success,
+} from "./decoder.ts";
+import { Input } from "./input.ts";
+import type { Attribution, LiveCall } from "./live-call.ts";
+import { detect } from "./protocols/detect.ts";
+import { type Sender, stepName } from "./steps.ts";
+import { bytesText } from "./values.ts";
+
+/** What the connections of a run share. */
+export interface CallLog {
+  readonly calls: LiveCall[];
+  readonly secrets: Secrets;
+  readonly step?: StepListener | undefined;
+  now(): CallMoment;
+}
+
+/** The end of a message that the other side has yet to read. */
+interface Mark {
+  readonly position: number;
+  readonly call: LiveCall;
+  readonly arrive: () => void;
+}
+
+/** Finds the origin of a request that is being written. */
+export type Attribute = (stream?: number) => Attribution;
+
+const otherThan = (side: Side): Side => (side === "client" ? "server" : "client");
+
+export class Connection implements Conversation {
+  readonly client = new Input();
+  readonly server = new Input();
+  readonly secrets: Secrets;
+  isEncrypted = false;
+  /** False while the client only logs in. */
+  hasCalls = false;
+  /** The calls for whose answer the client waits. */
+  readonly waiting = new Set<LiveCall>();
+  readonly streams = new Map<number, LiveCall>();
+  /** Only if faults need the steps. */
+  readonly senders: Partial<Record<Side, Sender>> = {};
+  readonly number: number;
+  readonly openedUs: number;
+  /** Set once the client can use it no longer. It is lost if the client has not ended it first. */
+  closed: { readonly atUs: number; readonly isLost: boolean } | null = null;
+  private readonly log: CallLog;
+  private readonly machines: Readonly<Record<Side, string>>;
+  /** Undefined until the first write, and null for bytes that no decoder knows. */
+  private readers: ReturnType<Decoder> | null | undefined;
+  private readonly writtenBytes = { client: 0, server: 0 };
+  private readonly marks: Record<Side, Mark[]> = { client: [], server: [] };
+  private attribute: Attribute;
+  private transaction: string | null = null;
+  /** Set until the connection is made. */
+  private attempt: LiveCall | null;
+
+  constructor(
+    log: CallLog,
+    number: number,
+    machines: Readonly<Record<Side, string>>,
+    port: number,
+    attribute: Attribute,
+  ) {
+    this.log = log;
+    this.secrets = log.secrets;
+    this.number = number;
+    this.machines = machines;
+    this.attribute = attribute;
+    this.attempt = this.begin("client", {
+      protocol: "tcp",
+      kind: "connect",
+      summary: `connect to ${machines.server}:${port}`,
+    });
+    this.waiting.add(this.attempt);
+    this.openedUs = this.attempt.sentAt.timeUs;
+  }
+
+  /** Only an attempt that fails stays a call. */
+  connected(): void {
+    if (this.attempt === null) return;
+    this.waiting.delete(this.attempt);
+    this.log.calls.splice(this.log.calls.lastIndexOf(this.attempt), 1);
+    this.attempt = null;
+  }
+
+  wrote(side: Side, bytes: Buffer, attribute: Attribute): void {
+    this.attribute = attribute;
+    this.writtenBytes[side] += bytes.length;
+    if (this.readers === undefined) this.readers = detect(side, bytes)?.(this) ?? null;
+    if (this.readers !== null) this[side].add(bytes);
+    if (this.decode(side)) return;
+    this[side].position = this.writtenBytes[side];
+    const body = bytesText(bytes);
+    const unanswered =
+      side === "server"
+        ? [...this.waiting].find((call) => call.answeredAt === null && call !== this.attempt)
+        : undefined;
+    if (unanswered !== undefined)
+      return this.exchangeOf(unanswered).answer({ ...success("bytes", body), body });
+    const [line] = attribute().origin.stack;
+    const kind = line === undefined ? "write" : `write at ${line.file}:${line.line}`;
+    this.tell(side, { protocol: "tcp", kind, summary: body, body });
+  }
+
+  /** A side writes no more. That may be how its last message ends. */
+  ended(side: Side): void {
+    this[side].isEnded = true;
+    this.decode(side);
+  }
+
+  /** A side has read so many bytes in all. Returns the calls whose messages it has finished, or else the one that it is in. */
+  read(side: Side, totalBytes: number): LiveCall[] {
+    const marks = this.marks[otherThan(side)];
+    const unread = marks.findIndex(({ position }) => position > totalBytes);
+    const arrived = marks.splice(0, unread < 0 ? marks.length : unread);
+    for (const { arrive } of arrived) arrive();
+    return [...new Set((arrived.length > 0 ? arrived : marks.slice(0, 1)).map(({ call }) => call))];
+  }
+
+  /** The client waits no longer. Returns the calls that this ends. */
+  close(fate: CallFate, problem: string | null = null): LiveCall[] {
+    this.closed ??= { atUs: this.log.now().timeUs, isLost: fate === "reset" && !this.client.isEnded };
+    const calls = [...this.waiting];
+    for (const call of calls) this.end(call, fate, problem);
+    return calls;
+  }
+
+  ask(request: Request): Exchange {
+    const call = this.begin("client", request);
+    this.waiting.add(call);
+    this.hasCalls ||= request.isHousekeeping !== true;
+    if (request.stream !== undefined) this.streams.set(request.stream, call);
+    const exchange = this.exchangeOf(call);
+    exchange.extend(request);
+    this.noteSteps("client", call, false);
+    return exchange;
+  }
+
+  tell(from: Side, message: Request): void {
+    const call = this.begin(from, message);
+    this.mark(from, call, () => {
+      call.receivedAt = this.log.now();
+      this.end(call, "delivered");
+    });
+    this.noteSteps(from, call, false);
+  }
+
+  /** Reports that a message is being sent, and later that its beginning has arrived. */
+  private noteSteps(writer: Side, call: LiveCall, isAnswer: boolean): void {
+    const { step } = this.log;
+    if (step === undefined) return;
+    const name = this.secrets.hide(stepName(call.request, isAnswer));
+    const canRepeat = !isAnswer && call.request.protocol === "http" && !this.isEncrypted;
+    step(this.machines[writer], "sends", name, this.senders[writer]?.begin(canRepeat));
+    this.mark(writer, call, () => step(this.machines[otherThan(writer)], "receives", name));
+  }
+
+  private decode(side: Side): boolean {
+    try {
+      this.readers?.[side].next();
+    } catch {
+      this.readers = null;
+    }
+    return this.readers !== null;
+  }
+
+  private begin(side: Side, request: Request): LiveCall {
+    const { origin, evidence, activity } = this.attribute(request.stream);
+    const sentAt = this.log.now();
+    if (request.edge === "begin") this.transaction ??= String(sentAt.order);
+    const call: LiveCall = {
+      origin,
+      evidence,
+      activity,
+      from: this.machines[side],
+      to: this.machines[otherThan(side)],
+      connection: this.number,
+      isEncrypted: this.isEncrypted,
+      transaction: request.transaction ?? this.transaction,
+      request,
+      sentAt,
+      answer: null,
+      receivedAt: null,
+      answeredAt: null,
+      end: null,
+    };
+    if (request.edge === "end") this.transaction = null;
+    this.log.calls.push(call);
+    return call;
+  }
+
+  private exchangeOf(call: LiveCall): Exchange {
+    return {
+      extend: (request) => {
+        call.request = request;
+        if (call.answer === null) call.receivedAt = null;
+        this.mark("client", call, () => {
+          if (call.request === request) call.receivedAt ??= this.log.now();
+        });
+      },
+      answer: (answer, isPartial = false) => {
+        // A server may answer before it has read the body.
+        call.receivedAt ??= this.log.now();
+        if (call.answer === null) this.noteSteps("server", call, true);
+        call.answer = answer;
+        if (!isPartial) call.answeredAt = this.log.now();
+        this.mark("server", call, () => isPartial || this.end(call, "answered"));
+      },
+      cancel: (by, problem) => {
+        if (by === "client") this.end(call, "abandoned");
+        else this.mark("server", call, () => this.end(call, "reset", problem));
+      },
+    };
+  }
+
+  private mark(writer: Side, call: LiveCall, arrive: () => void): void {
+    this.marks[writer].push({ position: this[writer].position, call, arrive });
+  }
+
+  private end(call: LiveCall, fate: CallFate, problem: string | null = null): void {
+    call.end ??= { at: this.log.now(), fate, problem };
+    this.waiting.delete(call);
+  }
+}

@@ -1,0 +1,61 @@
+/** What a decoder of one protocol gets and gives. It knows nothing of time, machines or source lines. */
+import type { CallAccess, CallAnswer, CallMessage, CallProtocol } from "../../engine/contract/call.ts";
+import type { Secrets } from "../../engine/text/secrets.ts";
+import type { Input, Reading } from "./input.ts";
+
+export type Side = "client" | "server";
+
+export interface Request extends CallMessage {
+  readonly protocol: CallProtocol;
+  readonly kind: string;
+  readonly access?: CallAccess;
+  readonly isHousekeeping?: boolean;
+  /** The server recognizes a repeat of it. */
+  readonly isDeduplicated?: boolean;
+  /** For a transaction that is bound to its connection. */
+  readonly edge?: "begin" | "end" | undefined;
+  /** Names a transaction that is not. */
+  readonly transaction?: string | undefined;
+  /** Of HTTP/2. */
+  readonly stream?: number;
+}
+
+/** A call under way. A message ends where its `Input` stands when the decoder reports it. */
+export interface Exchange {
+  /** More of the request was written. */
+  extend(request: Request): void;
+  /** @param isPartial true if more of it is to come */
+  answer(answer: CallAnswer, isPartial?: boolean): void;
+  /** One side has broken off this call, and keeps the connection. */
+  cancel(by: Side, problem: string): void;
+}
+
+export interface Conversation extends Readonly<Record<Side, Input>> {
+  readonly secrets: Secrets;
+  /** The client has written a request, or its head. */
+  ask(request: Request): Exchange;
+  /** A side has written a message that needs no answer. */
+  tell(from: Side, message: Request): void;
+}
+
+/** If a side throws, the rest of the connection is shown as bytes. */
+export type Decoder = (conversation: Conversation) => Readonly<Record<Side, Reading>>;
+
+export const housekeeping = (protocol: CallProtocol, kind: string, summary = kind): Request => ({
+  protocol,
+  kind,
+  summary,
+  isHousekeeping: true,
+});
+
+export const success = (status: string, summary = status): CallAnswer => ({
+  status,
+  summary,
+  isError: false,
+});
+
+export const failure = (status: string, text: string): CallAnswer => ({
+  status,
+  summary: `${status} ${text}`,
+  isError: true,
+});

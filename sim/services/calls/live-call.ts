@@ -1,0 +1,133 @@
+/** A call while its run goes on, and how it becomes plain data afterwards. */
+import type {
+  Call,
+  CallAnswer,
+  CallFate,
+  CallMessage,
+  CallMoment,
+  SourceLine,
+} from "../../engine/contract/call.ts";
+import type { Secrets } from "../../engine/text/secrets.ts";
+import { shortened } from "../../engine/text/shortened.ts";
+import type { Request } from "./decoder.ts";
+
+/** On whose behalf code runs. */
+export interface Scope {
+  readonly operation: string | null;
+  readonly parent: LiveCall | null;
+}
+
+export interface Origin extends Scope {
+  readonly stack: readonly SourceLine[];
+  /** When the user's code ran, as in `CallMoment.order`. */
+  readonly order: number;
+  readonly timeUs?: number;
+  /** Whether a library or Node.js was running, and not the user's code itself. */
+  readonly isInLibrary: boolean;
+}
+
+export interface Attribution {
+  origin: Origin;
+  /** `stack`: the user's code was on the stack of the write. `context`: it had run before. Both may yet be corrected. */
+  evidence: "context" | "stack" | "certain";
+  readonly activity: string;
+}
+
+export interface LiveCall
+  extends Attribution, Pick<Call, "from" | "to" | "connection" | "isEncrypted" | "sentAt"> {
+  request: Request;
+  answer: CallAnswer | null;
+  receivedAt: CallMoment | null;
+  answeredAt: CallMoment | null;
+  end: { readonly at: CallMoment; readonly fate: CallFate; readonly problem: string | null } | null;
+  readonly transaction: string | null;
+}
+
+const SUMMARY_LENGTH_MAX = 240;
+const BODY_LENGTH_MAX = 4096;
+
+const placeOf = ({ file, line }: SourceLine): string => `${file}:${line}`;
+
+export function finishCalls(live: readonly LiveCall[], secrets: Secrets): Call[] {
+  const calls = live.toSorted((a, b) => a.sentAt.order - b.sentAt.order);
+  const ids = new Map<LiveCall | string | null, number>(calls.map((call, id) => [call, id]));
+  const sourceOf = sourcesOf(calls);
+  // A value may be recognized as a secret only in a later call.
+  for (const { request, answer } of calls) secrets.hideIn([request, answer]);
+  return calls.map((call, id) => {
+    const { from, to, connection, isEncrypted, sentAt, receivedAt, answeredAt, end, origin, transaction } =
+      call;
+    const { request, answer } = secrets.hideIn({ request: call.request, answer: call.answer });
+    const { kind, isHousekeeping = false, access = { reads: [], writes: [] } } = request;
+    const operation = operationOf(origin);
+    if (transaction !== null && !ids.has(transaction)) ids.set(transaction, id);
+    return {
+      id,
+      protocol: request.protocol,
+      isEncrypted,
+      from,
+      to,
+      connection,
+      kind,
+      isHousekeeping,
+      request: shown(request),
+      answer: answer && { status: answer.status, isError: answer.isError, ...shown(answer) },
+      access,
+      fate: fateOf(call),
+      problem: end?.problem ?? null,
+      calledUs: origin.timeUs ?? sentAt.timeUs,
+      sentAt,
+      receivedAt,
+      answeredAt,
+      endedAt: end?.at ?? null,
+      operation,
+      activity: operation ?? call.activity,
+      parent: ids.get(origin.parent) ?? null,
+      transaction: ids.get(transaction) ?? null,
+      stack: origin.stack,
+      source: sourceOf(call),
+    };
+  });
+}
+
+/** The origin of the parent may have been corrected since this call was made. */
+function operationOf(scope: Scope): string | null {
+  let root = scope;
+  while (root.parent !== null) root = root.parent.origin;
+  return root.operation;
+}
+
+function fateOf({ end, receivedAt, answeredAt }: LiveCall): CallFate {
+  if (end === null) return receivedAt === null || answeredAt !== null ? "lost" : "open";
+  return end.fate === "abandoned" && answeredAt !== null ? "late" : end.fate;
+}
+
+/** A frame is a wrapper if it makes more kinds of calls than the line that has called it. */
+function sourcesOf(calls: readonly LiveCall[]): (call: LiveCall) => SourceLine | null {
+  const kinds = new Map<string, Set<string>>();
+  const pathOf = (stack: readonly SourceLine[], depth: number): string =>
+    stack
+      .slice(0, depth + 1)
+      .map(placeOf)
+      .join();
+  for (const { origin, request, answer } of calls) {
+    // Without an answer, the line may be a guess.
+    if (request.isHousekeeping === true || answer === null) continue;
+    for (const depth of origin.stack.keys()) {
+      const path = pathOf(origin.stack, depth);
+      kinds.set(path, (kinds.get(path) ?? new Set<string>()).add(request.kind));
+    }
+  }
+  return ({ origin: { stack } }) => {
+    const counts = stack.map((_, depth) => kinds.get(pathOf(stack, depth))?.size ?? Infinity);
+    return stack[counts.indexOf(Math.min(...counts))] ?? null;
+  };
+}
+
+function shown({ summary, headers, body = "" }: CallMessage): CallMessage {
+  return {
+    summary: shortened(summary.replaceAll(/\s+/g, " ").trim(), SUMMARY_LENGTH_MAX),
+    ...(headers !== undefined && { headers }),
+    ...(body !== "" && { body: shortened(body, BODY_LENGTH_MAX) }),
+  };
+}

@@ -1,0 +1,73 @@
+/** What HTTP/1.1 and HTTP/2 have in common. */
+import { brotliDecompressSync, constants, unzipSync } from "node:zlib";
+import type { CallAnswer } from "../../../engine/contract/call.ts";
+import type { Request } from "../decoder.ts";
+import { Body, bytesText, isWord } from "../values.ts";
+
+const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
+export const UNPACKED_BYTES_MAX = 16_777_216;
+
+/** The request line and the status are among the headers, as in HTTP/2. */
+export class HttpMessage {
+  readonly body = new Body();
+  private readonly fields = new Map<string, string>();
+
+  /** @param list names and values in turn */
+  addHeaders(list: readonly string[]): void {
+    for (let at = 0; at < list.length; at += 2) {
+      const [name, value] = [String(list[at]).toLowerCase(), String(list[at + 1])];
+      const before = name.startsWith(":") ? undefined : this.fields.get(name);
+      this.fields.set(name, before === undefined ? value : `${before}\n${value}`);
+    }
+  }
+
+  get(name: string): string {
+    return this.fields.get(name) ?? "";
+  }
+
+  get headers(): Record<string, string> {
+    return Object.fromEntries([...this.fields].filter(([name]) => !name.startsWith(":")));
+  }
+}
+
+export function httpRequest(protocol: "http" | "http2", message: HttpMessage): Request {
+  const [method, target, body] = [message.get(":method"), message.get(":path"), bodyText(message)];
+  const host = target.startsWith("/") ? message.get(":authority") || message.get("host") : "";
+  const [path = ""] = target.split("?");
+  const route = path.replaceAll(/[^/]+/g, (part) => (isWord(part) ? part : ":id"));
+  return {
+    protocol,
+    kind: `${method} ${route}`,
+    summary: `${method} ${host}${target} ${body}`,
+    headers: message.headers,
+    body,
+    access: SAFE_METHODS.has(method) ? { reads: [path], writes: [] } : { reads: [], writes: [path] },
+  };
+}
+
+export function httpAnswer(message: HttpMessage): CallAnswer {
+  const [status, body] = [message.get(":status"), bodyText(message)];
+  return {
+    status,
+    isError: Number(status) >= 400,
+    summary: `${status} ${body}`,
+    headers: message.headers,
+    body,
+  };
+}
+
+const bodyText = (message: HttpMessage): string =>
+  bytesText(unpacked(message.body.bytes, message.get("content-encoding")));
+
+/** Also unpacks a mere beginning. Returns the same bytes if it cannot. */
+export function unpacked(bytes: Buffer, encoding: string): Buffer {
+  const maxOutputLength = UNPACKED_BYTES_MAX;
+  try {
+    if (encoding === "br")
+      return brotliDecompressSync(bytes, { maxOutputLength, finishFlush: constants.BROTLI_OPERATION_FLUSH });
+    if (encoding !== "gzip" && encoding !== "deflate") return bytes;
+    return unzipSync(bytes, { maxOutputLength, finishFlush: constants.Z_SYNC_FLUSH });
+  } catch {
+    return bytes;
+  }
+}

@@ -1,0 +1,128 @@
+/** The Redis protocol, RESP2 and RESP3. */
+import { exists, getKeyIndexes, hasFlag } from "@ioredis/commands";
+import type { CallAnswer } from "../../../engine/contract/call.ts";
+import { isSecretName, type Secrets } from "../../../engine/text/secrets.ts";
+import { type Decoder, type Exchange, type Request, success } from "../decoder.ts";
+import type { Input, Reading } from "../input.ts";
+import { bytesText, isWord } from "../values.ts";
+
+type Value = string | number | null | Value[];
+
+const HOUSEKEEPING = /^(?:AUTH|HELLO|CLIENT|SELECT|PING|INFO|QUIT|COMMAND|READONLY|CLUSTER|SCRIPT)$/;
+const EDGES: Readonly<Record<string, Request["edge"]>> = { MULTI: "begin", EXEC: "end", DISCARD: "end" };
+const SUBSCRIPTION = /^[ps]?(?:un)?subscribe$/;
+const SCRIPT_LENGTH_MAX = 24;
+
+export const decodeResp: Decoder = (conversation) => {
+  const { client, server, secrets } = conversation;
+  /** A subscription is confirmed once for each of its channels. */
+  const waiting: { readonly exchange: Exchange; readonly name: string; channels: number }[] = [];
+
+  function* commands(): Reading {
+    for (;;) {
+      const value = yield* readValue(client);
+      if (!Array.isArray(value)) throw new RangeError("a command is a list");
+      const [name = "", ...args] = value.map(String);
+      const exchange = conversation.ask(commandOf(name.toLowerCase(), args, secrets));
+      waiting.push({ exchange, name: name.toLowerCase(), channels: args.length });
+    }
+  }
+
+  function* replies(): Reading {
+    let isSubscribed = false;
+    for (;;) {
+      const type = (yield* server.peek()).toString("latin1", 0, 1);
+      const value = yield* readValue(server);
+      const [next] = waiting;
+      const list = Array.isArray(value) ? value : [];
+      const event = String(list[0] ?? "push");
+      const mayBePushed: boolean = type === ">" || isSubscribed;
+      if (SUBSCRIPTION.test(event) && (mayBePushed || next?.name === event)) {
+        isSubscribed = type !== ">" && list[2] !== 0;
+        if (next?.name !== event || --next.channels > 0) continue;
+      } else if (type === ">" || next === undefined || (isSubscribed && event.endsWith("message"))) {
+        conversation.tell("server", { protocol: "redis", kind: event, summary: [value].flat().join(" ") });
+        continue;
+      }
+      waiting.shift()?.exchange.answer(replyOf(type, value, secrets));
+    }
+  }
+
+  return { client: commands(), server: replies() };
+};
+
+function* readValue(input: Input): Reading<Value> {
+  const line = yield* input.line();
+  const [type = "?", text] = [line[0], line.slice(1)];
+  if ("+-,(#".includes(type)) return text;
+  const number = Number(text);
+  if (type === ":") return Number.isSafeInteger(number) ? number : text;
+  if (type === "_" || number === -1) return null;
+  // A verbatim string begins with its format, such as `txt:`.
+  if ("$=!".includes(type))
+    return bytesText((yield* input.take(number + 2)).subarray(type === "=" ? 4 : 0, -2));
+  if (!"*~>%|".includes(type) || !Number.isInteger(number)) throw new RangeError("this is not RESP");
+  const items: Value[] = [];
+  while (items.length < ("%|".includes(type) ? 2 * number : number)) items.push(yield* readValue(input));
+  return type === "|" ? yield* readValue(input) : items;
+}
+
+function commandOf(command: string, args: string[], secrets: Secrets): Request {
+  const name = command.toUpperCase();
+  const places = exists(command) ? getKeyIndexes(command, args) : [];
+  const keys = places.flatMap((at) => args[at] ?? []);
+  const isLogin = name === "AUTH" || name === "ACL" || name === "HELLO";
+  const words = args.map((word, at) => {
+    const isSecret = isLogin
+      ? at > 0 || name === "AUTH"
+      : !places.includes(at) && /^(?:requirepass|masterauth)$/.test(args[at - 1] ?? "");
+    return isSecret || (!places.includes(at) && isNamedSecret(args, at)) ? secrets.add(word) : word;
+  });
+  const [script = ""] = words;
+  const brief = name.startsWith("EVAL")
+    ? [`"${script.trim().slice(0, SCRIPT_LENGTH_MAX)}…"`, ...words.slice(1)]
+    : words;
+  return {
+    protocol: "redis",
+    kind: keys[0] === undefined ? name : `${name} ${keyPattern(keys[0])}`,
+    summary: [name, ...brief].join(" "),
+    body: [name, ...words].join(" "),
+    access:
+      keys.length > 0 && (name === "WATCH" || hasFlag(command, "readonly"))
+        ? { reads: keys, writes: [] }
+        : { reads: [], writes: keys },
+    isHousekeeping: HOUSEKEEPING.test(name),
+    edge: EDGES[name],
+  };
+}
+
+/** `item:*` for `item:book`. */
+function keyPattern(key: string): string {
+  const [prefix = "", ...rest] = key.split(":");
+  return rest.length > 0 && isWord(prefix) ? `${prefix}:*` : "*";
+}
+
+/** Keys and fields stand before their values. A number is a fencing token or a time to live. */
+function isNamedSecret(list: readonly Value[], at: number): boolean {
+  const [name, value] = [list[at - 1], list[at]];
+  return (
+    typeof name === "string" &&
+    typeof value === "string" &&
+    !/^\d{1,5}$/.test(value) &&
+    !name.includes("\n") &&
+    name.split(":").some(isSecretName)
+  );
+}
+
+function replyOf(type: string, value: Value, secrets: Secrets): CallAnswer {
+  if (value === null) return success("nil");
+  if (Array.isArray(value)) {
+    const hide = (each: Value, at: number, list: Value[]): Value =>
+      Array.isArray(each) ? each.map(hide) : isNamedSecret(list, at) ? secrets.add(String(each)) : each;
+    const body = JSON.stringify(value.map(hide));
+    return { ...success("array", body), body };
+  }
+  const text = String(value);
+  if ("+-!".includes(type)) return { status: text.split(" ")[0] ?? "", summary: text, isError: type !== "+" };
+  return { ...success(type === ":" ? "integer" : "string", text), body: text };
+}

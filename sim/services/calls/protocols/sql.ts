@@ -1,0 +1,144 @@
+/** What a statement says, from its tokens: its kind, its text with the values in place, and its tables. */
+import { Lexer } from "../../backends/schema/lexer.ts";
+import type { CallAccess, CallAnswer } from "../../../engine/contract/call.ts";
+import { isSecretName, type Secrets } from "../../../engine/text/secrets.ts";
+import { type Request, success } from "../decoder.ts";
+import { ROWS_MAX } from "../values.ts";
+
+export type SqlValue = string | number | null;
+type Dialect = "postgres" | "mysql";
+
+interface Token {
+  readonly text: string;
+  /** In lower case and without quotes. Empty for a value. */
+  readonly name: string;
+  readonly space: string;
+}
+
+/** Tokens that the lexer of scripts leaves in pieces. */
+const WHOLE = /\$\d+|\d+\.\d+|`[^`]*`|(?<=[=(,] ?)-\d+(?:\.\d+)?/y;
+const SESSION =
+  /^(?:set (?!transaction)|show |deallocate |discard |select (?:\?$|version\(|@@))|\bpg_(?:catalog|type)\b/i;
+
+export function sqlRequest(
+  protocol: Dialect,
+  sql: string,
+  values: readonly SqlValue[],
+  secrets: Secrets,
+): Request {
+  const tokens = tokensOf(sql, protocol, values);
+  const joined = (show: (token: Token) => string): string =>
+    tokens
+      .map((token) => token.space + show(token))
+      .join("")
+      .trim();
+  const kind = joined(({ text, name }) => (name === "" ? "?" : text))
+    .replaceAll(/\?(?:, ?\?)+/g, "?")
+    .replaceAll(/(\([^()]*\))(?:, ?\1)+/g, "$1")
+    .replace(/(savepoint) \S+/i, "$1 ?");
+  const hidden = secretValues(tokens);
+  const body = joined((token) =>
+    hidden.has(token) ? `'${secrets.add(token.text.replaceAll(/^['"]|['"]$/g, ""))}'` : token.text,
+  );
+  const access = accessOf(tokens);
+  const isHousekeeping = access.writes.length === 0 && SESSION.test(kind);
+  return { protocol, kind, summary: body, body, access, edge: edgeOf(kind), isHousekeeping };
+}
+
+function edgeOf(kind: string): Request["edge"] {
+  if (/(?:^|; ?)(?:commit|end|abort|rollback)(?: work| transaction)?;?$/i.test(kind)) return "end";
+  return /(?:^|; ?)(?:begin|start transaction)\b/i.test(kind) ? "begin" : undefined;
+}
+
+function tokensOf(sql: string, dialect: Dialect, values: readonly SqlValue[]): Token[] {
+  const lexer = new Lexer(sql);
+  lexer.hasEscapes = dialect === "mysql";
+  const tokens: Token[] = [];
+  let [end, marks] = [0, 0];
+  for (let token = lexer.next(); token !== null; token = lexer.next()) {
+    if (token.kind === "comment") continue;
+    WHOLE.lastIndex = token.start;
+    if (WHOLE.test(sql)) lexer.position = WHOLE.lastIndex;
+    const space = token.start > end ? " " : "";
+    const text = sql.slice(token.start, (end = lexer.position));
+    const place = dialect === "mysql" && text === "?" ? ++marks : Number(/^\$(\d+)$/.exec(text)?.[1] ?? 0);
+    const isString = token.kind === "quoted" && (dialect === "mysql" || !text.startsWith('"'));
+    const isValue = place > 0 || isString || /^-?\d/.test(text);
+    const value = values[place - 1];
+    tokens.push({
+      text: value === undefined ? text : literal(value),
+      name: isValue ? "" : text.replaceAll(/["`]/g, "").toLowerCase(),
+      space,
+    });
+  }
+  return tokens;
+}
+
+function literal(value: SqlValue): string {
+  return typeof value !== "string" || /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/.test(value)
+    ? String(value)
+    : `'${value.replaceAll("'", "''")}'`;
+}
+
+/** The values that follow the name of a secret, or are inserted into a column with such a name. */
+function secretValues(tokens: readonly Token[]): Set<Token> {
+  const found = new Set<Token>();
+  let columns: string[] = [];
+  let [depth, listDepth, column, subject] = [0, -1, 0, ""];
+  for (const [at, token] of tokens.entries()) {
+    const { name, text } = token;
+    if (name === "(" && depth++ === listDepth) column = 0;
+    else if (name === ")") depth--;
+    else if (name === "," && depth === listDepth + 1) column++;
+    else if (name === "values") {
+      const before = tokens.slice(0, at).map((each) => each.name);
+      columns = before.slice(before.lastIndexOf("(") + 1, -1).filter((each) => each !== ",");
+      listDepth = depth;
+    } else if (name === "") {
+      const owner = listDepth >= 0 ? (columns[column] ?? "") : subject;
+      const isFencingToken = owner.endsWith("token") && /^\d+$/.test(text);
+      if ((isSecretName(owner) || owner === "identified") && !isFencingToken && text !== "null")
+        found.add(token);
+    } else if (/^\w/.test(name)) {
+      if (depth <= listDepth) listDepth = -1;
+      if (tokens[at + 1]?.name !== "(" && name !== "by" && name !== "like") subject = name;
+    }
+  }
+  return found;
+}
+
+function accessOf(tokens: readonly Token[]): CallAccess {
+  const [reads, writes] = [new Set<string>(), new Set<string>()];
+  const nameAt = (at: number): string => tokens[at]?.name ?? "";
+  for (const [at, { name }] of tokens.entries()) {
+    const table = nameAt(nameAt(at + 2) === "." ? at + 3 : at + 1);
+    if (!/^\p{L}|^_/u.test(table)) continue;
+    const isUpdate = name === "update" && !["for", "do", "key", "on"].includes(nameAt(at - 1));
+    if (isUpdate || name === "into" || (name === "from" && nameAt(at - 1) === "delete")) writes.add(table);
+    else if (name === "from" || name === "join") reads.add(table);
+  }
+  return { reads: [...reads], writes: [...writes] };
+}
+
+/** Collects the first rows of a result. */
+export class Rows {
+  count = 0;
+  private readonly kept: object[] = [];
+
+  add(columns: readonly string[], values: readonly unknown[]): void {
+    if (this.count++ < ROWS_MAX)
+      this.kept.push(Object.fromEntries(values.map((value, at) => [columns[at] ?? at + 1, value])));
+  }
+
+  /** @param tag what to say if there are no rows */
+  answer(status: string, tag: string): CallAnswer {
+    if (this.count === 0) return success(status, status === "SELECT" ? "no rows" : tag);
+    const body =
+      this.kept.map((row) => JSON.stringify(row)).join("\n") + (this.count > ROWS_MAX ? "\n…" : "");
+    return { ...success(status, this.count === 1 ? body : `${this.count} rows: ${body}`), body };
+  }
+}
+
+/** A number, if that loses nothing. */
+export const numberOrText = (text: string): SqlValue =>
+  String(Number(text)) === text && text !== "NaN" ? Number(text) : text;

@@ -1,0 +1,117 @@
+/** Records the calls of one run of programs. Only a run that asks for calls loads this folder. */
+import { ClientRequest } from "node:http";
+import type { Http2Stream } from "node:http2";
+import type { CallSink } from "../../engine/contract/call.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { Kernel } from "../../engine/kernel/kernel.ts";
+import { hiddenOf } from "../nodejs/internals.ts";
+import { setWiretap } from "../nodejs/net/wiretap.ts";
+import { replaceProperty } from "../nodejs/replacement.ts";
+import type { Secrets } from "../../engine/text/secrets.ts";
+import type { StepListener } from "../../engine/world/moments.ts";
+import { finishCalls, type LiveCall } from "./live-call.ts";
+import { Origins } from "./origins.ts";
+import { linesWithoutSecrets } from "./source-secrets.ts";
+import { type Recording, TappedSocket } from "./tapped-socket.ts";
+
+/** The calls of a run, and its connections by their numbers, as they were when it ended. */
+export interface Traffic {
+  readonly calls: readonly LiveCall[];
+  readonly waiting: readonly LiveCall[];
+  /** When each connection that its client still holds was opened. */
+  readonly open: ReadonlyMap<number, number>;
+  /** When each one broke, or was ended by its server. */
+  readonly lost: ReadonlyMap<number, number>;
+}
+
+function trafficOf({ calls, connections }: Recording): Traffic {
+  const all = [...connections.values()];
+  return {
+    calls,
+    waiting: all.flatMap(({ waiting, closed }) => (closed === null ? [...waiting] : [])),
+    open: new Map(
+      all.flatMap(({ number, openedUs, closed }) => (closed === null ? [[number, openedUs]] : [])),
+    ),
+    lost: new Map(
+      all.flatMap(({ number, closed }) => (closed?.isLost === true ? [[number, closed.atUs]] : [])),
+    ),
+  };
+}
+
+/**
+ * @param sink without it, calls are only decoded: finding their source lines costs most of the time
+ * @param step hears of each message as it is written and read
+ * @returns ends the recording. Call it before the programs are ended.
+ */
+export function recordCalls(
+  kernel: Kernel,
+  plan: Plan,
+  secrets: Secrets,
+  sink: CallSink | undefined,
+  step?: StepListener,
+): () => Traffic {
+  let order = 0;
+  const origins = new Origins({
+    kernel,
+    operations: new Set(plan.operations.map(({ id }) => id)),
+    hasStacks: sink !== undefined,
+    nextOrder: () => ++order,
+    catchUp: () => recording.decrypting?.catchUp(),
+  });
+  const recording: Recording = {
+    calls: [],
+    secrets,
+    origins,
+    step,
+    connections: new Map(),
+    requests: new WeakMap(),
+    streams: new WeakMap(),
+    decrypting: null,
+    lastRead: null,
+    now: () => ({ timeUs: kernel.nowUs, event: (sink?.eventCount() ?? 0) - 1, order: ++order }),
+  };
+
+  // Node's constructor sets this property. A setter sees that, and is in no stack trace as a wrapper would be.
+  const onRequest = replaceProperty(ClientRequest.prototype, "reusedSocket", {
+    set(this: object, value: unknown) {
+      Object.defineProperty(this, "reusedSocket", {
+        value,
+        writable: true,
+        enumerable: true,
+        configurable: true,
+      });
+      const found = origins.here();
+      recording.requests.set(this, found.origin.stack.length > 0 ? { ...found, evidence: "certain" } : found);
+    },
+  });
+
+  function stream(opened: Http2Stream): void {
+    if ("respond" in opened) {
+      const call = recording.lastRead?.streams.get(opened.id ?? 0);
+      if (call !== undefined) origins.serve(call);
+    } else if (opened.session !== undefined) {
+      const socket = hiddenOf<object>(opened.session, "socket");
+      const others = (recording.streams.get(socket) ?? []).filter(({ destroyed }) => !destroyed);
+      recording.streams.set(socket, [...others, opened]);
+      // A library may open the streams of all who have waited for its session.
+      const found = origins.here();
+      recording.requests.set(opened, found.evidence === "stack" ? { ...found, evidence: "certain" } : found);
+    }
+  }
+
+  onRequest.install();
+  setWiretap({ socket: (instance, handle) => new TappedSocket(recording, instance, handle), stream });
+  return () => {
+    setWiretap(null);
+    onRequest.remove();
+    origins.stop();
+    if (sink === undefined) return trafficOf(recording);
+    const calls = finishCalls(recording.calls, secrets);
+    const hideSecrets = <T>(data: T): T => secrets.hideIn(data);
+    // A secret that is written in the source may also be in a log.
+    const files = new Set(calls.flatMap(({ stack }) => stack.map(({ file }) => file)));
+    for (const file of files) linesWithoutSecrets(file, hideSecrets);
+    sink.recorded({ calls, hideSecrets });
+    return trafficOf(recording);
+  };
+}

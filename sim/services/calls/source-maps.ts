@@ -1,0 +1,51 @@
+/** Leads from JavaScript that the user's own build has written back to its sources. */
+import { readFileSync } from "node:fs";
+import { SourceMap, type SourceMapping, type SourceMapPayload } from "node:module";
+import { dirname, resolve } from "node:path";
+import type { SourceLine } from "../../engine/contract/call.ts";
+
+type Place = Omit<SourceLine, "function">;
+
+const COMMENT = "//# sourceMappingURL=";
+
+/**
+ * The function returns the same place if the file has no map that can be read.
+ *
+ * @param reach with `same line`, it also does for a line without a mapping of its own
+ */
+export function originalPlaces(file: string, reach?: "same line"): (line: number, column: number) => Place {
+  const found = readMap(file);
+  return (line, column) => {
+    const {
+      generatedLine,
+      originalSource,
+      originalLine = 0,
+      originalColumn = 0,
+    } = (found?.map.findEntry(line - 1, column - 1) ?? {}) as Partial<SourceMapping>;
+    const isAdded = reach !== undefined && generatedLine !== line - 1;
+    if (found === null || isAdded || typeof originalSource !== "string" || originalSource.includes("://"))
+      return { file, line, column };
+    return {
+      file: resolve(found.folder, originalSource),
+      line: originalLine + 1,
+      column: originalColumn + 1,
+    };
+  };
+}
+
+function readMap(file: string): { readonly map: SourceMap; readonly folder: string } | null {
+  try {
+    const last = readFileSync(file, "utf8").trimEnd().split("\n").at(-1) ?? "";
+    if (!last.startsWith(COMMENT)) return null;
+    const [name = "", inline] = last.slice(COMMENT.length).split(";base64,");
+    const path = inline === undefined ? resolve(dirname(file), decodeURI(name)) : file;
+    const text =
+      inline === undefined
+        ? readFileSync(path, "utf8")
+        : new TextDecoder().decode(Uint8Array.from(atob(inline), (byte) => byte.charCodeAt(0)));
+    const payload = JSON.parse(text) as SourceMapPayload;
+    return { map: new SourceMap(payload), folder: resolve(dirname(path), payload.sourceRoot || ".") };
+  } catch {
+    return null;
+  }
+}

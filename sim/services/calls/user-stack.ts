@@ -1,0 +1,74 @@
+import { relative } from "node:path";
+import type { SourceLine } from "../../engine/contract/call.ts";
+import { commandFolder } from "../nodejs/process/process-replacements.ts";
+import { placesByFile, writtenPosition } from "../nodejs/program/places.ts";
+import { originalPlaces } from "./source-maps.ts";
+
+/** Deep enough to get through an ORM and Node's streams. */
+const FRAMES_MAX = 48;
+const USER_FRAMES_MAX = 8;
+
+// oxlint-disable-next-line typescript/unbound-method
+const { captureStackTrace } = Error;
+const asFrames = (_error: Error, frames: NodeJS.CallSite[]): unknown => frames;
+
+type Frame = NodeJS.CallSite & { isAsync(): boolean };
+
+/** The frames above a function, or none if the program has made that impossible. */
+function framesAbove(callee: (...args: never[]) => unknown): readonly Frame[] {
+  const before = [Reflect.get(Error, "prepareStackTrace"), Error.stackTraceLimit];
+  const holder: { stack?: unknown } = {};
+  Reflect.set(Error, "prepareStackTrace", asFrames);
+  Reflect.set(Error, "stackTraceLimit", FRAMES_MAX);
+  try {
+    captureStackTrace(holder, callee);
+    return Array.isArray(holder.stack) ? (holder.stack as Frame[]) : [];
+  } finally {
+    Reflect.set(Error, "prepareStackTrace", before[0]);
+    Reflect.set(Error, "stackTraceLimit", before[1]);
+  }
+}
+
+/** Reads the user's part of the stack, with the functions that await it. */
+export class UserStacks {
+  private readonly lines = new Map<string, SourceLine>();
+  private readonly maps = new Map<string, ReturnType<typeof originalPlaces>>();
+
+  /** Null unless code of the user is running, or has called what runs. */
+  capture(
+    callee: (...args: never[]) => unknown,
+  ): { readonly stack: SourceLine[]; readonly isInLibrary: boolean } | null {
+    const stack: SourceLine[] = [];
+    let isInLibrary = false;
+    for (const frame of framesAbove(callee)) {
+      const file = frame.getFileName() ?? "";
+      const line =
+        placesByFile.has(file) && !file.includes("/node_modules/") ? this.lineOf(file, frame) : null;
+      // A bundle has its libraries in the same file.
+      if (line !== null && !line.file.includes("node_modules/")) {
+        if (stack.length === 0 && frame.isAsync()) return null;
+        if (stack.push(line) === USER_FRAMES_MAX) break;
+      } else if (stack.length === 0 && file !== "" && file !== "node:internal/promise_hooks")
+        isInLibrary = true;
+    }
+    return stack.length === 0 ? null : { stack, isInLibrary };
+  }
+
+  private lineOf(file: string, frame: Frame): SourceLine {
+    const key = `${file}:${frame.getLineNumber()}:${frame.getColumnNumber()}`;
+    let found = this.lines.get(key);
+    if (found === undefined) {
+      const placeOf = this.maps.get(file) ?? originalPlaces(file);
+      this.maps.set(file, placeOf);
+      const { file: original, line, column } = placeOf(...writtenPosition(frame));
+      found = {
+        file: relative(commandFolder(), original),
+        line,
+        column,
+        function: frame.getFunctionName() || null,
+      };
+      this.lines.set(key, found);
+    }
+    return found;
+  }
+}

@@ -1,0 +1,134 @@
+/** Boots a draft and corrects it, until a boot shows nothing new. */
+import { isAbsolute } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
+import { textsIn } from "../nodejs/program/sources.ts";
+import { lastWordsOf } from "../machine-file/last-words.ts";
+import { shortened } from "../../engine/text/shortened.ts";
+import { amend } from "./amend.ts";
+import { type Draft, pathFrom, variablesOf } from "./draft.ts";
+import { backendCall } from "./machines.ts";
+import { KEY_PAIR_VARIABLE, placeholder } from "./placeholders.ts";
+import { withBodyReads } from "./observe/body-reads.ts";
+import { type Boot, boot, type CacheMaker } from "./observe/boot.ts";
+import { createCaller } from "./observe/caller.ts";
+import { type Description, descriptionFiles, tryDescription } from "./observe/descriptions.ts";
+import { type Api, exploreApi } from "./observe/explore-api.ts";
+import { readManifest } from "./project/manifest.ts";
+
+export interface Discovery {
+  readonly draft: Draft;
+  /** Undefined if the program did not start. */
+  readonly api: (Api & { readonly port: number }) | undefined;
+  /** Why it did not. */
+  readonly problem: string | undefined;
+}
+
+/** A program may name only one missing variable at each start. */
+const BOOTS_MAX = 15;
+const ERRORS_MAX = 3;
+const ERROR_LENGTH_MAX = 250;
+const PATHS_MAX = 50;
+
+/**
+ * @param file the machine file, absolute. It is not written
+ * @throws ProgramError, SystemFileError if a program cannot be loaded
+ */
+export async function discover(
+  draft: Draft,
+  file: string,
+  cache: CacheMaker,
+  onBoot: (count: number) => void,
+): Promise<Discovery> {
+  const [{ name, folder, launch, healthPath }] = draft.apps;
+  const descriptions: Description[] = [];
+  for (const path of descriptionFiles(folder).map((each) => pathFrom(draft.root, each)))
+    descriptions.push(...(await tryDescription(path, path, file, draft.notes)));
+  const texts = isAbsolute(launch.program) ? textsIn(launch.program) : [];
+  const paths = [healthPath ?? "", ...texts]
+    .flatMap((text) => /^(?:[A-Z]+ )?(\/[\w:/-]+)$/.exec(text)?.[1] ?? [])
+    .slice(0, PATHS_MAX);
+
+  return withBodyReads(async (reads) => {
+    let failed: Discovery | undefined;
+    for (let count = 1; ; count++) {
+      onBoot(count);
+      const notes = new Set<string>();
+      const booted = await boot(draft, file, cache, async (client, seen, port) => {
+        const leads = { file, descriptions, paths, healthPath, notes, routes: () => seen.routes() };
+        return { ...(await exploreApi(createCaller(client, name, port, reads), leads)), port };
+      });
+      const before = structuredClone(draft);
+      amend(draft, booted);
+      if (count < BOOTS_MAX && !isDeepStrictEqual(draft, before)) continue;
+      const { working, result } = booted;
+      for (const note of [...notes, ...notesOn(booted)]) working.notes.add(note);
+      if (result !== undefined) return { draft: working, api: result, problem: undefined };
+      if (failed !== undefined) return failed;
+      failed = { draft: working, api: undefined, problem: whyDown(name, booted) };
+      // Each mode may need what only its usual place has, such as a global tool or a certificate.
+      draft.apps[0].env["NODE_ENV"] =
+        variablesOf(draft.apps[0])["NODE_ENV"] === "production" ? "development" : "production";
+    }
+  });
+}
+
+function whyDown(name: string, { record, logs }: Boot<Api>): string {
+  const printed = lastWordsOf(logs.filter(({ machine }) => machine === name));
+  const troubles = programTroubles(record, { callUs: 0, returnUs: Infinity });
+  return `${name} does not serve requests${troubles}${printed === "" || troubles.includes("had ended") ? "" : `; it printed "${printed}"`}`;
+}
+
+function* notesOn({
+  working,
+  record,
+  logs,
+  result,
+}: Boot<Api & { readonly port: number }>): Generator<string> {
+  for (const backend of working.backends) {
+    const { name, standsFor, leftOut } = backend;
+    if (leftOut !== undefined)
+      yield `${name} is commented out${standsFor === undefined ? "" : ` (${standsFor} cannot be simulated)`}: ${leftOut}`;
+    else if (standsFor !== undefined)
+      yield `${name} is a stand-in for ${standsFor}: write the answers that your program needs`;
+    if (backendCall(working, backend).maker === "cache")
+      yield `${name} is cache(), which has no lists or streams: for a job queue, install Redis and use redis()`;
+    const missing = record.calls?.find(
+      ({ to, answer, operation }) =>
+        to === name &&
+        operation !== null &&
+        answer?.isError === true &&
+        /(?:relation|Table) .* (?:does not|doesn't) exist/.test(answer.summary),
+    );
+    if (missing !== undefined)
+      yield `${name} lacks tables (${missing.answer?.summary}): give it a schema or a setup, as in docs/simulator/servers.md`;
+  }
+  for (const { name } of working.apps.slice(result === undefined ? 1 : 0)) {
+    const ending = record.endings?.findLast(({ machine }) => machine === name);
+    if (ending !== undefined)
+      yield `${name} ended ${ending.how} while it was explored, without any fault: ${ending.lastWords}`;
+  }
+  const keys = Object.entries(working.apps[0].env).filter(
+    ([name, value]) => KEY_PAIR_VARIABLE.test(name) && value === placeholder(name),
+  );
+  if (keys.length > 0)
+    yield `${keys.map(([name]) => name).join(" and ")} may need a real key pair: put one into .env, and run init again`;
+  if (result === undefined) return;
+  const met = (status: number): boolean => result.refusals.some((each) => each.status === status);
+  if (result.login?.problem !== undefined)
+    yield `login is commented out, since it failed (does it need a seeded account?): ${result.login.problem}`;
+  if (result.login === undefined && met(401))
+    yield "some routes answer 401: add a login, as in docs/simulator/openapi.md";
+  const errors = logs
+    .filter(({ text }) => met(500) && /(?:\n|\\n)\s+at /.test(text))
+    .map((line) => lastWordsOf([line]));
+  // Of those that differ only in numbers, such as the time, one is enough.
+  const distinct = new Map(errors.map((error) => [error.replaceAll(/\d+/g, ""), error]));
+  for (const error of [...distinct.values()].slice(0, ERRORS_MAX))
+    yield `logged while it was explored: ${shortened(error, ERROR_LENGTH_MAX)}`;
+  if (met(429))
+    yield "a rate limit answered 429: raise it for the simulation, where all clients have one address";
+  if (readManifest(working.apps[0].folder).hasSupertest)
+    yield `your supertest files can be the workload too: operations: tests(FILES, { port: ${result.port} })`;
+  if (result.count === 0) yield "no route was found: list them in routes()";
+}

@@ -1,0 +1,154 @@
+/** Writes what was discovered as a machine file. Every text of the project goes through `JSON.stringify` or `comment`. */
+import { isDeepStrictEqual } from "node:util";
+import type { ServiceProgram } from "../machine-file/service-system.ts";
+import type { Discovery } from "./discover.ts";
+import { type Draft, isSecret, variablesOf } from "./draft.ts";
+import { backendCall, programOf, settingsOf } from "./machines.ts";
+import { SECRET_VARIABLE } from "./placeholders.ts";
+
+const WIDTH = 110;
+const SECRET_LENGTH_MIN = 8;
+
+/** Source text among data. */
+class Code {
+  readonly text: string;
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
+const indented = (text: string): string => text.replaceAll(/^/gm, "  ");
+const comment = (text: string): string => `// ${text.replaceAll(/[\s\p{Cc}]+/gu, " ")}`;
+const commentedOut = (code: string): string => code.replaceAll(/^/gm, "// ");
+const quoted = (value: unknown): string =>
+  JSON.stringify(value).replaceAll("\u2028", "\\u2028").replaceAll("\u2029", "\\u2029");
+const oneLine = (code: string): string =>
+  code.replaceAll(/,\n *(?=\])|(?<=\[)\n */g, "").replaceAll(/,\n *(?=\})|\n */g, " ");
+const keyOf = (name: string): string => (/^[A-Za-z_$][\w$]*$/.test(name) ? name : quoted(name));
+const entriesOf = (fields: object): string[] =>
+  Object.entries(fields).map(([name, value]) => `${keyOf(name)}: ${literal(value)}`);
+const block = (items: readonly string[], [open, close] = "{}"): string =>
+  `${open}\n${items.map((item) => `${indented(item)},\n`).join("")}${close}`;
+
+/** On one line, if that leaves room for a key and the indentation. */
+function list(items: readonly string[], brackets = "{}"): string {
+  const line =
+    brackets === "{}" && items.length > 0
+      ? `{ ${items.join(", ")} }`
+      : `${brackets[0]}${items.join(", ")}${brackets[1]}`;
+  return line.length <= WIDTH - 30 && !line.includes("\n") ? line : block(items, brackets);
+}
+
+function literal(value: unknown): string {
+  if (value instanceof Code) return value.text;
+  if (typeof value === "function") return "() => ({})";
+  if (Array.isArray(value)) return list(value.map(literal), "[]");
+  return typeof value === "object" && value !== null ? list(entriesOf(value)) : quoted(value);
+}
+
+/** Whether a text that was seen in a boot, such as a path, has a value of a real env file in it. */
+function hasSecret({ apps }: Draft, text: string, names = /./): boolean {
+  return apps.some((app) =>
+    Object.entries(app.secrets).some(
+      ([name, value]) =>
+        isSecret(app, name) &&
+        names.test(name) &&
+        value.length >= SECRET_LENGTH_MIN &&
+        [value, encodeURIComponent(value)].some((each) => text.includes(each)),
+    ),
+  );
+}
+
+/** The path of a webhook is its secret. */
+const isInSecret = ({ apps }: Draft, part: string): boolean =>
+  part.length >= SECRET_LENGTH_MIN &&
+  apps.some(({ secrets }) => Object.values(secrets).some((value) => value.includes(part)));
+
+export function machineFile(file: string, discovery: Discovery): string {
+  const { draft } = discovery;
+  const imports = new Set(["defineSystem"]);
+  function call(maker: string, ...args: string[]): string {
+    imports.add(maker);
+    return `${maker}(${args.filter((each) => each !== "{}").join(", ")})`;
+  }
+  const shared = settingsOf(draft, draft.apps[0]);
+  const hasShared = (own: object): boolean => Object.keys(shared).every((name) => name in own);
+  const others = [
+    ...draft.apps.slice(1).map((app) => programOf(draft, app)),
+    ...draft.backends.flatMap((backend) => backendCall(draft, backend).settings.setup ?? []),
+  ];
+  const isShared = Object.keys(shared).length > 0 && others.some(hasShared);
+
+  function programText({ program, ...own }: ServiceProgram): string {
+    if (!isShared || !hasShared(own)) return call("program", quoted(program), literal(own));
+    const rest = Object.entries(own).filter(
+      ([name, value]) => !isDeepStrictEqual(value, Reflect.get(shared, name)),
+    );
+    return call(
+      "program",
+      quoted(program),
+      rest.length === 0 ? "settings" : list(["...settings", ...entriesOf(Object.fromEntries(rest))]),
+    );
+  }
+
+  const machines = [
+    ...draft.apps.map((app) => `${keyOf(app.name)}: ${programText(programOf(draft, app))}`),
+    ...draft.backends.map((backend) => {
+      const routes = [...backend.routes].map((route) =>
+        route.replaceAll(/(?<=\/)[^/]+/g, (part, at: number) =>
+          hasSecret(draft, part) || isInSecret(draft, part) ? `:key${at}` : part,
+        ),
+      );
+      const { maker, settings } = backendCall(draft, { ...backend, routes: new Set(routes) });
+      const setup = settings.setup?.map((each) => new Code(programText(each)));
+      const line = `${keyOf(backend.name)}: ${call(maker, literal({ ...settings, ...(setup && { setup }) }))}`;
+      const mark =
+        backend.standsFor === undefined ? "" : `${comment(`STAND-IN for ${backend.standsFor}.`)}\n`;
+      return mark + (backend.leftOut === undefined ? line : commentedOut(line));
+    }),
+  ];
+  const system = block([`machines: ${block(machines)}`, operationsText(discovery, call)]);
+  return `// Change what is not as in production, and run: npx cache-sim run --system ./${file}
+import { ${[...imports].toSorted().join(", ")} } from "cache-sim/node";
+${isShared ? `\nconst settings = ${literal(shared)};\n` : ""}
+export const system = defineSystem(${system});
+`;
+}
+
+function operationsText(
+  { draft, api }: Discovery,
+  call: (maker: string, ...args: string[]) => string,
+): string {
+  const usualPort = Number(variablesOf(draft.apps[0])["PORT"] ?? 80);
+  const { description, table = {}, login, exclude = [], port = usualPort } = api ?? {};
+  const steps = entriesOf(login?.settings ?? {}).map(oneLine);
+  const loginText =
+    login && `login: ${call("passwordLogin", steps.length > 1 ? block(steps) : oneLine(block(steps)))}`;
+  const options = list([
+    ...entriesOf({
+      ...(port !== usualPort && { port }),
+      ...(description?.basePath !== undefined && { basePath: description.basePath }),
+    }),
+    ...(loginText === undefined
+      ? []
+      : [
+          login?.problem === undefined
+            ? loginText
+            : `// TODO: name an account that exists.\n${commentedOut(loginText)}`,
+        ]),
+    ...(exclude.length === 0
+      ? []
+      : [
+          `// These could lock the clients out, or delete all that is to be checked.\nexclude: ${literal(exclude)}`,
+        ]),
+  ]);
+  if (description !== undefined) return `operations: ${call("openapi", quoted(description.source), options)}`;
+  const requests = entriesOf(table).map((each) =>
+    each.replaceAll(/(?<=\/)[^/"]+/g, (part) => (hasSecret(draft, part, SECRET_VARIABLE) ? "SECRET" : part)),
+  );
+  const hint =
+    requests.length === 0
+      ? 'TODO: list the routes, such as "POST /notes": { title: "string" }.'
+      : "Each request with its JSON body. Ids come from earlier responses.";
+  return `// ${hint}\noperations: ${call("routes", block(requests.length === 0 ? ['"GET /": null'] : requests), options)}`;
+}

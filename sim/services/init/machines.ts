@@ -1,0 +1,91 @@
+/** The machines of a draft, as the arguments of `program()`, `postgres()` and the others. Boots and the machine file both use these. */
+import { dirname, isAbsolute } from "node:path";
+import { postgresServer } from "../backends/installed/servers/postgres.ts";
+import { redisServer } from "../backends/installed/servers/redis.ts";
+import { COMPILER, findProgram, type Software } from "../backends/installed/software.ts";
+import type { ServiceProgram } from "../machine-file/service-system.ts";
+import {
+  type App,
+  type Backend,
+  type Draft,
+  type Kind,
+  type Launch,
+  pathFrom,
+  variablesOf,
+} from "./draft.ts";
+
+/** What all programs of an app have in common. */
+export function settingsOf(
+  { root }: Draft,
+  { folder, launch, envFiles, env, forward, expose }: App,
+): Omit<ServiceProgram, "program"> {
+  const [file, ...others] = envFiles.map((each) => pathFrom(root, each));
+  const typed = Object.entries(env).map(
+    ([name, value]) => [name, /^[1-9]\d{0,8}$/.test(value) ? Number(value) : value] as const,
+  );
+  return {
+    ...((folder !== root || folder !== dirname(launch.program)) && { cwd: pathFrom(root, folder) }),
+    ...(file !== undefined && { envFile: others.length === 0 ? file : [file, ...others] }),
+    ...(typed.length > 0 && { env: Object.fromEntries(typed) }),
+    ...(Object.keys(forward).length > 0 && { forward }),
+    ...(expose && { expose }),
+  };
+}
+
+export function programOf(
+  draft: Draft,
+  app: App,
+  { program, args, env }: Launch = app.launch,
+): ServiceProgram {
+  const settings = settingsOf(draft, app);
+  const own = Object.entries(env).filter(([name]) => !(name in variablesOf(app)));
+  return {
+    program: isAbsolute(program) ? pathFrom(draft.root, program) : program,
+    ...settings,
+    ...(own.length > 0 && { env: { ...settings.env, ...Object.fromEntries(own) } }),
+    ...(args.length > 0 && { args }),
+  };
+}
+
+function isInstalled(software: Software): boolean {
+  try {
+    return [software, COMPILER].every(findProgram);
+  } catch {
+    return false;
+  }
+}
+
+export interface BackendCall {
+  /** The function of `cache-sim/node`. */
+  readonly maker: Kind | "cache";
+  readonly settings: Readonly<Record<string, unknown>> & { readonly setup?: readonly ServiceProgram[] };
+}
+
+/** PostgreSQL and Redis are the installed servers, if this computer has them. */
+export function backendCall(
+  draft: Draft,
+  { kind, settings, migrations, seeds, routes }: Backend,
+): BackendCall {
+  if (kind === "http")
+    return {
+      maker: kind,
+      settings: { ...settings, routes: Object.fromEntries([...routes].map((route) => [route, () => ({})])) },
+    };
+  if (kind === "redis" && !isInstalled(redisServer({}).software))
+    return {
+      maker: "cache",
+      settings: settings.password === undefined ? {} : { password: settings.password },
+    };
+  const isPglite = kind === "postgres" && !isInstalled(postgresServer(draft.root, {}).software);
+  const migration = migrations.find((each) => !isPglite || typeof each === "string") ?? [];
+  const setup = isPglite ? [] : [...(typeof migration === "string" ? [] : migration), ...seeds];
+  return {
+    maker: kind,
+    settings: {
+      ...(kind === "postgres" && !isPglite && { server: "installed" }),
+      ...settings,
+      ...(typeof migration === "string" && { schema: pathFrom(draft.root, migration) }),
+      ...(setup.length > 0 && { setup: setup.map((launch) => programOf(draft, draft.apps[0], launch)) }),
+    },
+  };
+}

@@ -1,0 +1,164 @@
+/** Starts the machines of a draft in the simulator, without faults, and calls the first program. */
+import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import type { ShelfMachine } from "../../backends/shelf-machine.ts";
+import type { RunRecord } from "../../../engine/contract/invariant.ts";
+import type { LogLine } from "../../../engine/contract/program-reports.ts";
+import { isLoopback } from "../../nodejs/net/addressing.ts";
+import type { Program } from "../../nodejs/program/program.ts";
+import { ProgramError } from "../../nodejs/program/program-error.ts";
+import { SystemFileError } from "../../../engine/registry/custom/own-system.ts";
+import { runWithoutFaults } from "../../machine-file/bind-generated.ts";
+import { assemble, loadPrograms, loadShelf } from "../../machine-file/bind-services.ts";
+import { machinesOf } from "../../machine-file/service-machines.ts";
+import type { Machine } from "../../machine-file/service-system.ts";
+import type { Client } from "../../workloads/generated-workload.ts";
+import { STARTUP_MS } from "../../workloads/listening.ts";
+import { type App, type Backend, type Draft, variablesOf } from "../draft.ts";
+import { backendCall, programOf } from "../machines.ts";
+import { type Seen, watchProgram } from "./watch-program.ts";
+
+export interface Boot<T> {
+  readonly seen: ReadonlyMap<App, Seen>;
+  readonly record: RunRecord;
+  /** Without colours. Lines that were printed together are one entry. */
+  readonly logs: readonly LogLine[];
+  /** The draft without the migrations, seeds and backends that have failed. Another boot tries them again. */
+  readonly working: Draft;
+  /** Undefined if clients could not reach the program. */
+  readonly result: T | undefined;
+}
+
+/** The function `cache()` of machine files. */
+export type CacheMaker = (settings: object) => Machine;
+
+type Visit<T> = (client: Client, seen: Seen, port: number) => Promise<T>;
+
+/** A program that has ended so often will not start. */
+const STARTS_MAX = 2;
+const STEP_MS = 50;
+/** For connections that a program makes after it listens, and for its background work. */
+const SETTLE_MS = 1000;
+
+/** Preparing a database takes seconds, so it is kept while its settings stay the same. */
+const prepared = new Map<string, Promise<ShelfMachine | undefined>>();
+
+const definitionOf = (file: string, machines: object): Program => ({
+  file,
+  start: () => Promise.resolve({ system: { machines, operations: {} } }),
+});
+
+function machineOf(draft: Draft, backend: Backend, cache: CacheMaker): Machine {
+  const { maker, settings } = backendCall(draft, backend);
+  return maker === "cache" ? cache(settings as object) : ({ [maker]: settings } as unknown as Machine);
+}
+
+/** Gives up seeds, then one way to migrate after another, then the backend itself. */
+async function prepare(draft: Draft, backend: Backend, cache: CacheMaker): Promise<ShelfMachine | undefined> {
+  const { name } = backend;
+  const services = { machines: { [name]: machineOf(draft, backend, cache) }, operations: {} };
+  const key = JSON.stringify([draft.root, services, [...backend.routes]]);
+  // An installed server is prepared once for each name of a file.
+  const file = join(draft.root, `draft-${prepared.size}.sim.ts`);
+  if (!prepared.has(key))
+    prepared.set(
+      key,
+      loadShelf(file, services, definitionOf(file, services.machines), machinesOf(file, services)).then(
+        (shelf) => shelf.get(name),
+      ),
+    );
+  try {
+    return await prepared.get(key);
+  } catch (error) {
+    if (!(error instanceof SystemFileError || error instanceof ProgramError)) throw error;
+    const problem = error.message
+      .replace(/^.*?system\.machines\.\S+ /, "")
+      .replace(/\. If it cannot run.*/, "");
+    const { seeds, migrations } = backend;
+    if (
+      seeds.length + migrations.length === 0 ||
+      !(error instanceof ProgramError || /^(?:setup|schema)|\.sql\b|has a command/.test(problem))
+    ) {
+      backend.leftOut = problem;
+      return undefined;
+    }
+    if (seeds.length > 0) backend.seeds = [];
+    else migrations.shift();
+    if (seeds.length > 0 || migrations.length === 0)
+      draft.notes.add(`${name} starts without ${seeds.length > 0 ? "seeds" : "migrations"}: ${problem}`);
+    return prepare(draft, backend, cache);
+  }
+}
+
+/** @throws ProgramError, SystemFileError if a program cannot be loaded */
+export async function boot<T>(
+  draft: Draft,
+  file: string,
+  cache: CacheMaker,
+  visit: Visit<T>,
+): Promise<Boot<T>> {
+  const working = structuredClone(draft);
+  const all: Record<string, Machine> = Object.fromEntries(
+    draft.apps.map((app) => [app.name, programOf(draft, app)]),
+  );
+  const shelf = new Map<string, ShelfMachine>();
+  for (const backend of working.backends) {
+    const loaded = backend.leftOut === undefined ? await prepare(working, backend, cache) : undefined;
+    if (loaded !== undefined) shelf.set(backend.name, loaded);
+    if (backend.leftOut === undefined) all[backend.name] = machineOf(working, backend, cache);
+  }
+  const services = { machines: all, operations: {} };
+  const machines = machinesOf(file, services);
+  const programs = await loadPrograms(file, machines);
+  const seen = new Map<App, Seen>();
+  for (const app of draft.apps) {
+    const watched = watchProgram(programs.get(app.name) as Program);
+    programs.set(app.name, watched.program);
+    seen.set(app, watched.seen);
+  }
+  const deployment = {
+    file,
+    machines,
+    programs,
+    shelf,
+    clients: definitionOf(file, all),
+    checks: {},
+    audit: undefined,
+    recordsCalls: true,
+    variants: {},
+  };
+  const [app] = draft.apps;
+  const first = seen.get(app) as Seen;
+  let result: T | undefined;
+  const errors: unknown[] = [];
+  const record = await runWithoutFaults(services, deployment, assemble, "", async (client) => {
+    const isDead = (): boolean => first.starts >= STARTS_MAX && !first.isRunning();
+    for (let ms = 0; ms < STARTUP_MS && first.listening.size === 0 && !isDead(); ms += STEP_MS)
+      await client.sleep(STEP_MS);
+    for (let ms = 0; ms < SETTLE_MS && !isDead(); ms += STEP_MS) await client.sleep(STEP_MS);
+    const port = [Number(variablesOf(app)["PORT"]), ...first.listening.keys()].find((each) =>
+      first.listening.has(each),
+    );
+    if (port === undefined || isDead() || isLoopback(first.listening.get(port) ?? "")) return;
+    result = await visit(client, first, port).catch((error: unknown) => void errors.push(error));
+    await client.sleep(SETTLE_MS);
+  });
+  if (errors.length > 0) throw errors[0];
+  return { seen, record, logs: logsOf(record), working, result };
+}
+
+function logsOf({ logs = [] }: RunRecord): LogLine[] {
+  const entries = new Map<string, LogLine>();
+  try {
+    for (const line of logs) {
+      const key = `${line.machine} ${line.stream} ${line.atUs}`;
+      entries.set(key, {
+        ...line,
+        text: `${entries.get(key)?.text ?? ""}${stripVTControlCharacters(line.text)}\n`,
+      });
+    }
+  } catch {
+    // They were too long to be kept.
+  }
+  return [...entries.values()];
+}

@@ -1,0 +1,70 @@
+/** Chooses a program's files of variables. Only an example is public: any other file may hold real secrets. */
+import { readdirSync } from "node:fs";
+import { basename, join, relative } from "node:path";
+import { readEnvFile } from "../../../engine/files/env-file.ts";
+import { type App, isFile, type Variables } from "../draft.ts";
+import { KEY_PAIR_VARIABLE } from "../placeholders.ts";
+
+const isExample = (name: string): boolean =>
+  /(?:^|[._-])env(?:$|[._-])/.test(name) &&
+  /example|sample|template|\bdist\b|defaults/.test(name) &&
+  !/\.(?:[cm]?[jt]s|json|md|ya?ml)$/.test(name);
+const KEY_LENGTH_MIN = 100;
+const OTHERS = [".env", ".env.development", ".env.dev", ".env.local", ".env.docker"];
+
+/** Of several, the one that mentions most of these hosts, or else the one with the shortest name. */
+function exampleIn(folder: string, root: string, hosts: readonly string[]): string[] {
+  const files = readdirSync(folder)
+    .toSorted()
+    .filter(isExample)
+    .map((name) => join(folder, name))
+    .filter(isFile);
+  const rank = (file: string): number => {
+    const words = new Set(
+      Object.values(readEnvFile(file, relative(root, file))).flatMap((value) => value.split(/[^\w.-]/)),
+    );
+    return /test|prod/.test(basename(file)) ? 1 : -hosts.filter((host) => words.has(host)).length;
+  };
+  return files.toSorted((a, b) => rank(a) - rank(b) || a.length - b.length).slice(0, 1);
+}
+
+/**
+ * An example takes the place of `.env`, so that the machine file works in every checkout, unless it lacks a key pair.
+ *
+ * @param named the `env_file` of Compose
+ * @param hosts the services of Compose
+ */
+export function envFilesOf(
+  root: string,
+  folder: string,
+  named: readonly string[],
+  hosts: readonly string[],
+): Pick<App, "envFiles" | "fromFiles" | "secrets"> {
+  const usual = [...new Set([root, folder])].flatMap((each) =>
+    [...exampleIn(each, root, hosts), ...OTHERS.map((name) => join(each, name)).filter(isFile)].slice(0, 1),
+  );
+  const isReplaced = (file: string): boolean => [root, folder].some((each) => file === join(each, ".env"));
+  const envFiles = [...new Set([...usual, ...named.filter((file) => isFile(file) && !isReplaced(file))])];
+  const dotenv = join(folder, ".env");
+  const lacksKeys = usual.some((file) =>
+    Object.entries(readEnvFile(file, relative(root, file))).some(
+      ([name, value]) => KEY_PAIR_VARIABLE.test(name) && value.length < KEY_LENGTH_MIN,
+    ),
+  );
+  if (lacksKeys && isFile(dotenv) && !envFiles.includes(dotenv)) envFiles.push(dotenv);
+  const fromFiles: Variables = {};
+  const secrets: Variables = {};
+  for (const file of [
+    ...OTHERS.toReversed()
+      .map((name) => join(folder, name))
+      .filter(isFile),
+    ...envFiles,
+  ]) {
+    for (const [name, value] of Object.entries(readEnvFile(file, relative(root, file)))) {
+      if (envFiles.includes(file) || isReplaced(file)) fromFiles[name] = value;
+      if (isExample(basename(file))) delete secrets[name];
+      else secrets[name] = value;
+    }
+  }
+  return { envFiles, fromFiles, secrets };
+}

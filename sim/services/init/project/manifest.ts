@@ -1,0 +1,53 @@
+/** What `package.json` says. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { readUserText } from "../../../engine/files/env-file.ts";
+import { packageFolders } from "../../nodejs/program/resolve/packages.ts";
+import { fieldsOf, mapFields, textOf } from "../../workloads/openapi/json.ts";
+import { InitError, isFile, type Kind } from "../draft.ts";
+import { isDatabase, kindBy } from "../kinds.ts";
+
+export interface Manifest {
+  /** Without its scope. */
+  readonly name: string;
+  readonly main: string;
+  readonly scripts: ReadonlyMap<string, string>;
+  readonly dependencies: readonly string[];
+  readonly hasSupertest: boolean;
+  /** The first for which it has a client. */
+  readonly database: Kind | undefined;
+}
+
+/** Empty if there is no such file. */
+export function readJson(file: string): Readonly<Record<string, unknown>> {
+  const text = isFile(file) ? readUserText(file, file) : "{}";
+  try {
+    return fieldsOf(JSON.parse(text));
+  } catch (error) {
+    throw new InitError(`${file} is not valid JSON: ${(error as Error).message}`);
+  }
+}
+
+export function readManifest(folder: string): Manifest {
+  const { name, main, scripts, dependencies, devDependencies } = readJson(join(folder, "package.json"));
+  const packages = Object.keys(fieldsOf(dependencies));
+  return {
+    name: textOf(name).replace(/^@[^/]*\//, ""),
+    main: textOf(main),
+    scripts: new Map(Object.entries(mapFields(scripts, textOf))),
+    dependencies: packages,
+    hasSupertest: "supertest" in fieldsOf(devDependencies),
+    database: packages.map((each) => kindBy("client", each)).find(isDatabase),
+  };
+}
+
+/** @throws InitError if none of its dependencies is installed */
+export function requireInstalled(folder: string): void {
+  const { dependencies } = readManifest(folder);
+  if (
+    dependencies.length === 0 ||
+    dependencies.some((name) => packageFolders(folder).some((each) => existsSync(join(each, name))))
+  )
+    return;
+  throw new InitError(`the packages of ${folder} are not installed: run npm install there first`);
+}

@@ -1,0 +1,183 @@
+/** Binds services, as they run in production, to the simulator. What all systems of a user's own have is bound by `own/`. */
+import { resolve } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import { assertionsHold } from "../../engine/check/invariants/assertions-hold.ts";
+import type { Invariant } from "../../engine/contract/invariant.ts";
+import type { Assertion, Fact } from "../../engine/contract/program-reports.ts";
+import type { System, Told } from "../../engine/contract/system.ts";
+import { describePacket } from "../nodejs/datagrams/packet.ts";
+import { loadProgram, type Program } from "../nodejs/program/program.ts";
+import { ProgramError } from "../nodejs/program/program-error.ts";
+import { loadHttp } from "../backends/http/http-machine.ts";
+import { loadInstalled } from "../backends/installed/installed-machine.ts";
+import { loadPostgres } from "../backends/postgres/postgres-machine.ts";
+import { ShelfError } from "../backends/shelf-error.ts";
+import type { ShelfMachine } from "../backends/shelf-machine.ts";
+import { loadS3 } from "../backends/s3/s3-machine.ts";
+import { loadSmtp } from "../backends/smtp/smtp-machine.ts";
+import { bindSystem } from "../../engine/registry/custom/bind-system.ts";
+import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
+import { installedServerOf, setupStepsOf } from "./installed-servers.ts";
+import { readDefinition } from "./service-definition.ts";
+import { createServiceHost, type Deployment } from "./service-host.ts";
+import { createServicePrograms } from "./service-programs.ts";
+import { addressingOf, loadSettingsOf, machinesOf, type ServiceMachine } from "./service-machines.ts";
+import { ownSystemFrom, servicesOf } from "./service-shape.ts";
+import type { Machine, ServiceSystem } from "./service-system.ts";
+import { failingChecks } from "../../engine/contract/built-in-checks.ts";
+
+/** Loading programs takes as long as hundreds of runs, and several commands and tests of a process may want the same. */
+const loaded = new Map<string, Promise<System>>();
+
+/**
+ * The system of a file that imports `cache-sim/node`, under the file's path as its name.
+ *
+ * @throws SystemFileError when it, or one of its programs, cannot be loaded
+ */
+export function loadServices(file: string): Promise<System> {
+  const key = resolve(file);
+  const known = loaded.get(key);
+  if (known !== undefined) return known;
+  const system = bindServices(file).catch((error: unknown) => {
+    throw error instanceof ProgramError ? new SystemFileError(error.message) : error;
+  });
+  loaded.set(key, system);
+  return system;
+}
+
+async function bindServices(file: string): Promise<System> {
+  const { module, program } = await readDefinition(file);
+  const services = servicesOf(file, module);
+  const machines = machinesOf(file, services);
+  const shelf = await loadShelf(file, services, program, machines);
+  const deployment: Deployment = {
+    file,
+    machines,
+    programs: await loadPrograms(file, machines),
+    clients: program,
+    shelf,
+    checks: services.checks ?? {},
+    audit: services.audit,
+    recordsCalls: services.recordsCalls === true,
+    variants: services.variants ?? {},
+  };
+  if (!["$openapi", "$tests"].some((key) => key in services.operations))
+    return assemble(services, deployment);
+  return (await import("./bind-generated.ts")).bindGenerated(services, deployment, assemble);
+}
+
+/** By the name of their service. @throws ProgramError */
+export async function loadPrograms(
+  file: string,
+  machines: readonly ServiceMachine[],
+): Promise<Map<string, Program>> {
+  const programs = new Map<string, Program>();
+  for (const { service, file: main, settings } of machines) {
+    if (main === null || programs.has(service)) continue;
+    const program = await loadProgram(main, loadSettingsOf(file, settings), settings.env);
+    programs.set(service, { ...program, addressing: addressingOf(settings) });
+  }
+  return programs;
+}
+
+export function assemble(
+  services: ServiceSystem,
+  deployment: Deployment,
+  builtIn: readonly Invariant[] = [],
+): System {
+  const { file, machines, shelf } = deployment;
+  const { withReleases: _, ...bound } = bindSystem(
+    file,
+    {
+      system: { ...ownSystemFrom(services), describeFrame: describePacket },
+    },
+    [assertionsHold, ...failingChecks(services.checks ?? {}), ...builtIn],
+  );
+  const isOutside = ({ service }: ServiceMachine): boolean =>
+    ["http", "s3", "smtp"].some((kind) => kind in (services.machines[service] as Machine));
+  const namesOf = (list: readonly ServiceMachine[]): string[] => list.map(({ name }) => name);
+  const [first] = machines;
+  const programMachines = namesOf(machines.filter((machine) => machine.file !== null));
+  return {
+    ...bound,
+    machines: {
+      services: namesOf(machines.filter((machine) => !isOutside(machine))),
+      outside: namesOf(machines.filter(isOutside)),
+      clients: CLIENTS,
+    },
+    workload: {
+      ...bound.workload,
+      machines: namesOf(machines.filter(({ service }) => service === first?.service)),
+    },
+    notes: [...shelf].flatMap(([name, { notes = [] }]) =>
+      notes.map((note) => `${file}: system.machines.${name}: ${note}`),
+    ),
+    survives: (loss, machine) =>
+      loss === "disk-loss" && services.survives?.includes(loss) === true && programMachines.includes(machine),
+    tell,
+    outsideDivergence: () => [...shelf.values()].flatMap(({ divergence }) => divergence?.() ?? [])[0] ?? null,
+    rulesOf: () => [
+      "antithesis-output",
+      "seeded-randomness",
+      "strict-syncs",
+      ...(services.clientsWait === false ? [] : ["waiting-clients" as const]),
+    ],
+    host: (plan, calls, extras) => createServiceHost(deployment, plan, calls, extras),
+    programs: createServicePrograms(
+      deployment,
+      Object.entries(services.machines).flatMap((entry) => installedServerOf(file, entry, true) ?? []),
+    ),
+  };
+}
+
+/** @param definition the program of the system's own file */
+export async function loadShelf(
+  file: string,
+  { machines }: ServiceSystem,
+  definition: Program,
+  all: readonly ServiceMachine[],
+): Promise<ReadonlyMap<string, ShelfMachine>> {
+  const shelf = new Map<string, ShelfMachine>();
+  for (const [name, machine] of Object.entries(machines)) {
+    try {
+      const server = installedServerOf(file, [name, machine]);
+      if (server !== null) {
+        const own = all.filter(({ service }) => service === name).map((each) => each.name);
+        const setup = setupStepsOf(file, name, machine);
+        shelf.set(
+          name,
+          await loadInstalled(server, { file: resolve(file), service: name, machines: own, setup }),
+        );
+      } else if ("http" in machine) shelf.set(name, await loadHttp(definition, name));
+      else if ("s3" in machine) shelf.set(name, await loadS3(resolve(file), name, machine.s3));
+      else if ("smtp" in machine) shelf.set(name, await loadSmtp(resolve(file), name, machine.smtp));
+      else if ("postgres" in machine) shelf.set(name, await loadPostgres(resolve(file), machine.postgres));
+    } catch (error) {
+      if (!(error instanceof ShelfError)) throw error;
+      throw new SystemFileError(`${file}: system.machines.${name}: ${error.message}`);
+    }
+  }
+  return shelf;
+}
+
+/** What `service-host.ts` writes into the journal. */
+interface Noted {
+  readonly type: string;
+  readonly text?: string;
+  readonly code?: number;
+  readonly signal?: string;
+}
+
+/** What programs print and report, and how they end. */
+function tell({ kind, data }: Told): string | null {
+  if (kind !== "journal") return null;
+  const { type, text = "", code, signal } = data as Noted;
+  if (type === "fact") return `reports ${(data as Fact).name} ${JSON.stringify((data as Fact).value)}`;
+  if (type === "assertion") {
+    const { status, message, details } = data as Assertion;
+    return `${status === "failed" ? "fails the assertion" : "reaches"} "${message}"${details === undefined ? "" : ` with ${details}`}`;
+  }
+  if (type === "ended") return `ends ${signal === undefined ? `with code ${code}` : `by ${signal}`}`;
+  return `prints "${stripVTControlCharacters(text).split("\n")[0]}"`;
+}

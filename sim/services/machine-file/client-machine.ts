@@ -1,0 +1,87 @@
+/** The machine of the clients: it runs the system's own file, and each operation calls a function of that. */
+import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
+import type { StartedInstance } from "../nodejs/start-instance.ts";
+import { answerOf, answerOfError, unknownOutcome } from "./service-answer.ts";
+import type { ServiceCall, ServiceSystem } from "./service-system.ts";
+
+export interface ClientMachine {
+  /** @param machine where the client is to go */
+  perform(request: OperationRequest, machine: string): Promise<OperationAnswer>;
+  /** Nothing more comes of what is under way. */
+  crashed(): void;
+}
+
+/** Performs a generated operation. Undefined for any other. */
+export type Generated = (
+  call: OperationRequest & ServiceCall,
+  operations: object,
+) => Promise<unknown> | undefined;
+
+/** The client has given up just before the harness would miss an answer. */
+const EARLIER_MS = 1;
+/** How soon a client asks again that only looks. */
+const AGAIN_MS = 50;
+
+export function createClientMachine(
+  instance: StartedInstance,
+  audit: string | undefined,
+  generated?: Generated,
+): ClientMachine {
+  const open = new Set<(answer: OperationAnswer) => void>();
+  const { timers } = instance.machine;
+  // Clients do not end by having nothing to do.
+  instance.hold(1);
+
+  const after = (delayMs: number, work: () => void): (() => void) => {
+    const timer = timers.start("mono", timers.now().monoMs + delayMs, () => instance.enter(work));
+    return () => timers.stop(timer);
+  };
+
+  async function ask(request: OperationRequest, machine: string, signal: AbortSignal) {
+    const { f, key, input } = request;
+    const { system } = (await instance.exports) as { readonly system: ServiceSystem };
+    const output = generated?.({ ...request, machine, signal }, system.operations);
+    if (output !== undefined) return answerOf(await output);
+    const operation = system.operations[f];
+    if (operation === undefined) throw new Error(`the system has no operation "${f}"`);
+    return answerOf(await operation.run({ input, key, machine, signal }));
+  }
+
+  return {
+    perform(request, machine) {
+      return new Promise((resolve) => {
+        const controller = new AbortController();
+        let isOver = false;
+        let lastError = "";
+        const settle = (answer: OperationAnswer): void => {
+          if (isOver) return;
+          isOver = true;
+          open.delete(settle);
+          cancelDeadline();
+          resolve(answer);
+        };
+        const attempt = (): void => {
+          void ask(request, machine, controller.signal)
+            .catch(answerOfError)
+            .then((answer) => {
+              const isToRepeat = answer.result !== "ok" && request.f === audit;
+              if (!isToRepeat) settle(answer);
+              else if (!isOver) {
+                lastError = `; last error: ${answer.error}`;
+                after(AGAIN_MS, attempt);
+              }
+            });
+        };
+        const cancelDeadline = after(request.deadlineMs - EARLIER_MS, () => {
+          settle(unknownOutcome(`no answer within ${request.deadlineMs} ms${lastError}`));
+          controller.abort();
+        });
+        open.add(settle);
+        instance.enter(attempt);
+      });
+    },
+    crashed() {
+      for (const settle of open) settle(unknownOutcome("crashed"));
+    },
+  };
+}

@@ -1,0 +1,86 @@
+/** Counts what one run executes of the user's code, by the places in its source files. Only a run that asks for coverage loads this. */
+import { relative } from "node:path";
+import { originalPlaces } from "../calls/source-maps.ts";
+import {
+  type CodePoint,
+  comparePoints,
+  type FileCoverage,
+  mergeCoverage,
+} from "../../engine/contract/code-coverage.ts";
+import { isOfSimulator } from "../../engine/files/package-files.ts";
+import { commandFolder } from "../nodejs/process/process-replacements.ts";
+import { counting } from "../nodejs/program/counting.ts";
+import { inTypeScript } from "../nodejs/program/places.ts";
+import { projectFiles } from "../nodejs/program/resolve/module-files.ts";
+import { isInstalled } from "../nodejs/program/resolve/packages.ts";
+import { addCounters, type Instrumented, withoutCounters } from "../nodejs/program/transform/counters.ts";
+import { cached } from "../nodejs/program/transform/disk-cache.ts";
+import { replaceMethod } from "../nodejs/replacement.ts";
+
+interface Source extends Omit<FileCoverage, "counts"> {
+  /** The counter of each point. */
+  readonly counters: readonly number[];
+}
+
+const sourcesByModule = new WeakMap<Instrumented, readonly Source[]>();
+
+/** Programs send the text of functions to workers and databases. It must be the same as without counters. */
+const plainText = replaceMethod<(this: unknown) => string>(Function.prototype, "toString", (original) => {
+  const own: typeof original = new Proxy(original, {
+    apply: (_, self) => withoutCounters(original.call(self === own ? original : self)),
+  });
+  return own;
+});
+
+/** @returns ends the counting */
+export function countCode(machineFile: string): () => FileCoverage[] {
+  const modules = new Map<Instrumented, { readonly file: string; readonly counts: Float64Array }>();
+  const leftOut = projectFiles.realPath(machineFile);
+  plainText.install();
+  counting.active = {
+    instrument: (file, text) =>
+      file === leftOut || isOfSimulator(file) ? null : cached(["counters", text], () => addCounters(text)),
+    countersOf(file, module) {
+      const counts = modules.get(module)?.counts ?? new Float64Array(module.points.length);
+      modules.set(module, { file, counts });
+      return counts;
+    },
+  };
+  return () => {
+    counting.active = null;
+    plainText.remove();
+    return mergeCoverage(
+      [...modules].flatMap(([module, { file, counts }]) => {
+        const sources = sourcesByModule.get(module) ?? sourcesOf(file, module);
+        sourcesByModule.set(module, sources);
+        return sources.map(({ counters, ...source }) => ({
+          ...source,
+          counts: counters.map((at) => counts[at] ?? 0),
+        }));
+      }),
+    );
+  };
+}
+
+/** A bundle has several sources. What a compiler has added has none. */
+function sourcesOf(compiled: string, module: Instrumented): Source[] {
+  const placeOf = originalPlaces(compiled, "same line");
+  const placed = module.points.flatMap(([kind, row, offset, name], counter) => {
+    const written = inTypeScript(compiled, [row, offset]);
+    if (written === null) return [];
+    const { file, line, column } = placeOf(...written);
+    return [{ file, counter, point: [kind, line, column, name] as CodePoint }];
+  });
+  const isMapped = placed.some(({ file }) => file !== compiled);
+  const sources = new Map<string, { file: string; points: CodePoint[]; counters: number[] }>();
+  for (const { file, counter, point } of placed.sort((a, b) => comparePoints(a.point, b.point))) {
+    if (isInstalled(file) || (isMapped && file === compiled)) continue;
+    const source = sources.get(file) ?? { file: relative(commandFolder(), file), points: [], counters: [] };
+    sources.set(file, source);
+    const last = source.points.at(-1);
+    if (last !== undefined && comparePoints(last, point) === 0) continue;
+    source.points.push(point);
+    source.counters.push(counter);
+  }
+  return [...sources.values()];
+}

@@ -1,0 +1,47 @@
+/** Which machines run a server that is installed on this computer. */
+import { resolve } from "node:path";
+import type { InstalledServer } from "../backends/installed/installed-server.ts";
+import type { SetupStep } from "../backends/installed/prepare-files.ts";
+import { mongodbServer } from "../backends/installed/servers/mongodb.ts";
+import { mysqlServer } from "../backends/installed/servers/mysql.ts";
+import { postgresServer } from "../backends/installed/servers/postgres.ts";
+import { redisServer } from "../backends/installed/servers/redis.ts";
+import type { Setup } from "../backends/installed/setup.ts";
+import { addressingOf, environmentOf, loadSettingsOf, locateProgram, textsOf } from "./service-machines.ts";
+import type { Machine } from "./service-system.ts";
+
+/**
+ * @param file of the system
+ * @param isReal for a run on real processes, which has no PGlite
+ */
+export function installedServerOf(
+  file: string,
+  [host, machine]: readonly [string, Machine],
+  isReal = false,
+): InstalledServer | null {
+  if ("mysql" in machine) return mysqlServer(resolve(file), machine.mysql);
+  if ("mongodb" in machine) return mongodbServer(host, machine.mongodb);
+  if ("redis" in machine) return redisServer(machine.redis);
+  if ("postgres" in machine && (isReal || machine.postgres.server === "installed"))
+    return postgresServer(resolve(file), machine.postgres);
+  return null;
+}
+
+/** @param machine an installed server @throws SystemFileError when a program is nowhere */
+export function setupStepsOf(file: string, service: string, machine: Machine): readonly SetupStep[] {
+  const [{ setup = [] }] = Object.values(machine) as [{ readonly setup?: Setup }];
+  return [setup].flat().map((settings) => {
+    const { program, args = [], real = false, cwd = "." } = settings;
+    const found = locateProgram(file, `${service}.setup`, { ...settings, cwd });
+    return {
+      name: program,
+      file: found.file,
+      folder: found.folder as string,
+      args,
+      env: textsOf(environmentOf(file, `${service}.setup`, settings)),
+      addressing: addressingOf(settings),
+      loadSettings: loadSettingsOf(file, settings),
+      isReal: real,
+    };
+  });
+}

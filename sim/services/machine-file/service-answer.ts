@@ -1,0 +1,53 @@
+/** What an operation of a client has returned, or thrown, as the history has it. */
+import type { Data } from "../../engine/contract/history.ts";
+import type { OperationAnswer } from "../../engine/contract/workload.ts";
+
+/** From here on an answer tells of a failure of the server, after which nobody knows what has happened. */
+const SERVER_ERROR = 500;
+const ERROR_LENGTH_MAX = 200;
+
+/** What of a `Response` counts; each life of a machine has a class of its own. */
+interface Answered {
+  readonly status: number;
+  readonly headers: { get(name: string): string | null };
+  text(): Promise<string>;
+}
+
+export async function answerOf(returned: unknown): Promise<OperationAnswer> {
+  if (!isResponse(returned)) return { result: "ok", error: null, output: toData(returned) };
+  const { status, headers } = returned;
+  const text = await returned.text();
+  if (status >= SERVER_ERROR) return unknownOutcome(`HTTP ${status} ${withoutTags(text)}`);
+  const isJson = /\bjson\b/.test(headers.get("content-type") ?? "") && text !== "";
+  const body = isJson ? (JSON.parse(text) as Data) : text;
+  return { result: "ok", error: null, output: { status, body } };
+}
+
+export function answerOfError(error: unknown): OperationAnswer {
+  if (!(error instanceof Error)) return unknownOutcome(String(error));
+  const { code } = (error.cause ?? error) as { readonly code?: unknown };
+  const text = error.message === "" ? error.name : error.message;
+  return unknownOutcome(typeof code === "string" && !text.includes(code) ? `${text}: ${code}` : text);
+}
+
+/** It may have happened, or may yet. */
+export function unknownOutcome(error: string): OperationAnswer {
+  const line = error.replaceAll(/\s+/g, " ").trim();
+  return { result: "indeterminate", error: line.slice(0, ERROR_LENGTH_MAX) };
+}
+
+/** Frameworks tell of errors in whole pages. */
+function withoutTags(text: string): string {
+  return text.replaceAll(/<(head|style|script)\b.*?<\/\1>|<[^>]*>/gs, " ");
+}
+
+function isResponse(value: unknown): value is Answered {
+  if (typeof value !== "object" || value === null || !("status" in value) || !("text" in value)) return false;
+  return typeof value.status === "number" && typeof value.text === "function" && "headers" in value;
+}
+
+/** As JSON has it: without functions, with dates as texts. */
+function toData(value: unknown): Data {
+  const text: unknown = JSON.stringify(value);
+  return typeof text === "string" ? (JSON.parse(text) as Data) : null;
+}

@@ -1,0 +1,64 @@
+/**
+ * Reads the file of a system of services. It is a program like those of the machines: it may import clients from npm, and make one of
+ * them when it is loaded. So it is never run by itself, but on a simulated machine, where it reaches nobody.
+ */
+import { resolve } from "node:path";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import { packageFile } from "../../engine/files/package-files.ts";
+import { suspendGuards } from "../../engine/kernel/guards.ts";
+import { createMachines } from "../nodejs/machines.ts";
+import { ownPlace } from "../nodejs/program/places.ts";
+import { loadProgram, type Program } from "../nodejs/program/program.ts";
+import { takeTurn } from "../../engine/run/turn.ts";
+import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
+
+/** What such a file may import of this package, and where that is built. */
+const GIVEN = { "cache-sim/node": "node", "cache-sim/system": "system" };
+
+export interface Definition {
+  /** What the file exports. */
+  readonly module: object;
+  readonly program: Program;
+}
+
+/** Long enough for top-level awaits that wait for nobody. */
+const LOADING_US = 60_000_000;
+
+/** @throws SystemFileError when the file cannot be run */
+export async function readDefinition(file: string): Promise<Definition> {
+  const path = resolve(file);
+  const given: Record<string, object> = Object.fromEntries(
+    await Promise.all(
+      Object.entries(GIVEN).map(async ([name, built]) => [
+        name,
+        (await import(packageFile(`dist/bundle/${built}.js`).href)) as object,
+      ]),
+    ),
+  );
+  const program = await loadProgram(path, { given, isHarness: true });
+  return takeTurn(async () => {
+    const restoreGuards = suspendGuards();
+    const machines = createMachines({ programs: { [CLIENTS]: program } });
+    const { kernel, instances, endings } = machines;
+    try {
+      await kernel.run(LOADING_US);
+      const [ending] = endings;
+      if (ending?.error !== undefined) throw new SystemFileError(`${file}: ${failure(ending.error)}`);
+      if (ending !== undefined && ending.code !== 0) {
+        throw new SystemFileError(`${file}: it ended with code ${ending.code} while it was loaded`);
+      }
+      const module = await instances.get(CLIENTS)?.exports;
+      return { module: module ?? {}, program };
+    } finally {
+      machines.stop();
+      restoreGuards();
+    }
+  });
+}
+
+function failure(error: unknown): string {
+  if (!(error instanceof Error)) return `it threw ${String(error)} while it was loaded`;
+  const place = ownPlace(error.stack ?? "");
+  const where = place === undefined ? "" : ` at ${place}`;
+  return `it threw ${error.name}${where} while it was loaded: ${error.message.split("\n")[0]}`;
+}

@@ -1,0 +1,296 @@
+/** One run of a system of services: starts their programs, and those of the clients, and starts again what has ended. */
+import { inspect } from "node:util";
+import type { Call, CallSink } from "../../engine/contract/call.ts";
+import type { Extras, Host } from "../../engine/contract/host.ts";
+import { hasRule, type Plan } from "../../engine/contract/plan.ts";
+import type { BackendContents } from "../../engine/contract/invariant.ts";
+import { policyName } from "../../engine/contract/policy-text.ts";
+import { CLIENTS, needsSteps } from "../../engine/contract/program-steps.ts";
+import type { SystemNode } from "../../engine/contract/system.ts";
+import { OUTPUT_FOLDER, OUTPUT_VARIABLE } from "../nodejs/assertions/antithesis.ts";
+import { type Kernel, WORLD_LANE } from "../../engine/kernel/kernel.ts";
+import type { BuiltWorld } from "../../engine/world/world.ts";
+import { createEventLoopQuiescence } from "../nodejs/event-loop.ts";
+import type { Ending } from "../nodejs/process/end-of-program.ts";
+import { ownPlace } from "../nodejs/program/places.ts";
+import { commandFolder } from "../nodejs/process/process-replacements.ts";
+import type { Program } from "../nodejs/program/program.ts";
+import { nextTurn } from "../nodejs/program-instance.ts";
+import { createSharedRuntime } from "../nodejs/shared-runtime.ts";
+import { type StartedInstance, startInstance } from "../nodejs/start-instance.ts";
+import { Secrets } from "../../engine/text/secrets.ts";
+import type { DeadEnds } from "../../engine/world/sockets/dead-ends.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
+import { type ClientMachine, createClientMachine, type Generated } from "./client-machine.ts";
+import { type ServiceMachine, textsOf } from "./service-machines.ts";
+import type { KeptDatabase, ShelfMachine, ShelfRun } from "../backends/shelf-machine.ts";
+import type { ServiceSystem } from "./service-system.ts";
+import { createEndings } from "./endings.ts";
+import { notedStep } from "./noted-steps.ts";
+import { unreachableIn } from "./unreachable.ts";
+import { createSupervisor, type Supervisor } from "./supervisor.ts";
+import type { CallWatch } from "./call-watch.ts";
+import { CHECK_NAMES, type CheckLevels } from "../../engine/contract/built-in-checks.ts";
+import type { FileCoverage } from "../../engine/contract/code-coverage.ts";
+
+/** All that is loaded before a run. */
+export interface Deployment {
+  readonly file: string;
+  readonly machines: readonly ServiceMachine[];
+  /** By the name of its service. */
+  readonly programs: ReadonlyMap<string, Program>;
+  /** The system's own file. */
+  readonly clients: Program;
+  /** @param memory lasts for the run, whereas the machine of the clients restarts after a power loss */
+  readonly generated?: (clients: StartedInstance, plan: Plan, memory: object) => Generated;
+  /** What comes from the shelf, by the name of its service. */
+  readonly shelf: ReadonlyMap<string, ShelfMachine>;
+  readonly recordsCalls: boolean;
+  readonly checks: CheckLevels;
+  readonly audit: string | undefined;
+  readonly variants: NonNullable<ServiceSystem["variants"]>;
+}
+
+export function createServiceHost(
+  deployment: Deployment,
+  plan: Plan,
+  traced?: CallSink,
+  extras: Extras = {},
+): Host {
+  requireMachines(deployment, plan);
+  const { file, machines, programs, clients: clientProgram, shelf, audit, variants } = deployment;
+  const variant = variants[policyName(plan.policy).slice(file.length + 1)];
+  const antithesis = hasRule(plan, "antithesis-output") && { [OUTPUT_VARIABLE]: OUTPUT_FOLDER };
+  const byName = new Map(machines.map((machine) => [machine.name, machine]));
+  const instances = new Map<string, StartedInstance>();
+  let nowUs = (): number => 0;
+  const endings = createEndings(() => nowUs());
+  let clients: ClientMachine | null = null;
+  const clientMemory = {};
+  let supervisor: Supervisor | null = null;
+  let held: readonly BackendContents[] = [];
+  const kept = new Map<string, KeptDatabase>();
+  let deadEnds: DeadEnds | null = null;
+  let stepSecrets: Secrets | undefined;
+  let recorded: readonly Call[] | undefined;
+  const keeping: CallSink = {
+    ...traced,
+    eventCount: () => traced?.eventCount() ?? 0,
+    recorded(all) {
+      recorded = all.calls;
+      traced?.recorded(all);
+    },
+  };
+  const calls = deployment.recordsCalls ? keeping : traced;
+  const checks = CHECK_NAMES.filter(
+    (name) => deployment.checks[name] !== "off" && (extras.warns === true || plan.invariants.includes(name)),
+  );
+  let endCounting: (() => FileCoverage[]) | undefined;
+  let code: FileCoverage[] | undefined;
+  let watch: CallWatch | undefined;
+  const secrets = (): Secrets =>
+    new Secrets(
+      [variant?.env, machines.map(({ settings }) => settings.env)],
+      [...plan.cluster.machines, ...plan.operations.map(({ id }) => id)],
+    );
+  const isTroubled = (): boolean => nowUs() < plan.phases.healMs * 1000;
+
+  let begun: { readonly kernel: Kernel; readonly world: BuiltWorld };
+  const shelfRun: ShelfRun = {
+    isTroubled,
+    names: () => begun.world.sockets.names,
+    watchRoute: (...route) => watch?.observer?.watchRoute(...route),
+    abort(error) {
+      const { kernel } = begun;
+      kernel.schedule(kernel.nowUs, 0, WORLD_LANE, kernel.cause, () => {
+        throw error;
+      });
+    },
+  };
+  const fromShelf = new Map([...shelf].map(([name, prepare]) => [name, prepare(shelfRun)]));
+
+  function programOf({ file, service }: ServiceMachine): Program {
+    return (file === null ? fromShelf.get(service) : programs.get(service)) as Program;
+  }
+
+  function start(env: MachineEnv): StartedInstance {
+    const machine = byName.get(env.id);
+    const { args = [], env: variables = {}, restart = "always" } = machine?.settings ?? {};
+    const program = machine === undefined ? clientProgram : programOf(machine);
+    const folder = machine?.folder ?? null;
+    endings.begins(env.id);
+    const instance = startInstance(env, {
+      program,
+      args,
+      ...(folder !== null && { folder }),
+      env: textsOf({ HOSTNAME: env.id, ...antithesis, ...variables, ...variant?.env }),
+      output(stream, text) {
+        const printed = fromHere(text).replace(/\n$/, "");
+        note(env, stream, { text: printed });
+        endings.printed(env.id, stream, printed);
+      },
+      workerFailed: (ending) => void noteEnd(env, ending),
+      ended(ending) {
+        watch?.observer?.ended(instance, ending.signal);
+        endings.ended(env.id, ending, noteEnd(env, ending));
+        supervisor?.ended(env.id, ending, restart);
+      },
+    });
+    instances.set(env.id, instance);
+    return instance;
+  }
+
+  return {
+    tripwire: createSharedRuntime(),
+    quiescence: createEventLoopQuiescence(),
+    clientMachine: CLIENTS,
+    async begin(kernel, world) {
+      begun = { kernel, world };
+      supervisor = createSupervisor(kernel, world);
+      nowUs = () => kernel.nowUs;
+      ({ deadEnds } = world.sockets);
+      for (const [name, { aliases = [] }] of fromShelf)
+        for (const alias of aliases) world.sockets.names.group(alias, [name]);
+      for (const { service } of machines) {
+        const group = machines.filter((other) => other.service === service);
+        world.sockets.names.group(
+          service,
+          group.map(({ name }) => name),
+        );
+      }
+      if (extras.covers === true)
+        endCounting = (await import("./code-counter.ts")).countCode(clientProgram.file);
+      if (calls === undefined && !needsSteps(plan) && checks.length === 0 && extras.covers !== true) return;
+      const step = needsSteps(plan) ? world.moments.note.bind(world.moments) : undefined;
+      watch = (await import("./call-watch.ts")).watchCalls(
+        machines,
+        checks,
+        kernel,
+        plan,
+        secrets(),
+        calls,
+        step,
+      );
+    },
+    boot(env) {
+      const instance = start(env);
+      if (env.id === CLIENTS)
+        clients = createClientMachine(instance, audit, deployment.generated?.(instance, plan, clientMemory));
+      return SILENT;
+    },
+    terminate(machine) {
+      const instance = instances.get(machine);
+      endings.told(machine);
+      if (instance === undefined) return false;
+      watch?.observer?.told(instance);
+      nextTurn(instance, () => instance.end.signal("SIGTERM"));
+      return true;
+    },
+    crashed(machine) {
+      instances.get(machine)?.release();
+      instances.delete(machine);
+      if (machine !== CLIENTS) return;
+      clients?.crashed();
+      clients = null;
+    },
+    through(machine) {
+      const client = clients;
+      const isAsked = byName.get(machine)?.service === machines[0]?.service;
+      if (client === null || !isAsked || !instances.has(machine)) return null;
+      return { ...SILENT, perform: (request) => client.perform(request, machine) };
+    },
+    endings: () => (endings.all.length === 0 ? [] : secrets().hideIn(endings.all)),
+    unreachable: () => (deadEnds === null ? [] : unreachableIn(deadEnds, machines)),
+    contents: () => held,
+    secrets,
+    calls: () => recorded,
+    check: (record) => watch?.check(record) ?? [],
+    coverage: () => code && { code, calls: watch?.kinds() ?? [] },
+    stepOf: (noted) => notedStep(noted, (stepSecrets ??= secrets())),
+    end() {
+      code = endCounting?.();
+      watch?.stop();
+      held = [...fromShelf].flatMap(([machine, { contents }]) =>
+        contents && instances.has(machine) ? [{ machine, ...contents() }] : [],
+      );
+      for (const [service, { keep }] of fromShelf) if (keep) kept.set(service, keep());
+      for (const instance of instances.values()) instance.release();
+    },
+    databases: () =>
+      [...kept].map(([machine, { kind, query }]) => ({
+        machine,
+        kind,
+        query(request) {
+          try {
+            if (!kept.has(machine)) throw new Error("it answers only while invariants are checked");
+            return query(request as never);
+          } catch (error) {
+            throw new Error(`${machine}: ${(error as Error).message}`, { cause: error });
+          }
+        },
+      })),
+    close() {
+      for (const { close } of kept.values()) close?.();
+      kept.clear();
+    },
+  };
+}
+
+/** Nobody asks a machine but over the network. */
+const SILENT: SystemNode = {
+  perform: () => Promise.resolve({ result: "fail", value: null, error: "refused" }),
+  replicas: () => [],
+};
+
+function requireMachines({ file, machines }: Deployment, { cluster }: Plan): void {
+  const names = [...machines.map(({ name }) => name), CLIENTS];
+  if (names.length === cluster.machines.length && names.every((name) => cluster.machines.includes(name)))
+    return;
+  throw new RangeError(
+    `${file} has the machines ${names.join(", ")}, and the plan has ${cluster.machines.join(", ")}: draw it anew`,
+  );
+}
+
+function note(machine: MachineEnv, type: string, data: object, survived?: string): void {
+  machine.journal({ type, operation: null, edge: null, data, survived });
+}
+
+/** Gives what the program threw, if that has ended it. */
+function noteEnd(env: MachineEnv, { code, signal, error }: Ending): string | undefined {
+  const thrown = error === undefined ? undefined : fromHere(errorText(error));
+  // Dying is the safe response to a failed sync, since the next one may succeed without the data.
+  const { code: problem, syscall } = Object(error) as NodeJS.ErrnoException;
+  const isFailStop = problem === "EIO" && syscall === "fsync" && env.disk.files.isStrict;
+  note(
+    env,
+    "ended",
+    { ...(code !== null && { code }), ...(signal !== null && { signal }) },
+    isFailStop ? undefined : thrown,
+  );
+  return thrown;
+}
+
+/** The message, and the first place of the program's own: those of Node and of the simulator tell nobody anything. */
+function errorText(error: unknown): string {
+  if (typeof error !== "object" || error === null) return String(error);
+  if (!(error instanceof Error)) return inspect(error, { breakLength: Infinity });
+  const stack = error.stack ?? `${error.name}: ${error.message}`;
+  const [message = ""] = stack.split(/\n\s+at /);
+  const text = message.replaceAll(/\s+/g, " ") + causeOf(error);
+  const place = ownPlace(stack);
+  return place === undefined || text.includes(place) ? text : `${text} at ${place}`;
+}
+
+/** What `fetch` says of an error is only that there was one. */
+function causeOf(error: Error): string {
+  // If all addresses of a host refuse, the error has no message of its own.
+  const cause: unknown = error.cause ?? (error instanceof AggregateError ? error.errors[0] : undefined);
+  if (!(cause instanceof Error)) return "";
+  const { message, code = cause.name } = cause as NodeJS.ErrnoException;
+  return `: ${message === "" ? code : message}`;
+}
+
+/** Paths begin where the command was started, so that a run is the same in every checkout. */
+function fromHere(text: string): string {
+  return text.replaceAll(`${commandFolder()}/`, "");
+}

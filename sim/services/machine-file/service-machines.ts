@@ -1,0 +1,158 @@
+/** Which machines there are, and which program each runs. */
+import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { isBuiltin } from "node:module";
+import { basename, dirname, isAbsolute, join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { readEnvFile } from "../../engine/files/env-file.ts";
+import { type Addressing, createAddressing } from "../nodejs/net/addressing.ts";
+import { packageFile } from "../../engine/files/package-files.ts";
+import type { LoadSettings } from "../nodejs/program/modules.ts";
+import { firstOf, resolveInProject } from "../nodejs/program/resolve/resolve.ts";
+import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
+import type { Environment, Machine, ServiceProgram, ServiceSystem } from "./service-system.ts";
+
+export interface ServiceMachine {
+  readonly name: string;
+  readonly service: string;
+  /** Where its program begins; null for one from the shelf. */
+  readonly file: string | null;
+  readonly settings: Omit<ServiceProgram, "program">;
+  /** Where it is started; null for the folder of its program. */
+  readonly folder: string | null;
+  /** Where it lets clients in when it is ready; null if any port will do. */
+  readonly port: number | null;
+}
+
+/**
+ * As Compose does it: a service on one machine gives it its name, one on several numbers them.
+ *
+ * @param file of the system
+ * @throws SystemFileError when a program is nowhere
+ */
+export function machinesOf(file: string, { machines }: ServiceSystem): readonly ServiceMachine[] {
+  return Object.entries(machines).flatMap(([service, machine]): readonly ServiceMachine[] => {
+    const settings = settingsOf(service, machine);
+    const count = settings?.count ?? ("redis" in machine && machine.redis.replica === true ? 2 : 1);
+    const located = settings === null ? { file: null, folder: null } : locateProgram(file, service, settings);
+    return Array.from({ length: count }, (_, index) => ({
+      name: count === 1 ? service : `${service}-${index + 1}`,
+      service,
+      ...located,
+      settings: settings === null ? {} : { ...settings, env: environmentOf(file, service, settings) },
+      port: "named" in machine ? (machine.port ?? null) : null,
+    }));
+  });
+}
+
+/**
+ * @param file of the system
+ * @param service where the program stands in `machines`
+ * @throws SystemFileError when it is nowhere
+ */
+export function locateProgram(
+  file: string,
+  service: string,
+  settings: ServiceProgram,
+): { readonly file: string; readonly folder: string | null } {
+  const { program, cwd } = settings;
+  const found = fileOf(program, resolve(file));
+  if (found === null) {
+    const advice = isPath(program)
+      ? `there is no file ${resolve(dirname(file), program)}; paths start at the folder of this file`
+      : `no installed package has a command "${program}": install it, or begin the path of a file with ./`;
+    throw new SystemFileError(`${file}: system.machines.${service}: ${advice}`);
+  }
+  const folder = cwd === undefined ? null : resolve(dirname(file), cwd);
+  if (folder !== null && statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) {
+    throw new SystemFileError(`${file}: system.machines.${service}.cwd: there is no folder ${folder}`);
+  }
+  for (const [name, other] of Object.entries(settings.replace ?? {})) {
+    const where = `${file}: system.machines.${service}.replace`;
+    if (isBuiltin(name) || isPath(name))
+      throw new SystemFileError(`${where}: expected the name of a package, got ${name}`);
+    if (resolveInProject(other, resolve(file)) !== null) continue;
+    throw new SystemFileError(
+      `${where}: there is no module ${other}: install it, or begin the path of a file with ./`,
+    );
+  }
+  return { file: found, folder };
+}
+
+/** @throws SystemFileError */
+export function environmentOf(
+  file: string,
+  service: string,
+  { envFile = [], env }: ServiceProgram,
+): Environment {
+  try {
+    const read = [envFile].flat().map((name) => readEnvFile(resolve(dirname(file), name), name));
+    return Object.assign({}, ...read, env) as Environment;
+  } catch (error) {
+    throw new SystemFileError(`${file}: system.machines.${service}.envFile: ${(error as Error).message}`);
+  }
+}
+
+export function addressingOf({ forward, expose }: ServiceMachine["settings"]): Addressing | undefined {
+  return forward === undefined && expose !== true ? undefined : createAddressing(forward, expose);
+}
+
+export function textsOf(variables: Environment): Record<string, string> {
+  return Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, String(value)]));
+}
+
+/** @param file of the system */
+export function loadSettingsOf(file: string, { replace }: ServiceMachine["settings"]): LoadSettings {
+  return replace === undefined ? {} : { substitutes: { from: resolve(file), packages: replace } };
+}
+
+/** Null for one that runs no program of its own. */
+function settingsOf(service: string, machine: Machine): ServiceProgram | null {
+  if ("named" in machine) return machine.named(service);
+  return "program" in machine ? machine : null;
+}
+
+function isPath(program: string): boolean {
+  return program.startsWith(".") || isAbsolute(program);
+}
+
+function fileOf(program: string, from: string): string | null {
+  if (isPath(program)) {
+    const path = resolve(dirname(from), program);
+    return existsSync(path) ? path : null;
+  }
+  return installedCommand(program, dirname(from)) ?? ownCommand(program) ?? resolveInProject(program, from);
+}
+
+/** What `npx` would start. */
+function installedCommand(command: string, folder: string): string | null {
+  const link = join(folder, "node_modules", ".bin", command);
+  if (existsSync(link))
+    return lstatSync(link).isSymbolicLink()
+      ? realpathSync(link)
+      : declaredCommand(command, join(folder, "node_modules"));
+  const parent = dirname(folder);
+  return parent === folder ? null : installedCommand(command, parent);
+}
+
+/** pnpm writes shell scripts in place of links, so the packages have to be asked. */
+function declaredCommand(command: string, packages: string): string | null {
+  return firstOf(readdirSync(packages), (name) =>
+    (name.startsWith("@") ? declaredCommand : commandOf)(command, join(packages, name)),
+  );
+}
+
+/** @param folder of a package */
+function commandOf(command: string, folder: string): string | null {
+  const manifest = join(folder, "package.json");
+  if (!existsSync(manifest)) return null;
+  const { bin = {} } = JSON.parse(readFileSync(manifest, "utf8")) as {
+    readonly bin?: string | Readonly<Record<string, string>>;
+  };
+  const path = new Map(typeof bin === "string" ? [[basename(folder), bin]] : Object.entries(bin)).get(
+    command,
+  );
+  return path === undefined ? null : realpathSync(join(folder, path));
+}
+
+const ownCommand = (command: string): string | null =>
+  commandOf(command, dirname(fileURLToPath(packageFile("package.json"))));

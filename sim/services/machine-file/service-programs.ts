@@ -1,0 +1,82 @@
+/** Runs services as processes of this computer, each with the network of its machine. */
+import process from "node:process";
+import { resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import { policyName } from "../../engine/contract/policy-text.ts";
+import type { Programs } from "../../engine/contract/programs.ts";
+import { builtModule } from "../../engine/files/package-files.ts";
+import type { InstalledServer } from "../backends/installed/installed-server.ts";
+import { findProgram } from "../backends/installed/software.ts";
+import type { Deployment } from "./service-host.ts";
+import { addressingOf, loadSettingsOf } from "./service-machines.ts";
+import type { Environment } from "./service-system.ts";
+
+/** @param servers those that the machines need */
+export function createServicePrograms(
+  { file, machines, variants, shelf }: Deployment,
+  servers: readonly InstalledServer[],
+): Programs {
+  const asked = new Set(
+    machines.filter(({ service }) => service === machines[0]?.service).map(({ name }) => name),
+  );
+  const groups = new Map<string, string[]>();
+  for (const { service, name } of machines) groups.set(service, [...(groups.get(service) ?? []), name]);
+  return {
+    groups: Object.fromEntries(groups),
+    clientMachine: CLIENTS,
+    isTerminated: true,
+    problem() {
+      if (servers.some(({ replication }) => replication !== undefined))
+        return `${file}: failover works only in simulated runs: leave out replica`;
+      if (machines.some(({ settings }) => addressingOf(settings) !== undefined))
+        return `${file}: forward and expose work only in simulated runs: set the addresses in env`;
+      try {
+        for (const { software } of servers) findProgram(software);
+        return null;
+      } catch (error) {
+        return `${file}: ${(error as Error).message}`;
+      }
+    },
+    start({ machine, link }, { policy }) {
+      const { file: program = null, settings = {} } = machines.find(({ name }) => name === machine) ?? {};
+      const isFromShelf = program === null && machine !== CLIENTS;
+      const snapshot = shelf.get(machine)?.snapshot;
+      const { args = [], env = {} } = settings;
+      const variant = variants[policyName(policy).slice(file.length + 1)];
+      const { NODE_OPTIONS, ...variables }: Environment = {
+        HOSTNAME: machine,
+        ...env,
+        ...(machine !== CLIENTS && variant?.env),
+      };
+      return {
+        command: process.execPath,
+        args: [
+          "--enable-source-maps",
+          fileURLToPath(builtModule("program")),
+          program ?? resolve(file),
+          ...args,
+        ],
+        env: {
+          ...Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, String(value)])),
+          // The program's loader follows the options, once the process has the network of its machine.
+          CACHE_SIM_LOADING: JSON.stringify({
+            settings: loadSettingsOf(file, settings),
+            env: { NODE_OPTIONS },
+          }),
+          CACHE_SIM_LINK: link.address,
+          ...(machine === CLIENTS && { CACHE_SIM_CLIENTS: "1" }),
+          ...(isFromShelf && { CACHE_SIM_SHELF: machine }),
+          ...(snapshot !== undefined && { CACHE_SIM_SNAPSHOT: snapshot }),
+        },
+        listens: {},
+      };
+    },
+    isReady({ machine, link: { ports, isListening, isStarted } }) {
+      const { port = null } = machines.find(({ name }) => name === machine) ?? {};
+      if (port !== null) return Promise.resolve(ports.has(port));
+      return Promise.resolve(isListening || (isStarted && !asked.has(machine)));
+    },
+    clients: ({ link }) => Promise.resolve((request, machine) => link.perform(request, machine)),
+  };
+}

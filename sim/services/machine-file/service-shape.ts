@@ -1,0 +1,290 @@
+/** A system of services as the harness has all systems of a user's own: what clients ask, and what must be true. */
+import { z } from "zod";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import type { OwnInvariant, OwnViolation } from "../../engine/contract/invariant-file.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import { type OwnSystem, SystemFileError } from "../../engine/registry/custom/own-system.ts";
+import { shortened } from "../../engine/text/shortened.ts";
+import type { NamedMachine, ServiceInvariant, ServiceSystem } from "./service-system.ts";
+import { CHECK_NAMES } from "../../engine/contract/built-in-checks.ts";
+
+/** Names that stand for something else on simulated machines. */
+const TAKEN: readonly string[] = [CLIENTS, "cluster", "localhost"];
+const MACHINES_MAX = 100;
+/** A plan has names of up to 64 letters, and a service's machines a number behind theirs. */
+const HOST_LENGTH_MAX = 60;
+
+const SUMMARY_LENGTH_MAX = 200;
+
+const aFunction = z.custom((value) => typeof value === "function", "expected a function");
+/** The last part of a name begins with a letter, or it would be an address. */
+const HOST_NAME = /^(?:[a-z0-9][a-z0-9-]*\.)*[a-z][a-z0-9-]*$/;
+const hostName = z
+  .string()
+  .max(HOST_LENGTH_MAX, `expected a name of at most ${HOST_LENGTH_MAX} letters`)
+  .regex(HOST_NAME, "expected the name of a host: small letters, digits, '-' and '.'")
+  .refine((name) => !TAKEN.includes(name), `expected another name than ${TAKEN.join(", ")}`);
+
+const environment = z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]));
+
+const hostPort = z.string().regex(/^[^\s/]+:\d{1,5}$/, 'expected a host and a port, such as "db:5432"');
+
+const count = z.int().min(1).max(MACHINES_MAX).optional();
+
+const programSchema = z.strictObject(
+  {
+    program: z.string().min(1).max(1024),
+    count,
+    args: z.array(z.string()).optional(),
+    env: environment.optional(),
+    envFile: z.union([z.string(), z.array(z.string())], "expected a path, or a list of paths").optional(),
+    forward: z.record(hostPort, hostPort).optional(),
+    expose: z.boolean().optional(),
+    cwd: z.string().min(1).max(1024).optional(),
+    replace: z.record(z.string().min(1), z.string().min(1)).optional(),
+    restart: z.enum(["always", "on-failure", "no"]).optional(),
+  },
+  { error: ({ code }) => (code === "invalid_type" ? 'expected program("./server.ts")' : undefined) },
+);
+
+const setupProgram = programSchema
+  .omit({ count: true, restart: true })
+  .extend({ real: z.boolean().optional() })
+  .refine(
+    ({ real, forward }) => real !== true || forward === undefined,
+    "forward does not apply to a real process",
+  );
+
+/** What all installed servers take. */
+const installed = {
+  config: z
+    .record(
+      z.string().regex(/^\w[\w.-]*$/, "expected the name of a setting"),
+      z.union(
+        [z.string().regex(/^\P{Cc}*$/u, "expected one line"), z.number()],
+        "expected a text or a number",
+      ),
+    )
+    .optional(),
+  setup: z.preprocess((value) => [value].flat(), z.array(setupProgram)).optional(),
+};
+
+const share = z.number().min(0).max(1).optional();
+const millis = z.number().min(0);
+const pem = z.custom((value) => /^-----BEGIN /m.test(textOf(value)));
+
+function textOf(value: unknown): string {
+  return value instanceof Uint8Array ? Buffer.from(value).toString("latin1") : String(value);
+}
+
+const trouble = z
+  .strictObject({ busy: share, broken: share, slow: share, lost: share })
+  .superRefine(({ busy = 0, broken = 0, slow = 0, lost = 0 }, context) => {
+    // Binary fractions make a little more than 1 of 0.2 + 0.4 + 0.3 + 0.1.
+    const sum = Number((busy + broken + slow + lost).toFixed(12));
+    if (sum <= 1) return;
+    const message = `expected at most 1 for busy, broken, slow and lost together, got ${sum}: a request meets only one of them, so lower the shares`;
+    context.addIssue({ code: "custom", message });
+  });
+
+const provider = {
+  delayMs: z.tuple([millis, millis]).optional(),
+  trouble: trouble.optional(),
+  port: z.int().min(1).max(65_535).optional(),
+};
+
+const bucket = z
+  .string()
+  .regex(
+    /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/,
+    "expected the name of a bucket: 3 to 63 small letters, digits, '-' and '.'",
+  );
+
+/** Those from the shelf, by what their functions return. */
+const SHELF = {
+  mysql: z.strictObject({
+    schema: z.string().optional(),
+    database: z.string().min(1).max(64).optional(),
+    ...installed,
+  }),
+  mongodb: z.strictObject({
+    users: z.record(z.string(), z.string()).optional(),
+    replicaSet: z
+      .string()
+      .regex(/^[\w-]+$/, 'expected a name, such as "rs0"')
+      .optional(),
+    ...installed,
+  }),
+  s3: z.strictObject({ ...provider, buckets: z.array(bucket).optional() }),
+  smtp: z.strictObject(provider),
+  http: z.strictObject({
+    state: aFunction.optional(),
+    routes: z.record(
+      z
+        .string()
+        .regex(
+          /^[A-Z]+ \/\S*$/,
+          'expected a method and a path, such as "POST /charges"; write a space in the path as %20',
+        ),
+      aFunction,
+    ),
+    ...provider,
+    trouble: trouble.safeExtend({ repeated: share }).optional(),
+    tls: z
+      .union(
+        [
+          z.boolean(),
+          z.strictObject({ key: pem, cert: pem, ca: pem.optional() }),
+          z.strictObject({ ca: pem }),
+        ],
+        "expected true, false, { key, cert } or { ca }, with texts in PEM, as readFileSync gives them",
+      )
+      .optional(),
+  }),
+  postgres: z
+    .strictObject({
+      schema: z.string().optional(),
+      server: z.literal("installed").optional(),
+      connectionsMax: z.int().min(1).max(10_000).optional(),
+      ...installed,
+    })
+    .refine(
+      ({ server, config, setup }) => server === "installed" || (config ?? setup) === undefined,
+      'config and setup need server: "installed"',
+    ),
+  redis: z
+    .strictObject({
+      persistence: z.enum(["none", "rdb", "everysec", "always"]).optional(),
+      replica: z.boolean().optional(),
+      failoverMs: z.number().min(10).optional(),
+      password: z
+        .string()
+        .regex(/^\P{Cc}+$/u, "expected one line")
+        .optional(),
+      ...installed,
+    })
+    .refine(
+      ({ replica, failoverMs }) => replica === true || failoverMs === undefined,
+      "failoverMs needs replica: true",
+    ),
+};
+
+const machineSchema = z.unknown().superRefine((value, context) => {
+  const has = (name: string): boolean => typeof value === "object" && value !== null && name in value;
+  const kind = (Object.keys(SHELF) as (keyof typeof SHELF)[]).find(has);
+  const schema = kind === undefined ? programSchema : z.strictObject({ [kind]: SHELF[kind] });
+  const checked = has("named") ? (value as NamedMachine).named("machine") : value;
+  for (const issue of schema.safeParse(checked).error?.issues ?? []) {
+    const message = (issue.code === "invalid_key" ? issue.issues[0]?.message : undefined) ?? issue.message;
+    context.addIssue({ code: "custom", message, path: [...issue.path] });
+  }
+});
+
+const systemSchema = z.looseObject({
+  machines: z
+    .record(hostName, machineSchema)
+    .refine((machines) => Object.keys(machines).length > 0, "expected at least one machine"),
+  operations: z
+    .object({ $openapi: z.looseObject({}).optional(), $tests: z.looseObject({}).optional() })
+    .catchall(z.looseObject({ run: aFunction })),
+  checks: z
+    .record(
+      z
+        .string()
+        .refine(
+          (name) => CHECK_NAMES.some((each) => each === name),
+          `expected one of ${CHECK_NAMES.join(", ")}`,
+        ),
+      z.enum(["warn", "fail", "off"]),
+    )
+    .optional(),
+  recordsCalls: z.boolean().optional(),
+  clientsWait: z.boolean().optional(),
+  survives: z.array(z.literal("disk-loss")).optional(),
+  variants: z.record(z.string(), z.looseObject({ env: environment.optional() })).optional(),
+  invariants: z
+    .record(z.string(), z.union([aFunction, z.looseObject({ check: aFunction })], "expected a function"))
+    .optional(),
+});
+
+/** @throws SystemFileError for a module that exports no such system */
+export function servicesOf(file: string, module: object): ServiceSystem {
+  if (!("system" in module)) {
+    throw new SystemFileError(
+      `${file}: it exports no system: write "export const system = defineSystem({ ... })"`,
+    );
+  }
+  const checked = systemSchema.safeParse(module.system);
+  if (checked.success) return module.system as ServiceSystem;
+  const [issue] = checked.error.issues;
+  const key = issue?.code === "invalid_key" ? issue.issues[0]?.message : undefined;
+  const where = ["system", ...(issue?.path ?? [])].map(String).join(".");
+  throw new SystemFileError(`${file}: ${where}: ${key ?? issue?.message ?? "expected a system"}`);
+}
+
+/** What of it every system has. Its machines are started by a host of their own. */
+export function ownSystemFrom(services: ServiceSystem): OwnSystem {
+  const {
+    machines,
+    operations,
+    audit,
+    invariants = {},
+    model,
+    isolation,
+    initial,
+    isKeyed,
+    summary,
+    variants,
+  } = services;
+  return {
+    summary: summary ?? shortened(`the services ${Object.keys(machines).join(", ")}`, SUMMARY_LENGTH_MAX),
+    operations: Object.fromEntries(
+      Object.entries(operations).map(([f, { weight, input }]) => [
+        f,
+        { ...(weight !== undefined && { weight }), ...(input !== undefined && { input }) },
+      ]),
+    ),
+    isKeyed: isKeyed ?? model !== undefined,
+    ...(audit !== undefined && { audit }),
+    ...(model !== undefined && { model }),
+    ...(isolation !== undefined && { isolation }),
+    ...(initial !== undefined && { initial }),
+    ...(variants !== undefined && { variants }),
+    invariants: Object.fromEntries(
+      Object.entries(invariants).map(([name, invariant]) => [
+        name,
+        typeof invariant === "function" ? invariantFrom(name, invariant) : invariant,
+      ]),
+    ),
+    start() {
+      throw new Error("the machines of services are started by their host");
+    },
+  };
+}
+
+function invariantFrom(name: string, check: ServiceInvariant): OwnInvariant {
+  return {
+    summary: name,
+    check(run) {
+      const whole = { assertions: [], facts: [], logs: [], ...run, calls: run.calls ?? [] };
+      if (run.calls === undefined)
+        Object.defineProperty(whole, "calls", { enumerable: false, get: refuseCalls });
+      const found = check(whole) ?? [];
+      const list = typeof found === "string" ? [found] : found;
+      if (!Array.isArray(list)) return found as readonly OwnViolation[];
+      return list.map((each: string | OwnViolation): OwnViolation =>
+        typeof each === "string" ? { summary: each, operations: namedIn(each, run.history) } : each,
+      );
+    },
+  };
+}
+
+function refuseCalls(): never {
+  throw new Error("this run has no calls: add recordsCalls: true to the system, and leave out --real");
+}
+
+/** The operations that a sentence speaks of, such as `c1#7`. */
+function namedIn(text: string, history: readonly Operation[]): Operation[] {
+  const names = new Set(text.match(/\b[\w-]+#\d+\b/g));
+  return history.filter(({ id }) => names.has(id));
+}

@@ -1,0 +1,160 @@
+/** What a user writes of the services that run in production: which machines there are, what clients do, what must never happen. */
+import type { Model } from "../../engine/check/models/model.ts";
+import type { Call } from "../../engine/contract/call.ts";
+import type { Data } from "../../engine/contract/history.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
+import type { OwnInvariant, OwnViolation } from "../../engine/contract/invariant-file.ts";
+import type { OwnVariant } from "../../engine/registry/custom/own-system.ts";
+import type { Draw } from "../../engine/kernel/draw.ts";
+import type { S3Machine } from "../backends/s3/s3-machine.ts";
+import type { SmtpMachine } from "../backends/smtp/smtp-machine.ts";
+import type { HttpMachine } from "../backends/http/http-machine.ts";
+import type { MongodbMachine } from "../backends/installed/servers/mongodb-machine.ts";
+import type { MysqlMachine } from "../backends/installed/servers/mysql-machine.ts";
+import type { RedisMachine } from "../backends/installed/servers/redis-machine.ts";
+import type { PostgresMachine } from "../backends/postgres/postgres-machine.ts";
+import type { ProgramReports } from "../../engine/contract/program-reports.ts";
+import type { CheckLevels } from "../../engine/contract/built-in-checks.ts";
+
+/** What stands under a name in `machines`: a program of the user's own, or something from the shelf. */
+export type Machine =
+  | ServiceProgram
+  | NamedMachine
+  | HttpMachine
+  | S3Machine
+  | SmtpMachine
+  | PostgresMachine
+  | RedisMachine
+  | MysqlMachine
+  | MongodbMachine;
+
+/** A program that has to know the name of its machines. */
+export interface NamedMachine {
+  readonly named: (service: string) => ServiceProgram;
+  /** Where it lets clients in when it is ready. */
+  readonly port?: number;
+}
+
+/** What a machine runs. */
+export interface ServiceProgram {
+  /**
+   * A file, as `./src/server.ts`, from the folder of the system's own file; or the name of a command that a package brings, as
+   * `npx` would start it.
+   */
+  readonly program: string;
+  /** How many machines run it, 1 by default. All of them are reached by the service's name. */
+  readonly count?: number;
+  readonly args?: readonly string[];
+  readonly env?: Environment;
+  /** Files of variables, such as `.env.example`, from the system's own file. Later files win, and `env` wins over all. */
+  readonly envFile?: string | readonly string[];
+  /** Redirects connections to addresses that are fixed in its code: `{ "localhost:5432": "db:5432" }`. */
+  readonly forward?: Readonly<Record<string, string>>;
+  /** Lets other machines reach a program that listens only on localhost, as a reverse proxy would. */
+  readonly expose?: boolean;
+  /** The folder in which it is started, as `process.cwd()`, from the system's own file. By default that of the program. */
+  readonly cwd?: string;
+  /**
+   * Packages to load in place of others, as `{ bcrypt: "bcryptjs" }`, also where a dependency asks for them. A path starts at the
+   * folder of the system's own file.
+   */
+  readonly replace?: Readonly<Record<string, string>>;
+  /** Whether it is started again when it has ended; `always` by default. */
+  readonly restart?: Restart;
+  /** Only in the `setup` of a server: runs it as a real process, for a tool that cannot run in the simulator. */
+  readonly real?: boolean;
+}
+
+export type Environment = Readonly<Record<string, string | number | boolean>>;
+
+export interface ServiceVariant extends OwnVariant {
+  /** For all machines, besides their own. */
+  readonly env?: Environment;
+}
+
+export type Restart = "always" | "on-failure" | "no";
+
+/** What the function that does an operation is given. */
+export interface ServiceCall<Input = Data> {
+  readonly input: Input;
+  /** Where the client is to go: a machine of the first service. All others are reached by their names. */
+  readonly machine: string;
+  /** One of the scenario's keys, with `isKeyed`. */
+  readonly key: string;
+  /** Aborted when the client has waited long enough. */
+  readonly signal: AbortSignal;
+}
+
+export interface ServiceOperation<Input = Data> {
+  /** How often clients choose it, in proportion to the others; 1 without it, 0 for never. */
+  readonly weight?: number;
+  /**
+   * What it is called with: JSON data, drawn from `draw` alone, each draw with a label of its own; null without it.
+   *
+   * @param operation the operation's own name, as `c1#7`: unique in the run
+   */
+  readonly input?: (draw: Draw, operation: string) => Input;
+  /**
+   * Does it, on a machine of the clients, with `fetch` or any client from npm. What it returns is the operation's output: JSON data, or a
+   * `Response`, of which status and body count. Nobody knows what has happened when it throws, or when the answer is a 5xx.
+   */
+  readonly run: (call: ServiceCall<Known<Input>>) => unknown;
+}
+
+/** An input whose type is not known may be used as it is: the compiler infers it where the type of `draw` is written down. */
+// oxlint-disable-next-line typescript/no-explicit-any
+type Known<Input> = unknown extends Input ? any : Input;
+
+/** A finished run of services. */
+export type ServiceRun = RunRecord & ProgramReports & { readonly calls: readonly Call[] };
+
+/** Says what is wrong with a run: in a sentence, or with the operations that prove it. Nothing when all is well. */
+export type ServiceInvariant = (run: ServiceRun) => string | readonly (string | OwnViolation)[] | undefined;
+
+export interface ServiceSystem<Inputs extends object = Readonly<Record<string, Data>>> {
+  /** One line for lists. */
+  readonly summary?: string;
+  /** What runs on which machines, by the name under which the others reach it. Clients go to the first. */
+  readonly machines: Readonly<Record<string, Machine>>;
+  readonly operations: { readonly [F in keyof Inputs]: ServiceOperation<Inputs[F]> };
+  /**
+   * The operation, without an input, that each machine of the first service is asked at the end, when all must have recovered. It has
+   * to change nothing: a client whose connection broke asks again.
+   */
+  readonly audit?: string;
+  /** What must be true of each run, by a name that says it. */
+  readonly invariants?: Readonly<Record<string, ServiceInvariant | OwnInvariant>>;
+  /** The same services with other settings, by name, as for a defect to find; one way without it. */
+  readonly variants?: Readonly<Record<string, ServiceVariant>>;
+  /** How one key behaves when one operation follows the other: see `cache-sim/system`. */
+  readonly model?: string | Model;
+  /** For operations that are transactions: the isolation level that they keep; see `cache-sim/system`. */
+  readonly isolation?: string;
+  /** What each key is in the beginning; the model's own without it. */
+  readonly initial?: Data;
+  /** Whether each operation is about one of the scenario's keys. By default it is when there is a model. */
+  readonly isKeyed?: boolean;
+  /**
+   * With `disk-loss`, one machine at a time may restart with an empty disk. A database server never does. Default:
+   * every crash keeps what was synced.
+   */
+  readonly survives?: readonly "disk-loss"[];
+  /** Whether clients wait while no machine of the first service is up. Otherwise their operations are refused. Default: true. */
+  readonly clientsWait?: boolean;
+  /** Makes built-in checks failures or turns them off, as `{ "no-leaks": "fail" }`. By default they warn. */
+  readonly checks?: CheckLevels;
+  /** Whether invariants get `calls`. It makes every run slower. */
+  readonly recordsCalls?: boolean;
+}
+
+/** Says what a system of services is made of. Returns it as it is: the types are what this is for. */
+export function defineSystem<Inputs extends Readonly<Record<string, unknown>>>(
+  system: ServiceSystem<Inputs>,
+): ServiceSystem<Inputs> {
+  return system;
+}
+
+/** What a machine runs: a file, or a command from npm, and with which settings. */
+export function program(file: string, settings: Omit<ServiceProgram, "program"> = {}): ServiceProgram {
+  return { program: file, ...settings };
+}

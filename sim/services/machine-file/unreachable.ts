@@ -1,0 +1,64 @@
+/** Says what the programs of a run tried to reach in vain. Most often a setting is wrong, or a machine is missing. */
+import type { Unreachable } from "../../engine/contract/invariant.ts";
+import type { DeadEnd, DeadEnds } from "../../engine/world/sockets/dead-ends.ts";
+import type { ListenAddress } from "../../engine/world/sockets/port.ts";
+import { isAnyAddress } from "../../engine/world/sockets/ports.ts";
+import type { ServiceMachine } from "./service-machines.ts";
+
+const NAMED_MAX = 5;
+/** The longest name that DNS allows. */
+const HOST_LENGTH_MAX = 253;
+
+/** The machines of a service are named together, and each sentence comes once. */
+export function unreachableIn(
+  deadEnds: DeadEnds,
+  machines: readonly ServiceMachine[],
+): readonly Unreachable[] {
+  const serviceOf = (machine: string): string =>
+    machines.find(({ name }) => name === machine)?.service ?? machine;
+
+  function describe(end: DeadEnd): Unreachable[] {
+    const from = serviceOf(end.from);
+    if (end.kind === "unknown-host") {
+      const host = JSON.stringify(end.host.slice(0, HOST_LENGTH_MAX));
+      return [
+        { kind: "unknown-host", text: `${from} tried to reach the host ${host}, which no machine has` },
+      ];
+    }
+    const { machine, to, listening } = end;
+    if (end.from === machine) {
+      const text = `${from} tried to reach port ${to.port} of its own machine, where nothing listens`;
+      return [{ kind: "closed-port", text }];
+    }
+    const service = serviceOf(machine);
+    if (listening.length > 0) {
+      const places = listening.slice(0, NAMED_MAX).map(placeOf).join(", ");
+      return [
+        {
+          kind: "closed-port",
+          text: `${from} tried to reach ${service}:${to.port}, but ${service} listens on ${places}`,
+        },
+      ];
+    }
+    // A standby may listen only when it takes over.
+    const isServed = machines.some(
+      (other) => other.service === service && deadEnds.listeningOn(other.name).length > 0,
+    );
+    return isServed
+      ? []
+      : [{ kind: "never-listened", text: `${service} never listened on port ${to.port} or any other` }];
+  }
+
+  const all = new Map(
+    deadEnds
+      .all()
+      .flatMap(describe)
+      .map((each) => [each.text, each]),
+  );
+  const rank = ({ kind }: Unreachable): number => (kind === "never-listened" ? 0 : 1);
+  return [...all.values()].sort((a, b) => rank(a) - rank(b)).slice(0, NAMED_MAX);
+}
+
+function placeOf({ address, port }: ListenAddress): string {
+  return isAnyAddress(address) ? `port ${port}` : `port ${port} of ${address} only`;
+}

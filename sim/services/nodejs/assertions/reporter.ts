@@ -1,0 +1,106 @@
+/** Turns the assertions and facts of one process or thread into notes of its machine. It makes no events and no choices. */
+import { inspect, types } from "node:util";
+import type {
+  Assertion,
+  AssertionKind,
+  AssertionSink,
+  Callee,
+} from "../../../engine/contract/program-reports.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
+import type { JournalNote } from "../../../engine/world/machines/machine-env.ts";
+import { ownPlace } from "../program/places.ts";
+
+export const SINK_KEY = Symbol.for("cache-sim.assert");
+
+const MESSAGE_LENGTH_MAX = 500;
+const DETAILS_LENGTH_MAX = 2000;
+
+export class Reporter implements AssertionSink {
+  private readonly journal: (note: JournalNote) => void;
+  private readonly folder: () => string;
+  private readonly reported = new Set<string>();
+
+  /** @param folder where the paths in reports begin */
+  constructor(journal: (note: JournalNote) => void, folder: () => string) {
+    this.journal = journal;
+    this.folder = folder;
+  }
+
+  assert(kind: AssertionKind, condition: unknown, message: unknown, details: unknown, callee: Callee): void {
+    if (typeof message !== "string") {
+      this.misuse(`${kind}() needs a string as its message, got ${typeof message}`, callee);
+    } else if (typeof condition === "function" || types.isPromise(condition)) {
+      this.misuse(`${message}: a function or a promise is always true, so pass its result`, callee);
+    } else
+      this.report(kind, message, statusOf(kind, Boolean(condition)), details, () => this.placeOf(callee));
+  }
+
+  fact(name: unknown, value: unknown, callee: Callee): void {
+    if (typeof name !== "string") {
+      this.misuse(`fact() needs a string as its name, got ${typeof name}`, callee);
+      return;
+    }
+    try {
+      this.note("fact", { name, value: JSON.parse(JSON.stringify(value ?? null, toJson)) as unknown });
+    } catch (error) {
+      this.misuse(`the value of the fact ${name} is not JSON: ${String(error).split("\n")[0]}`, callee);
+    }
+  }
+
+  /** Only the first report of each status counts, so an assertion in a hot loop stays cheap. */
+  report(
+    kind: AssertionKind,
+    message: string,
+    status: Assertion["status"],
+    details?: unknown,
+    locate?: () => string | undefined,
+  ): void {
+    const key = `${kind} ${status} ${message}`;
+    if (this.reported.has(key)) return;
+    this.reported.add(key);
+    const place = status === "failed" ? locate?.()?.replace(`${this.folder()}/`, "") : undefined;
+    this.note("assertion", {
+      kind,
+      message: shortened(message, MESSAGE_LENGTH_MAX),
+      status,
+      ...(place !== undefined && { place }),
+      ...(details !== undefined && { details: describe(details) }),
+    } satisfies Assertion);
+  }
+
+  /** It fails the run. An exception might be caught, and would make the program behave differently from production. */
+  private misuse(problem: string, callee: Callee): void {
+    this.report("always", problem, "failed", undefined, () => this.placeOf(callee));
+  }
+
+  private placeOf(callee: Callee): string | undefined {
+    const trace: { stack?: unknown } = {};
+    Error.captureStackTrace(trace, callee);
+    return ownPlace(String(trace.stack));
+  }
+
+  private note(type: string, data: object): void {
+    this.journal({ type, operation: null, edge: null, data });
+  }
+}
+
+export function statusOf(kind: AssertionKind, condition: boolean): Assertion["status"] {
+  if (kind === "unreachable") return "failed";
+  if (kind === "reachable" || condition) return "passed";
+  return kind === "always" ? "failed" : "declared";
+}
+
+/** As JSON where possible: `inspect` shows stack traces, which differ between checkouts. */
+function describe(details: unknown): string {
+  try {
+    return shortened(JSON.stringify(details, toJson), DETAILS_LENGTH_MAX);
+  } catch {
+    return shortened(inspect(details, { breakLength: Infinity, compact: true }), DETAILS_LENGTH_MAX);
+  }
+}
+
+/** JSON makes `{}` of maps, sets and errors, so that all of them would compare equal. */
+function toJson(_key: string, value: unknown): unknown {
+  if (types.isMap(value) || types.isSet(value)) return [...value];
+  return typeof value === "bigint" || value instanceof Error ? String(value) : value;
+}

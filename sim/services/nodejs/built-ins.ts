@@ -1,0 +1,173 @@
+/** The modules that come with Node, as one instance of a program gets them from `require` and `import`. */
+import { EventEmitter } from "node:events";
+import type http from "node:http";
+import { createRequire } from "node:module";
+import path from "node:path";
+import perfHooks from "node:perf_hooks";
+import timers from "node:timers";
+import timerPromises from "node:timers/promises";
+import util from "node:util";
+import vm from "node:vm";
+import { FORBIDDEN_MODULES } from "../../engine/kernel/real-world.ts";
+import { createAsyncHooks } from "./async-hooks.ts";
+import type { Chance } from "./chance/chance.ts";
+import { changedModule } from "./changed-module.ts";
+import { createDgram } from "./datagrams/dgram.ts";
+import { createDns } from "./dns/dns.ts";
+import type { StandardStreams } from "./files/byte-functions.ts";
+import { createDiagnosticsChannel } from "./diagnostics-channel.ts";
+import { createFs } from "./files/fs.ts";
+import { createHttp2 } from "./http2/http2.ts";
+import { httpOf, httpsOf } from "./http/http.ts";
+import type { ProgramInstance } from "./program-instance.ts";
+import { createNet } from "./net/net.ts";
+import { createVm } from "./program/contexts.ts";
+import type { Modules } from "./program/modules.ts";
+import { createCommands } from "./process/commands.ts";
+import { createDeprecate } from "./process/deprecate.ts";
+import { createV8 } from "./process/heap.ts";
+import { createOs } from "./os.ts";
+import { createNodeSqlite } from "./sqlite/bindings.ts";
+import { monitorEventLoopDelay } from "./time/event-loop-delay.ts";
+import { createEnrolled } from "./time/enrolled.ts";
+import type { InstanceTimers } from "./time/timers.ts";
+import { createTls } from "./tls/tls.ts";
+import { refusal, UnsimulatedError } from "./unsimulated-error.ts";
+import { createCluster } from "./workers/cluster.ts";
+import { createWorkerThreads } from "./workers/worker-threads.ts";
+
+export interface BuiltInParts {
+  readonly timers: InstanceTimers;
+  readonly performance: typeof performance;
+  readonly PerformanceObserver: typeof PerformanceObserver;
+  readonly chance: Chance;
+  readonly process: StandardStreams & { readonly argv: string[] };
+  readonly console: object;
+  readonly modules: () => Modules;
+}
+
+const realRequire = createRequire(import.meta.url);
+
+/** Only compute, or work on what the program gives them. */
+const SAME: ReadonlySet<string> = new Set(
+  `assert assert/strict buffer constants events punycode
+  querystring readline stream stream/consumers stream/promises stream/web string_decoder tty url zlib
+  _http_client _http_common _http_incoming _http_outgoing _http_server _stream_duplex _stream_passthrough _stream_readable
+  _stream_transform _stream_wrap _stream_writable _tls_common _tls_wrap`.split(/\s+/),
+);
+
+/** Programs may load these, for some part that they never use here. */
+const UNSIMULATED: ReadonlySet<string> = new Set(
+  `inspector inspector/promises repl trace_events wasi`.split(/\s+/),
+);
+
+/** What to do instead of using them. */
+const INSTEAD: Readonly<Record<string, string>> = {
+  child_process: "make the command a program of its own on another machine, or do its work in this one",
+  domain: "catch errors where they happen, and keep what belongs to a request in an AsyncLocalStorage",
+};
+
+/** Looks like Node's own, which is not loaded: it changes all emitters of the process for good. */
+const DOMAIN = {
+  Domain: class Domain extends EventEmitter {},
+  create() {},
+  createDomain() {},
+  active: null,
+};
+
+export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): (name: string) => object {
+  const makers: Readonly<Record<string, () => object>> = {
+    async_hooks: () => createAsyncHooks(instance),
+    cluster: () => createCluster(instance),
+    worker_threads: () => createWorkerThreads(instance),
+    child_process: () =>
+      createCommands(instance, refusedOnUse("child_process", realRequire("node:child_process") as object)),
+    crypto: () => parts.chance.crypto,
+    dgram: () => createDgram(instance),
+    dns: () => createDns(instance),
+    "dns/promises": () => (load("dns") as { readonly promises: object }).promises,
+    domain: () => refusedOnUse("domain", DOMAIN),
+    fs: () => createFs(instance, parts.process),
+    "fs/promises": () => (load("fs") as { readonly promises: object }).promises,
+    http: () => httpOf(instance),
+    _http_agent() {
+      const { globalAgent } = load("http") as typeof http;
+      return changedModule(realRequire("node:_http_agent") as object, { globalAgent });
+    },
+    http2: () => createHttp2(instance),
+    https: () => httpsOf(instance),
+    diagnostics_channel: () => createDiagnosticsChannel(instance),
+    net: () => createNet(instance),
+    os: () => createOs(instance, () => parts.performance.now()),
+    perf_hooks() {
+      const { performance, PerformanceObserver } = parts;
+      return changedModule(perfHooks, { performance, PerformanceObserver, monitorEventLoopDelay });
+    },
+    process: () => parts.process,
+    path: createPath,
+    "path/posix": () => (load("path") as typeof path).posix,
+    "path/win32": () => (load("path") as typeof path).win32,
+    util() {
+      // Without arguments it takes those of the process, which are the simulator's.
+      const parseArgs = (given: util.ParseArgsConfig = {}): unknown =>
+        util.parseArgs({ ...given, args: given.args ?? parts.process.argv.slice(2) });
+      return changedModule(util, { deprecate: createDeprecate(instance), parseArgs });
+    },
+    "util/types": () => (load("util") as typeof util).types,
+    sqlite: () => createNodeSqlite(instance),
+    sys: () => load("util"),
+    "readline/promises": () => (load("readline") as { readonly promises: object }).promises,
+    tls: () => createTls(instance),
+    vm: () => createVm(refusedOnUse("vm", { ...vm }), parts.modules()),
+    v8: () => createV8(refusedOnUse("v8", realRequire("node:v8") as object)),
+    console: () => parts.console,
+    timers() {
+      const old = Object.entries(createEnrolled(parts.timers.setTimeout)).filter(([name]) => name in timers);
+      const promises = load("timers/promises");
+      return changedModule(timers, { ...parts.timers, ...Object.fromEntries(old), promises });
+    },
+    "timers/promises": () => changedModule(timerPromises, { ...parts.timers.promises }),
+  };
+  const loaded = new Map<string, object>();
+
+  function load(id: string): object {
+    const name = id.replace(/^node:/, "");
+    let module = loaded.get(name);
+    if (module === undefined) {
+      module = make(name);
+      loaded.set(name, module);
+    }
+    return module;
+  }
+
+  function make(name: string): object {
+    const maker = makers[name];
+    if (maker !== undefined) return maker();
+    if (!SAME.has(name) && !UNSIMULATED.has(name)) throw new UnsimulatedError(`the module ${name}`);
+    const real = realRequire(`node:${name}`) as object;
+    // What a program puts into a module is not seen by others.
+    if (name === "stream/promises") return real;
+    if (SAME.has(name)) return typeof real === "function" ? real : changedModule(real, {});
+    return refusedOnUse(name, real);
+  }
+
+  return load;
+}
+
+/** The module for this system is also that of its own kind, as in `path.posix.posix`. */
+function createPath(): object {
+  const posix = changedModule(path.posix, {});
+  const win32 = changedModule(path.win32, {});
+  for (const each of [posix, win32]) Object.assign(each, { posix, win32 });
+  return path.sep === "/" ? posix : win32;
+}
+
+/** Constants and classes may be looked at; whoever calls a function learns that it cannot be simulated. */
+function refusedOnUse(name: string, module: object): object {
+  const forbidden = FORBIDDEN_MODULES[name] ?? /^/;
+  const parts = Object.entries(module).flatMap(([property, value]: [string, unknown]) => {
+    if (typeof value !== "function" || !forbidden.test(property)) return [];
+    return [[property, refusal(`${name}.${property}`, value, INSTEAD[name])]];
+  });
+  return changedModule(module, Object.fromEntries(parts));
+}

@@ -1,0 +1,108 @@
+/** Datagrams of one instance: which of its sockets hears of which. */
+import { isIP } from "node:net";
+import type { SocketAddress } from "../../../engine/world/sockets/port.ts";
+import type { ProgramInstance } from "../program-instance.ts";
+import { ANY, ANY_6, isOfMachine, targetOf } from "../net/addresses.ts";
+import type { SystemProblem } from "../net/system-errors.ts";
+import { decodePacket, encodePacket, type Packet } from "./packet.ts";
+
+/** A socket that hears datagrams. */
+export interface Receiver {
+  readonly at: SocketAddress;
+  /** Others may have the same port, if they want that too. */
+  readonly isSharing: boolean;
+  /** Groups of which it is a member. */
+  readonly groups: ReadonlySet<string>;
+  receive(packet: Packet): void;
+}
+
+const BROADCAST = "255.255.255.255";
+const FREE_PORTS = { first: 49_152, count: 16_384 };
+
+/** Whether an address stands for all machines that want to hear what is sent to it. */
+export const isGroup = (address: string): boolean =>
+  isIP(address) > 0 && /^(?:22[4-9]|23\d)\.|^ff/i.test(address);
+
+export class Exchange {
+  private readonly instance: ProgramInstance;
+  private readonly receivers = new Set<Receiver>();
+
+  constructor(instance: ProgramInstance) {
+    this.instance = instance;
+    instance.machine.network.onFrame((_from, frame) => {
+      const packet = decodePacket(frame);
+      if (packet !== null) this.deliver(packet);
+    });
+  }
+
+  /** @returns the port */
+  findPort({ address, port }: SocketAddress, isSharing: boolean): number | SystemProblem {
+    if (!isGroup(address) && !isOfMachine(address, this.instance.machine.sockets.address))
+      return "EADDRNOTAVAIL";
+    if (port === 0) return this.freePort();
+    const isTaken = [...this.receivers].some(
+      ({ at, isSharing: isShared }) =>
+        at.port === port && !(isShared && isSharing) && meets(at.address, address),
+    );
+    return isTaken ? "EADDRINUSE" : port;
+  }
+
+  add(receiver: Receiver): void {
+    this.receivers.add(receiver);
+  }
+
+  remove(receiver: Receiver): void {
+    this.receivers.delete(receiver);
+  }
+
+  send(from: SocketAddress, to: SocketAddress, bytes: Uint8Array): void {
+    const { network, sockets } = this.instance.machine;
+    const isForAll = to.address === BROADCAST || isGroup(to.address);
+    const address = isForAll ? to.address : targetOf(to.address);
+    // As on a real network, nobody says that nobody is there.
+    if (address === null) return;
+    const isOwn = !isForAll && isOfMachine(address, sockets.address);
+    const own = isOwn && address !== sockets.address ? address : sockets.address;
+    const source = [ANY, ANY_6].includes(from.address) ? own : from.address;
+    const frame = encodePacket({
+      from: { ...from, address: source },
+      to: { ...to, address },
+      bytes,
+    });
+    const name = sockets.nameOf?.(address) ?? null;
+    const machines = isForAll ? [network.self, ...network.peers] : isOwn ? [network.self] : [name];
+    for (const machine of machines) if (machine !== null) network.send(machine, frame);
+  }
+
+  private deliver(packet: Packet): void {
+    const { address, port } = packet.to;
+    for (const receiver of this.receivers) {
+      if (receiver.at.port !== port) continue;
+      const isMeant = isGroup(address)
+        ? receiver.groups.has(address)
+        : address === BROADCAST || meets(receiver.at.address, address);
+      if (!isMeant) continue;
+      receiver.receive(packet);
+      if (!isGroup(address) && address !== BROADCAST) return;
+    }
+  }
+
+  private freePort(): number {
+    const taken = new Set([...this.receivers].map(({ at }) => at.port));
+    let offset = Math.floor(this.instance.machine.random() * FREE_PORTS.count);
+    while (taken.has(FREE_PORTS.first + offset)) offset = (offset + 1) % FREE_PORTS.count;
+    return FREE_PORTS.first + offset;
+  }
+}
+
+function meets(one: string, other: string): boolean {
+  return one === other || [one, other].some((each) => each === ANY || each === ANY_6);
+}
+
+const exchanges = new WeakMap<ProgramInstance, Exchange>();
+
+export function exchangeOf(instance: ProgramInstance): Exchange {
+  let exchange = exchanges.get(instance);
+  if (exchange === undefined) exchanges.set(instance, (exchange = new Exchange(instance)));
+  return exchange;
+}

@@ -1,0 +1,137 @@
+/** `node:dns` of one instance: the names of machines, which take time to look up, and may fail. */
+import { AsyncResource } from "node:async_hooks";
+import dns from "node:dns";
+import { isIP } from "node:net";
+import { promisify } from "node:util";
+import type { SocketProblem, SocketsPort } from "../../../engine/world/sockets/port.ts";
+import { changedModule } from "../changed-module.ts";
+import { type ProgramInstance, runningInstance } from "../program-instance.ts";
+import { statusOf } from "../net/system-errors.ts";
+import { type Replacement, replaceMethod } from "../replacement.ts";
+import { createResolving } from "./resolver.ts";
+import { createServiceLookup } from "./service.ts";
+
+interface LookupOptions {
+  readonly family?: number | "IPv4" | "IPv6";
+  readonly all?: boolean;
+}
+
+type Told = (error: Error | null, address?: unknown, family?: number) => void;
+
+const nothing = (): void => {};
+
+/** Asks the machine's operating system, as `dns.lookup` does. */
+function lookup(instance: ProgramInstance, host: string, ...rest: readonly unknown[]): void {
+  const told = rest.at(-1) as Told;
+  const isName = typeof host === "string" && host !== "" && isIP(host) === 0;
+  if (!isName || typeof told !== "function") {
+    Reflect.apply(realLookup, dns, [host, ...rest]);
+    return;
+  }
+  // Node says what is wrong with options, in its own words. An address has nobody asked.
+  Reflect.apply(realLookup, dns, ["127.0.0.1", ...rest.slice(0, -1), nothing]);
+  const [given] = rest;
+  const options: LookupOptions =
+    typeof given === "number" ? { family: given } : typeof given === "object" ? { ...given } : {};
+  const { family, all = false } = options;
+  ask(instance, host, (problem, addresses) => {
+    const failure = problem ?? (family === 6 || family === "IPv6" ? "ENOTFOUND" : null);
+    const found = addresses.map((address) => ({ address, family: 4 }));
+    if (failure !== null) told(lookupError(failure, host));
+    else if (all) told(null, found);
+    else told(null, found[0]?.address, found[0]?.family);
+  });
+}
+
+/** The program does not end before it is told. */
+function ask(instance: ProgramInstance, host: string, told: Parameters<SocketsPort["lookup"]>[1]): void {
+  const context = new AsyncResource("GETADDRINFOREQWRAP");
+  instance.hold(1, "GetAddrInfoReqWrap");
+  instance.machine.sockets.lookup(host, (problem, addresses) => {
+    instance.enter(() => {
+      instance.hold(-1, "GetAddrInfoReqWrap");
+      told(problem, addresses);
+    }, context);
+  });
+}
+
+function lookupError(code: SocketProblem, hostname: string): Error {
+  const syscall = "getaddrinfo";
+  const error = new Error(`${syscall} ${code} ${hostname}`);
+  return Object.assign(error, { errno: statusOf(code), code, syscall, hostname });
+}
+
+const realLookup = dns.lookup;
+
+type Lookup = (...args: unknown[]) => object;
+
+const modules = new WeakMap<ProgramInstance, { readonly lookup: Lookup }>();
+
+const ownLookupOf =
+  (instance: ProgramInstance): Lookup =>
+  (host, ...rest) => {
+    lookup(instance, host as string, ...rest);
+    return {};
+  };
+
+export const dnsReplacements: readonly Replacement[] = [
+  replaceMethod(dns, "lookup", (original: (...args: unknown[]) => void) => {
+    return Object.assign((...args: unknown[]): void => {
+      const instance = runningInstance();
+      if (instance === null) Reflect.apply(original, dns, args);
+      // A program may put a function of its own into the module, and Node's code then uses that.
+      else (modules.get(instance)?.lookup ?? ownLookupOf(instance))(...args);
+    }, original);
+  }),
+];
+
+export function createDns(instance: ProgramInstance): typeof dns {
+  const ownLookup = ownLookupOf(instance);
+
+  function lookupLater(host: string, options?: LookupOptions): Promise<unknown> {
+    const isName = typeof host === "string" && host !== "" && isIP(host) === 0;
+    const checked = Reflect.apply(dns.promises.lookup, dns.promises, [isName ? "127.0.0.1" : host, options]);
+    if (!isName) return checked;
+    return new Promise((resolve, reject) => {
+      lookup(instance, host, options, (error: Error | null, address: unknown, family: number) => {
+        if (error !== null) reject(error);
+        else resolve(options?.all === true ? address : { address, family });
+      });
+    });
+  }
+
+  /** Machines have addresses of one kind only, so the order changes nothing. */
+  let order = "verbatim" as ReturnType<typeof dns.getDefaultResultOrder>;
+  const orders = {
+    getDefaultResultOrder: () => order,
+    setDefaultResultOrder(wanted: typeof order): void {
+      const before = dns.getDefaultResultOrder();
+      dns.setDefaultResultOrder(wanted);
+      dns.setDefaultResultOrder(before);
+      order = wanted;
+    },
+  };
+
+  const nameOf = (address: string): string | null => instance.machine.sockets.nameOf?.(address) ?? null;
+  const { lookupService, lookupServiceLater } = createServiceLookup(nameOf);
+  const { callbacks, promises: resolving } = createResolving(
+    (host, told) => ask(instance, host, told),
+    nameOf,
+  );
+  const promises = changedModule(dns.promises, {
+    ...resolving,
+    ...orders,
+    lookup: lookupLater,
+    lookupService: lookupServiceLater,
+  });
+  const parts = { lookup: ownLookup, lookupService: withPromise(lookupService, lookupServiceLater) };
+  withPromise(ownLookup, lookupLater);
+  const module = changedModule(dns, { ...callbacks, ...orders, ...parts, promises });
+  modules.set(instance, module as unknown as { readonly lookup: Lookup });
+  return module;
+}
+
+/** What `util.promisify` makes of a function. */
+function withPromise<T extends object>(work: T, later: object): T {
+  return Object.defineProperty(work, promisify.custom, { value: later });
+}

@@ -1,0 +1,109 @@
+/** `fs.cp`: copies files and folders with all that is in them. A filter may say of each whether it is wanted, also later, as a promise. */
+import { constants } from "node:os";
+import { dirname, join, resolve, sep } from "node:path";
+import { isPromise } from "node:util/types";
+import { Folder } from "../../../engine/world/disks/file-tree.ts";
+import type { ProgramInstance } from "../program-instance.ts";
+import { pathOf } from "./arguments.ts";
+import { folderError } from "./file-error.ts";
+import type { createNameFunctions } from "./name-functions.ts";
+import type { TreeWalk } from "./tree-walk.ts";
+
+interface CopyOptions {
+  readonly recursive?: boolean;
+  readonly force?: boolean;
+  readonly errorOnExist?: boolean;
+  readonly preserveTimestamps?: boolean;
+  readonly mode?: number;
+  readonly filter?: (source: string, target: string) => unknown;
+}
+
+const PROBLEMS = {
+  ERR_FS_CP_EINVAL: ["Invalid src or dest", "EINVAL"],
+  ERR_FS_CP_EEXIST: ["Target already exists", "EEXIST"],
+  ERR_FS_CP_DIR_TO_NON_DIR: ["Cannot overwrite non-directory with directory", "EISDIR"],
+  ERR_FS_CP_NON_DIR_TO_DIR: ["Cannot overwrite directory with non-directory", "ENOTDIR"],
+} as const;
+
+function copyError(code: keyof typeof PROBLEMS, why: string, path: string): Error {
+  const [what, problem] = PROBLEMS[code];
+  const error = new Error(`${what}: cp returned ${problem} (${why}) ${path}`);
+  return Object.assign(error, { code, errno: constants.errno[problem], syscall: "cp", path });
+}
+
+export function createCopying(
+  instance: ProgramInstance,
+  walk: TreeWalk,
+  names: Pick<ReturnType<typeof createNameFunctions>, "copyFile" | "mkdir" | "unlink">,
+) {
+  /** Yields what the filter says, and is to be told whether that means yes. */
+  function* copy(source: string, target: string, options: CopyOptions): Generator<unknown, void, boolean> {
+    const { recursive = false, force = true, filter, mode } = options;
+    if (filter !== undefined && !(yield filter(source, target))) return;
+    const entry = walk.entryAt(source, "cp");
+    const place = walk.find(target);
+    const old = typeof place === "string" ? null : place.entry;
+    const isFolder = entry instanceof Folder;
+    if (old === entry) throw copyError("ERR_FS_CP_EINVAL", "src and dest cannot be the same", target);
+    if (old !== null && isFolder !== old instanceof Folder) {
+      throw isFolder
+        ? copyError(
+            "ERR_FS_CP_DIR_TO_NON_DIR",
+            `cannot overwrite non-directory ${target} with directory ${source}`,
+            target,
+          )
+        : copyError(
+            "ERR_FS_CP_NON_DIR_TO_DIR",
+            `cannot overwrite directory ${target} with non-directory ${source}`,
+            target,
+          );
+    }
+    if (isFolder && resolve(instance.folder, target).startsWith(resolve(instance.folder, source) + sep)) {
+      throw copyError(
+        "ERR_FS_CP_EINVAL",
+        `cannot copy ${source} to a subdirectory of self ${target}`,
+        target,
+      );
+    }
+    if (isFolder && !recursive) throw folderError("cp", source);
+    names.mkdir(dirname(target), { recursive: true });
+    if (isFolder) {
+      if (old === null) names.mkdir(target, entry.attributes.mode);
+      for (const name of walk.list(entry, source))
+        yield* copy(join(source, name), join(target, name), options);
+      return;
+    }
+    if (old !== null) {
+      if (!force && options.errorOnExist === true) {
+        throw copyError("ERR_FS_CP_EEXIST", `${target} already exists`, target);
+      }
+      if (!force) return;
+      names.unlink(target);
+    }
+    names.copyFile(source, target, mode);
+    if (options.preserveTimestamps === true) {
+      const { accessedMs, modifiedMs } = entry.attributes;
+      Object.assign(walk.entryAt(target, "utime").attributes, { accessedMs, modifiedMs });
+    }
+  }
+
+  const begin = ([from, to, options]: readonly unknown[]): ReturnType<typeof copy> =>
+    copy(pathOf(from), pathOf(to), { ...(options as CopyOptions) });
+
+  return {
+    now(this: void, ...args: readonly unknown[]): void {
+      const steps = begin(args);
+      for (let step = steps.next(); step.done !== true; step = steps.next(Boolean(step.value))) {
+        if (!isPromise(step.value)) continue;
+        const message =
+          'Expected boolean to be returned from the "filter" function but got an instance of Promise.';
+        throw Object.assign(new TypeError(message), { code: "ERR_INVALID_RETURN_VALUE" });
+      }
+    },
+
+    async later(...args: readonly unknown[]): Promise<void> {
+      const steps = begin(args);
+      for (let step = steps.next(); step.done !== true;) step = steps.next(Boolean(await step.value));
+    },
+  };
+}

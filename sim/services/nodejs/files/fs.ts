@@ -1,0 +1,336 @@
+/**
+ * `node:fs` of one instance: the project's files, which are the same in each run, and whatever the program writes to its machine's disk. Node
+ * works on files in other threads; here it is done at once, and told in the next turn.
+ */
+import fs from "node:fs";
+import { promisify } from "node:util";
+import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
+import { changedModule } from "../changed-module.ts";
+import { type ProgramInstance, nextTurn } from "../program-instance.ts";
+import { refusal } from "../unsimulated-error.ts";
+import { isProcessBlocked } from "../workers/atomics.ts";
+import { optionsOf, pathOf } from "./arguments.ts";
+import { type ByteOptions, createByteFunctions, type StandardStreams } from "./byte-functions.ts";
+import { createCopying } from "./copying.ts";
+import { createEntryFunctions } from "./entry-functions.ts";
+import { checkArguments, refuseUntold } from "./checks.ts";
+import { FileHandle } from "./file-handle.ts";
+import { createNameFunctions } from "./name-functions.ts";
+import { createOpenFiles } from "./open-files.ts";
+import { OpenFolder } from "./open-folder.ts";
+import { abortError, encoded, signalOf } from "./results.ts";
+import { createTreeWalk } from "./tree-walk.ts";
+import { createWatching } from "./watch.ts";
+import { createPolling } from "./watch-file.ts";
+
+type Work = (...args: readonly unknown[]) => unknown;
+type Later = (...args: readonly unknown[]) => Promise<unknown>;
+type Told = (error: unknown, ...results: readonly unknown[]) => void;
+type Ask = (args: readonly unknown[], told: Told) => void;
+
+/** Whoever reads into bytes, or writes them, gets these back too. */
+const WITH_BYTES: ReadonlySet<string> = new Set(["read", "readv", "write", "writev"]);
+
+/** What Node calls each question to the disk. */
+const REQUEST = "FSReqCallback";
+
+const real = fs as unknown as Readonly<Record<string, Work>>;
+
+export function createFs(instance: ProgramInstance, streams: StandardStreams): typeof fs {
+  const walk = createTreeWalk(instance);
+  const bytes = createByteFunctions(instance, createOpenFiles(instance, walk), streams);
+  const names = { ...createEntryFunctions(instance, walk), ...createNameFunctions(instance, walk) };
+  const copying = createCopying(instance, walk, names);
+  const now = { ...bytes.now, ...names, cp: copying.now } as unknown as Record<string, Work>;
+  now["opendir"] = (path, options) => {
+    const { recursive } = Object(options) as { readonly recursive?: boolean };
+    const list = (): unknown => now["readdir"]?.(path, { withFileTypes: true, recursive });
+    return new OpenFolder(String(path), list, later);
+  };
+
+  /** A power cut in a blocking sync unwinds the program's stack. Its `catch` and `finally` blocks must not reach the disk. */
+  const isCutOff = (): boolean => instance.isOver && walk.tree.isStrict;
+
+  function later(tell: () => void): void {
+    instance.hold(1, REQUEST);
+    nextTurn(instance, () => {
+      instance.hold(-1, REQUEST);
+      tell();
+    });
+  }
+
+  const inTurn =
+    (work: Work): Ask =>
+    (args, told) => {
+      if (isCutOff()) return;
+      const signal = signalOf(args);
+      const { value, error } = signal?.aborted === true ? { error: null } : attempt(work, args);
+      later(() => {
+        if (signal?.aborted === true) told(abortError(signal));
+        else if (error !== null) told(error);
+        else if (value === undefined) told(null);
+        else told(null, value);
+      });
+    };
+
+  /** The disk tells when it is done, in an event of its own. */
+  const sync: Ask = ([fd], told) => {
+    // A logger waits for its thread to close a file.
+    if (isProcessBlocked(instance)) {
+      inTurn(now["fsync"] as Work)([fd], told);
+      return;
+    }
+    instance.hold(1, REQUEST);
+    const tell = (error: unknown): void => {
+      instance.enter(() => {
+        instance.hold(-1, REQUEST);
+        told(error);
+      });
+    };
+    bytes.syncLater(fd as number).then(() => tell(null), tell);
+  };
+
+  /** Syncs a file that was written with `flush`, before it is closed. */
+  const flushing =
+    (name: string, usualFlag: string): Ask =>
+    ([file, data, options], told) => {
+      if (isCutOff()) return;
+      const write = inTurn(now[name] as Work);
+      const { flush, ...rest } = optionsOf<ByteOptions>(options);
+      if (flush !== true) {
+        write([file, data, options], told);
+        return;
+      }
+      const isOpen = typeof file === "number";
+      const { value, error } = isOpen
+        ? { value: file, error: null }
+        : attempt(bytes.now.open as Work, [file, rest.flag ?? usualFlag, rest.mode]);
+      const end: Told = (problem) => {
+        if (!isOpen && error === null) bytes.now.close(value as number);
+        told(problem);
+      };
+      if (error !== null) later(() => end(error));
+      else write([value, data, rest], (problem) => (problem === null ? sync([value], end) : end(problem)));
+    };
+
+  const copy: Ask = (args, told) => {
+    const tell = (error: unknown): void => later(() => told(error));
+    copying.later(...args).then(() => tell(null), tell);
+  };
+
+  const asks: Readonly<Record<string, Ask>> = {
+    ...Object.fromEntries(Object.entries(now).map(([name, work]) => [name, inTurn(encoding(name, work))])),
+    fsync: sync,
+    fdatasync: sync,
+    writeFile: flushing("writeFile", "w"),
+    appendFile: flushing("appendFile", "a"),
+    cp: copy,
+  };
+
+  const withCallback = ([name, ask]: readonly [string, Ask]): [string, Work] => {
+    const own: Work = (...args) => {
+      const last = args.at(-1);
+      const isUntold = name === "close" && typeof last !== "function" && args.length === 1;
+      if (typeof last !== "function" && !isUntold) return refuseUntold(name, args);
+      const told = (isUntold ? throwing : last) as Told;
+      const asked = name === "read" ? readArguments(args.slice(0, -1)) : args.slice(0, isUntold ? 1 : -1);
+      checkArguments(name, asked);
+      const rest = WITH_BYTES.has(name) ? [asked[1]] : [];
+      ask(asked, (error, ...results) => {
+        if (error !== null || rest.length === 0) told(error, ...results);
+        else told(error, results[0] ?? 0, ...rest);
+      });
+      return undefined;
+    };
+    // `promisify` finds there what Node's own functions tell of their results.
+    Object.defineProperties(own, Object.getOwnPropertyDescriptors(real[name] ?? own));
+    return [name, withNative(name, own)];
+  };
+
+  const asPromise = ([name, ask]: readonly [string, Ask]): [string, Later] => [
+    name,
+    (...args) =>
+      new Promise((resolve, reject) => {
+        checkArguments(name, args);
+        ask(args, (error, value) => {
+          if (error === null) resolve(value);
+          else reject(error);
+        });
+      }),
+  ];
+
+  const exists = (path: string, told: (isThere: boolean) => void): void => {
+    if (typeof told !== "function") refuseUntold("exists", [path, told]);
+    later(() => told(existsSync(path)));
+  };
+  const existsSync = (path: string): boolean => attempt(now["access"] as Work, [path]).error === null;
+  Object.defineProperty(exists, promisify.custom, { value: async (path: string) => existsSync(path) });
+
+  const callbacks = Object.fromEntries(Object.entries(asks).map(withCallback));
+  const promised = Object.fromEntries(Object.entries(asks).map(asPromise));
+  // Packages put functions of their own into the module, and streams are to use them.
+  const own = () => ({ fs: module });
+  const ReadStream = streamOf(fs.ReadStream as never, own);
+  const WriteStream = streamOf(fs.WriteStream as never, own);
+  const streaming = {
+    createReadStream: (path: unknown, options?: unknown): object => new ReadStream(path, options),
+    createWriteStream: (path: unknown, options?: unknown): object => new WriteStream(path, options),
+  };
+
+  for (const name of ["writeFile", "appendFile"]) {
+    const write = promised[name] as Later;
+    promised[name] = (file, ...rest) => writeAll(write, file, rest);
+  }
+  const handles = { promised, callbacks, ...streaming };
+  const open: Later = async (...args) =>
+    new FileHandle((await promised["open"]?.(...args)) as number, handles);
+  const { watch, changes } = createWatching(instance, walk);
+  const promises = changedModule(fs.promises, {
+    ...REFUSED_PROMISES,
+    ...inBoth(promised, fs.promises),
+    readFile: (file: unknown, options: unknown) => promised["readFile"]?.(numberOf(file), options),
+    open,
+    watch: changes,
+  });
+  const atOnce = Object.fromEntries(
+    Object.entries(now).map(([name, work]) => {
+      const encode = encoding(name, work);
+      const own: Work = (...args) => {
+        if (isCutOff()) throw new MachineStopped(`${instance.machine.id} is down`);
+        checkArguments(name, args);
+        return encode(...args);
+      };
+      return [`${name}Sync`, withNative(name, Object.defineProperty(own, "name", { value: `${name}Sync` }))];
+    }),
+  );
+  const module: typeof fs = changedModule(fs, {
+    ...REFUSED,
+    ...inBoth(callbacks, fs),
+    ...inBoth(atOnce, fs),
+    ...streaming,
+    ReadStream,
+    WriteStream,
+    FileReadStream: ReadStream,
+    FileWriteStream: WriteStream,
+    watch,
+    ...createPolling(instance, walk),
+    exists,
+    existsSync,
+    openAsBlob: async (path: unknown, { type = "" } = {}) =>
+      new Blob([bytes.now.readFile(pathOf(path))], { type }),
+    promises,
+  });
+  return module;
+}
+
+type StreamClass = new (path: unknown, options?: unknown) => object;
+
+/**
+ * Node's own streams can be given other functions to work with. Old packages call these classes as functions, and put their own in their
+ * place.
+ */
+function streamOf(Stream: StreamClass, own: () => object): StreamClass {
+  function OwnStream(this: object, path: unknown, options?: unknown): object | undefined {
+    if (!(this instanceof OwnStream)) return new (OwnStream as unknown as StreamClass)(path, options);
+    const given = typeof options === "string" ? { encoding: options } : (options ?? {});
+    let all = given;
+    // Node says what is wrong with anything else.
+    if (typeof given === "object") {
+      const taken: Record<string, unknown> = { ...own() };
+      // They may come from a prototype.
+      for (const name in given) taken[name] = (given as Readonly<Record<string, unknown>>)[name];
+      all = taken;
+    }
+    const { fd } = Object(all) as { readonly fd?: unknown };
+    const used = fd instanceof FileHandle ? { ...all, ...fd.forStream() } : all;
+    Reflect.apply(Stream as unknown as Work, this, [path, used]);
+    if (fd instanceof FileHandle) fd.adopt(this as fs.ReadStream | fs.WriteStream);
+    return undefined;
+  }
+  Object.defineProperty(OwnStream, "name", { value: Stream.name });
+  OwnStream.prototype = Object.create(Stream.prototype as object, {
+    constructor: { value: OwnStream, writable: true, configurable: true },
+  }) as object;
+  return OwnStream as unknown as StreamClass;
+}
+
+/** There is a second function for `realpath`, which asks the operating system. */
+const withNative = (name: string, own: Work): Work =>
+  name === "realpath" ? Object.assign(own, { native: own }) : own;
+
+/** Names in the encoding that is asked for. */
+const encoding =
+  (name: string, work: Work): Work =>
+  (...args) =>
+    encoded(name, work(...args), args);
+
+const throwing: Told = (error) => {
+  if (error !== null) throw error;
+};
+
+const PART_BYTES = 16_384;
+
+/** Whoever gives no bytes to read into gets some. */
+function readArguments([fd, first, offset, ...rest]: readonly unknown[]): readonly unknown[] {
+  if (ArrayBuffer.isView(first) && rest.length > 0) return [fd, first, offset ?? 0, ...rest];
+  if (first !== undefined && typeof first !== "object") return [fd, first, offset, ...rest];
+  const isBytes = ArrayBuffer.isView(first);
+  const { buffer, ...options } = { ...(isBytes ? { buffer: first } : first), ...(offset as object) } as {
+    readonly buffer?: unknown;
+  };
+  const given = Object.entries(options).filter(([, value]) => value !== null);
+  return [fd, buffer ?? Buffer.alloc(PART_BYTES), Object.fromEntries(given)];
+}
+
+/** Not every version of Node, nor every system, has all of them. */
+function inBoth(own: Readonly<Record<string, unknown>>, module: object): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(own).filter(([name]) => name in module));
+}
+
+const numberOf = (file: unknown): unknown => (file instanceof FileHandle ? file.fd : file);
+
+/** Promises also take data that comes in pieces. */
+async function writeAll(write: Later, file: unknown, [data, options]: readonly unknown[]): Promise<void> {
+  let whole = data;
+  const isInParts = Symbol.asyncIterator in Object(data) || Symbol.iterator in Object(data);
+  if (isInParts && typeof data !== "string" && !ArrayBuffer.isView(data)) {
+    const { encoding } = optionsOf<object>(options);
+    const parts: Buffer[] = [];
+    for await (const part of data as AsyncIterable<string | Uint8Array>)
+      parts.push(Buffer.from(part as string, encoding));
+    whole = Buffer.concat(parts);
+  }
+  await write(numberOf(file), whole, options);
+}
+
+function attempt(
+  work: Work,
+  args: readonly unknown[],
+): { readonly value?: unknown; readonly error: unknown } {
+  try {
+    return { value: work(...args), error: null };
+  } catch (error) {
+    return { error };
+  }
+}
+
+const NO_LINKS = "give the file itself, or a copy";
+
+const HINTS: Readonly<Record<string, string>> = {
+  symlink: NO_LINKS,
+  link: NO_LINKS,
+};
+
+/** Functions that nobody has made here. Classes may be looked at. */
+function refusals(name: string, module: object): Record<string, unknown> {
+  const functions = Object.entries(module).filter(([, value]) => typeof value === "function");
+  return Object.fromEntries(
+    functions.map(([property, value]) => {
+      const hint = HINTS[property.replace(/Sync$/, "")];
+      return [property, refusal(`${name}.${property}`, value as object, hint)];
+    }),
+  );
+}
+
+const REFUSED = refusals("fs", fs);
+const REFUSED_PROMISES = refusals("fs.promises", fs.promises);

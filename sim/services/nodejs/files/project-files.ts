@@ -1,0 +1,75 @@
+/**
+ * The files that are there before a machine has written any: those of this computer, which are the same in each run. What others have put
+ * into its folder for temporary files is not.
+ */
+import fs from "node:fs";
+import { tmpdir } from "node:os";
+import { sep } from "node:path";
+import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
+
+/** They are as old as each other wherever the project was copied to. */
+export const PROJECT_MS = Date.UTC(2025, 0, 1);
+
+/** Its bytes are read when somebody wants them. */
+export class ProjectFile extends StoredFile {
+  /** The file of the project that it equals; null once it is written to. */
+  copyOf: string | null;
+  private path: string | null;
+
+  constructor(path: string, length: number, attributes: Attributes) {
+    super(attributes);
+    this.path = this.copyOf = path;
+    this.length = length;
+    this.safeLength = length;
+  }
+
+  override read(offset: number, bytesMax: number): Uint8Array {
+    this.load();
+    return super.read(offset, bytesMax);
+  }
+
+  override write(offset: number, bytes: Uint8Array, nowUs: number): void {
+    this.load();
+    this.copyOf = null;
+    super.write(offset, bytes, nowUs);
+  }
+
+  override truncate(length: number, nowUs: number): void {
+    this.load();
+    this.copyOf = null;
+    super.truncate(length, nowUs);
+  }
+
+  private load(): void {
+    if (this.path === null) return;
+    this.bytes = fs.readFileSync(this.path);
+    this.length = this.bytes.length;
+    this.safeLength = this.length;
+    this.path = null;
+  }
+}
+
+export interface ProjectFiles {
+  find(path: string): fs.Stats | null;
+  /** The names in a folder. */
+  list(path: string): readonly string[];
+}
+
+/** @param folders where the program is, and where it was started */
+export function createProjectFiles(folders: readonly string[]): ProjectFiles {
+  const hidden = new Set([tmpdir(), "/tmp"]);
+  const isSeen = (path: string): boolean =>
+    [...hidden].every((temporary) => {
+      const inside = partsBelow(temporary, path);
+      // A program may stand there itself, with what belongs to it.
+      return inside.length === 0 || folders.some((folder) => partsBelow(temporary, folder)[0] === inside[0]);
+    });
+  return {
+    find: (path) => (isSeen(path) ? (fs.statSync(path, { throwIfNoEntry: false }) ?? null) : null),
+    list: (path) => fs.readdirSync(path).filter((name) => isSeen(`${path === "/" ? "" : path}/${name}`)),
+  };
+}
+
+function partsBelow(folder: string, path: string): readonly string[] {
+  return path.startsWith(folder + sep) ? path.slice(folder.length + 1).split(sep) : [];
+}

@@ -1,0 +1,78 @@
+import fs from "node:fs";
+import type { Entry } from "../../../engine/world/disks/file-tree.ts";
+import { StoredFile } from "../../../engine/world/disks/stored-file.ts";
+
+const { S_IFMT, S_IFREG, S_IFDIR, S_IFSOCK, S_IFCHR } = fs.constants;
+const BLOCK_BYTES = 4096;
+const UNIT_BYTES = 512;
+const NS_PER_MS = 1_000_000n;
+
+/** The mode of a special file, such as a socket, says what it is. */
+const kindOf = ({ kind, attributes }: Entry): number =>
+  attributes.mode & S_IFMT || (kind === "file" ? S_IFREG : S_IFDIR);
+
+/** What Node tells of a file, as an object of its own class. */
+export function statsOf(entry: Entry, { bigint = false }: { readonly bigint?: boolean } = {}): fs.Stats {
+  const { number, mode, createdMs, modifiedMs, accessedMs } = entry.attributes;
+  const size = entry.kind === "file" ? entry.length : BLOCK_BYTES;
+  const times = { atimeMs: accessedMs, mtimeMs: modifiedMs, ctimeMs: modifiedMs, birthtimeMs: createdMs };
+  const numbers = {
+    dev: 1,
+    mode: kindOf(entry) | mode,
+    nlink: 1,
+    uid: 1000,
+    gid: 1000,
+    rdev: 0,
+    blksize: BLOCK_BYTES,
+    ino: number,
+    size,
+    blocks: (Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES) / UNIT_BYTES,
+    ...times,
+  };
+  const dates = Object.entries(times).map(([name, ms]) => [name.slice(0, -2), new Date(ms)] as const);
+  const own: Record<string, unknown> = bigint
+    ? Object.fromEntries(Object.entries(numbers).map(([name, value]) => [name, BigInt(Math.floor(value))]))
+    : { ...numbers };
+  if (bigint) {
+    for (const [name, ms] of Object.entries(times)) {
+      own[name.replace("Ms", "Ns")] = BigInt(Math.floor(ms)) * NS_PER_MS;
+    }
+  }
+  for (const [name, date] of dates) own[name] = date;
+  const prototype = Object.getPrototypeOf(bigint ? BIG_SAMPLE : SAMPLE) as object;
+  const properties = Object.entries(own).map(([name, value]) => [
+    name,
+    { value, writable: true, enumerable: true, configurable: true },
+  ]);
+  return Object.create(prototype, Object.fromEntries(properties) as PropertyDescriptorMap) as fs.Stats;
+}
+
+/** What `watchFile` reports for a file that is not there: all zeros. */
+export function missingStats(options: { readonly bigint?: boolean }): fs.Stats {
+  const attributes = { number: 0, mode: 0, createdMs: 0, modifiedMs: 0, accessedMs: 0 };
+  const zero = options.bigint === true ? 0n : 0;
+  const others = ["dev", "mode", "nlink", "uid", "gid", "blksize"].map((name) => [name, zero] as const);
+  return Object.assign(statsOf(new StoredFile(attributes), options), Object.fromEntries(others));
+}
+
+const SAMPLE = fs.statSync("/");
+const BIG_SAMPLE = fs.statSync("/", { bigint: true });
+
+/** As `readdir` gives it with `withFileTypes`. */
+export function direntOf(name: string, folder: string, entry: Entry): fs.Dirent {
+  const own = Object.create(fs.Dirent.prototype) as fs.Dirent;
+  const kind = kindOf(entry);
+  const no = (): boolean => false;
+  return Object.assign(own, {
+    name,
+    parentPath: folder,
+    path: folder,
+    isFile: () => kind === S_IFREG,
+    isDirectory: () => kind === S_IFDIR,
+    isSymbolicLink: no,
+    isFIFO: no,
+    isSocket: () => kind === S_IFSOCK,
+    isBlockDevice: no,
+    isCharacterDevice: () => kind === S_IFCHR,
+  });
+}

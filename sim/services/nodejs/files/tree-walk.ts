@@ -1,0 +1,106 @@
+/** Finds files and folders by their path: those on the machine's disk, and below them those of the project. */
+import { isAbsolute, join, resolve, sep } from "node:path";
+import { type Entry, type FileTree, Folder, GONE } from "../../../engine/world/disks/file-tree.ts";
+import { CAPTURE_FILE, OUTPUT_VARIABLE } from "../assertions/antithesis.ts";
+import type { ProgramInstance } from "../program-instance.ts";
+import { CaptureFile, Device, DEVICE_MODE, DEVICES } from "./devices.ts";
+import { type FileProblem, fileError } from "./file-error.ts";
+import { createProjectFiles, PROJECT_MS, ProjectFile } from "./project-files.ts";
+
+/** Where something is, or could be. */
+export interface Place {
+  readonly folder: Folder;
+  readonly name: string;
+  /** Null where nothing is. */
+  readonly entry: Entry | null;
+}
+
+export interface TreeWalk {
+  readonly tree: FileTree;
+  /** @returns a system's name for what is wrong, where there is no such folder */
+  readonly find: (path: string) => Place | FileProblem;
+  /** @throws Error as Node's, when there is nothing */
+  entryAt(path: string, syscall: string): Entry;
+  /** The names in a folder, in order. */
+  list(folder: Folder, path: string): string[];
+}
+
+const NAME_BYTES_MAX = 255;
+
+/** With a slash at its end, a path cannot be that of a file. */
+export const namesFolder = (path: string): boolean => path.endsWith(sep);
+
+/** Whether nothing is there, and nothing else is wrong. */
+export const isNothing = (place: Place | FileProblem): boolean =>
+  typeof place === "string" ? place === "ENOENT" : place.entry === null;
+
+export function createTreeWalk(instance: ProgramInstance): TreeWalk {
+  const tree = instance.machine.disk.files;
+  const project = createProjectFiles(instance.homes);
+  const output = instance.env[OUTPUT_VARIABLE] ?? "";
+  const capturePath = output === "" ? "" : resolve(instance.folder, output, CAPTURE_FILE);
+
+  /** What is seen of the project is on the disk from then on, and can be changed there. */
+  function entryIn(folder: Folder, name: string, path: string): Entry | null {
+    const entry = folder.entries.get(name);
+    if (entry !== undefined) return entry === GONE ? null : entry;
+    const own = (folder.isOpen && path !== capturePath ? firstEntryAt(path) : null) ?? captureEntryAt(path);
+    if (own !== null) folder.entries.set(name, own);
+    return own;
+  }
+
+  /** The capture file exists from the start, with the folders above it. */
+  function captureEntryAt(path: string): Entry | null {
+    if (path === capturePath) return new CaptureFile(tree.attributes(DEVICE_MODE, PROJECT_MS));
+    return capturePath.startsWith(path + sep) ? new Folder(false, tree.attributes(0o777, PROJECT_MS)) : null;
+  }
+
+  function firstEntryAt(path: string): Entry | null {
+    const source = DEVICES.get(path);
+    if (source !== undefined) return new Device(source, tree.attributes(DEVICE_MODE, PROJECT_MS));
+    const found = project.find(path);
+    if (found === null) return null;
+    const attributes = tree.attributes(found.mode & 0o777, PROJECT_MS);
+    return found.isDirectory() ? new Folder(true, attributes) : new ProjectFile(path, found.size, attributes);
+  }
+
+  function find(given: string): Place | FileProblem {
+    // It would resolve to the working folder.
+    if (given === "") return "ENOENT";
+    const names = (isAbsolute(given) ? given : instance.folder + sep + given).split(sep);
+    const above: Place[] = [];
+    let place: Place = { folder: tree.root, name: "", entry: tree.root };
+    let at = "/";
+    for (const name of names) {
+      if (name === "") continue;
+      const { entry } = place;
+      if (entry === null) return "ENOENT";
+      if (entry.kind === "file") return "ENOTDIR";
+      if (Buffer.byteLength(name) > NAME_BYTES_MAX) return "ENAMETOOLONG";
+      at = at === sep || name.startsWith(".") ? join(at, name) : at + sep + name;
+      if (name === "..") place = above.pop() ?? place;
+      else if (name !== ".") {
+        above.push(place);
+        place = { folder: entry, name, entry: entryIn(entry, name, at) };
+      }
+    }
+    return namesFolder(given) && place.entry?.kind === "file" ? "ENOTDIR" : place;
+  }
+
+  return {
+    tree,
+    find,
+    entryAt(path, syscall) {
+      const place = find(path);
+      if (typeof place === "string") throw fileError(place, syscall, path);
+      if (place.entry === null) throw fileError("ENOENT", syscall, path);
+      return place.entry;
+    },
+    list(folder, path) {
+      const below = folder.isOpen ? project.list(resolve(instance.folder, path)) : [];
+      const names = new Set(below.filter((name) => folder.entries.get(name) !== GONE));
+      for (const [name, entry] of folder.entries) if (entry !== GONE) names.add(name);
+      return [...names].sort();
+    },
+  };
+}

@@ -1,0 +1,107 @@
+/** Machines that each run a Node program, with nothing else around them: no clients, no checks, no faults but those that are asked for. */
+import { createSeededChooser } from "../../engine/kernel/choices.ts";
+import { createKernel, type Kernel } from "../../engine/kernel/kernel.ts";
+import type { NetworkOptions } from "../../engine/world/network/network.ts";
+import { type BuiltWorld, createWorld } from "../../engine/world/world.ts";
+import { createEventLoopQuiescence } from "./event-loop.ts";
+import type { Ending } from "./process/end-of-program.ts";
+import type { Program } from "./program/program.ts";
+import { createSharedRuntime } from "./shared-runtime.ts";
+import { type StartedInstance, startInstance, type StartOptions } from "./start-instance.ts";
+
+export interface MachinesOptions {
+  /** What each machine runs, by its name. */
+  readonly programs: Readonly<Record<string, Program>>;
+  readonly seed?: number;
+  readonly env?: Readonly<Record<string, string>>;
+  readonly start?: Pick<StartOptions, "args" | "folder">;
+  readonly network?: Partial<NetworkOptions>;
+}
+
+/** Something that a program wrote. */
+export interface Written {
+  readonly atMs: number;
+  readonly machine: string;
+  readonly stream: "stdout" | "stderr";
+  readonly text: string;
+}
+
+export interface Ended extends Ending {
+  readonly atMs: number;
+  readonly machine: string;
+}
+
+export interface Machines {
+  readonly kernel: Kernel;
+  readonly world: BuiltWorld;
+  readonly written: readonly Written[];
+  /** Programs that have ended. They are not started again by themselves. */
+  readonly endings: readonly Ended[];
+  /** The newest instance of each machine. */
+  readonly instances: ReadonlyMap<string, StartedInstance>;
+  /** Ends all programs. Without it they stay in memory. */
+  stop(): void;
+}
+
+const EVENTS_MAX = 10_000_000;
+
+export function createMachines({
+  programs,
+  seed = 1,
+  env = {},
+  start,
+  network = {},
+}: MachinesOptions): Machines {
+  const kernel = createKernel({
+    chooser: createSeededChooser(seed),
+    tripwire: createSharedRuntime(),
+    quiescence: createEventLoopQuiescence(),
+    eventsMax: EVENTS_MAX,
+  });
+  const written: Written[] = [];
+  const endings: Ended[] = [];
+  const instances = new Map<string, StartedInstance>();
+  const world = createWorld(
+    kernel,
+    Object.keys(programs),
+    { latency: { kind: "constant", ms: 1 }, loss: 0, duplicate: 0, reorder: 0, ...network },
+    {
+      boot(machine) {
+        const { id } = machine;
+        const now = () => ({ atMs: kernel.nowUs / 1000, machine: id });
+        const instance = startInstance(machine, {
+          program: programs[id] as Program,
+          env,
+          ...start,
+          output: (stream, text) => void written.push({ ...now(), stream, text }),
+          ended(ending) {
+            endings.push({ ...ending, ...now() });
+            world.machine(id).exit();
+          },
+        });
+        instances.set(id, instance);
+      },
+      crashed: (machine) => instances.get(machine)?.release(),
+      processes: () => [],
+      allProcesses: [],
+      kill() {},
+      journal() {},
+      error(_machine, error) {
+        throw error;
+      },
+    },
+    () => null,
+    { hooks: { detours: {}, untilUs: 0 }, hasStrictSyncs: true },
+  );
+  world.start();
+  return {
+    kernel,
+    world,
+    written,
+    endings,
+    instances,
+    stop() {
+      for (const id of world.machines) world.machine(id).exit();
+    },
+  };
+}

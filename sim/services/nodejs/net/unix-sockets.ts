@@ -1,0 +1,94 @@
+/**
+ * Sockets that have a path in place of a port. Only programs on the same machine reach them, so each stands for a port on which that listens
+ * to itself. As on a real system, the file outlives a program that is killed, and the next one finds its path taken.
+ */
+import { constants } from "node:fs";
+import { type Entry, GONE } from "../../../engine/world/disks/file-tree.ts";
+import { StoredFile } from "../../../engine/world/disks/stored-file.ts";
+import type { Listening, Socket } from "../../../engine/world/sockets/port.ts";
+import { createTreeWalk } from "../files/tree-walk.ts";
+import type { ProgramInstance } from "../program-instance.ts";
+import type { SystemProblem } from "./system-errors.ts";
+
+const MODE = constants.S_IFSOCK | 0o755;
+const LOOPBACK = "127.0.0.1";
+
+interface Owner {
+  readonly instance: ProgramInstance;
+  readonly port: number;
+}
+
+/** Who listens on a file. */
+const owners = new WeakMap<Entry, Owner>();
+
+/** Linux has names that begin with a zero. They are no files, and end with their program. */
+const isAbstract = (path: string): boolean => path.startsWith("\0");
+
+/** The ports that such names stand for. */
+const abstractPorts = new WeakMap<ProgramInstance, Map<string, number>>();
+
+export interface PathListening extends Listening {
+  /** Lets all users do what these bits say. */
+  readonly permit: (mode: number) => void;
+}
+
+export function listenAt(
+  instance: ProgramInstance,
+  path: string,
+  accept: (socket: Socket) => void,
+): PathListening | SystemProblem {
+  if (isAbstract(path)) return listenAtName(instance, path, accept);
+  const { tree, find } = createTreeWalk(instance);
+  const place = find(path);
+  // Node says so of a folder that is not there.
+  if (typeof place === "string") return "EACCES";
+  const { folder, name, entry } = place;
+  if (entry !== null) return "EADDRINUSE";
+  const listening = instance.machine.sockets.listen({ address: LOOPBACK, port: 0 }, accept);
+  if (typeof listening === "string") return listening;
+  const file = new StoredFile(tree.attributes(MODE, instance.machine.timers.now().wallMs));
+  tree.change([{ folder, name, entry: file }]);
+  owners.set(file, { instance, port: listening.at.port });
+  return {
+    at: listening.at,
+    permit: (mode) => void (file.attributes.mode |= mode),
+    close() {
+      listening.close();
+      owners.delete(file);
+      const now = find(path);
+      if (typeof now === "string" || now.entry !== file) return;
+      tree.change([{ folder, name, entry: folder.isOpen ? GONE : null }]);
+    },
+  };
+}
+
+function listenAtName(
+  instance: ProgramInstance,
+  name: string,
+  accept: (socket: Socket) => void,
+): PathListening | SystemProblem {
+  const ports = abstractPorts.get(instance) ?? new Map<string, number>();
+  if (ports.has(name)) return "EADDRINUSE";
+  const listening = instance.machine.sockets.listen({ address: LOOPBACK, port: 0 }, accept);
+  if (typeof listening === "string") return listening;
+  abstractPorts.set(instance, ports.set(name, listening.at.port));
+  return {
+    at: listening.at,
+    permit() {},
+    close() {
+      listening.close();
+      ports.delete(name);
+    },
+  };
+}
+
+/** @returns the port that a path stands for */
+export function portAt(instance: ProgramInstance, path: string): number | SystemProblem {
+  if (isAbstract(path)) return abstractPorts.get(instance)?.get(path) ?? "ECONNREFUSED";
+  const place = createTreeWalk(instance).find(path);
+  if (typeof place === "string") return place === "ENOTDIR" ? place : "ENOENT";
+  if (place.entry === null) return "ENOENT";
+  if ((place.entry.attributes.mode & constants.S_IWUSR) === 0) return "EACCES";
+  const owner = owners.get(place.entry);
+  return owner?.instance.isOver === false ? owner.port : "ECONNREFUSED";
+}

@@ -1,0 +1,45 @@
+/** Lets `sim/services/calls` see what programs do with their connections. A run that records no calls has no tap. */
+import type { Http2Stream } from "node:http2";
+import type { Socket } from "node:net";
+import type { Socket as Connection } from "../../../engine/world/sockets/port.ts";
+import type { ProgramInstance } from "../program-instance.ts";
+
+export interface TappedHandle {
+  readonly owner: Socket;
+}
+
+/** Node's handle for the plain side of TLS. */
+export interface TlsStream {
+  readonly bytesRead: number;
+}
+
+export interface SocketTap {
+  connecting(connection: Connection): void;
+  connected(problem: string | null): void;
+  accepted(connection: Connection): void;
+  secured(tls: TlsStream): void;
+  wrote(bytes: Uint8Array): void;
+  /** Before and after the program gets so many bytes. */
+  reading(count: number): void;
+  hasRead(): void;
+  /** The program writes no more. */
+  ended(): void;
+  /** The program reads no more either. */
+  closed(): void;
+  /** The connection has broken. Null if the other side has ended it. */
+  lost(problem: string | null): void;
+}
+
+interface Wiretap {
+  socket(instance: ProgramInstance, handle: TappedHandle): SocketTap;
+  /** A client has opened a stream, or a server is about to handle one. */
+  stream(stream: Http2Stream): void;
+}
+
+let active: Wiretap | null = null;
+
+export const activeWiretap = (): Wiretap | null => active;
+
+export function setWiretap(wiretap: Wiretap | null): void {
+  active = wiretap;
+}

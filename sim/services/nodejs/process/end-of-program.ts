@@ -1,0 +1,169 @@
+/** How a program ends: by itself, by `process.exit`, by a signal, or by an error that nobody has caught. As Node does it. */
+import { constants } from "node:os";
+import { inspect } from "node:util";
+import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
+import { runTicks } from "../internals.ts";
+import { type ProgramInstance, nextTurn } from "../program-instance.ts";
+import { captureOf, type ProgramProcess } from "./process.ts";
+
+/** How a program has ended. */
+export interface Ending {
+  /** Null when a signal has ended it. */
+  readonly code: number | null;
+  readonly signal: NodeJS.Signals | null;
+  /** What nobody has caught. */
+  readonly error?: unknown;
+}
+
+export interface EndOfProgram {
+  /** Ends it as it is. Its code may go on to run, but has no effect any more. */
+  exit(code: number): void;
+  /** Something cannot be simulated. */
+  refuse(error: unknown): void;
+  signal(signal: NodeJS.Signals): void;
+  /** By a signal that it sends itself, and cannot hear. */
+  abort(): void;
+  /** Nobody has caught it. */
+  fail(error: unknown, origin: NodeJS.UncaughtExceptionOrigin): void;
+  /** Nobody has handled it. */
+  reject(reason: unknown, promise: Promise<unknown>): void;
+  /** Somebody has handled it after all. */
+  handle(promise: Promise<unknown>): void;
+  /** Nothing can happen to it any more, unless it finds more to do when it is told. */
+  idle(): void;
+}
+
+const SIGNAL_NUMBERS: Readonly<Record<string, number>> = constants.signals;
+/** An operating system keeps one byte of an exit code. */
+const CODE_BITS = 0xff;
+const UNCAUGHT = 1;
+const HANDLER_FAILED = 7;
+const NEVER_EVALUATED = 13;
+const MAJOR_VERSION = Number.parseInt(process.versions.node, 10);
+
+export interface EndOptions {
+  readonly instance: ProgramInstance;
+  readonly process: () => ProgramProcess;
+  /** Whether all top-level awaits of the program are over. */
+  readonly isEvaluated: () => boolean;
+  readonly ended: (ending: Ending) => void;
+}
+
+export function createEndOfProgram({ instance, process, isEvaluated, ended }: EndOptions): EndOfProgram {
+  let isTold = false;
+
+  function exit(code: number, error?: unknown): void {
+    if (instance.isOver) return;
+    // The error of a thread is an event of its parent.
+    if (error !== undefined && instance.mainThread === instance)
+      process().stderr.write(`Uncaught ${inspect(error)}\n`);
+    ended({ code: code & CODE_BITS, signal: null, ...(error !== undefined && { error }) });
+  }
+
+  /** Tells its listeners of its end, once. */
+  function tellExit(code: number | string): void {
+    const own = process();
+    if (own._exiting) return;
+    own._exiting = true;
+    own.emit("exit", code);
+  }
+
+  /** @returns whether anybody has heard of it. What a listener throws ends the program at once. */
+  function tellError(event: string, error: unknown, origin: unknown): boolean {
+    try {
+      const capture = event === "uncaughtException" ? captureOf(process()) : undefined;
+      if (capture === undefined) return process().emit(event, error, origin);
+      capture(error);
+    } catch (thrown) {
+      if (!(thrown instanceof MachineStopped)) exit(HANDLER_FAILED, thrown);
+    }
+    return true;
+  }
+
+  /** It has nothing to do any more. */
+  function endByItself(): void {
+    const usual = isEvaluated() ? 0 : NEVER_EVALUATED;
+    // Before version 22 listeners were not told of it.
+    const told = MAJOR_VERSION < 22 ? 0 : usual;
+    try {
+      tellExit(process().exitCode ?? told);
+      // Promise jobs that they have begun still run.
+      if (!instance.isOver) runTicks();
+    } catch (error) {
+      own.fail(error, "uncaughtException");
+    }
+    if (!instance.isOver) exit(Number(process().exitCode ?? usual));
+  }
+
+  const own: EndOfProgram = {
+    exit: (code) => exit(code),
+    refuse: (error) => exit(UNCAUGHT, error),
+    signal(signal) {
+      instance.enter(() => {
+        const isHeard = signal !== "SIGKILL" && process().emit(signal, signal, SIGNAL_NUMBERS[signal]);
+        if (!isHeard && !UNHEARD.has(signal)) ended({ code: null, signal });
+      });
+    },
+    abort: () => void (!instance.isOver && ended({ code: null, signal: "SIGABRT" })),
+    fail(error, origin) {
+      if (instance.isOver || error instanceof MachineStopped) return;
+      tellError("uncaughtExceptionMonitor", error, origin);
+      if (instance.isOver || tellError("uncaughtException", error, origin)) return;
+      try {
+        if (!process()._exiting) process().exitCode = UNCAUGHT;
+        tellExit(UNCAUGHT);
+      } catch {
+        // It ends in any case, for the first error.
+      }
+      exit(Number(process().exitCode ?? UNCAUGHT), error);
+    },
+    reject(reason, promise) {
+      if (instance.isOver || reason instanceof MachineStopped) return;
+      try {
+        if (process().emit("unhandledRejection", reason, promise)) return;
+      } catch (thrown) {
+        own.fail(thrown, "uncaughtException");
+        return;
+      }
+      const isError = typeof reason === "object" && reason !== null && Object.hasOwn(reason, "stack");
+      own.fail(isError ? reason : rejectionError(reason), "unhandledRejection");
+    },
+    handle(promise) {
+      if (!instance.isOver) process().emit("rejectionHandled", promise);
+    },
+    idle() {
+      if (isTold || instance.isOver) return;
+      isTold = true;
+      nextTurn(instance, () => {
+        if (!instance.isIdle) {
+          isTold = false;
+          return;
+        }
+        // Its turn comes before all that listeners begin.
+        nextTurn(instance, () => {
+          isTold = false;
+          if (instance.isIdle) endByItself();
+        });
+        process().emit("beforeExit", process().exitCode ?? 0);
+      });
+    },
+  };
+  return own;
+}
+
+/** What an operating system ignores when a program does. */
+const UNHEARD: ReadonlySet<string> = new Set(["SIGCHLD", "SIGCONT", "SIGURG", "SIGWINCH"]);
+
+function rejectionError(reason: unknown): Error {
+  const error = new Error(
+    "This error originated either by throwing inside of an async function without a catch block, or by rejecting a " +
+      `promise which was not handled with .catch(). The promise rejected with the reason "${nameOf(reason)}".`,
+  );
+  return Object.assign(error, { name: "UnhandledPromiseRejection", code: "ERR_UNHANDLED_REJECTION" });
+}
+
+/** As the engine names a value, without asking it. */
+function nameOf(value: unknown): string {
+  if (typeof value !== "object" || value === null) return String(value);
+  return `#<${(Object.getPrototypeOf(value) as object | null)?.constructor?.name ?? "Object"}>`;
+}

@@ -1,0 +1,142 @@
+/**
+ * Every call of a SQLite binding passes through here. Connections open on the simulated file system, and are kept until their
+ * program ends: if the garbage collector closed one, it would write files at a moment that no seed decides.
+ */
+import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
+import type { Gate } from "../addons/membrane.ts";
+import type { Native } from "../addons/native-call.ts";
+import { type ProgramInstance, runningInstance } from "../program-instance.ts";
+import { buildVfs } from "./build-vfs.ts";
+import { createVfs, type Vfs } from "./vfs.ts";
+
+export interface Connection {
+  loadExtension(file: string): void;
+  close(): void;
+}
+
+/** `sqlite-vfs.c` */
+interface Addon {
+  setHandler(handler: (name: string, id: number, a: number, b: number, bytes: Buffer) => unknown): void;
+  /** The connections that `open` opens use the simulated file system. */
+  opening(open: () => unknown): unknown;
+}
+
+interface Bridge {
+  readonly file: string;
+  readonly addon: Addon;
+  readonly vfs: Vfs;
+  /** The bindings whose copy of SQLite has loaded the file. */
+  readonly extended: WeakSet<object>;
+  /** Whose connections are being closed. */
+  ending: ProgramInstance | null;
+}
+
+const OPENING: ReadonlySet<string> = new Set(["Database", "DatabaseSync", "open", "backup"]);
+/** These store callbacks that SQLite runs in the middle of a statement. */
+const REGISTERING: ReadonlySet<string> = new Set(["function", "aggregate"]);
+
+let loaded: Bridge | undefined;
+
+function loadBridge(instance: ProgramInstance): Bridge {
+  let file: string;
+  try {
+    file = buildVfs();
+  } catch (error) {
+    instance.refuse(error as Error);
+  }
+  const module = { exports: {} as Addon };
+  process.dlopen(module, file);
+  const bridge: Bridge = {
+    file,
+    addon: module.exports,
+    vfs: createVfs(),
+    extended: new WeakSet(),
+    ending: null,
+  };
+  bridge.addon.setHandler((...call) => bridge.vfs.perform(bridge.ending ?? runningInstance(), ...call));
+  return bridge;
+}
+
+/** @param inMemory the arguments for a connection without a file that may load extensions */
+export function createSqliteGate(
+  instance: ProgramInstance,
+  Database: new (...args: unknown[]) => Connection,
+  inMemory: readonly unknown[],
+): Gate {
+  /** In the order in which they must end. */
+  const iterators = new Set<Iterator<unknown>>();
+  const connections = new Set<Connection>();
+  /** What a callback threw. V8 forgets it if SQLite then rolls back, since that runs JavaScript. */
+  const thrown: unknown[] = [];
+  let depth = 0;
+
+  function open(call: () => unknown): unknown {
+    const { file, addon, extended } = (loaded ??= loadBridge(instance));
+    if (!extended.has(Database)) {
+      const connection = new Database(...inMemory);
+      connection.loadExtension(file);
+      connection.close();
+      extended.add(Database);
+    }
+    return addon.opening(call);
+  }
+
+  function closeAll(): void {
+    if (loaded === undefined) return;
+    loaded.vfs.release(instance);
+    // A program can end inside of a statement.
+    if (depth > 0 || loaded.ending !== null) return;
+    loaded.ending = instance;
+    for (const iterator of iterators) unlessClosed(() => iterator.return?.());
+    for (const connection of connections)
+      unlessClosed(() => (Database.prototype as Connection).close.call(connection));
+    iterators.clear();
+    connections.clear();
+    loaded.ending = null;
+  }
+
+  function watched(value: unknown): unknown {
+    if (typeof value === "object" && value !== null && "step" in value)
+      return Object.fromEntries(
+        Object.entries(value).map(([key, each]) => [key, typeof each === "function" ? watched(each) : each]),
+      );
+    if (typeof value !== "function") return value;
+    return new Proxy(value as Native, {
+      apply(callback, self, args: unknown[]) {
+        try {
+          return callback.apply(self, args);
+        } catch (error) {
+          if (depth > 0) thrown[0] = error;
+          throw error;
+        }
+      },
+    });
+  }
+
+  instance.atEnd(closeAll);
+  return (name, call, given) => {
+    const args = REGISTERING.has(name) ? given.map(watched) : given;
+    depth++;
+    try {
+      const result = OPENING.has(name) ? open(() => call(...args)) : call(...args);
+      // SQLite ignores some failed syncs, such as that of a checkpoint.
+      if (instance.isOver) throw new MachineStopped(`${instance.machine.id} is down`);
+      if (thrown.length > 0) throw thrown[0];
+      if (result instanceof Database) connections.add(result);
+      else if (name === "iterate") iterators.add(result as Iterator<unknown>);
+      return result;
+    } finally {
+      thrown.length = 0;
+      depth--;
+      if (instance.isOver) closeAll();
+    }
+  };
+}
+
+function unlessClosed(close: () => unknown): void {
+  try {
+    close();
+  } catch {
+    // The program has closed it.
+  }
+}

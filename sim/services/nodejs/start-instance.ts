@@ -1,0 +1,190 @@
+/** Starts an instance of a program on a machine. */
+import { AsyncResource } from "node:async_hooks";
+import { dirname } from "node:path";
+import { MachineStopped } from "../../engine/world/machines/hooks.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
+import { Reporter } from "./assertions/reporter.ts";
+import { createGlobals } from "./globals.ts";
+import { releaseParser } from "./http/release-parser.ts";
+import { activeIsolation } from "./isolation/isolation.ts";
+import { type ChildOptions, type ProgramInstance, nextTurn, setRunningInstance } from "./program-instance.ts";
+import { createEnvironment } from "./process/environment.ts";
+import { createEndOfProgram, type EndOfProgram, type Ending } from "./process/end-of-program.ts";
+import { createOutput, type Output } from "./process/output.ts";
+import { createProcess, type ProgramProcess } from "./process/process.ts";
+import { commandFolder } from "./process/process-replacements.ts";
+import { ownPlace } from "./program/places.ts";
+import type { Program } from "./program/program.ts";
+import { useDateClass } from "./time/date.ts";
+import { createWatch } from "./time/watch.ts";
+
+/** What others may not do with new files, unless a program says something else. */
+const UMASK = 0o022;
+
+export interface StartOptions {
+  readonly program: Program;
+  readonly args?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+  /** Where it is started; by default where it is. */
+  readonly folder?: string;
+  readonly output: Output;
+  /** Told once. The machine is to end this instance at once. */
+  readonly ended: (ending: Ending) => void;
+  /** A worker of its cluster has died of an uncaught error. The primary runs on. */
+  readonly workerFailed?: (ending: Ending) => void;
+}
+
+export interface StartedInstance extends ProgramInstance {
+  /** The machine has ended this instance, in whatever way. To be called for each, also when a run is over. */
+  release(): void;
+  /** Signals and errors that come from outside. */
+  readonly end: EndOfProgram;
+  /** What the program exports, once its modules are evaluated. */
+  readonly exports: Promise<object>;
+}
+
+/** @param child for a worker thread, or a worker of a cluster */
+export function startInstance(
+  machine: MachineEnv,
+  options: StartOptions,
+  child?: ChildOptions & { readonly parent: ProgramInstance },
+): StartedInstance {
+  const { program, args = [], env = {}, folder = dirname(program.file) } = options;
+  let isOver = false;
+  let holds = 0;
+  const held = new Map<string, number>();
+  const endings: (() => void)[] = [];
+  let isEvaluated = false;
+
+  const instance: ProgramInstance = {
+    machine,
+    parent: child?.parent ?? null,
+    get mainThread() {
+      return child?.isThread === true ? child.parent.mainThread : instance;
+    },
+    startChild: (next) =>
+      startInstance(next.machine, optionsOfChild(instance, options, next), { ...next, parent: instance }),
+    watch: child?.parent.watch ?? createWatch(machine),
+    reporter: new Reporter((note) => void (isOver || machine.journal(note)), commandFolder),
+    env: child?.env ?? createEnvironment(env),
+    addressing: child?.parent.addressing ?? program.addressing,
+    homes: child?.parent.homes ?? [dirname(program.file), folder],
+    folder,
+    umask: UMASK,
+    warn: (warning, ...rest) => process.emitWarning(warning, ...rest),
+    builtIn: (name) => modules.builtIn(name),
+    connections: new Set(),
+    get isOver() {
+      return isOver;
+    },
+    enter(work, context = new AsyncResource("SimulatedEvent")) {
+      if (isOver) return;
+      setRunningInstance(own);
+      activeIsolation()?.switchTo(own);
+      useDateClass(ownDate);
+      try {
+        context.runInAsyncScope(work);
+      } catch (error) {
+        end.fail(error, "uncaughtException");
+      }
+    },
+    refuse(error) {
+      const stack = error.stack ?? "";
+      const place = ownPlace(stack);
+      if (place !== undefined && !error.message.startsWith(place)) {
+        error.message = `${place}: ${error.message}`;
+        error.stack = stack.replace(/^.*/, `${error.name}: ${error.message}`);
+      }
+      end.refuse(error);
+      throw new MachineStopped(error.message);
+    },
+    atEnd: (work) => void endings.push(work),
+    held,
+    get isIdle() {
+      return holds === 0;
+    },
+    hold(count, kind = "Immediate") {
+      held.set(kind, (held.get(kind) ?? 0) + count);
+      holds += count;
+      if (holds === 0) end.idle();
+    },
+  };
+  function release(): void {
+    isOver = true;
+    for (const { owner } of instance.connections) releaseParser(owner);
+    instance.connections.clear();
+    for (const work of endings.splice(0)) work();
+  }
+
+  const end = createEndOfProgram({
+    instance,
+    process: () => process,
+    isEvaluated: () => isEvaluated,
+    ended(ending) {
+      isOver = true;
+      options.ended(ending);
+    },
+  });
+  const output = createOutput(instance, (stream, text) => {
+    if (!isOver) options.output(stream, text);
+  });
+  const process: ProgramProcess = createProcess(instance, {
+    file: program.file,
+    args,
+    output,
+    exit(code) {
+      end.exit(code);
+      throw new MachineStopped(`${machine.id} has exited with code ${code}`);
+    },
+    abort() {
+      end.abort();
+      throw new MachineStopped(`${machine.id} has aborted`);
+    },
+    kill: (signal) => void nextTurn(instance, () => end.signal(signal)),
+    builtIn: (name) => modules.builtIn(name),
+  });
+  const modules = createGlobals(instance, process, output);
+  const ownDate = modules.global["Date"];
+
+  const exports = new Promise<object>((resolve, reject) => {
+    const begin = (): void =>
+      instance.enter(() => {
+        program.start(modules).then(resolve, reject);
+        if (holds === 0) end.idle();
+      });
+    if (child !== undefined) nextTurn(instance, begin);
+    else if (program.isCommon === true) process.nextTick(begin);
+    else queueMicrotask(begin);
+  });
+  exports.then(
+    () => {
+      isEvaluated = true;
+    },
+    (error: unknown) => {
+      isEvaluated = true;
+      end.fail(error, "uncaughtException");
+    },
+  );
+  const own: StartedInstance = Object.assign(instance, { exports, end, release });
+  return own;
+}
+
+function optionsOfChild(parent: ProgramInstance, options: StartOptions, child: ChildOptions): StartOptions {
+  const { file, text, args, execArgv = (parent.builtIn("process") as NodeJS.Process).execArgv } = child;
+  const { settings = {} } = options.program;
+  const start: Program["start"] = (modules) => {
+    Object.assign(modules.builtIn("process"), { execArgv: [...execArgv] });
+    return modules.runMain(file, { ...settings, execArgv }, text);
+  };
+  return {
+    ...options,
+    program: { file, settings, start: child.start ?? start },
+    args,
+    folder: parent.folder,
+    output: (stream, printed) => void (child.divert(stream, printed) || options.output(stream, printed)),
+    ended(ending) {
+      if (!child.isThread && ending.error !== undefined) options.workerFailed?.(ending);
+      child.ended(ending);
+    },
+  };
+}

@@ -1,0 +1,53 @@
+/** The timers and turns of worker threads. They are the machine's, but a thread that blocks can run them ahead of the kernel. */
+import type { MachineTimers } from "../../../engine/world/clocks/machine-clock.ts";
+import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
+import type { ProgramInstance } from "../program-instance.ts";
+
+export interface ThreadTimer {
+  /** The view of the machine that its thread has. */
+  readonly machine: MachineEnv;
+  readonly dueMs: number;
+  run(): void;
+}
+
+/** By the main thread, in the order in which they were set. */
+const pending = new WeakMap<ProgramInstance, Map<object, ThreadTimer>>();
+
+export function createThreadMachine(mainThread: ProgramInstance): MachineEnv {
+  const { timers } = mainThread.machine;
+  const all = pending.get(mainThread) ?? new Map<object, ThreadTimer>();
+  pending.set(mainThread, all);
+  const own: MachineTimers = {
+    ...timers,
+    start(track, dueMs, fire) {
+      const timer = timers.start(track, dueMs, () => {
+        all.delete(timer);
+        fire();
+      });
+      const run = (): void => {
+        own.stop(timer);
+        fire();
+      };
+      all.set(timer, { machine, dueMs, run });
+      return timer;
+    },
+    stop(timer) {
+      all.delete(timer);
+      timers.stop(timer);
+    },
+  };
+  const machine = Object.create(mainThread.machine, { timers: { value: own } }) as MachineEnv;
+  return machine;
+}
+
+/** The earliest timer of a thread that is not blocked. */
+export function nextThreadTimer(
+  mainThread: ProgramInstance,
+  blocked: ReadonlySet<MachineEnv>,
+): ThreadTimer | null {
+  let next: ThreadTimer | null = null;
+  for (const timer of pending.get(mainThread)?.values() ?? []) {
+    if (!blocked.has(timer.machine) && timer.dueMs < (next?.dueMs ?? Infinity)) next = timer;
+  }
+  return next;
+}

@@ -1,0 +1,121 @@
+/** A workload that is made from what a project already has, in place of operations that are written by hand. */
+import type { z } from "zod";
+import type { Data } from "../../engine/contract/history.ts";
+import type { Invariant } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { OperationRequest, Workload } from "../../engine/contract/workload.ts";
+import type { Draw } from "../../engine/kernel/draw.ts";
+import type { LoadSettings } from "../nodejs/program/modules.ts";
+import type { StartedInstance } from "../nodejs/start-instance.ts";
+
+/** The message says what is wrong and what to do. The caller adds the machine file. */
+export class WorkloadError extends Error {
+  override readonly name = "WorkloadError";
+}
+
+/** The machine of the clients, during one run. */
+export interface Client {
+  readonly instance: StartedInstance;
+  /** `operations` as the machine file has made it on this machine, so its functions use the simulated network. */
+  readonly declared: object;
+  readonly fetch: typeof fetch;
+  readonly sleep: (ms: number) => Promise<void>;
+  readonly timeout: (ms: number) => AbortSignal;
+  readonly nowMs: () => number;
+}
+
+export interface WorkloadCall extends OperationRequest {
+  /** Such as `c1#7`. */
+  readonly id: string;
+  /** The time of the run. */
+  readonly atMs: number;
+  readonly machine: string;
+  readonly signal: AbortSignal;
+}
+
+/** What a workload may know and do while it is loaded. */
+export interface WorkloadContext {
+  /** The absolute path of the machine file. */
+  readonly file: string;
+  /** The machines of the first service, with their environment and port. */
+  readonly machines: readonly [string, ...string[]];
+  readonly envOf: (variant: string) => Readonly<Record<string, string>>;
+  readonly port: number;
+  readonly loading: LoadSettings;
+  /** `[""]` for a system without variants. */
+  readonly variants: readonly [string, ...string[]];
+  /**
+   * Starts the system, and calls `work` once the first service listens. Nothing goes wrong, not even at providers.
+   *
+   * @throws WorkloadError
+   */
+  withoutFaults<T>(variant: string, work: (client: Client) => Promise<T>): Promise<T>;
+}
+
+export interface GeneratedWorkload {
+  readonly operations: Readonly<
+    Record<string, { readonly weight: number; readonly input?: (draw: Draw) => Data }>
+  >;
+  readonly invariants: readonly Invariant[];
+  /** What the run without faults has shown, one line each. */
+  readonly notes: readonly string[];
+  readonly planning: Pick<Workload, "complete" | "shrinkInput">;
+  /**
+   * Called for each start of the clients' machine. The function returns the output of an operation, or throws if its result is unknown.
+   *
+   * @param memory empty at first, and the same for the whole run
+   */
+  start(
+    client: Client,
+    variant: string,
+    plan: Plan,
+    memory: object,
+  ): (call: WorkloadCall) => Promise<unknown>;
+}
+
+/** The run ends soon after this operation. */
+export const FINAL_ID = "final#1";
+
+/** Adds an operation after all others, the `audit` included, and the time for it. */
+export function withFinalOperation(plan: Plan, f: string, machine: string, deadlineMs: number): Plan {
+  const { clients, operations, phases } = plan;
+  const key = operations[0]?.key ?? "k1";
+  const atMs = Math.ceil(
+    operations.reduce((ms, each) => Math.max(ms, each.atMs), phases.settleMs) + plan.deadlineMs,
+  );
+  return {
+    ...plan,
+    clients: [...clients, { id: "final", machine }],
+    operations: [...operations, { id: FINAL_ID, client: "final", atMs, deadlineMs, f, key }],
+    phases: { ...phases, endMs: Math.max(phases.endMs, atMs + deadlineMs) },
+  };
+}
+
+const NAMES_SHOWN = 8;
+
+/** A list for a note. */
+export function listed(names: readonly string[]): string {
+  const rest = names.length - NAMES_SHOWN;
+  return names.slice(0, NAMES_SHOWN).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
+}
+
+/** A note that is not true of all variants names its own. */
+export function notesOf(byVariant: ReadonlyMap<string, { readonly notes: readonly string[] }>): string[] {
+  const isShared = (note: string): boolean =>
+    [...byVariant.values()].every(({ notes }) => notes.includes(note));
+  return [
+    ...new Set(
+      [...byVariant].flatMap(([variant, { notes }]) =>
+        notes.map((note) => (isShared(note) ? note : `${variant}: ${note}`)),
+      ),
+    ),
+  ];
+}
+
+/** @throws WorkloadError */
+export function settingsOf<T>(schema: z.ZodType<T>, given: unknown): T {
+  const checked = schema.safeParse(given);
+  if (checked.success) return checked.data;
+  const { path = [], message = "" } = checked.error.issues[0] ?? {};
+  throw new WorkloadError(path.length === 0 ? message : `${path.join(".")}: ${message}`);
+}

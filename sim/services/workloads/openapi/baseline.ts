@@ -1,0 +1,148 @@
+/** Calls every operation without faults. Only what holds then is demanded after faults, and the rest is told to the user. */
+import { createDraw } from "../../../engine/kernel/draw.ts";
+import { Secrets } from "../../../engine/text/secrets.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
+import { listed, WorkloadError } from "../generated-workload.ts";
+import { waitUntilListening } from "../listening.ts";
+import { answerText, type Exchange, isFailure, isSuccess } from "./exchange.ts";
+import { expectationsOf } from "./expectations.ts";
+import { drawInput, type Input } from "./inputs.ts";
+import { hasLists, listedRoutes } from "./lists.ts";
+import { isMissing, logIn, read, readBack, type Reader, type Reading, send } from "./read-back.ts";
+import type { Route } from "./routes.ts";
+import type { Session } from "./session.ts";
+
+export interface Baseline {
+  readonly succeeded: ReadonlySet<Route>;
+  /** The routes that have never failed, with the inputs that they have accepted. */
+  readonly healthy: ReadonlyMap<Route, readonly Input[]>;
+  /** The routes whose resources have stayed readable, and those whose resources have stayed deleted. */
+  readonly durable: ReadonlySet<Route>;
+  readonly deletable: ReadonlySet<Route>;
+  /** The routes whose entries have all stayed in their list. */
+  readonly inLists: ReadonlySet<Route>;
+  /** The labels of routes with a response that has not fit its schema. */
+  readonly mismatched: ReadonlySet<string>;
+  readonly logsInAgain: boolean;
+  readonly notes: readonly string[];
+}
+
+const ROUNDS = 4;
+/** In each round. More are created than changed, so that some stay untouched. */
+const CREATIONS = 4;
+const TIMEOUT_MS = 2000;
+/** Longer than the shipped scenarios for services, so that what expires in those does so here. */
+const WAIT_MS = 30_000;
+const ANSWER_LENGTH_MAX = 100;
+
+export async function measureBaseline(session: Session): Promise<Baseline> {
+  const { api, client, exchanges } = session;
+  const reader: Reader = { session, id: "baseline", machine: api.machines[0], timeoutMs: TIMEOUT_MS };
+  const refusal = await logIn(reader);
+  if (refusal !== null) throw new WorkloadError(`without faults, ${refusal}`);
+  const calls: (Exchange & { readonly drawn: Input })[] = [];
+  /** Such as drafts. The final check tells them from lost resources. */
+  const hidden = new Set<Exchange>();
+  const rank = ({ creates, method }: Route): number => (creates ? 0 : method === "DELETE" ? 1 : 2);
+  const deletingEarly = api.routes.toSorted((a, b) => rank(a) - rank(b));
+  for (let round = 0; round < ROUNDS; round++) {
+    // Every other round deletes before it updates, since an update may hide or rename a resource.
+    for (const route of round % 2 === 0 ? api.routes : deletingEarly) {
+      for (let count = 0; count < (route.creates === undefined ? 1 : CREATIONS); count++) {
+        const id = `${route.name} ${round} ${count}`;
+        const drawn = drawInput(
+          route,
+          api.values,
+          4 * createDraw(id).int("seed", 0, 1e8) + ((round + count) % 4),
+        );
+        const answer = await send({ ...reader, id }, route, session.fill(route, drawn, id));
+        calls.push({ ...answer, drawn });
+        if (answer.created && isMissing(await read(reader, { ...answer, created: answer.created })))
+          hidden.add(answer);
+        if (answer.status === 0) await waitUntilListening(client, reader.machine, api.port);
+        await client.sleep(1);
+      }
+    }
+  }
+  const expectations = expectationsOf(exchanges, () => true);
+  if (expectations.length > 0 || hasLists(session)) await client.sleep(WAIT_MS);
+  const secondRefusal = await logIn(reader);
+  // With one machine, so that replicas that disagree are a finding.
+  const readings = await readBack(
+    { ...reader, session: { ...session, api: { ...api, machines: [reader.machine] } } },
+    expectations,
+  );
+  const inLists = await listedRoutes(reader);
+
+  const callsOf = (route: Route) => calls.filter((each) => each.route === route);
+  const succeeded = api.routes.filter((route) => callsOf(route).some(isSuccess));
+  const failed = api.routes.flatMap((route) => callsOf(route).find(isFailure) ?? []);
+  const refused = api.routes.filter(
+    (route) => !callsOf(route).some((each) => isSuccess(each) || isFailure(each)),
+  );
+  const durable = judge(
+    readings
+      .filter(({ deletion }) => deletion === undefined)
+      .map((each) =>
+        each.verdict === "broken" && hidden.has(each.creation) ? { ...each, verdict: "unknown" } : each,
+      ),
+  );
+  const deletable = judge(readings.filter(({ deletion }) => deletion !== undefined));
+  const creations = (routes: readonly Route[]): string =>
+    routes.length === 0 ? "nothing" : `what ${listed(routes.map(({ label }) => label))} creates`;
+  const note = (text: string, items: readonly string[]): string[] =>
+    items.length === 0 ? [] : [`${text}: ${listed(items)}`];
+  return {
+    succeeded: new Set(succeeded),
+    healthy: new Map(
+      succeeded
+        .filter((route) => !callsOf(route).some(isFailure))
+        .map((route) => [
+          route,
+          callsOf(route)
+            .filter(isSuccess)
+            .map(({ drawn }) => drawn),
+        ]),
+    ),
+    durable: durable.routes,
+    deletable: deletable.routes,
+    inLists,
+    mismatched: new Set(
+      exchanges.flatMap(({ mismatch, route }) => (mismatch === undefined ? [] : route.label)),
+    ),
+    logsInAgain: secondRefusal === null,
+    notes: [
+      `without faults, ${succeeded.length} of ${api.routes.length} operations succeed (${calls.filter(isSuccess).length} of ${calls.length} requests)`,
+      ...note(
+        "always refused (see login, values and basePath)",
+        refused.flatMap((route) => callsOf(route).slice(-1).map(described)),
+      ),
+      ...note("failed without faults, so not checked for 5xx", failed.map(described)),
+      ...note("created and not readable even without faults", durable.exceptions),
+      ...note("deleted and not gone even without faults", deletable.exceptions),
+      ...(secondRefusal === null
+        ? []
+        : [`a second ${secondRefusal}; exclude operations that change the account`]),
+      `checked for loss: ${creations([...durable.routes, ...inLists])}; for return after deletion: ${creations([...deletable.routes])}`,
+    ],
+  };
+}
+
+/** The routes of which some resources were as expected, and none was otherwise. */
+function judge(readings: readonly Reading[]): { routes: Set<Route>; exceptions: string[] } {
+  const routes = new Set(
+    readings.filter(({ verdict }) => verdict === "met").map(({ creation }) => creation.route),
+  );
+  const wrong = readings.filter(
+    ({ verdict, creation }) => verdict !== "met" && (verdict !== "unknown" || !routes.has(creation.route)),
+  );
+  for (const { creation } of wrong) routes.delete(creation.route);
+  return {
+    routes,
+    exceptions: [...new Map(wrong.map(({ answer }) => [answer.route, answer])).values()].map(described),
+  };
+}
+
+function described(exchange: Exchange): string {
+  return `${exchange.route.label} (${shortened(new Secrets().hide(answerText(exchange)), ANSWER_LENGTH_MAX)})`;
+}

@@ -1,0 +1,232 @@
+/** Collects the ids in responses, and puts them into later requests. */
+import { createDraw } from "../../../engine/kernel/draw.ts";
+import { pathOf } from "./encode-request.ts";
+import { type Exchange, isNotFound, isSuccess } from "./exchange.ts";
+import type { Input } from "./inputs.ts";
+import {
+  fieldsOf,
+  type Id,
+  isId,
+  isObject,
+  leavesOf,
+  listOf,
+  mapFields,
+  plainName,
+  stemOf,
+  textOf,
+} from "./json.ts";
+import type { Route } from "./routes.ts";
+import { partsOf } from "./schema-arbitrary.ts";
+
+interface Resource {
+  readonly kind: string;
+  /** The operation that created it. Undefined if it was only seen in a response. */
+  readonly creator: string | undefined;
+  /** By their plain names. */
+  readonly fields: ReadonlyMap<string, Id>;
+  /** The ids in the path that it came from, by kind. */
+  readonly parents: ReadonlyMap<string, unknown>;
+  isDeleted: boolean;
+}
+
+export interface KnownIds {
+  /** Also sets `created`. */
+  learn(exchange: Exchange): void;
+  /** @param operation what it has created itself is preferred */
+  fill(route: Route, input: Input, operation: string): Input;
+}
+
+/** Such as `projectId`, `project_id` and `tagIds`. */
+const REFERENCE = /^(.+?)(?:[_-](?:uu)?id|I[dD]|Uuid)s?$/;
+/** Changes go to so many of the oldest resources. They collide there, and the others stay untouched for the final check. */
+const CONTENDED = 2;
+const LISTED_MAX = 20;
+
+/** @param fixed names whose values the user has given */
+export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
+  const resources: Resource[] = [];
+
+  function add(
+    kind: string,
+    leaves: ReturnType<typeof leavesOf>,
+    { route, input }: Exchange,
+    creator?: string,
+  ): Resource {
+    const fields = new Map(leaves.toReversed().map(([name, value]) => [plainName(name), value]));
+    const parents = new Map(route.slots.map((slot) => [slot.kind, input.path?.[slot.name]]));
+    const resource = { kind, creator, fields, parents, isDeleted: false };
+    const id = idOf(resource, "id");
+    if (creator !== undefined || !resources.some((each) => each.kind === kind && idOf(each, "id") === id))
+      resources.push(resource);
+    return resource;
+  }
+
+  function learnCreation(exchange: Exchange): void {
+    const { route, input, body, location, operation } = exchange;
+    const { kind = route.kind, read, links } = route.creates ?? {};
+    const name = read?.slots.at(-1)?.name ?? "id";
+    const linked = Object.entries(links ?? {}).map(([key, link]) => ({
+      [key.replace(/^path\./, "")]: follow(textOf(link), body),
+    }));
+    const inPath = route.isItem ? input.path?.[route.slots.at(-1)?.name ?? ""] : lastSegment(location);
+    const sources = [
+      linked,
+      { [name]: inPath },
+      isId(body) && /^[\w-]+$/.test(String(body)) ? { id: body } : body,
+      input.body,
+    ];
+    const resource = add(kind, sources.flatMap(leavesOf), exchange, operation);
+    const id = idOf(resource, name);
+    if (read === undefined || id === undefined) return;
+    const path = Object.fromEntries(
+      read.slots.map((slot, at) => [
+        slot.name,
+        slot.name === name ? id : input.path?.[route.slots[at]?.name ?? ""],
+      ]),
+    );
+    exchange.created = { id: String(id), read: { path }, path: pathOf(read, { path }) };
+  }
+
+  return {
+    learn(exchange) {
+      const { route, input, body } = exchange;
+      const last = route.slots.at(-1)?.name ?? "";
+      if (route.isItem && (isNotFound(exchange) || (route.method === "DELETE" && isSuccess(exchange)))) {
+        for (const each of resources) {
+          const id = each.kind === route.kind ? idOf(each, last) : each.parents.get(route.kind);
+          if (id === input.path?.[last]) each.isDeleted = true;
+        }
+      }
+      if (!isSuccess(exchange)) return;
+      if (route.creates !== undefined || (route.method === "POST" && !route.isItem)) learnCreation(exchange);
+      else if (route.method === "GET" && !route.isItem) {
+        for (const item of itemsIn(body).slice(0, LISTED_MAX)) add(route.kind, leavesOf(item), exchange);
+      }
+    },
+
+    fill(route, input, operation) {
+      const draw = createDraw(input.seed ?? 0);
+      const isChange = route.method !== "GET" && (route.creates === undefined || route.isItem);
+      /** By kind, so that the path and the body agree. */
+      const chosen = new Map<string, unknown>();
+
+      function choose(kind: string, name: string, isTarget: boolean, label = name): Id | undefined {
+        const all = resources.filter((each) => each.kind === kind && idOf(each, name) !== undefined);
+        const live = all.filter(({ isDeleted }) => !isDeleted);
+        const own = live.filter(({ creator }) => creator !== undefined);
+        const isOwnOnly = route.method === "DELETE" || all.some(({ creator }) => creator !== undefined);
+        const candidates = isTarget ? (isOwnOnly ? own : live).slice(0, CONTENDED) : live;
+        // The choice stays the same when shrinking removes other resources.
+        const rank = (each: Resource): number =>
+          draw.at(label).uniform(each.creator ?? String(idOf(each, name)));
+        const resource =
+          own.findLast(({ creator }) => creator === operation) ??
+          candidates.toSorted((a, b) => rank(a) - rank(b))[0];
+        if (resource === undefined) {
+          const isSpecific = !isTarget && plainName(name) !== "id";
+          return isSpecific
+            ? resources
+                .findLast((each) => !each.isDeleted && each.fields.has(plainName(name)))
+                ?.fields.get(plainName(name))
+            : undefined;
+        }
+        for (const [parent, id] of resource.parents) if (!chosen.has(parent)) chosen.set(parent, id);
+        return idOf(resource, name);
+      }
+
+      function withIds(value: unknown, schema: unknown, label: string): unknown {
+        const parts = partsOf(schema);
+        if (Array.isArray(value))
+          return value.map((each, at) =>
+            withIds(each, { allOf: parts.map(({ items }) => items) }, `${label}/${at}`),
+          );
+        if (!isObject(value)) return value;
+        return mapFields(value, (field, name) => {
+          if (fixed.has(name)) return field;
+          const isSelf = name === "id" && label === "" && isChange;
+          const noun = REFERENCE.exec(name)?.[1];
+          const inner = { allOf: parts.map(({ properties }) => fieldsOf(properties)[name]) };
+          if (noun === undefined && !isSelf) return withIds(field, inner, `${label}/${name}`);
+          const kind = noun === undefined || noun === "parent" ? route.kind : stemOf(noun);
+          const isNew = route.creates?.kind === kind && noun !== "parent" && !route.isItem;
+          if (isNew || (noun === "parent" && isChange))
+            return isNew || isRequired(parts, name) ? field : undefined;
+          const id =
+            chosen.get(kind) ?? choose(kind, noun === "parent" ? "id" : name, isSelf, `${label}/${name}`);
+          if (!isId(id)) return isRequired(parts, name) ? field : undefined;
+          const typed =
+            typeof [field].flat()[0] === "string"
+              ? String(id)
+              : /^\d{1,15}$/.test(String(id))
+                ? Number(id)
+                : id;
+          return Array.isArray(field) ? [typed] : typed;
+        });
+      }
+
+      const path = { ...input.path };
+      for (const [at, { name, kind }] of route.slots.toReversed().entries()) {
+        const isNew = at === 0 && route.isItem && route.creates !== undefined && draw.uniform("new") < 0.7;
+        const isShared = route.slots.filter((slot) => slot.kind === kind).length > 1;
+        if (!fixed.has(name) && !isNew)
+          path[name] =
+            (isShared ? undefined : chosen.get(kind)) ??
+            choose(kind, name, isChange && at === 0) ??
+            path[name];
+        chosen.set(kind, path[name]);
+      }
+      const required = route.parameters.filter((each) => each["required"] === true).map(({ name }) => name);
+      const filled = {
+        ...input,
+        path,
+        query: withIds(input.query, { required }, ""),
+        body: withIds(input.body, route.body?.media["schema"], ""),
+      };
+      return JSON.parse(JSON.stringify(filled)) as Input;
+    },
+  };
+}
+
+/** Without a list of required fields, nobody knows. */
+function isRequired(parts: ReturnType<typeof partsOf>, name: string): boolean {
+  return (
+    parts.every(({ required }) => required === undefined) ||
+    parts.some(({ required }) => listOf(required).includes(name))
+  );
+}
+
+/** For the parameter `noteSlug`, that field, or else `slug`, or else what looks like the id. */
+function idOf({ kind, fields }: Resource, parameter: string): Id | undefined {
+  const lastWord = parameter.split(/[_-]|(?<=[a-z])(?=[A-Z])/).at(-1) ?? "";
+  const named = [parameter, lastWord, "id", "uuid"].map(plainName).find((name) => fields.has(name));
+  const name =
+    named ?? [...fields.keys()].find((each) => each.endsWith("id") && stemOf(each.slice(0, -2)) === kind);
+  return fields.get(name ?? "slug") ?? fields.get("key") ?? fields.get("name");
+}
+
+/** The objects of a list, also inside an envelope such as `{ data: { items: [] } }`. */
+function itemsIn(body: unknown): readonly unknown[] {
+  const inner = Object.values(fieldsOf(body));
+  const list = [body, ...inner, ...inner.flatMap((each) => Object.values(fieldsOf(each)))].find((each) =>
+    isObject(listOf(each)[0]),
+  );
+  return listOf(list ?? [body]);
+}
+
+function follow(link: string, body: unknown): unknown {
+  const [source, ...keys] = link.split("/");
+  if (source !== "$response.body#") return undefined;
+  return keys.reduce(
+    (value, key) =>
+      Reflect.get(Object(value) as object, key.replaceAll("~1", "/").replaceAll("~0", "~")) as unknown,
+    body,
+  );
+}
+
+function lastSegment(location = ""): string | undefined {
+  try {
+    return decodeURIComponent(/([^/?#]*)\/?(?:[?#]|$)/.exec(location)?.[1] ?? "");
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,171 @@
+/** Makes the workload and the invariants of `openapi()`. Only systems that use it load this module. */
+import { z } from "zod";
+import type { Data } from "../../../engine/contract/history.ts";
+import type { Invariant, Violation } from "../../../engine/contract/invariant.ts";
+import type { Draw } from "../../../engine/kernel/draw.ts";
+import { didYouMean } from "../../../engine/text/suggest.ts";
+import { OPENAPI_CHECKS, type OpenapiCheck } from "../declarations.ts";
+import {
+  type GeneratedWorkload,
+  listed,
+  notesOf,
+  settingsOf,
+  withFinalOperation,
+  type WorkloadContext,
+  WorkloadError,
+} from "../generated-workload.ts";
+import { type Baseline, measureBaseline } from "./baseline.ts";
+import { answerText, isFailure } from "./exchange.ts";
+import { finalCheck, type Problem, schemaProblems, TIMEOUT_MS_MIN, TIMEOUTS } from "./final-check.ts";
+import { drawInput, shrinkInput } from "./inputs.ts";
+import { fieldsOf, listOf } from "./json.ts";
+import { readDescription } from "./read-description.ts";
+import { FINAL_CHECK, type Route, routesOf, withCreations } from "./routes.ts";
+import { createSchemaCheck } from "./schema-check.ts";
+import { type Api, createSession } from "./session.ts";
+
+const settingsSchema = z.strictObject({
+  description: z.union(
+    [z.string().min(1), z.looseObject({})],
+    'expected a file, an object, or a request such as "GET /docs-json"',
+  ),
+  login: z.custom((value) => typeof value === "function", "expected a function").optional(),
+  port: z.int().min(1).max(65_535).optional(),
+  basePath: z
+    .string()
+    .regex(/^(?:\/|$)/, 'expected a path, such as "/api"')
+    .optional(),
+  exclude: z.array(z.string()).default([]),
+  values: z.record(z.string(), z.array(z.json()).min(1)).default({}),
+  skip: z.array(z.enum(OPENAPI_CHECKS)).default([]),
+});
+
+const SUMMARIES: Readonly<Record<OpenapiCheck, string>> = {
+  "created-stays-readable": "What was created with a 2xx can be read after the faults.",
+  "deleted-stays-deleted": "What was deleted with a 2xx cannot be read after the faults.",
+  "no-lasting-5xx": "Operations that work without faults work again after them.",
+  "responses-fit-schema": "JSON responses below 500 fit their schemas.",
+};
+
+const CREATION_WEIGHT = 4;
+
+/** @throws WorkloadError */
+export async function loadOpenapi(given: unknown, context: WorkloadContext): Promise<GeneratedWorkload> {
+  const { description, basePath, exclude, skip, ...settings } = settingsOf(settingsSchema, given);
+  const { file, machines, port, variants } = context;
+  const isServed = typeof description === "string" && description.startsWith("GET /");
+  const { document, unfollowed } = await readDescription(
+    isServed ? await askService(description, context) : description,
+    file,
+  );
+  const routes = withCreations(
+    without(routesOf(document), exclude).map((route) => ({ ...route, basePath: basePath ?? route.basePath })),
+  );
+  if (routes.length === 0)
+    throw new WorkloadError("there is no operation to call: check the description's paths, and exclude");
+  const values = new Map(Object.entries(settings.values));
+  const api: Api = { routes, machines, port, values, mismatchOf: createSchemaCheck() };
+  const byName = new Map(routes.map((route) => [route.name, route]));
+  const baselines = new Map<string, Baseline>();
+  for (const variant of variants)
+    baselines.set(
+      variant,
+      await context.withoutFaults(variant, (client) => measureBaseline(createSession(api, client))),
+    );
+
+  const operationOf = (route: Route) => ({
+    weight: route.creates === undefined ? 1 : CREATION_WEIGHT,
+    input: (draw: Draw) => drawInput(route, values, draw.int("seed", 0, 1e9)) as Data,
+  });
+  return {
+    operations: {
+      ...Object.fromEntries(routes.map((route) => [route.name, operationOf(route)])),
+      [FINAL_CHECK]: { weight: 0 },
+    },
+    invariants: OPENAPI_CHECKS.filter((name) => !skip.includes(name)).map(invariantOf),
+    notes: [
+      ...(unfollowed.length === 0 ? [] : [`not fetched, so any value fits: ${listed(unfollowed)}`]),
+      ...notesOf(baselines),
+    ],
+    planning: {
+      complete: (plan) =>
+        withFinalOperation(
+          plan,
+          FINAL_CHECK,
+          machines[0],
+          TIMEOUTS * Math.max(TIMEOUT_MS_MIN, 5 * Math.ceil(plan.deadlineMs)),
+        ),
+      async shrinkInput({ f, input }, stillFails) {
+        const route = byName.get(f);
+        if (route !== undefined)
+          await shrinkInput(route, values, fieldsOf(input), (simpler) => stillFails(simpler as Data));
+      },
+    },
+    start(client, variant, _plan, memory) {
+      const session = createSession(api, client, memory);
+      const baseline = baselines.get(variant) as Baseline;
+      return async (call) => {
+        const route = byName.get(call.f);
+        if (route === undefined) return finalCheck(session, baseline, call);
+        const exchange = await session.send(route, session.fill(route, fieldsOf(call.input), call.id), call);
+        if (isFailure(exchange)) throw new Error(answerText(exchange));
+        const { status, body, path, input } = exchange;
+        const problems = schemaProblems(exchange, baseline);
+        return {
+          status,
+          body,
+          request: { path, query: input.query, body: input.body },
+          ...(problems.length > 0 && { problems }),
+        };
+      };
+    },
+  };
+}
+
+function askService(request: string, context: WorkloadContext): Promise<Uint8Array> {
+  const { machines, port, variants } = context;
+  return context.withoutFaults(variants[0], async ({ fetch, timeout }) => {
+    const response = await fetch(`http://${machines[0]}:${port}${request.slice("GET ".length)}`, {
+      signal: timeout(TIMEOUT_MS_MIN),
+    });
+    if (!response.ok)
+      throw new WorkloadError(
+        `${request} got HTTP ${response.status} from ${machines[0]}: name the path of its description`,
+      );
+    return new Uint8Array(await response.arrayBuffer());
+  });
+}
+
+function without(routes: readonly Route[], patterns: readonly string[]): Route[] {
+  const namesOf = ({ label, operationId, name }: Route): string[] => [label, operationId, name];
+  const excluded = new Set<Route>();
+  for (const pattern of patterns) {
+    const test = new RegExp(`^${pattern.replaceAll(/[^\w*]/g, "\\$&").replaceAll("*", ".*")}$`);
+    const found = routes.filter((route) => namesOf(route).some((name) => test.test(name)));
+    if (found.length === 0)
+      throw new WorkloadError(
+        `exclude: no operation matches "${pattern}"${didYouMean(pattern, routes.flatMap(namesOf))}`,
+      );
+    for (const route of found) excluded.add(route);
+  }
+  return routes.filter((route) => !excluded.has(route));
+}
+
+function invariantOf(name: OpenapiCheck): Invariant {
+  return {
+    name,
+    summary: SUMMARIES[name],
+    check({ history }) {
+      const violations = new Map<string, Violation>();
+      for (const operation of history) {
+        for (const problem of listOf(fieldsOf(operation.output)["problems"])) {
+          const { check, route, summary, note, operations } = fieldsOf(problem) as unknown as Problem;
+          if (check !== name || violations.has(route)) continue;
+          const proof = [...history.filter(({ id }) => operations.includes(id)), operation];
+          violations.set(route, { invariant: name, key: null, summary, operations: proof, notes: [note] });
+        }
+      }
+      return [...violations.values()];
+    },
+  };
+}

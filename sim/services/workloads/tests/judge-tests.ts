@@ -1,0 +1,131 @@
+/** Finds the tests that can decide a run, and runs them after its faults. */
+import { Secrets } from "../../../engine/text/secrets.ts";
+import { type Client, listed, WorkloadError } from "../generated-workload.ts";
+import { type FileOptions, runFile, type TestFile, type TestResult } from "./run-file.ts";
+
+export type Target = Pick<FileOptions, "service" | "env" | "signal">;
+
+export interface Baseline {
+  /** By their positions in the file, since a name may contain random data. */
+  readonly judges: ReadonlyMap<TestFile, ReadonlySet<number>>;
+  readonly notes: readonly string[];
+}
+
+export interface Failure extends TestResult {
+  readonly file: string;
+}
+
+/** Before each attempt. The first may meet broken connections, or clean up for the next. */
+const PAUSES_MS = [0, 2000, 8000];
+/** The networks of scenarios are slower than the loopback for which tests are written. */
+const TIMEOUT_MS = 15_000;
+const INTERRUPTIONS_MAX = 6;
+
+/** @throws WorkloadError */
+export async function measureBaseline(
+  client: Client,
+  files: readonly TestFile[],
+  target: Target,
+): Promise<Baseline> {
+  const options = { ...target, timeoutMs: TIMEOUT_MS };
+  const first = new Map<TestFile, readonly TestResult[]>();
+  for (const file of files) {
+    const { tests, error } = await runFile(client, file, options);
+    const problem = error ?? problemOf(tests, target);
+    if (problem !== undefined) throw new WorkloadError(`${file.name}: ${problem}`);
+    first.set(file, tests);
+  }
+  const judges = new Map(
+    [...first].map(([file, tests]) => [
+      file,
+      new Set(tests.flatMap(({ error }, at) => (error === undefined ? at : []))),
+    ]),
+  );
+  for (const [file, tests] of first) {
+    const writes = Math.min(INTERRUPTIONS_MAX, Math.max(...tests.map((each) => each.writes)));
+    for (let count = 0; count <= writes; count++)
+      await runFile(client, file, { ...options, interruptsAfter: count === 0 ? Infinity : count });
+  }
+  const fragile: TestResult[] = [];
+  for (const [file, own] of judges) {
+    for (const at of (await retryFile(client, file, own, options)).keys()) {
+      own.delete(at);
+      fragile.push(first.get(file)?.[at] as TestResult);
+    }
+  }
+  const all = [...first.values()].flat();
+  const failed = all.filter(({ error }) => error !== undefined);
+  const passed = all.length - failed.length;
+  return {
+    judges,
+    notes: [
+      `without faults, ${passed} of ${all.length} tests pass; ${passed - fragile.length} must pass again after faults`,
+      ...(failed.length === 0 ? [] : [`failed without faults: ${listed(failed.map(described))}`]),
+      ...(fragile.length === 0
+        ? []
+        : [
+            `failed on data that interrupted tests left behind, so they only send requests: ${listed(fragile.map(({ name }) => `"${name}"`))}`,
+          ]),
+    ],
+  };
+}
+
+const described = ({ name, error = "" }: TestResult): string => `"${name}" (${new Secrets().hide(error)})`;
+
+function problemOf(tests: readonly TestResult[], { service }: Target): string | undefined {
+  if (tests[0] === undefined) return "it has no test to run";
+  if (tests.every(({ error }) => error !== undefined))
+    return `no test passes without faults; the first is ${described(tests[0])}`;
+  if (tests.some(({ answers }) => answers.length > 0)) return undefined;
+  return `its tests send nothing to the service: use supertest, or fetch from process.env.BASE_URL (${service.origin})`;
+}
+
+/** The tests that pass in no attempt, with their last result if each attempt has reached them. */
+async function retryFile(
+  client: Client,
+  file: TestFile,
+  wanted: ReadonlySet<number>,
+  options: FileOptions,
+): Promise<Map<number, TestResult | undefined>> {
+  const open = new Set(wanted);
+  const attempts: (readonly TestResult[])[] = [];
+  for (const pauseMs of PAUSES_MS) {
+    if (open.size === 0) break;
+    await client.sleep(pauseMs);
+    const { tests } = await runFile(client, file, options);
+    attempts.push(tests);
+    for (const [at, { error }] of tests.entries()) if (error === undefined) open.delete(at);
+  }
+  return new Map(
+    [...open].map((at) => [
+      at,
+      attempts.every((tests) => at < tests.length) ? attempts.at(-1)?.[at] : undefined,
+    ]),
+  );
+}
+
+/** Stops at the first file that fails. */
+export async function finalTests(
+  client: Client,
+  { judges }: Baseline,
+  target: Target,
+): Promise<{ passed: number; undecided: number; failures: Failure[] }> {
+  const total = { passed: 0, undecided: 0, failures: [] as Failure[] };
+  for (const [file, own] of judges) {
+    const open = await retryFile(client, file, own, {
+      ...target,
+      timeoutMs: TIMEOUT_MS,
+      stopsAt: ({ isTimeout }, at) => isTimeout && own.has(at),
+    });
+    const failures = [...open.values()].flatMap((result) =>
+      result === undefined ? [] : { ...result, file: file.name },
+    );
+    // Repeating the tests may have used up a rate limit.
+    if (!failures.some(({ answers }) => answers.some((answer) => answer.endsWith(": 429"))))
+      total.failures = failures;
+    total.passed += own.size - open.size;
+    total.undecided += open.size - total.failures.length;
+    if (total.failures.length > 0) break;
+  }
+  return total;
+}

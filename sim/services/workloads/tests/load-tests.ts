@@ -1,0 +1,132 @@
+/** Makes the workload and the invariant of `tests()`. Only systems that use it load this module. */
+import { dirname, resolve } from "node:path";
+import { z } from "zod";
+import type { Invariant } from "../../../engine/contract/invariant.ts";
+import type { Plan } from "../../../engine/contract/plan.ts";
+import { requireFile } from "../../nodejs/program/program-error.ts";
+import { projectFiles } from "../../nodejs/program/resolve/module-files.ts";
+import { resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
+import {
+  FINAL_ID,
+  type GeneratedWorkload,
+  listed,
+  notesOf,
+  settingsOf,
+  withFinalOperation,
+  type WorkloadContext,
+} from "../generated-workload.ts";
+import { type Baseline, type Failure, finalTests, measureBaseline, type Target } from "./judge-tests.ts";
+import { runFile, type TestFile } from "./run-file.ts";
+import type { Runner } from "./suite.ts";
+
+const settingsSchema = z.strictObject({
+  files: z.array(z.string().min(1)).min(1),
+  runner: z.enum(["vitest", "jest", "node"]).optional(),
+  setup: z.array(z.string().min(1)).default([]),
+  env: z.record(z.string(), z.coerce.string()).default({}),
+  port: z.int().min(1).max(65_535).optional(),
+});
+
+const RUN_TESTS = "run-tests";
+const FINAL_TESTS = "final-tests";
+const FINAL_DEADLINE_MS = 3_600_000;
+
+/** @throws WorkloadError or ProgramError */
+export async function loadTests(given: unknown, context: WorkloadContext): Promise<GeneratedWorkload> {
+  const settings = settingsOf(settingsSchema, given);
+  const { machines, port, variants, loading } = context;
+  function pathOf(name: string): string {
+    const path = resolve(dirname(context.file), name);
+    requireFile(path);
+    return path;
+  }
+  const setup = settings.setup.map(pathOf);
+  const files = settings.files.map((name): TestFile => {
+    const path = pathOf(name);
+    return { name, path, setup, loading, runner: settings.runner ?? runnerOf(path) };
+  });
+  function targetOf(variant: string, machine: string): Target {
+    const service = new URL(`http://${machine}:${port}`);
+    return {
+      service,
+      env: { ...context.envOf(variant), NODE_ENV: "test", BASE_URL: service.origin, ...settings.env },
+    };
+  }
+  const baselines = new Map<string, Baseline>();
+  for (const variant of variants)
+    baselines.set(
+      variant,
+      await context.withoutFaults(variant, (client) =>
+        measureBaseline(client, files, targetOf(variant, machines[0])),
+      ),
+    );
+
+  return {
+    operations: {
+      [RUN_TESTS]: { weight: 1, input: (draw) => draw.pick("file", settings.files) },
+      [FINAL_TESTS]: { weight: 0 },
+    },
+    invariants: [testsPassAgain],
+    notes: notesOf(baselines),
+    planning: {
+      complete: (plan) =>
+        withFinalOperation(withOneTester(plan), FINAL_TESTS, machines[0], FINAL_DEADLINE_MS),
+    },
+    start:
+      (client, variant, { phases }) =>
+      async ({ f, input, machine, signal, atMs }) => {
+        const target = { ...targetOf(variant, machine), signal };
+        if (f === FINAL_TESTS) return finalTests(client, baselines.get(variant) as Baseline, target);
+        if (atMs > phases.healMs) return { skipped: "too late" };
+        const file = files.find(({ name }) => name === input);
+        if (file === undefined) throw new Error(`${JSON.stringify(input)} is not among the test files`);
+        const { tests, error } = await runFile(client, file, {
+          ...target,
+          timeoutMs: 0,
+          signal: client.timeout(phases.settleMs - atMs),
+        });
+        const failed = tests.filter((each) => each.error !== undefined);
+        if (error !== undefined || failed.length === tests.length)
+          throw new Error(error ?? failed[0]?.error ?? "no test has ended");
+        return { passed: tests.length - failed.length, failed: failed.map(({ name }) => name) };
+      },
+  };
+}
+
+/** A guess, which the option `runner` overrides. */
+function runnerOf(path: string): Runner {
+  const names = (module: string): boolean =>
+    ['"', "'"].some((quote) => projectFiles.read(path).includes(quote + module + quote));
+  if (names("node:test")) return "node";
+  return names("vitest") ||
+    (resolveInProject("jest", path) === null && resolveInProject("vitest", path) !== null)
+    ? "vitest"
+    : "jest";
+}
+
+/** Tests assume that nobody else changes their data, so one client runs them. A file may take until the system has settled. */
+function withOneTester(plan: Plan): Plan {
+  const { healMs, endMs } = plan.phases;
+  const operations = plan.operations.flatMap((each) => {
+    if (each.f !== RUN_TESTS) return each;
+    return each.client === plan.clients[0]?.id && each.atMs < healMs ? { ...each, deadlineMs: endMs } : [];
+  });
+  return { ...plan, operations };
+}
+
+const testsPassAgain: Invariant = {
+  name: "tests-pass-again",
+  summary: "Tests that pass without faults pass again after them.",
+  check({ history }) {
+    const operations = history.filter(({ id }) => id === FINAL_ID);
+    const { failures = [] } = (operations[0]?.output ?? {}) as { readonly failures?: readonly Failure[] };
+    const [first, ...others] = failures;
+    if (first === undefined) return [];
+    const notes = [
+      ...(first.answers.length === 0 ? [] : [`Its requests: ${listed(first.answers)}`]),
+      ...(others.length === 0 ? [] : [`Also failing: ${listed(others.map(({ name }) => `"${name}"`))}`]),
+    ];
+    const summary = `"${first.name}" of ${first.file} kept failing at the end, when no fault was active: ${first.error}`;
+    return [{ invariant: "tests-pass-again", key: null, summary, operations, notes }];
+  },
+};

@@ -1,0 +1,184 @@
+import { describe, expect, test } from "vitest";
+import { type Cache, UnavailableError } from "../../../src/index.ts";
+import { nearCopies } from "../../../sim/cache/invariants/bounded-copies.ts";
+import type { Operation } from "../../../sim/engine/contract/history.ts";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import { cachePlan, replayCache } from "../../support/cache-plan.ts";
+import { everyApiOperation, outcomeOf, repeatedly, SHORT_OPERATIONS } from "../../support/api-runs.ts";
+import { history, record } from "../../engine/check/history-builder.ts";
+
+const RIGHT = (): Partial<Cache> => ({});
+
+test("paxos does all of it, and everybody's answers are right", async () => {
+  const { record: run, violations } = await outcomeOf(everyApiOperation("paxos"), RIGHT);
+  expect(violations).toEqual([]);
+  const done = run.history.filter(({ result }) => result === "ok").map(({ f }) => f);
+  expect(new Set(done)).toEqual(new Set(["set", ...SHORT_OPERATIONS]));
+});
+
+test("the states of the machines can be shown, with what each kind of API operation writes", async () => {
+  const plan = everyApiOperation("paxos");
+  const operations = plan.operations.filter(
+    ({ f }, place, all) => all.findIndex((other) => other.f === f) === place,
+  );
+  const { states } = await replayCache({ ...plan, operations });
+  const last = states.changes("n1").at(-1)?.snapshot?.describe();
+  expect(JSON.stringify(last)).toContain("tagged k");
+});
+
+/** What the others find does not depend on other writes. */
+const NEEDS_PROMISES = SHORT_OPERATIONS.filter((name) => !["ask", "load", "crowd"].includes(name));
+const NEEDS_ORDER = ["increment", "update", "lock", "lives", "release"] as const;
+const CUT: Plan["faults"][number] = {
+  kind: "partition",
+  startMs: 1,
+  endMs: 2,
+  shape: "halves",
+  left: ["n1"],
+  right: ["n2", "n3"],
+};
+
+test.each<[string, Plan["faults"], readonly string[]]>([
+  ["abd", [], NEEDS_ORDER],
+  // It keeps its word until somebody takes over.
+  ["async-primary", [], NEEDS_ORDER],
+  ["async-primary", [CUT], NEEDS_PROMISES.filter((name) => name !== "near")],
+  ["naive", [], NEEDS_PROMISES],
+])("%s refuses what it cannot promise with the faults %j", async (policy, faults, refused) => {
+  const { record: run } = await outcomeOf({ ...everyApiOperation(policy), faults }, RIGHT);
+  const errors = run.history.filter(({ error }) => error === "not-supported").map(({ f }) => f);
+  expect(new Set(errors)).toEqual(new Set(refused));
+});
+
+describe("where nothing goes wrong", () => {
+  const remaining = repeatedly("remaining", 8);
+  const near = { id: "c2#1", client: "c2", atMs: 50, f: "near", key: "k", input: { value: "c2:1" } };
+  const plan = { ...remaining, operations: [near, ...remaining.operations], deadlineMs: 3000 };
+  const problemsOf = async (change: (cache: Cache) => Partial<Cache>) =>
+    (await outcomeOf(plan, change)).violations.map(({ summary }) => summary).join("\n");
+
+  test("a node keeps a copy of what it reads", async () => {
+    expect(await problemsOf(RIGHT)).toBe("");
+    expect(await problemsOf(() => ({ peek: () => undefined }))).toMatch(/never kept a copy of it/);
+  });
+
+  test("no operation fails", async () => {
+    const set = () => Promise.reject(new UnavailableError("nobody answers", null));
+    expect(await problemsOf(() => ({ set }))).toMatch(
+      /nothing went wrong, and an operation ended with "nobody answers"/,
+    );
+  });
+});
+
+describe("a copy outside of the cache", () => {
+  const at = (atMs: number, client: string, f: string, value: string) => ({
+    id: `${client}#${atMs}`,
+    client,
+    atMs,
+    f,
+    key: "k",
+    input: { value },
+  });
+  const plan = cachePlan({
+    operations: [
+      at(100, "c1", "outside", "1"),
+      at(500, "c2", "set", "old"),
+      at(1000, "c1", "outside", "2"),
+      at(2000, "c2", "set", "new"),
+      at(25_000, "c1", "outside", "3"),
+    ],
+    phases: { healMs: 30_000, settleMs: 31_000, endMs: 32_000 },
+  });
+  const outputs = (run: { readonly history: readonly Operation[] }): unknown[] =>
+    run.history.filter(({ f }) => f === "outside").map(({ output }) => output);
+
+  test("is given up when the value changes", async () => {
+    const { record: run, violations } = (await replayCache(plan)).outcome;
+    expect(violations).toEqual([]);
+    expect(outputs(run)).toEqual([null, "old", "new"]);
+  });
+
+  test("is noticed when it is kept for ever", async () => {
+    const { record: run, violations } = await outcomeOf(plan, () => ({
+      followChanges: async () => () => {},
+    }));
+    expect(outputs(run)).toEqual([null, "old", "old"]);
+    expect(violations.map(({ summary }) => summary)).toEqual([
+      expect.stringMatching(/^c1#25000 read a value of "k" that had been replaced for 22,?\d+/),
+    ]);
+  });
+});
+
+describe("a near copy", () => {
+  const at = (ms: number) => ms * 1000;
+  const operation = (id: string, fromMs: number, fields: Partial<Operation>): Operation => ({
+    id,
+    client: "c1",
+    machine: "n1",
+    key: "k",
+    kind: "call",
+    value: null,
+    ttlMs: null,
+    callUs: at(fromMs),
+    returnUs: at(fromMs + 10),
+    deadlineUs: at(fromMs + 1000),
+    result: "ok",
+    error: null,
+    ...fields,
+  });
+  const writes = [
+    operation("c1#1", 100, { kind: "set", value: "a" }),
+    operation("c1#2", 200, { kind: "set", value: "b" }),
+  ];
+  const readAt = (ms: number, output: string) => operation("c2#1", ms, { f: "near", machine: "n2", output });
+  const violationsOf = (read: Operation) =>
+    nearCopies.check({ ...record(history()), history: [...writes, read] }).map(({ summary }) => summary);
+
+  test("may be outdated for a while, and no longer", () => {
+    expect(violationsOf(readAt(400, "a"))).toEqual([]);
+    expect(violationsOf(readAt(900, "b"))).toEqual([]);
+    expect(violationsOf(readAt(900, "a"))).toEqual([
+      'c2#1 read a value of "k" that had been replaced for 690.000 ms',
+    ]);
+  });
+
+  test("may miss a new value for a while, and no longer", () => {
+    const ended = (read: Operation, write: Partial<Operation>) =>
+      nearCopies
+        .check({ ...record(history()), history: [{ ...writes[0]!, ...write }, read] })
+        .map(({ summary }) => summary);
+    const miss = (ms: number) => operation("c2#1", ms, { f: "near", output: null });
+    expect(ended(miss(300), {})).toEqual([]);
+    expect(ended(miss(900), {})).toEqual(['c2#1 read nothing of "k", which had been there for 790.000 ms']);
+    expect(ended(miss(900), { ttlMs: 100 })).toEqual([]);
+    expect(ended(miss(900), { ttlMs: 100, returnUs: at(100) })).toEqual([]);
+    expect(ended(miss(900), { result: "indeterminate" })).toEqual([]);
+    // On the machine that leads the key, a delete takes no time.
+    const deletion = operation("c1#3", 900, { kind: "delete", returnUs: at(900) });
+    const atOnce = { ...miss(900), returnUs: at(900) };
+    const run = { ...record(history()), history: [writes[0] as Operation, deletion, atOnce] };
+    expect(nearCopies.check(run)).toEqual([]);
+  });
+
+  test("is judged by the clock of the machine that has it", () => {
+    const judge = (ms: number, rate: number) => {
+      const ownTimeUs = (_machine: string, fromUs: number, untilUs: number) => rate * (untilUs - fromUs);
+      return nearCopies.check({ ...record(history()), ownTimeUs, history: [...writes, readAt(ms, "a")] });
+    };
+    expect([judge(410, 1), judge(420, 0.9)]).toEqual([[], []]);
+    expect([judge(411, 1), judge(440, 0.9)]).toEqual([[expect.anything()], [expect.anything()]]);
+  });
+
+  test("may be anything once a failover has lost writes", () => {
+    const after = (atMs: number) => {
+      const excuses = [{ probe: "failed-over", atUs: at(atMs) }];
+      return nearCopies.check({ ...record(history()), excuses, history: [...writes, readAt(900, "a")] });
+    };
+    expect(after(800)).toEqual([]);
+    expect(after(1000)).toHaveLength(1);
+  });
+
+  test("has a value that somebody wrote", () => {
+    expect(violationsOf(readAt(400, "z"))).toEqual(['c2#1 read "z", which nobody wrote']);
+  });
+});

@@ -1,0 +1,97 @@
+import { type Clock, createSystemClock } from "@phyxius/clock";
+import { beforeEach, expect, test } from "vitest";
+import { createBacking } from "../../../sim/cache/monitors/backing.ts";
+import type { ClusterView, SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
+import { forgottenWatch } from "../../../sim/cache/monitors/forgotten-watch.ts";
+import type { MachineEnv, NetworkPort } from "../../../sim/engine/world/machines/machine-env.ts";
+import { createCodec, type Message } from "../../../src/index.ts";
+
+const codec = createCodec({ frameBytesMax: 10_000 });
+const VERSION = { counter: 1, node: "n1", incarnation: 1 };
+
+let monoMs = 0;
+let clock: Clock;
+let hear: (from: string, frame: Uint8Array) => void = () => {};
+let network: NetworkPort;
+let backing: ReturnType<typeof createBacking>;
+beforeEach(() => {
+  monoMs = 1000;
+  clock = { ...createSystemClock(), now: () => ({ monoMs, wallMs: monoMs }) as never };
+  backing = createBacking({ clock } as MachineEnv, { replication: 3, holders: 2, staleMsMax: 200 }, () => {});
+  network = backing.listenTo({
+    self: "n9",
+    peers: [],
+    send() {},
+    onFrame: (receive) => void (hear = receive),
+    onReset() {},
+  });
+  network.onFrame(() => {});
+  for (const owner of ["n1", "n2", "n3"])
+    send(owner, { type: "watch", request: 1, key: "k", version: VERSION });
+});
+
+function send(to: string, message: object): void {
+  network.send(to, codec.encode({ incarnation: 5, ...message } as Message, 1));
+}
+
+function arrives(from: string, message: object): void {
+  const whole: object = { incarnation: 7, requester: 5, known: [], channel: 1, ...message };
+  hear(from, codec.encode(whole as Message, 1));
+}
+
+function agree(from: string, sequence = 0): void {
+  arrives(from, { type: "watch-reply", request: 1, sequence, isWatched: true, remainingMs: null });
+}
+
+test("a copy may be served while enough owners back it, from when they were asked", () => {
+  monoMs = 1050;
+  agree("n1");
+  expect(backing.untilMs("k")).toBe(0);
+  agree("n2");
+  expect(backing.untilMs("k")).toBe(1200);
+  monoMs = 1100;
+  for (const owner of ["n1", "n2"]) send(owner, { type: "renew", request: 2 });
+  monoMs = 1150;
+  arrives("n1", { type: "renew-reply", request: 2, sequence: 0 });
+  expect(backing.untilMs("k")).toBe(1200);
+  arrives("n2", { type: "renew-reply", request: 2, sequence: 0 });
+  expect(backing.untilMs("k")).toBe(1300);
+});
+
+test("an owner that has told something that never came backs nothing from before", () => {
+  agree("n1");
+  agree("n2");
+  send("n1", { type: "renew", request: 2 });
+  arrives("n1", { type: "renew-reply", request: 2, sequence: 1 });
+  expect(backing.untilMs("k")).toBe(0);
+  arrives("n1", { type: "invalidate", request: 3, key: "other", holder: 5, sequence: 1 });
+  expect(backing.untilMs("k")).toBe(1200);
+});
+
+test("an owner may forget who has a copy only if that one notices", () => {
+  agree("n1", 4);
+  const standing = () => ({
+    incarnation: 1,
+    epoch: 1,
+    isChanging: false,
+    hasCaughtUp: true,
+    others: [],
+    forgotten: 0,
+    promisedUpTo: 0,
+  });
+  const nearCopyOf = () => ({ version: VERSION, untilMs: 1200 });
+  const problem = (isWatched: boolean, sequence: number) => {
+    const watchOf = () => ({ life: 7, channel: 1, sequence, isWatched });
+    const nodes: SeenNode[] = [
+      { id: "n9", insights: [{ standing, nearCopyOf }], clock, backing, isUp: true },
+      { id: "n1", insights: [{ standing }, { watchOf }], clock, backing: null, isUp: true },
+    ];
+    return forgottenWatch(
+      { nodes: new Map(nodes.map((node) => [node.id, node])) } as unknown as ClusterView,
+      "k",
+    );
+  };
+  expect(problem(false, 4)).toBe('n1 would not tell n9 if "k" changed, of which that has a near copy');
+  // It is on its way, or will be missed.
+  expect([problem(true, 4), problem(false, 5)]).toEqual([null, null]);
+});

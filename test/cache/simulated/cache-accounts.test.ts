@@ -1,0 +1,76 @@
+import { expect, test } from "vitest";
+import { gaugesOf, leftoversOf, talliesOf } from "../../../sim/cache/adapter/cache-accounts.ts";
+import { createHoldings } from "../../../sim/cache/monitors/holdings.ts";
+import type { Operation } from "../../../sim/engine/contract/history.ts";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import type { MachineTimers } from "../../../sim/engine/world/clocks/machine-clock.ts";
+import type { Cache } from "../../../src/index.ts";
+import { cachePlan } from "../../support/cache-plan.ts";
+
+function cacheThatLost(writesLost: number): Cache {
+  const stats = { failover: { takeovers: 1, deposed: 1, writesLost } };
+  return { getUsage: () => [], getStats: () => stats } as unknown as Cache;
+}
+
+test("no primary can have lost more writes than clients have made", () => {
+  const set = { id: "c1#1", client: "c1", atMs: 100, f: "set", key: "k", input: { value: "v" } };
+  const plan = cachePlan({ operations: [set] });
+  const isWithin = (writesLost: number): boolean =>
+    gaugesOf(cacheThatLost(writesLost), plan).every(({ level, max }) => level <= max);
+  expect(isWithin(1)).toBe(true);
+  // The counter of a write holds the epoch of its primary in the upper half.
+  expect(isWithin(2 ** 32)).toBe(false);
+});
+
+test("a full node may exceed its limit by half, and by what it takes over when it starts again", () => {
+  const holding = (level: number): Cache =>
+    ({ getUsage: () => [{ what: "records", level, max: 4 }], getStats: () => ({}) }) as unknown as Cache;
+  const plan = cachePlan({ thresholds: { recordsMax: 4 } });
+  const isWithin = (records: number, hasStartedAgain: boolean): boolean =>
+    gaugesOf(holding(records), plan, hasStartedAgain).every(({ level, max }) => level <= max);
+  expect([isWithin(6, false), isWithin(7, false)]).toEqual([true, false]);
+  expect([isWithin(9, true), isWithin(10, true)]).toEqual([true, false]);
+});
+
+test("no operation takes longer than the run, and each kind is timed as often as it ends", () => {
+  const latencies = { get: { count: 3, maxMs: 1e12 } };
+  const cache = { getUsage: () => [], getStats: () => ({ latencies }) } as unknown as Cache;
+  const longest = gaugesOf(cache, cachePlan()).find(({ level }) => level === 1e12);
+  expect(longest?.max).toBeLessThan(1e12);
+  expect(talliesOf(cache)).toContainEqual(expect.objectContaining({ name: 'durations of "get"', count: 3 }));
+});
+
+test("a failure counts as what the client was told, and has a code", () => {
+  const stats = { failuresByKind: { unavailable: 2, unexpected: 1 } };
+  const cache = { getUsage: () => [], getStats: () => stats } as unknown as Cache;
+  const unavailable = talliesOf(cache).find(({ name }) => name === 'failures that are "unavailable"');
+  expect(unavailable?.count).toBe(2);
+  const counts = (kind: string, error: string | null) =>
+    unavailable?.answers?.counts({ kind, error } as unknown as Operation);
+  expect([counts("get", "unavailable"), counts("set", "indeterminate")]).toEqual([true, false]);
+  // It may have asked the source instead, or may still be loading.
+  expect([counts("getOrLoad", null), counts("getOrLoad", "unavailable")]).toEqual(["perhaps", "perhaps"]);
+  const names = talliesOf(cache, { protocol: "resp" }).map(({ name }) => name);
+  expect(names).not.toContain('failures that are "unavailable"');
+  expect(gaugesOf(cache, cachePlan())).toContainEqual({ name: "unexpected failures", level: 1, max: 0 });
+});
+
+test("a disk fails only where a fault makes it fail", () => {
+  const cache = { getUsage: () => [], getStats: () => ({ disk: { failures: 1 } }) } as unknown as Cache;
+  const isRight = (kind: "full-disk" | "sync-failure"): boolean => {
+    const faults = [{ kind, machine: "n1", startMs: 1, endMs: 2, share: 1 }] as unknown as Plan["faults"];
+    return gaugesOf(cache, cachePlan({ faults })).every(({ level, max }) => level <= max);
+  };
+  expect([isRight("full-disk"), isRight("sync-failure")]).toEqual([false, true]);
+});
+
+test("a node that has restarted catches up", () => {
+  const leftBehind = (isDone: boolean): boolean => {
+    const state = { catchUp: { isDone }, nodes: new Map(), records: new Map() };
+    const cache = { getStats: () => ({ nodeCount: 3 }), getStateSnapshot: () => state } as unknown as Cache;
+    const keeping = { forgetsSoon: false, replication: null, fillsDisks: false };
+    const gauges = leftoversOf(cache, createHoldings(), { count: () => 0 } as MachineTimers, keeping);
+    return gauges.some(({ level, max }) => level > max);
+  };
+  expect([leftBehind(true), leftBehind(false)]).toEqual([false, true]);
+});

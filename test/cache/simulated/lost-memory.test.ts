@@ -1,0 +1,14 @@
+import { expect, test } from "vitest";
+import { systems } from "../../../sim/cache/index.ts";
+import { invariants } from "../../../sim/cache/invariants/index.ts";
+import { optionsFor } from "../../../sim/engine/registry/registry.ts";
+import { readRegression } from "../../../sim/engine/regressions/regressions.ts";
+import { run } from "../../../sim/engine/run/run.ts";
+
+test("a policy that loses what a slow machine has confirmed gives up its promise", async () => {
+  const registry = { systems, invariants };
+  const loaded = readRegression("scenarios/regressions/a-slow-machine-is-declared-over.json", registry);
+  if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
+  const { violations } = await run(loaded.value, optionsFor(registry, loaded.value));
+  expect(violations).toMatchObject([{ invariant: "linearizable", endedBy: "memory-lost" }]);
+});

@@ -1,0 +1,401 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { XmlDocument, XsdValidator } from "libxml2-wasm";
+import { format } from "prettier";
+import { type FinalResults, Parser } from "tap-parser";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { z } from "zod";
+import { githubAnnotations } from "../../../../sim/campaign/report/campaign/annotations.ts";
+import { casesOf } from "../../../../sim/campaign/report/campaign/cases.ts";
+import { junitXml } from "../../../../sim/campaign/report/campaign/junit.ts";
+import { markdownSummary } from "../../../../sim/campaign/report/campaign/markdown.ts";
+import { renderOutput } from "../../../../sim/campaign/report/campaign/outputs.ts";
+import { tapText } from "../../../../sim/campaign/report/campaign/tap.ts";
+import { isFailure } from "../../../../sim/campaign/report/campaign/verdict.ts";
+import { runCampaign } from "../../../../sim/campaign/search/campaign.ts";
+import { groupFindings } from "../../../../sim/campaign/search/finding-groups.ts";
+import { expectedViolations } from "../../../../sim/campaign/search/findings.ts";
+import { type Shard, seedsOfShard } from "../../../../sim/engine/registry/job.ts";
+import { compareWith } from "../../../../sim/campaign/search/document/baseline.ts";
+import { documentSchema } from "../../../../sim/campaign/search/document/document-schema.ts";
+import { documentText } from "../../../../sim/campaign/search/document/document-text.ts";
+import {
+  type CampaignDocument,
+  type DocumentRow,
+  documentOf,
+  type KeptPlan,
+} from "../../../../sim/campaign/search/document/document.ts";
+import type { JobIdentity } from "../../../../sim/campaign/search/document/identity.ts";
+import { DocumentError, readDocument } from "../../../../sim/campaign/search/document/load-document.ts";
+import { mergeDocuments } from "../../../../sim/campaign/search/document/merge-documents.ts";
+import { shardsOf } from "../../../../sim/campaign/search/document/shards.ts";
+import type { ProblemKind } from "../../../../sim/campaign/search/tally.ts";
+import { harnessModule, invariants, systems, toyScenario } from "../../search/toy-harness.ts";
+
+const SCHEMA = join(import.meta.dirname, "../../../../docs/schemas/campaign.schema.json");
+const seeds = { first: 1, last: 8 };
+const scenario = toyScenario("one");
+const jobs = ["throwing", "promising"].map((policy) => ({ scenario, policy, file: "one, two:.yaml" }));
+
+async function documentFor(shard: Shard | null): Promise<CampaignDocument> {
+  const slice = (shard === null ? null : seedsOfShard(seeds, shard)) ?? seeds;
+  const report = await runCampaign({ jobs, seeds, slice, workers: 0, systemsModule: harnessModule });
+  return documentOf(report, {
+    jobs,
+    isStrict: false,
+    shard,
+    regressions: { replayed: 0, wrong: [] },
+    keptPlans: [],
+    invariants: invariants.map(({ name }) => name),
+    isExpected: expectedViolations({ systems, invariants }, false),
+    systems,
+  });
+}
+
+function textWithoutTimings(document: CampaignDocument): string {
+  return documentText({ ...document, timings: { workers: 0, elapsedMs: 0, busyMs: [] } });
+}
+
+const xsd = XsdValidator.fromDoc(
+  XmlDocument.fromString(readFileSync(join(import.meta.dirname, "../../../support/junit.xsd"), "utf8")),
+);
+
+/** As it was written before fingerprints were taken. */
+function withoutShape<Example>(problem: ProblemKind<Example>): ProblemKind<Example> {
+  const { shape: _, ...others } = problem;
+  return others;
+}
+
+/** What JUnit's schema has against a report. */
+function xsdProblems(xml: string): string[] {
+  const document = XmlDocument.fromString(xml);
+  try {
+    xsd.validate(document);
+    return [];
+  } catch (error) {
+    return [String(error)];
+  } finally {
+    document.dispose();
+  }
+}
+
+function readTap(text: string): FinalResults {
+  let results: FinalResults | null = null;
+  const parser = new Parser({ strict: true }, (final) => (results = final));
+  parser.end(text);
+  if (results === null) throw new Error("the parser came to no end");
+  return results;
+}
+
+const whole = await documentFor(null);
+const shards: { file: string; document: CampaignDocument }[] = [];
+// One after the other: during a run nothing else may go on in its thread.
+for (const index of [1, 2, 3]) {
+  shards.push({ file: `${index}.json`, document: await documentFor({ index, count: 3 }) });
+}
+
+describe("the reports of all shards", () => {
+  test("make the report of one machine, to the last byte, in whatever order they come", () => {
+    expect(textWithoutTimings(mergeDocuments(shardsOf(shards)))).toBe(textWithoutTimings(whole));
+    expect(textWithoutTimings(mergeDocuments(shardsOf(shards.toReversed())))).toBe(textWithoutTimings(whole));
+  });
+
+  test("are put together without one that is missing, which is named", () => {
+    const [one, , three] = shards as [(typeof shards)[0], (typeof shards)[0], (typeof shards)[0]];
+    const merged = mergeDocuments(shardsOf([one, three]));
+    expect(merged).toMatchObject({ isComplete: false, stoppedBy: "signal", missingShards: [2] });
+    const seedsOf = ({ rows }: CampaignDocument): number => rows[0]?.tally.seedCount ?? 0;
+    expect(seedsOf(merged)).toBe(seedsOf(one.document) + seedsOf(three.document));
+    expect(markdownSummary(merged, compareWith(merged, null))).toContain("(partial: no report of shard 2)");
+  });
+
+  test("count once for a shard that ran twice, whichever report is first", () => {
+    const [one, two, three] = shards as [(typeof shards)[0], (typeof shards)[0], (typeof shards)[0]];
+    const [row] = two.document.rows;
+    // The job was killed in its first scenario, and started again.
+    const killed = {
+      ...two.document,
+      isComplete: false,
+      stoppedBy: "signal" as const,
+      rows: [row as DocumentRow],
+    };
+    const before = { file: "killed", document: killed };
+    for (const given of [
+      [one, two, before, three],
+      [before, three, one, two],
+    ]) {
+      const found = shardsOf(given);
+      expect(found.repeats).toEqual([{ index: 2, used: two, unused: before, isContradiction: false }]);
+      expect(textWithoutTimings(mergeDocuments(found))).toBe(textWithoutTimings(whole));
+    }
+  });
+
+  test("contradict each other when two complete ones of a shard differ, except in timings", () => {
+    const [one] = shards as [(typeof shards)[0]];
+    const again = { ...one.document, timings: { workers: 9, elapsedMs: 9, busyMs: [] } };
+    const other = {
+      ...again,
+      rows: again.rows.map((row) => ({ ...row, tally: { ...row.tally, eventCount: 1 } })),
+    };
+    const contradicts = (document: CampaignDocument): boolean | undefined =>
+      shardsOf([one, { file: "again", document }]).repeats[0]?.isContradiction;
+    expect(contradicts(again)).toBe(false);
+    expect(contradicts(other)).toBe(true);
+  });
+
+  test("are refused when the campaigns differ, with what differs, or when one is of a whole campaign", () => {
+    const [one, two, three] = shards as [(typeof shards)[0], (typeof shards)[0], (typeof shards)[0]];
+    const { campaign } = two.document;
+    const [job] = campaign.jobs as [JobIdentity];
+    const identity = "another";
+    const mistakes: [Partial<CampaignDocument["campaign"]>, string][] = [
+      [
+        { identity, seeds: { first: 3, last: 10 } },
+        "seeds 3..10, not 1..8; `--seeds TEXT:N` draws the same on every machine",
+      ],
+      [{ identity, isStrict: true }, "with --strict"],
+      [{ identity, jobs: [{ ...job, digest: "0" }] }, "the scenario one is not the same"],
+      [
+        { identity, jobs: [...(campaign.jobs ?? []), { ...job, policy: "abd" }] },
+        "it also has one under abd",
+      ],
+      [{ identity, jobs: [job] }, "it does not have one under promising"],
+      [{ identity }, "other scenarios or policies"],
+    ];
+    for (const [change, difference] of mistakes) {
+      const other = { file: "other", document: { ...two.document, campaign: { ...campaign, ...change } } };
+      expect(() => shardsOf([one, other, three])).toThrow(
+        new DocumentError(`other: of another campaign than 1.json: ${difference}`),
+      );
+    }
+    expect(() => shardsOf([{ file: "whole", document: whole }])).toThrow(/^whole: not a shard/);
+  });
+});
+
+test("the published schema is that of the code, and a report obeys it", async () => {
+  expect(documentSchema.safeParse(JSON.parse(documentText(whole))).error).toBeUndefined();
+  const { $schema, ...schema } = z.toJSONSchema(documentSchema, { target: "draft-7" });
+  const published = { $schema, title: "A report of cache-sim", ...schema };
+  const text = await format(JSON.stringify(published), { parser: "json", printWidth: 110 });
+  await expect(text).toMatchFileSnapshot(SCHEMA);
+});
+
+describe("what is made of a report", () => {
+  const comparison = compareWith(whole, null);
+
+  test("JUnit counts its cases, and has what was found", () => {
+    const xml = junitXml(whole, comparison);
+    const counted = (tag: string): number => xml.split(`<${tag} `).length - 1;
+    expect(counted("testcase")).toBeGreaterThan(3);
+    expect(counted("error") + counted("failure")).toBe(comparison.news.length);
+    const [, root = ""] = /<testsuites ([^>]*)>/.exec(xml) ?? [];
+    expect(root).toContain(`tests="${counted("testcase")}"`);
+    expect(root).toContain(`failures="${counted("failure")}"`);
+    expect(root).toContain(`errors="${counted("error")}"`);
+  });
+
+  test("control characters and markup of a message are harmless", () => {
+    const rows = whole.rows.map((row) => ({
+      ...row,
+      tally: {
+        ...row.tally,
+        errors: row.tally.errors.map((each) => ({ ...each, example: 'a\u0000<b>"&\n::error::c' })),
+      },
+    }));
+    const evil = { ...whole, rows };
+    const compared = compareWith(evil, null);
+    const xml = junitXml(evil, compared);
+    expect(xml).toContain("&lt;b&gt;");
+    expect(xml).not.toContain("\u0000");
+    const lines = githubAnnotations(evil, compared).trimEnd().split("\n");
+    expect(lines).toHaveLength(compared.news.length);
+    for (const line of lines) expect(line).toMatch(/^::error file=one%2C two%3A\.yaml,line=1,title=/);
+    expect(tapText(evil, compared)).not.toMatch(/^::error/m);
+    for (const text of [xml, junitXml(whole, comparison)]) expect(xsdProblems(text)).toEqual([]);
+    expect(xsdProblems(xml.replaceAll(" classname=", " class="))).not.toEqual([]);
+  });
+
+  test("a TAP parser reads it, and counts what was found as failures, and what was known as to do", () => {
+    const failed = casesOf(whole, comparison).filter(({ status }) => status === "failed");
+    const fresh = readTap(tapText(whole, comparison));
+    expect(failed.length).toBeGreaterThan(0);
+    expect(fresh).toMatchObject({ ok: false, count: casesOf(whole, comparison).length, fail: failed.length });
+    expect(fresh.failures.map(({ diag }) => diag?.replay)).toEqual(
+      failed.map(() => expect.stringMatching(/^npx /)),
+    );
+    const known = readTap(tapText(whole, compareWith(whole, whole)));
+    expect(known).toMatchObject({ ok: true, todo: failed.length });
+    const partial = {
+      ...whole,
+      isComplete: false,
+      rows: whole.rows.map((row) => ({ ...row, isComplete: false })),
+    };
+    expect(readTap(tapText(partial, comparison)).skip).toBeGreaterThan(0);
+  });
+
+  test("a kept plan that fails is a failure in all of them, though no seed is", () => {
+    const rows = whole.rows.map((row) => ({ ...row, tally: { ...row.tally, errors: [], violations: [] } }));
+    const keptPlans: KeptPlan[] = [
+      {
+        from: "regressions",
+        file: "scenarios/regressions/a b.json",
+        summary: 'passes; it "fails" ]]> usually',
+      },
+      { from: "corpus", file: "corpus/one, two.plan.json", summary: "# 50 % <lost>\n::error::c" },
+    ];
+    const clean = { ...whole, rows };
+    const failing = { ...clean, keptPlans };
+    const compared = compareWith(failing, null);
+    expect(isFailure(clean, compared)).toBe(false);
+    expect(isFailure(failing, compared)).toBe(true);
+    const xml = junitXml(failing, compared);
+    expect(xsdProblems(xml)).toEqual([]);
+    expect(xml.split("<failure ")).toHaveLength(3);
+    expect(xml).toMatch(/<testsuites name="cache-sim" tests="\d+" failures="2" errors="0"/);
+    const tap = readTap(tapText(failing, compared));
+    expect(tap).toMatchObject({ ok: false, fail: 2, count: casesOf(clean, compared).length + 2 });
+    expect(tap.failures[0]?.diag?.replay).toBe("npx cache-sim replay 'scenarios/regressions/a b.json'");
+    const annotations = githubAnnotations(failing, compared).trimEnd().split("\n");
+    expect(annotations).toEqual([
+      expect.stringMatching(/^::error file=scenarios\/regressions\/a b\.json,line=1,title=/),
+      expect.stringMatching(/^::error file=corpus\/one%2C two\.plan\.json,.*::# 50 %25 <lost>%0A::error/),
+    ]);
+    for (const format of ["markdown", "html"] as const) {
+      const text = renderOutput(format, failing, compared, { linkOf: () => null });
+      expect(text).toContain("FAILED, 2 new problems");
+      expect(text).toContain("50 % ");
+      expect(text).toContain("npx cache-sim replay");
+      expect(renderOutput(format, clean, compared, { linkOf: () => null })).not.toContain("Kept plans");
+    }
+  });
+
+  test("kept plans go through files and shards, each once; earlier reports name only regressions", () => {
+    const keptPlans: KeptPlan[] = [{ from: "corpus", file: "corpus/a.plan.json", summary: "It broke." }];
+    const parts = shards.map(({ file, document }) => ({ file, document: { ...document, keptPlans } }));
+    const merged = mergeDocuments(shardsOf(parts));
+    expect(merged.keptPlans).toEqual(keptPlans);
+    const file = join(mkdtempSync(join(tmpdir(), "documents-")), "report.json");
+    onTestFinished(() => rmSync(dirname(file), { recursive: true }));
+    writeFileSync(file, documentText(merged));
+    expect(readDocument(file)).toEqual(merged);
+    const { keptPlans: _, ...earlier } = JSON.parse(documentText(merged));
+    writeFileSync(file, JSON.stringify({ ...earlier, regressions: { replayed: 2, wrong: ["a"] } }));
+    const read = readDocument(file);
+    expect(read.keptPlans).toMatchObject([{ from: "regressions", file: "scenarios/regressions/a.json" }]);
+    expect(isFailure(read, compareWith(read, read))).toBe(true);
+  });
+
+  test("a report is read as editors and chats leave it, and what is wrong with it has its line", () => {
+    const file = join(mkdtempSync(join(tmpdir(), "documents-")), "report.json");
+    onTestFinished(() => rmSync(dirname(file), { recursive: true }));
+    const text = documentText(whole);
+    const saved = [
+      `\uFEFF${text.replaceAll("\n", "\r\n")}`,
+      Buffer.from(`\uFEFF${text}`, "utf16le"),
+      `\`\`\`json\n${text}\`\`\`\n`,
+      `// of the nightly build\n${text}`,
+    ];
+    for (const each of saved) {
+      writeFileSync(file, each);
+      expect(readDocument(file)).toEqual(whole);
+    }
+    const wrong: readonly (readonly [string | Uint8Array, string])[] = [
+      [
+        text.slice(0, text.length / 2),
+        "the file ends in the middle of the report of a campaign: it was cut off",
+      ],
+      [
+        text.replace('"isStrict": false', '"isStrict": "no"'),
+        'campaign.isStrict: expected true or false, got "no"',
+      ],
+      [
+        text.replace('"version": 1', '"version": "1"'),
+        'expected version 1, got "1": write numbers without quotes',
+      ],
+      [Buffer.from(text.replace("{", "{ // für"), "latin1"), "not UTF-8 text (byte FC"],
+    ];
+    for (const [each, message] of wrong) {
+      writeFileSync(file, each);
+      expect(() => readDocument(file)).toThrow(message);
+    }
+  });
+
+  test("the JSON lists each failure once, with its command, and the same in all shards together", () => {
+    const textOf = (document: CampaignDocument): string =>
+      renderOutput("json", document, compareWith(document, null), { linkOf: () => null });
+    const { findings } = JSON.parse(textOf(whole));
+    expect(findings).toHaveLength(groupFindings(comparison.news).length);
+    expect(findings[0]).toMatchObject({ id: expect.stringMatching(/^[0-9a-f]{8}$/), isKnown: false });
+    expect(findings[0].replay).toContain("npx cache-sim replay");
+    expect(JSON.parse(textOf(mergeDocuments(shardsOf(shards)))).findings).toEqual(findings);
+    expect(documentSchema.safeParse(JSON.parse(textOf(whole))).error).toBeUndefined();
+  });
+
+  test("a summary stays below what GitHub shows", () => {
+    const rows = Array.from({ length: 3000 }, (_, at) => ({ ...whole.rows[0], scenario: `scenario ${at}` }));
+    const large = { ...whole, rows } as CampaignDocument;
+    expect(Buffer.byteLength(markdownSummary(large, compareWith(large, null)))).toBeLessThan(1_048_576);
+  });
+
+  test("however much there is to say, texts stay within what GitHub takes, and end with the line that replays", () => {
+    const much = "😀 <b>&| ".repeat(200_000);
+    const problems = <Example>(list: readonly ProblemKind<Example>[], to: (example: Example) => Example) =>
+      Array.from({ length: 30 }, (_, at) =>
+        list.map((each) => ({ ...each, name: `${each.name}-${at}`, example: to(each.example) })),
+      ).flat();
+    const rows = whole.rows.map((row) => ({
+      ...row,
+      tally: {
+        ...row.tally,
+        errors: problems(row.tally.errors, () => much),
+        violations: problems(row.tally.violations, (example) => ({ ...example, summary: much })),
+      },
+    }));
+    const keptPlans: KeptPlan[] = [{ from: "corpus", file: "corpus/a.plan.json", summary: much }];
+    const large: CampaignDocument = { ...whole, rows, keptPlans };
+    const compared = compareWith(large, null);
+
+    const annotations = githubAnnotations(large, compared).trimEnd().split("\n");
+    expect(annotations).toHaveLength(10);
+    for (const annotation of annotations) {
+      const [, title = "", data = ""] = /^::error file=.*,line=1,title=(.*?)::(.*)$/.exec(annotation) ?? [];
+      const text = decodeURIComponent(data);
+      expect(text.length).toBeLessThanOrEqual(4096);
+      expect(text).toMatch(/…\nnpx cache-sim replay .*$/);
+      expect(decodeURIComponent(title).length).toBeLessThanOrEqual(255);
+    }
+
+    const summary = markdownSummary(large, compared);
+    expect(Buffer.byteLength(summary)).toBeLessThan(1_048_576);
+    const shownCount = summary.match(/^- \*\*/gm)?.length ?? 0;
+    expect(shownCount).toBeGreaterThan(1);
+    expect(summary.match(/^ {2}npx cache-sim replay .*$/gm)).toHaveLength(shownCount);
+  });
+
+  test("a finding of the baseline is known in another scenario as well, and by reports without fingerprints", () => {
+    const moved = { ...whole, rows: whole.rows.map((row) => ({ ...row, scenario: "another" })) };
+    expect(compareWith(moved, whole).news).toEqual([]);
+    const plain = whole.rows.map((row) => ({
+      ...row,
+      tally: {
+        ...row.tally,
+        errors: row.tally.errors.map(withoutShape),
+        violations: row.tally.violations.map(withoutShape),
+      },
+    }));
+    expect(compareWith(whole, { ...whole, rows: plain }).news).toEqual([]);
+  });
+
+  test("with a baseline only what is new fails, and what is gone is named", () => {
+    const same = compareWith(whole, whole);
+    expect({ news: same.news, known: same.known.length }).toEqual({
+      news: [],
+      known: comparison.news.length,
+    });
+    const rows = whole.rows.map((row) => ({ ...row, tally: { ...row.tally, errors: [], violations: [] } }));
+    const mended = compareWith({ ...whole, rows }, whole);
+    expect(mended.vanished).toHaveLength(comparison.news.length);
+    expect(junitXml(whole, same)).not.toMatch(/<(failure|error) /);
+  });
+});

@@ -1,0 +1,54 @@
+import { expect, test } from "vitest";
+import { checkRecording } from "../../../sim/engine/check/check-recording.ts";
+import { checkPage } from "../../../sim/campaign/report/check/check-page.ts";
+import { edn } from "../../engine/check/check-text.ts";
+
+async function pageOf(text: string): Promise<string> {
+  const checked = await checkRecording([new TextEncoder().encode(text)], "h", { isDrawn: true });
+  if (!checked.ok) throw new Error(JSON.stringify(checked.problems));
+  return checkPage([{ file: "h", expected: null, checked: checked.value, problems: [], ms: 1 }]);
+}
+
+const bars = (page: string, kind: string): string[] =>
+  [...page.matchAll(new RegExp(`<g class="op ${kind}"[^>]*><title>([^<]*)`, "g"))].map(
+    ([, title = ""]) => title,
+  );
+const texts = (page: string): string[] =>
+  [...page.matchAll(/<text x="[\d.]+" y="[\d.]+">([^<]*)/g)].map(([, text = ""]) => text);
+
+test("a history is drawn with an order in which all answers are right", async () => {
+  const page = await pageOf(
+    edn(
+      "0 invoke write 1",
+      "1 invoke read",
+      "1 ok read 1",
+      "0 ok write 1",
+      "0 invoke write 1",
+      "0 info write 1",
+    ),
+  );
+  expect(bars(page, "ok")).toEqual(["line 1, 0: write 1 (ok)", "line 2, 1: read → 1 (ok)"]);
+  expect(bars(page, "indeterminate")).toHaveLength(1);
+  expect(texts(page).slice(0, 2)).toEqual(["1. write 1", expect.stringMatching(/^2\. /)]);
+  expect(page).toContain("The numbers are an order in which all answers are right.");
+});
+
+test("what has no place in any order is set off", async () => {
+  const page = await pageOf(edn("0 invoke write 1", "0 ok write 1", "1 invoke read", "1 ok read 2"));
+  expect(bars(page, "wrong")).toContain("line 3, 1: read → 2 (ok)");
+  expect(page).toContain("In red: what cannot be right together.");
+});
+
+test("transactions that go around in a circle are drawn as one, and names from a file stay text", async () => {
+  const page = await pageOf(
+    edn(
+      '0 invoke txn [[:append "<b>" 1] [:r y nil]]',
+      '1 invoke txn [[:append y 1] [:r "<b>" nil]]',
+      '0 ok txn [[:append "<b>" 1] [:r y nil]]',
+      '1 ok txn [[:append y 1] [:r "<b>" nil]]',
+    ),
+  );
+  expect(page).toMatch(/<svg class="cycle" role="img" aria-label="T1 before T2 \(rw\), T2 before T1 \(rw\)"/);
+  expect(bars(page, "wrong")).toHaveLength(2);
+  expect(page).not.toContain("<b>");
+});

@@ -1,0 +1,57 @@
+import { expect, test } from "vitest";
+import { tellDecision } from "../../../sim/campaign/report/run/render-jump.ts";
+import { tellStory } from "../../../sim/campaign/report/run/render-story.ts";
+import type { StoryStep } from "../../../sim/campaign/explain/causal-past.ts";
+import { cachePlan } from "../../support/cache-plan.ts";
+
+function lost(event: number, message: string): StoryStep {
+  const data = { from: "n1", reason: "loss", message };
+  return {
+    event,
+    timeUs: event * 1000,
+    machine: "n2",
+    kind: "net.drop",
+    activity: "c1#1",
+    data,
+    reached: null,
+  };
+}
+
+test("what is sent again and is lost again is told once, with how often and until when", () => {
+  const story = [lost(1, "a"), lost(2, "b"), lost(3, "a"), lost(4, "c"), lost(5, "b"), lost(6, "a")];
+  const { steps, leftOut } = tellStory(story, cachePlan({ operations: [] }), ({ data }) => String(data));
+  expect(leftOut).toBe(0);
+  expect(steps.map(({ step, text }) => [step.event, text])).toEqual([
+    [1, "LOST on the way from n1 to n2 (loss): a (c1#1); 2 more times until 6.000 ms (#6)"],
+    [2, "LOST on the way from n1 to n2 (loss): b (c1#1); once more until 5.000 ms (#5)"],
+    [4, "LOST on the way from n1 to n2 (loss): c (c1#1)"],
+  ]);
+});
+
+test.each([
+  ["net/n1>n2/jitter", "how much longer than others a message from n1 to n2 takes"],
+  ["net/n1>n2/cut", "in which pieces n2 reads what n1 has written"],
+  ["net/n1>n2/break", "whether the connection from n1 to n2 breaks"],
+  ["name/n1/delay", "how long n1 looks for a name"],
+  ["name/n1/failure", "whether n1 finds a name"],
+  ["port/n1", "from which port n1 connects"],
+  ["disk/n1/tree", "what a crash leaves on the disk of n1"],
+  ["disk/n1/parts", "how much of a new file the disk of n1 takes at once"],
+])("the choice %s is told in words", (site, words) => {
+  const choice = {
+    identity: `${site} c1#1 0`,
+    site,
+    activity: "c1#1",
+    quantile: 0.5,
+    timeUs: 0,
+    eventCount: 1,
+  };
+  const [before, after] = [2, 9].map((failures) => ({ fromUs: 0, runs: 10, failures }));
+  if (before === undefined || after === undefined) throw new Error("no odds");
+  const jump = { atUs: 1000, before, after, choices: [choice], decisive: choice };
+  const noReturn = { odds: [before, after], jump };
+  const plan = cachePlan({ operations: [] });
+  expect(tellDecision({ noReturn, jumpEvent: null, plan }, () => null)).toContain(
+    `with one choice: ${words}. `,
+  );
+});

@@ -1,0 +1,161 @@
+import { describe, expect, test } from "vitest";
+import type { Violation } from "../../../sim/engine/contract/invariant.ts";
+import {
+  findingIdentity,
+  groupFindings,
+  groupFingerprints,
+  seedsByName,
+} from "../../../sim/campaign/search/finding-groups.ts";
+import type { Finding } from "../../../sim/campaign/search/findings.ts";
+import { groupCompared } from "../../../sim/campaign/search/document/baseline.ts";
+import { mergeTallies, tallyError } from "../../../sim/campaign/search/tally.ts";
+
+function finding(parts: Partial<Finding>): Finding {
+  return {
+    scenario: "calm",
+    policy: "abd",
+    kind: "violation",
+    name: "linearizable",
+    shape: ["get ok, a miss", "set ok"],
+    seedCount: 2,
+    seedsRun: 10,
+    seed: 3,
+    summary: "",
+    violation: null,
+    divergence: null,
+    isExpected: false,
+    ...parts,
+  };
+}
+
+const own = "./mine.ts";
+
+describe("findings of one defect", () => {
+  const violation = (count: number): Violation => ({
+    invariant: "linearizable",
+    key: "k",
+    summary: "",
+    operations: Array.from({ length: count }, () => ({}) as Violation["operations"][number]),
+    notes: [],
+  });
+
+  test("are one in whatever scenarios, and the one to look at has the smallest proof", () => {
+    const large = finding({ violation: violation(4) });
+    const small = finding({ scenario: "stormy", violation: violation(2), seedCount: 5 });
+    const [group, ...others] = groupFindings([large, small]);
+    expect(others).toEqual([]);
+    expect(group).toMatchObject({ finding: small, seedCount: 7 });
+  });
+
+  test("are one whichever operations prove it, and each way keeps its fingerprint", () => {
+    const both = [finding({}), finding({ shape: ["get ok, a miss"], seedCount: 3 })];
+    expect(groupFindings(both)).toMatchObject([{ seedCount: 5 }]);
+    expect(groupFingerprints(both).map(({ seedCount }) => seedCount)).toEqual([2, 3]);
+  });
+
+  test("are one with the weaker promises that are broken by the same operations", () => {
+    const weaker = ["regular", "read-your-writes", "no-thin-air"].map((name) =>
+      finding({ name, violation: violation(1) }),
+    );
+    const strongest = finding({ seedCount: 9, violation: violation(3) });
+    const groups = groupFindings([...weaker, strongest]);
+    expect(groups).toMatchObject([{ finding: strongest, seedCount: 9 }]);
+    // Whatever a night finds of it, it is the same defect.
+    expect(groupFindings([strongest])[0]?.id).toBe(groups[0]?.id);
+    // Under a policy that does not promise the stronger one, nothing ties them together.
+    expect(groupFindings(weaker.slice(1))).toHaveLength(2);
+  });
+
+  test("are one under every policy if it is an invariant of the user's own", () => {
+    const found = ["get ok, a miss", "set ok", "delete indeterminate"].flatMap((shape) =>
+      ["naive", "abd"].map((policy) => finding({ name: own, policy, shape: [shape] })),
+    );
+    const [group, ...others] = groupFindings(found);
+    expect(others).toEqual([]);
+    expect(group?.id).toBe(groupFindings(found.slice(5))[0]?.id);
+  });
+
+  test("are one where errors say the same, and two where they do not", () => {
+    const error = { kind: "error", name: "TypeError" } as const;
+    const same = [
+      finding({ ...error, shape: ["x is #"] }),
+      finding({ ...error, shape: ["x is #"], policy: "b" }),
+    ];
+    expect(groupFindings(same)).toHaveLength(1);
+    expect(groupFindings([...same, finding({ ...error, shape: ["y is #"] })])).toHaveLength(2);
+    const rejection = { name: "no-unhandled-rejection" };
+    const unlike = ["a", "b"].map((shape) => finding({ ...rejection, shape: [shape] }));
+    expect(groupFindings(unlike)).toHaveLength(2);
+  });
+
+  test.each([{ policy: "quorum" }, { name: "audit-complete" }, { name: own }, { kind: "error" as const }])(
+    "are told apart by %j",
+    (other) => {
+      const groups = groupFindings([finding({}), finding(other)]);
+      expect(new Set(groups.map(({ id }) => id)).size).toBe(2);
+    },
+  );
+
+  test("have an identity that depends on nothing but the defect", () => {
+    const one = groupFindings([finding({})])[0]?.id;
+    const two = groupFindings([finding({ scenario: "other", seed: 9, seedCount: 1, summary: "n7" })])[0]?.id;
+    expect(one).toMatch(/^[0-9a-f]{8}$/);
+    expect(two).toBe(one);
+  });
+
+  test("add up to the seeds in which their invariant was broken", () => {
+    const both = [finding({}), finding({ shape: ["another"], seedCount: 3 })];
+    expect(seedsByName(both)).toMatchObject([{ name: "linearizable", seedCount: 5 }]);
+  });
+});
+
+describe("what an earlier report knows", () => {
+  test("is the fingerprint, so that a known failure hides no other way to break the promise", () => {
+    expect(findingIdentity(finding({ shape: ["set ok"] }))).not.toBe(findingIdentity(finding({})));
+  });
+
+  test("is an invariant of the user's own by its name, under the same policy", () => {
+    const known = findingIdentity(finding({ name: own, shape: ["get ok"] }));
+    expect(findingIdentity(finding({ name: own, shape: ["set ok"] }))).toBe(known);
+    expect(findingIdentity(finding({ name: own, policy: "naive" }))).not.toBe(known);
+  });
+
+  test("is the same whether times are given in seconds, as earlier versions did, or in milliseconds", () => {
+    const [earlier, now] = ["it began at # s", "it began at # m"].map((text) => finding({ shape: [text] }));
+    expect(findingIdentity(earlier as Finding)).toBe(findingIdentity(now as Finding));
+  });
+});
+
+describe("beside an earlier report", () => {
+  const [one, other] = [finding({}), finding({ shape: ["set ok"] })];
+
+  test("a defect that shows in a new way is new, once, and not known as well", () => {
+    const { news, known } = groupCompared({ news: [other], known: [one], vanished: [] });
+    expect({ news, known }).toMatchObject({ news: [{ finding: other }], known: [] });
+  });
+
+  test("a defect that has stopped to show in one of its ways is not gone", () => {
+    const weaker = finding({ name: "regular" });
+    expect(groupCompared({ news: [], known: [one], vanished: [other, weaker] }).vanished).toEqual([]);
+    expect(groupCompared({ news: [], known: [], vanished: [one, weaker] }).vanished).toHaveLength(1);
+  });
+});
+
+describe("errors", () => {
+  test("are one problem as long as only names and numbers differ", () => {
+    const messages = ['no owner of "k1" at 17', 'no owner of "k2" at 4', "the heap is empty"];
+    const tallies = messages.map((message, at) => tallyError(at + 1, "RangeError", message));
+    const { errors } = tallies.reduce(mergeTallies);
+    expect(errors.map(({ seedCount, seed }) => [seedCount, seed])).toEqual([
+      [2, 1],
+      [1, 3],
+    ]);
+    expect(tallies.toReversed().reduce(mergeTallies).errors).toEqual(errors);
+  });
+
+  test("are cut before a report gets too long for those who read it", () => {
+    const [error] = tallyError(1, "Error", "x".repeat(5_000_000)).errors;
+    expect(error?.example.length).toBeLessThan(11_000);
+    expect(error?.shape?.[0]?.length).toBeLessThan(1000);
+  });
+});

@@ -1,0 +1,49 @@
+import { fc, test as propertyTest } from "@fast-check/vitest";
+import { expect, test } from "vitest";
+import { createHuntSeeds } from "../../../../sim/campaign/search/hunt/hunt-seeds.ts";
+import { countSeeds } from "../../../../sim/engine/registry/job.ts";
+
+test("a hunt on one machine takes one seed after the other, and goes on after the last one", () => {
+  const seeds = createHuntSeeds({ index: 1, count: 1 }, 0);
+  expect([seeds.take(60), seeds.take(60), seeds.take(5)]).toEqual([
+    { first: 1, last: 60 },
+    { first: 61, last: 100 },
+    { first: 101, last: 105 },
+  ]);
+  expect(seeds.last).toBe(105);
+  expect(createHuntSeeds({ index: 1, count: 1 }, seeds.last).take(1)).toEqual({ first: 106, last: 106 });
+});
+
+const sizes = fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1, maxLength: 60 });
+
+propertyTest.prop([fc.integer({ min: 1, max: 9 }), sizes, sizes], { seed: 1, numRuns: 100 })(
+  "several machines never take the same seed, also when they are stopped, and later seeds are larger",
+  (count, before, after) => {
+    const taken = new Set<number>();
+    let total = 0;
+    for (let index = 1; index <= count; index++) {
+      let latest = 0;
+      for (const part of [before, after]) {
+        const seeds = createHuntSeeds({ index, count }, latest);
+        for (const size of part) {
+          const range = seeds.take(size);
+          expect(range.first).toBeGreaterThan(latest);
+          expect(countSeeds(range)).toBeGreaterThan(0);
+          expect(countSeeds(range)).toBeLessThanOrEqual(size);
+          for (let seed = range.first; seed <= range.last; seed++) taken.add(seed);
+          total += countSeeds(range);
+          latest = range.last;
+          expect(seeds.last).toBe(latest);
+        }
+      }
+    }
+    expect(taken.size).toBe(total);
+  },
+);
+
+test("machines take turns from the first seed on, also when they go on", () => {
+  const second = { index: 2, count: 2 };
+  expect(createHuntSeeds({ index: 1, count: 2 }, 7049, 7050).take(5)).toEqual({ first: 7050, last: 7054 });
+  expect(createHuntSeeds(second, 7049, 7050).take(500)).toEqual({ first: 7150, last: 7249 });
+  expect(createHuntSeeds(second, 7249, 7050).take(1)).toEqual({ first: 7350, last: 7350 });
+});

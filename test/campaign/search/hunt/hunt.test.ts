@@ -1,0 +1,48 @@
+import { expect, test } from "vitest";
+import { expectedViolations, findingsOf } from "../../../../sim/campaign/search/findings.ts";
+import { createHunt, type HuntOptions } from "../../../../sim/campaign/search/hunt/hunt.ts";
+import { harnessModule, invariants, systems, toyScenario } from "../toy-harness.ts";
+
+const isExpected = expectedViolations({ systems, invariants }, false);
+const round = { workers: 0, systemsModule: harnessModule, timeBudgetMs: 300 };
+
+function huntOf(policies: readonly string[], earlier: HuntOptions["earlier"] = null) {
+  const jobs = policies.map((policy) => ({ scenario: toyScenario("one"), policy }));
+  return createHunt({ jobs, isStrict: false, isExpected, shard: { index: 1, count: 1 }, earlier });
+}
+
+test("a hunt stops for what is broken for the first time, and goes on after it was told", async () => {
+  const hunt = huntOf(["promising"]);
+  await hunt.round({ ...round, timeBudgetMs: 60_000 });
+  const { rows, seeds } = hunt.report();
+  const failures = findingsOf(hunt.report(), isExpected);
+  expect(failures.map(({ name }) => name)).toContain("few-sets");
+  expect(seeds.first).toBe(1);
+  expect(rows[0]).toMatchObject({ isComplete: true, tally: { seedCount: hunt.seedCount } });
+
+  // What is known by now does not stop the next round before its time.
+  const before = hunt.seedCount;
+  await hunt.round(round);
+  expect(hunt.seedCount).toBeGreaterThan(before);
+
+  const { timings } = hunt.report();
+  const busyMs = timings.rows.map((row) => row.busyMs);
+  const documentRows = hunt.report().rows.map((row) => ({ ...row, file: "", mustHold: [], reachable: [] }));
+  const lastSeed = hunt.report().seeds.last;
+  const earlier = { rows: documentRows, timings: { ...timings, busyMs }, lastSeed, findings: failures };
+  const next = huntOf(["promising"], earlier);
+  expect(next.seedCount).toBe(hunt.seedCount);
+  await next.round(round);
+  expect(next.seedCount).toBeGreaterThan(hunt.seedCount);
+  expect(next.report().seeds.last).toBeGreaterThan(lastSeed);
+  expect(next.report().timings.elapsedMs).toBeGreaterThan(timings.elapsedMs);
+});
+
+test("a hunt does not stop for what a policy does not promise, only when its time is up or somebody says so", async () => {
+  const hunt = huntOf(["central"]);
+  await hunt.round(round);
+  expect(hunt.report().rows[0]?.tally.violations).not.toEqual([]);
+  const { seedCount } = hunt;
+  await hunt.round({ ...round, timeBudgetMs: 60_000, signal: AbortSignal.abort() });
+  expect(hunt.seedCount).toBe(seedCount);
+});

@@ -1,0 +1,107 @@
+import { expect, test } from "vitest";
+import type { Batch } from "../../../sim/campaign/search/batches.ts";
+import { createSchedule, sameSeeds } from "../../../sim/campaign/search/schedule.ts";
+import { emptyTally } from "../../../sim/campaign/search/tally.ts";
+import { countSeeds } from "../../../sim/engine/registry/job.ts";
+
+interface Toy {
+  readonly weight?: number;
+  readonly msPerSeed: number;
+  /** How many transitions have been shown after so many seeds. */
+  readonly shown: (seeds: number) => number;
+}
+
+/** Runs batches one after the other for so long. @returns the time that each job got */
+function shareOut(toys: readonly Toy[], forMs: number): number[] {
+  const schedule = createSchedule(
+    toys.map(({ weight = 1 }) => ({ weight })),
+    sameSeeds({ first: 1, last: 1_000_000 }),
+  );
+  const seedsDone = toys.map(() => 0);
+  const times = toys.map(() => 0);
+  while (times.reduce((sum, ms) => sum + ms, 0) < forMs) {
+    const { jobIndex, seeds } = schedule.next().value as Batch;
+    const { msPerSeed, shown } = toys[jobIndex] as Toy;
+    const seedCount = countSeeds(seeds);
+    const busyMs = seedCount * msPerSeed;
+    seedsDone[jobIndex] = (seedsDone[jobIndex] ?? 0) + seedCount;
+    times[jobIndex] = (times[jobIndex] ?? 0) + busyMs;
+    const count = Math.floor(shown(seedsDone[jobIndex] ?? 0));
+    const transitions = Array.from({ length: count }, (_, hash) => [hash, 1] as const);
+    const tally = { ...emptyTally, seedCount, behaviour: { features: [], transitions } };
+    schedule.add(jobIndex, { seeds, tally, busyMs, failedSeeds: [] });
+  }
+  return times;
+}
+
+const finished: Toy = { msPerSeed: 20, shown: () => 50 };
+const fertile: Toy = { msPerSeed: 20, shown: (seeds) => seeds / 10 };
+
+test("most of the time goes where behaviour is still new, and some to every job", () => {
+  const [first = 0, most = 0, last = 0] = shareOut([finished, fertile, finished], 600_000);
+  expect(most).toBeGreaterThan(0.8 * 600_000);
+  expect(Math.min(first, last)).toBeGreaterThan(0.02 * 600_000);
+});
+
+test("jobs that are alike get the same time, however long their runs take", () => {
+  const slow: Toy = { ...finished, msPerSeed: 500 };
+  const [one = 0, other = 0] = shareOut([finished, slow], 600_000);
+  expect(one / other).toBeGreaterThan(0.8);
+  expect(one / other).toBeLessThan(1.25);
+});
+
+test("a job gets as much more time as its scenario has weight", () => {
+  const heavy: Toy = { ...finished, weight: 4 };
+  const [one = 0, other = 0] = shareOut([finished, heavy], 600_000);
+  expect(other / one).toBeGreaterThan(3.5);
+  expect(other / one).toBeLessThan(4.5);
+});
+
+test("a job keeps its weight though it shows nothing new", () => {
+  const [one = 0, other = 0] = shareOut([fertile, { ...finished, weight: 8 }], 600_000);
+  expect(other).toBeGreaterThan(3 * one);
+});
+
+test("every job has had a run before any of them has had many", () => {
+  const slow: Toy = { ...finished, msPerSeed: 300 };
+  const times = shareOut(
+    Array.from({ length: 20 }, () => slow),
+    20 * 300,
+  );
+  expect(times).toEqual(Array.from({ length: 20 }, () => 300));
+});
+
+test("a job whose runs show new behaviour again gets time again", () => {
+  const late: Toy = { msPerSeed: 20, shown: (seeds) => 50 + Math.max(0, seeds - 1000) / 50 };
+  const [wasted = 0, used = 0] = shareOut([finished, late], 1_200_000);
+  expect(used).toBeGreaterThan(4 * wasted);
+});
+
+test("a job with long runs gets no more than its share in the first minute either", () => {
+  const slow: Toy = { ...finished, msPerSeed: 5000 };
+  const [first = 0, ...others] = shareOut([slow, ...Array.from({ length: 11 }, () => finished)], 60_000);
+  expect(first).toBe(5000);
+  expect(Math.min(...others)).toBeGreaterThan(4000);
+});
+
+test("jobs of greater weight begin", () => {
+  expect(shareOut([finished, { ...finished, weight: 2 }], 1)).toEqual([0, 20]);
+});
+
+test("each job gets each of its seeds once, in their order, and then the schedule ends", () => {
+  const schedule = createSchedule([{ weight: 1 }, { weight: 7 }], sameSeeds({ first: 11, last: 310 }));
+  const taken: number[][] = [[], []];
+  for (let { value } = schedule.next(); value !== undefined; { value } = schedule.next()) {
+    const { jobIndex, seeds } = value;
+    const seedCount = countSeeds(seeds);
+    for (let seed = seeds.first; seed <= seeds.last; seed++) taken[jobIndex]?.push(seed);
+    schedule.add(jobIndex, {
+      seeds,
+      tally: { ...emptyTally, seedCount },
+      busyMs: seedCount,
+      failedSeeds: [],
+    });
+  }
+  const all = Array.from({ length: 300 }, (_, index) => 11 + index);
+  expect(taken).toEqual([all, all]);
+});

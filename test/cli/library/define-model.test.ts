@@ -1,0 +1,16 @@
+import { expect, test } from "vitest";
+import { defineModel } from "../../../sim/cli/library/define-model.ts";
+
+test("what a model lacks is told with what is expected there, also where something else was given", () => {
+  const parts = { name: "stack", summary: "", names: { pop: "pop" }, queries: [], step: () => 0 };
+  expect(() => defineModel({ ...parts, initial: [], identify: String } as never)).toThrow(
+    new RangeError("defineModel: initial: expected a function that gives the first state, such as () => []"),
+  );
+  expect(() => defineModel({ ...parts, initial: () => 0, names: ["pop"] } as never)).toThrow(
+    "defineModel: names: expected the name in histories of each operation, and that for step, such as " +
+      '{ push: "push" }; identify: expected a function',
+  );
+  expect(() => defineModel(undefined as never)).toThrow(
+    'defineModel: name: expected a text, such as "stack"; names:',
+  );
+});

@@ -1,0 +1,88 @@
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import {
+  cacheSystem,
+  drawPlan,
+  loadPlan,
+  type OperationRequest,
+  type Plan,
+  planSchema,
+  run,
+  type System,
+} from "../../../sim/cli/entries/index.ts";
+
+/** Programs that were written when operations of a plan had kinds, with fields of their own. */
+
+const golden = new URL("../../determinism/plans/calm-abd.plan.json", import.meta.url);
+const former = JSON.parse(readFileSync(golden, "utf8")) as Plan;
+
+test("a plan of version 1 runs as it did, however it is given", async () => {
+  const { digest, record } = await run(former);
+  expect([former.version, former.operations[0]?.kind]).toEqual([1, "get"]);
+  expect(record.history[0]).toMatchObject({ kind: "get", f: "get" });
+  expect((await run(planSchema.parse(former))).digest).toBe(digest);
+  expect((await run(loadPlan(JSON.stringify(former)))).digest).toBe(digest);
+});
+
+test("operations of a plan are read and changed by their former names", async () => {
+  const plan = drawPlan("ttl-expiry", { seed: 3 });
+  const set = plan.operations.findIndex(({ kind, ttlMs }) => kind === "set" && ttlMs !== undefined);
+  const operation = plan.operations[set];
+  if (operation === undefined) throw new Error("no set has a time to live");
+  expect(operation.input).toEqual({ value: operation.value, ttlMs: operation.ttlMs });
+
+  operation.value = "changed";
+  const copied = { ...plan, operations: plan.operations.map((each) => ({ ...each, atMs: each.atMs + 1 })) };
+  const replaced = copied.operations.map((each, index) =>
+    index === set ? { ...each, value: "other" } : each,
+  );
+  for (const [changed, value] of [
+    [copied, "changed"],
+    [{ ...copied, operations: replaced }, "other"],
+  ] as const) {
+    const { history, plan: ran } = (await run(changed)).record;
+    expect(history.find(({ id }) => id === operation.id)).toMatchObject({ value, ttlMs: operation.ttlMs });
+    expect(ran.operations.every((each) => "kind" in each)).toBe(true);
+  }
+});
+
+test("writes can be made reads by their kind alone", async () => {
+  const plan = drawPlan("calm", { seed: 3 });
+  const operations = plan.operations.map((operation) => ({ ...operation, kind: "get" as const }));
+  const { history } = (await run({ ...plan, operations })).record;
+  expect(history.every(({ kind, value }) => kind === "get" && value === null)).toBe(true);
+});
+
+test("a system that says nothing of its clients is asked as the cache is", async () => {
+  const asked = new Set<string>();
+  const own: System = {
+    name: "own",
+    policies: [{ name: "only", summary: "It answers everything.", promises: [] }],
+    boot: () => ({
+      async perform(request: OperationRequest) {
+        asked.add(`${request.kind} ${typeof request.value}`);
+        return { result: "ok", value: null, error: null };
+      },
+      replicas: () => [],
+    }),
+    describeFrame: () => null,
+    owners: () => null,
+  };
+  const plan = drawPlan("calm", { system: own, invariants: [] });
+  const { record } = await run(plan, { system: own });
+  expect(record.history.every(({ result }) => result === "ok")).toBe(true);
+  expect([...asked].sort()).toEqual(["delete object", "get object", "set string"]);
+  expect(plan.operations).toEqual(drawPlan("calm", { system: cacheSystem, hooks: undefined }).operations);
+});
+
+test("a system may list its operations", async () => {
+  const workload = {
+    operations: [{ f: "add", weight: 1, input: () => 2 }],
+    isKeyed: false,
+    audit: "read",
+  };
+  const own = { ...cacheSystem, name: "counter", withPolicy: undefined as never, workload };
+  const { operations } = drawPlan("calm", { system: own });
+  expect(new Set(operations.map(({ f }) => f))).toEqual(new Set(["add", "read"]));
+  expect(operations[0]).toMatchObject({ f: "add", key: "k1", input: 2 });
+});

@@ -1,0 +1,240 @@
+import { createReadStream, existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
+import {
+  checkRecording,
+  type CheckRecordingOptions,
+  type RecordedVerdict,
+} from "../../../sim/engine/check/check-recording.ts";
+import { type IsolationLevel, levelNamed } from "../../../sim/engine/check/transactions/isolation-levels.ts";
+import { checkHistory } from "../../../sim/engine/check/check-history.ts";
+import {
+  type KnownVerdict,
+  readVerdictTable,
+  VERDICT_TABLE,
+} from "../../../sim/engine/check/verdict-table.ts";
+import { createLinearizable, linearizable } from "../../../sim/engine/check/invariants/linearizable.ts";
+import { noExpiredHit } from "../../../sim/engine/check/invariants/no-expired-hit.ts";
+import { casRegister, register } from "../../../sim/engine/check/models/register.ts";
+import type { History } from "../../../sim/engine/contract/history.ts";
+import type { Invariant } from "../../../sim/engine/contract/invariant.ts";
+import { anyKinds, genuineKinds, isExplained } from "./properties/every-kind.ts";
+import { longHistory } from "./properties/long-history.ts";
+import { absences, damaged, garbage, genuine } from "./properties/histories.ts";
+import { isLinearizable } from "./properties/oracle.ts";
+import { hasOrder } from "./properties/recorded-histories.ts";
+import { anyHistory, genuineHistory } from "./properties/unique-values.ts";
+import type { Data, RecordedOperation } from "../../../sim/engine/check/formats/recorded-history.ts";
+import { record } from "./history-builder.ts";
+import { isFull } from "../../support/depth.ts";
+
+const CASES = isFull ? 100_000 : 6000;
+const options = { hasTtl: false, operationsMax: 8 };
+
+test(`the register checker agrees with all orders on ${CASES} histories of gets, sets and deletes`, () => {
+  fc.assert(
+    fc.property(
+      fc.oneof(garbage(options), absences(options), damaged(options), genuine(options)),
+      (history) => {
+        expect(linearizable.check(record(history)).length === 0).toBe(isLinearizable(history));
+      },
+    ),
+    { seed: 1, numRuns: CASES },
+  );
+});
+
+test(`and on ${CASES} histories with compare-and-set`, () => {
+  const dialect = { nilRead: "absent", failedCas: "ignored", initial: {} } as const;
+  const histories = fc.oneof(
+    anyHistory(7, false),
+    genuineHistory(8, false, true),
+    genuineHistory(8, true, true),
+  );
+  fc.assert(
+    fc.property(histories, (operations) => {
+      const { verdict } = checkHistory({ operations }, { model: casRegister, dialect });
+      const happened = operations.filter(
+        ({ f, result }) => result === "ok" || (result === "indeterminate" && f !== "read"),
+      );
+      const truth = hasOrder<Data>(happened, null, (state, index) => {
+        const { f, input, output } = happened[index] as RecordedOperation;
+        if (f === "read") return output === state ? state : undefined;
+        if (f === "delete") return null;
+        if (!Array.isArray(input)) return input;
+        return (input[0] ?? null) === state ? (input[1] ?? null) : undefined;
+      });
+      expect(verdict).toBe(truth ? "linearizable" : "violation");
+    }),
+    { seed: 2, numRuns: CASES },
+  );
+});
+
+const modes = (["strict", "evictable", "uninformative"] as const).map((misses) =>
+  createLinearizable({ misses }),
+);
+const [strict, evictable, uninformative] = modes as [Invariant, Invariant, Invariant];
+const expiring = { hasTtl: true, operationsMax: 8 };
+const wild = fc.oneof(garbage(expiring), absences(expiring), damaged(expiring));
+
+function holds(invariant: Invariant, history: History, clockSkewMs = 0): boolean {
+  return invariant.check(record(history, { clockSkewMs })).length === 0;
+}
+
+test(`with times to live ${CASES} histories give no false alarm, and next to nothing is overlooked`, () => {
+  const counts = { right: 0, wrong: 0, overlooked: 0 };
+  fc.assert(
+    fc.property(fc.oneof(wild, genuine(expiring)), (history) => {
+      const truth = isLinearizable(history);
+      if (holds(strict, history)) counts[truth ? "right" : "overlooked"]++;
+      else {
+        expect(truth).toBe(false);
+        counts.wrong++;
+      }
+    }),
+    { seed: 3, numRuns: CASES },
+  );
+  expect(counts.wrong).toBeGreaterThan(CASES / 20);
+  expect(counts.right).toBeGreaterThan(CASES / 10);
+  // Which misses expiries can explain is judged value by value, which is not the whole truth.
+  expect(counts.overlooked).toBeLessThanOrEqual(CASES / 3000);
+});
+
+test(`so do ${CASES} histories on clocks that differ`, () => {
+  const counts = { right: 0, wrong: 0, overlooked: 0 };
+  fc.assert(
+    fc.property(wild, fc.constantFrom(0.5, 1, 2, 4), (history, skewMs) => {
+      const truth = isLinearizable(history, "strict", 2 * skewMs);
+      if (holds(strict, history, skewMs)) counts[truth ? "right" : "overlooked"]++;
+      else {
+        expect(truth).toBe(false);
+        counts.wrong++;
+      }
+    }),
+    { seed: 4, numRuns: CASES },
+  );
+  expect(counts.wrong).toBeGreaterThan(CASES / 10);
+  expect(counts.overlooked).toBeLessThanOrEqual(CASES / 3000);
+});
+
+test(`misses that may be evictions, or say nothing, are judged exactly in ${CASES} histories`, () => {
+  fc.assert(
+    fc.property(fc.oneof(garbage(expiring), damaged(expiring)), (history) => {
+      expect(holds(evictable, history)).toBe(isLinearizable(history, "evictable"));
+      const hits = history.filter(
+        ({ kind, result, value }) => kind !== "get" || result !== "ok" || value !== null,
+      );
+      expect(holds(uninformative, history)).toBe(isLinearizable(hits));
+    }),
+    { seed: 5, numRuns: CASES },
+  );
+});
+
+test(`operations of every kind are judged as all orders say in ${CASES} histories`, () => {
+  fc.assert(
+    fc.property(anyKinds, (history) => {
+      expect(holds(strict, history)).toBe(isExplained(history));
+    }),
+    { seed: 6, numRuns: CASES },
+  );
+});
+
+test(`what a right cache answered, touches and all, is right in ${CASES} histories`, () => {
+  fc.assert(
+    fc.property(genuineKinds, (history) => {
+      for (const invariant of [strict, noExpiredHit]) {
+        expect(invariant.check(record(history))).toEqual([]);
+      }
+    }),
+    { seed: 7, numRuns: CASES },
+  );
+});
+
+const LONG = 4000;
+const stepsMax = 20_000_000;
+
+test(`zones and searches agree on histories of ${LONG} operations, right ones and wrong ones`, () => {
+  const dialect = { nilRead: "absent", failedCas: "ignored", initial: {} } as const;
+  const counts = { linearizable: 0, violation: 0, unknown: 0 };
+  for (let seed = 1; seed <= 20; seed++) {
+    const operations = longHistory(seed, LONG, seed % 2 === 0);
+    const zones = checkHistory({ operations }, { model: register, dialect });
+    // The same model, of which the check does not know that it is a register.
+    const searched = checkHistory(
+      { operations },
+      { model: { ...register, isRegister: false }, dialect, stepsMax },
+    );
+    expect([zones.zoneKeys, searched.searchedKeys]).toEqual([1, 1]);
+    expect({ seed, verdict: searched.verdict }).toEqual({ seed, verdict: zones.verdict });
+    expect(zones.verdict).toBe(seed % 2 === 0 ? "violation" : "linearizable");
+    counts[zones.verdict]++;
+  }
+  expect(counts).toEqual({ linearizable: 10, violation: 10, unknown: 0 });
+});
+
+/** A folder of histories that others recorded, with a table of verdicts; those of transactions are in a folder of it. `.ci/full FOLDER` names it. */
+const folder = process.env["HISTORIES"];
+const LEVELS = [
+  "read-committed",
+  "snapshot-isolation",
+  "serializable",
+  "strong-session-snapshot-isolation",
+  "strong-session-serializable",
+  "strict-serializable",
+];
+
+describe.skipIf(folder === undefined)("histories with known verdicts", () => {
+  const place = folder ?? "";
+  const transactions = join(place, "transactions");
+
+  function tableOf(within: string, level?: IsolationLevel): readonly KnownVerdict[] {
+    const table = readVerdictTable(readFileSync(join(within, VERDICT_TABLE), "utf8"), within, level);
+    if (!table.ok) throw new Error(`${within} has no table that can be read`);
+    return table.value;
+  }
+
+  async function verdictOf(file: string, options: CheckRecordingOptions): Promise<RecordedVerdict> {
+    const checked = await checkRecording(createReadStream(file), file, options);
+    if (!checked.ok) throw new Error(`${file} cannot be read`);
+    return checked.value.report.verdict;
+  }
+
+  test("are judged as the table says", async () => {
+    for (const { file, expected } of tableOf(place)) {
+      expect({ file, verdict: await verdictOf(join(place, file), {}) }).toEqual({ file, verdict: expected });
+    }
+  });
+
+  test.runIf(existsSync(transactions)).each(LEVELS)(
+    "with transactions are judged as the table says: %s",
+    async (name) => {
+      const level = levelNamed(name) as IsolationLevel;
+      const totals = totalsIn(readFileSync(join(transactions, VERDICT_TABLE), "utf8"));
+      const wrong: string[] = [];
+      let known = 0;
+      for (const { file, expected } of tableOf(transactions, level)) {
+        if (expected === null) continue;
+        known++;
+        const verdict = await verdictOf(join(transactions, file), {
+          expect: level,
+          initial: totals.get(file),
+        });
+        if ((verdict === "violation") !== (expected === "violation") || verdict === "unknown") {
+          wrong.push(`${file}: ${verdict}`);
+        }
+      }
+      expect(wrong).toEqual([]);
+      expect(known).toBeGreaterThan(50);
+    },
+  );
+});
+
+/** What the balances of a bank add up to, which no history says. */
+function totalsIn(table: string): ReadonlyMap<string, number> {
+  return new Map(
+    table.split("\n").flatMap((line) => {
+      const total = /\btotal=(\d+)/.exec(line)?.[1];
+      return total === undefined ? [] : [[line.split("\t")[0] ?? "", Number(total)]];
+    }),
+  );
+}

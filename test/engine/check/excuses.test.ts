@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import { excuses } from "../../../sim/cache/invariants/excuses.ts";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import { history, record } from "./history-builder.ts";
+
+function summariesOf(atMs: number, parts: Partial<Plan>): readonly string[] {
+  const run = record(history());
+  const plan = { ...run.plan, policy: "async-primary", ...parts };
+  const given = [{ probe: "took-over-part", atUs: atMs * 1000 }];
+  return excuses.check({ ...run, plan, excuses: given }).map(({ summary }) => summary);
+}
+
+test("a policy that gives up promises while nothing is wrong breaks them", () => {
+  expect(summariesOf(500, {})).toEqual([
+    'async-primary gave up promises at 500.000 ms ("took-over-part"), and nothing had gone wrong before',
+  ]);
+  expect(excuses.check(record(history()))).toEqual([]);
+});
+
+test("a fault is a reason, once it has begun", () => {
+  const faults: Plan["faults"] = [{ kind: "crash", startMs: 400, endMs: 450, machine: "n1" }];
+  expect(summariesOf(500, { faults })).toEqual([]);
+  expect(summariesOf(300, { faults })).toHaveLength(1);
+});
+
+test("changes of members are none, however fast they follow each other", () => {
+  const changes = [
+    { atMs: 100, add: ["s1"] },
+    { atMs: 150, add: ["s2"] },
+  ];
+  expect(summariesOf(500, { changes })).toHaveLength(1);
+});

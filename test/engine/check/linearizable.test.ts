@@ -1,0 +1,319 @@
+import { describe, expect, test } from "vitest";
+import { createLinearizable, linearizable } from "../../../sim/engine/check/invariants/linearizable.ts";
+import { certificateOf, history, record, violationsOf } from "./history-builder.ts";
+
+/** The certificate of the only violation; empty when the history is right. */
+function check(...lines: readonly string[]): readonly string[] {
+  const violations = violationsOf(linearizable, ...lines);
+  return violations.length === 0 ? [] : certificateOf(violations);
+}
+
+describe("a register of unique values", () => {
+  test("is right when it is empty, or only written", () => {
+    expect(check()).toEqual([]);
+    expect(check("c1 set a 0..1", "c2 set b 0..1", "c1 delete 2..3")).toEqual([]);
+  });
+
+  test("returns the last value written", () => {
+    expect(check("c1 set a 0..1", "c2 get a 2..3", "c1 set b 4..5", "c2 get b 6..7")).toEqual([]);
+  });
+
+  test("may return the old or the new value while a write is going on", () => {
+    expect(
+      check("c1 set a 0..1", "c1 set b 2..9", "c2 get a 3..4", "c3 get b 5..6", "c2 get b 7..8"),
+    ).toEqual([]);
+  });
+
+  test("must not return the old value after somebody has seen the new one", () => {
+    const violations = violationsOf(
+      linearizable,
+      "c1 set a 0..1",
+      "c1 set b 2..9",
+      "c2 get b 3..4",
+      "c3 get a 5..6",
+    );
+    expect(certificateOf(violations)).toEqual(["c1#1", "c1#2", "c2#1", "c3#1"]);
+    expect(violations[0]).toMatchObject({
+      invariant: "linearizable",
+      key: "k",
+      summary:
+        '"a" came back in "k": it was there by 1.000 ms, then set c1#2 wrote "b", ' +
+        "yet get c3#1 on n1 (5.000 to 6.000 ms) still found it",
+      notes: [
+        'The key held "a" from 1.000 ms to 5.000 ms: from the end of set c1#1 to the call of get c3#1.',
+        'At some moment between 3.000 ms and 4.000 ms, set c1#2 wrote "b".',
+      ],
+    });
+  });
+
+  test("must not return a value that was overwritten before the read began", () => {
+    expect(check("c1 set a 0..1", "c1 set b 2..3", "c2 get a 4..5")).toEqual(["c1#1", "c1#2", "c2#1"]);
+  });
+
+  test("must not hold two values at once, each read after the other was seen", () => {
+    const violations = violationsOf(
+      linearizable,
+      "c1 set a 0..9",
+      "c2 set b 0..9",
+      "c3 get a 1..2",
+      "c4 get b 1..3",
+      "c3 get a 4..5",
+      "c4 get b 6..7",
+    );
+    expect(certificateOf(violations)).toHaveLength(6);
+    expect(violations[0]?.summary).toBe(
+      '"k" held two values at once: "a" from 2.000 ms to 4.000 ms, and "b" from 3.000 ms to 6.000 ms',
+    );
+  });
+
+  test("must not return a value that nobody wrote", () => {
+    const violations = violationsOf(linearizable, "c1 set a 0..1", "c2 get ghost 2..3");
+    expect(certificateOf(violations)).toEqual(["c2#1"]);
+    expect(violations[0]?.summary).toBe(
+      'get c2#1 on n1 (2.000 to 3.000 ms) found "ghost" in "k", which nobody wrote',
+    );
+  });
+
+  test("must not return a value that was written to another key", () => {
+    expect(check("c1 set a 0..1 key=other", "c2 get a 2..3")).toEqual(["c2#1"]);
+  });
+
+  test("must not return a value before it is written", () => {
+    expect(check("c1 get a 0..1", "c2 set a 2..3")).toEqual(["c1#1", "c2#1"]);
+    expect(check("c1 get a 0..2", "c2 set a 2..3")).toEqual([]);
+  });
+
+  test("judges each key alone, and each key once", () => {
+    const lines = ["k1", "k2", "k3"].flatMap((key) => [
+      `c1 set a${key} 0..1 key=${key}`,
+      `c1 set b${key} 2..3 key=${key}`,
+      `c2 get a${key} ${key === "k3" ? "1..2" : "4..5"} key=${key}`,
+      `c2 get a${key} ${key === "k3" ? "1..2" : "6..7"} key=${key}`,
+    ]);
+    expect(violationsOf(linearizable, ...lines).map(({ key }) => key)).toEqual(["k1", "k2"]);
+  });
+});
+
+describe("operations that touch at one instant are concurrent", () => {
+  test("a read that begins when the overwriting write ends may still be before it", () => {
+    expect(check("c1 set a 0..1", "c1 set b 2..3", "c2 get a 3..4")).toEqual([]);
+    expect(check("c1 set a 0..1", "c1 set b 2..3", "c2 get a 3.001..4")).not.toEqual([]);
+  });
+
+  test("two values may hand over at one instant", () => {
+    expect(
+      check("c1 set a 0..1", "c2 set b 0..5", "c3 get a 3..4", "c4 get b 2..3", "c3 get b 6..7"),
+    ).toEqual([]);
+  });
+
+  test("operations of no duration at one instant have any order", () => {
+    expect(
+      check("c1 set a 1..1", "c2 set b 1..1", "c3 get a 1..1", "c4 get b 1..1", "c5 get - 1..1"),
+    ).toEqual([]);
+  });
+
+  test("a miss that ends when the write is called is before it", () => {
+    expect(check("c1 set a 2..3", "c2 get - 3..4")).toEqual([]);
+    expect(check("c1 set a 2..3", "c2 get - 3.001..4")).toEqual(["c1#1", "c2#1"]);
+  });
+});
+
+describe("operations without a certain result", () => {
+  test("a failed write did not happen", () => {
+    expect(check("c1 set a 0..1", "c1 set b 2..3!", "c2 get a 4..5")).toEqual([]);
+    expect(check("c1 set a 0..1", "c1 delete 2..3!", "c2 get - 4..5")).not.toEqual([]);
+  });
+
+  test("reading the value of a failed write is reading from nowhere", () => {
+    const violations = violationsOf(linearizable, "c1 set a 0..1!", "c2 get a 2..3");
+    expect(certificateOf(violations)).toEqual(["c1#1", "c2#1"]);
+    expect(violations[0]?.summary).toContain("though set c1#1 on n1 (0.000 to 1.000 ms) failed to write it");
+  });
+
+  test("an indeterminate write may never happen, or long after its client gave up", () => {
+    expect(check("c1 set a 0..1", "c1 set b 2..3?", "c2 get a 9..10")).toEqual([]);
+    expect(check("c1 set a 0..1", "c1 set b 2..3?", "c2 get a 9..10", "c2 get b 11..12")).toEqual([]);
+    expect(check("c1 set a 0..1", "c1 set b 2..", "c2 get a 9..10", "c2 get b 11..12")).toEqual([]);
+  });
+
+  test("an indeterminate write that was seen has happened", () => {
+    expect(check("c1 set a 0..1", "c1 set b 2..3?", "c2 get b 4..5", "c2 get a 6..7")).toEqual([
+      "c1#1",
+      "c1#2",
+      "c2#1",
+      "c2#2",
+    ]);
+  });
+
+  test("a get without an answer says nothing", () => {
+    expect(check("c1 set a 0..1", "c2 get - 2..3?", "c2 get - 4..5!", "c2 get - 6..")).toEqual([]);
+  });
+});
+
+describe("a delete", () => {
+  test("removes the value", () => {
+    expect(check("c1 set a 0..1", "c1 delete 2..3", "c2 get - 4..5")).toEqual([]);
+  });
+
+  test("must not be undone: the value came back", () => {
+    const violations = violationsOf(linearizable, "c1 set a 0..1", "c1 delete 2..3", "c2 get a 4..5");
+    expect(certificateOf(violations)).toEqual(["c1#1", "c1#2", "c2#1"]);
+    expect(violations[0]?.summary).toContain("then delete c1#2 removed it, yet get c2#1");
+  });
+
+  test("without a certain end may come later, or never", () => {
+    expect(check("c1 set a 0..1", "c1 delete 2..3?", "c2 get a 4..5", "c2 get - 6..7")).toEqual([]);
+    expect(check("c1 set a 0..1", "c1 delete 2..3?", "c2 get a 4..5", "c2 get a 6..7")).toEqual([]);
+  });
+
+  test("that was seen is not undone either", () => {
+    expect(check("c1 set a 0..1", "c1 delete 2..3?", "c2 get - 4..5", "c2 get a 6..7")).not.toEqual([]);
+  });
+});
+
+describe("a miss, when nothing is evicted", () => {
+  test("is right before the first write and while it goes on", () => {
+    expect(check("c2 get - 0..1", "c1 set a 2..5", "c2 get - 3..4")).toEqual([]);
+  });
+
+  test("is wrong once the value was written, with nothing to remove it", () => {
+    const violations = violationsOf(linearizable, "c1 set a 0..1", "c2 get - 2..3");
+    expect(certificateOf(violations)).toEqual(["c1#1", "c2#1"]);
+    expect(violations[0]?.summary).toBe(
+      'get c2#1 on n1 (2.000 to 3.000 ms) found nothing in "k", although "a" was there by 1.000 ms ' +
+        "and nothing can have removed it: no delete, no expiry",
+    );
+  });
+
+  test("is wrong once somebody has seen the value of a write that still goes on", () => {
+    expect(check("c1 set a 0..9", "c2 get a 1..2", "c3 get - 3..4")).toEqual(["c1#1", "c2#1", "c3#1"]);
+  });
+
+  test("is wrong between two reads of one value", () => {
+    const violations = violationsOf(
+      linearizable,
+      "c1 set a 0..1",
+      "c2 get - 2..3",
+      "c2 get a 4..5",
+      "c1 delete 0..9",
+    );
+    expect(certificateOf(violations)).toEqual(["c1#1", "c2#1", "c2#2"]);
+    expect(violations[0]?.summary).toContain("get c2#2 found it later, at 4.000 ms");
+  });
+
+  test("is wrong when the only delete was before the write", () => {
+    expect(check("c1 delete 0..1", "c1 set a 2..3", "c2 get - 4..5")).toEqual(["c1#2", "c2#1"]);
+  });
+
+  test("may be after any delete that is still going on, or has no certain end", () => {
+    expect(check("c1 set a 2..3", "c3 delete 0..9", "c2 get - 4..5")).toEqual([]);
+    expect(check("c3 delete 0..1?", "c1 set a 2..3", "c2 get - 4..5")).toEqual([]);
+    expect(check("c3 delete 0..", "c1 set a 2..3", "c2 get - 4..5")).toEqual([]);
+  });
+
+  test("is one of two that a single delete cannot both explain", () => {
+    const lines = ["c1 set a 0..1", "c3 delete 2..9", "c2 get - 3..4", "c1 set b 5..6", "c2 get - 7..8"];
+    const violations = violationsOf(linearizable, ...lines);
+    expect(certificateOf(violations)).toEqual(["c1#1", "c3#1", "c2#1", "c1#2", "c2#2"]);
+    expect(violations[0]?.summary).toBe(
+      'get c2#1 and get c2#2 found nothing in "k", each after another value had been there, ' +
+        "but only delete c3#1 can have removed one",
+    );
+    expect(check(...lines, "c4 delete 5..6")).toEqual([]);
+    expect(check(...lines.filter((line) => !line.includes("3..4")))).toEqual([]);
+    expect(check(...lines.filter((line) => !line.includes("7..8")))).toEqual([]);
+  });
+});
+
+describe("expiry", () => {
+  test("explains a miss from call + ttl on", () => {
+    expect(check("c1 set a 10..12 ttl=20", "c2 get - 28..30")).toEqual([]);
+    expect(check("c1 set a 10..12 ttl=20", "c2 get - 28..29.999")).toEqual(["c1#1", "c2#1"]);
+  });
+
+  test("does not undo itself", () => {
+    expect(check("c1 set a 0..9 ttl=5", "c2 get - 10..11", "c2 get a 12..13")).toEqual([
+      "c1#1",
+      "c2#1",
+      "c2#2",
+    ]);
+  });
+
+  test("late is not this check's business", () => {
+    expect(check("c1 set a 0..1 ttl=5", "c2 get a 100..101")).toEqual([]);
+  });
+
+  test("of a value that was replaced explains nothing", () => {
+    expect(check("c1 set a 0..1 ttl=5", "c1 set b 2..3", "c2 get - 10..11")).toEqual(["c1#2", "c2#1"]);
+  });
+
+  test("of a value that may have come last explains the miss", () => {
+    expect(check("c1 set a 0..3 ttl=5", "c3 set b 2..4", "c2 get - 10..11")).toEqual([]);
+  });
+
+  test("of an indeterminate write that may have come last explains the miss", () => {
+    expect(check("c1 set a 0..1? ttl=5", "c1 set b 2..3", "c2 get - 10..11")).toEqual([]);
+  });
+
+  test("of a replaced value is shown with what replaced it", () => {
+    // a could have expired at 10 for a miss until 12, but b, which never expires, had replaced it by 9.
+    const lines = ["c1 set a 0..1 ttl=10", "c2 get a 5..6", "c3 set b 4..9", "c4 get - 8..12"];
+    expect(check(...lines)).toEqual(["c1#1", "c3#1", "c2#1", "c4#1"]);
+    expect(check(...lines.filter((line) => !line.includes("set b")))).toEqual([]);
+  });
+
+  test("of concurrent values is judged generously: the one known gap", () => {
+    // See register-misses.ts. The second miss needs b last, but then the first one is wrong.
+    const lines = [
+      "c1 set a 5..7 ttl=4",
+      "c2 set b 5..8 ttl=7",
+      "c3 set c 8..10",
+      "c4 get - 9..11",
+      "c4 get - 17..18",
+    ];
+    expect(check(...lines)).toEqual([]);
+    expect(check(...lines.slice(1))).toEqual(["c2#1", "c4#1"]);
+  });
+});
+
+describe("misses in other modes", () => {
+  const lost = ["c1 set a 0..1", "c2 get - 2..3"];
+  const cameBack = [...lost, "c2 get a 4..5"];
+
+  test("strict is the default", () => {
+    const strict = createLinearizable({ misses: "strict" });
+    expect(violationsOf(strict, ...lost)).toEqual(violationsOf(linearizable, ...lost));
+  });
+
+  test("evictable: a miss is an eviction, and an evicted value does not come back", () => {
+    const evictable = createLinearizable({ misses: "evictable" });
+    expect(violationsOf(evictable, ...lost)).toEqual([]);
+    const violations = violationsOf(evictable, ...cameBack);
+    expect(certificateOf(violations)).toEqual(["c1#1", "c2#1", "c2#2"]);
+    expect(violations[0]?.summary).toContain("then get c2#1 found nothing, yet get c2#2");
+  });
+
+  test("uninformative: a miss says nothing", () => {
+    const uninformative = createLinearizable({ misses: "uninformative" });
+    expect(violationsOf(uninformative, ...cameBack)).toEqual([]);
+    expect(violationsOf(uninformative, "c1 set a 0..1", "c1 set b 2..3", "c2 get a 4..5")).toHaveLength(1);
+  });
+});
+
+test("two writes of one value are refused, since no verdict on them would be right", () => {
+  expect(() => violationsOf(linearizable, "c1 set a 0..1", "c2 set a 2..3")).toThrow(
+    'c1#1 and c2#1 both write "a" to "k": the values written in a history must be unique',
+  );
+});
+
+test("the verdict does not depend on the order in which the operations are listed", () => {
+  const operations = history(
+    "c1 set a 0..9",
+    "c2 set b 0..9",
+    "c3 get a 1..2",
+    "c4 get b 1..3",
+    "c3 get a 4..5",
+    "c4 get b 6..7",
+  );
+  expect(linearizable.check(record(operations.toReversed()))).toEqual(linearizable.check(record(operations)));
+});

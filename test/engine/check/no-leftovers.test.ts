@@ -1,0 +1,39 @@
+import { expect, test } from "vitest";
+import { noLeftovers } from "../../../sim/engine/check/invariants/no-leftovers.ts";
+import type { MachineEnd } from "../../../sim/engine/contract/invariant.ts";
+import { history, record } from "./history-builder.ts";
+
+function machine(name: string, level?: number): MachineEnd {
+  const leftovers = level === undefined ? undefined : [{ name: "open requests", level, max: 3 }];
+  return { machine: name, incarnation: 1, isUp: true, bootedAtUs: 0, replicas: [], leftovers };
+}
+
+const late = ({ machine, leftovers }: MachineEnd) => ({ machine, replicas: null, leftovers });
+
+function check(operations: readonly string[], ...machines: readonly MachineEnd[]) {
+  return noLeftovers.check(record(history(...operations), { machines, settleMs: 10, endMs: 20 }));
+}
+
+test("what is left of work that is over must stay within what background work needs", () => {
+  expect(check(["c1 set a 0..1"], machine("n1", 3), machine("n2", 0), machine("n3"))).toEqual([]);
+  expect(check(["c1 set a 0..1"], machine("n1", 3), machine("n2", 4)).map(({ summary }) => summary)).toEqual([
+    "n2 had 4 open requests at 20.000 ms, 3 at most were expected",
+  ]);
+});
+
+test("machines are looked at before the last reads begin, too", () => {
+  const settled = [late(machine("n1", 3)), late(machine("n2", 4))];
+  const run = record(history("c1 get - 9000..9010 on=n2"), { settleMs: 9000, endMs: 20_000 });
+  expect(noLeftovers.check({ ...run, settled }).map(({ summary }) => summary)).toEqual([
+    "n2 had 4 open requests at 9000.000 ms, 3 at most were expected",
+  ]);
+  const busy = record(history("c1 get - 8000..8010 on=n2"), { settleMs: 9000, endMs: 20_000 });
+  expect(noLeftovers.check({ ...busy, settled })).toEqual([]);
+});
+
+test("an operation near the end may have left something on its machine", () => {
+  const machines = [machine("n1", 4), machine("n2", 4)];
+  expect(check(["c1 set a 9..11 on=n1"], ...machines).map(({ summary }) => summary.slice(0, 2))).toEqual([
+    "n2",
+  ]);
+});

@@ -1,0 +1,107 @@
+import { describe, expect, test } from "vitest";
+import { noNeedlessMessages } from "../../../sim/cache/invariants/no-needless-messages.ts";
+import { noNeedlessWaits } from "../../../sim/cache/invariants/no-needless-waits.ts";
+import type { RunRecord } from "../../../sim/engine/contract/invariant.ts";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import { history, record, type RecordParts } from "./history-builder.ts";
+
+/** Messages take 1 ms one way. */
+const roundTrips = { get: 1, set: 2, delete: 2, touch: 2, fill: 1 };
+
+function runOf(lines: readonly string[], parts: RecordParts = {}, plan: Partial<Plan> = {}): RunRecord {
+  const run = record(history(...lines), parts);
+  return {
+    ...run,
+    plan: { ...run.plan, phases: { healMs: 0, settleMs: 10, endMs: 1000 }, ...plan },
+    roundTrips,
+  };
+}
+
+describe("an operation that waits without need", () => {
+  const late = (lines: readonly string[], parts?: RecordParts, plan?: Partial<Plan>) =>
+    noNeedlessWaits
+      .check(runOf(lines, parts, plan))
+      .flatMap(({ operations }) => operations.map(({ id }) => id));
+
+  test("takes at least a message longer than its policy needs", () => {
+    expect(late(["c1 get a 20..22.999", "c1 set b 30..34.999"])).toEqual([]);
+    expect(late(["c1 get a 20..23", "c1 set b 30..35"])).toEqual(["c1#1", "c1#2"]);
+  });
+
+  test("is told with the time that it needs", () => {
+    const [violation] = noNeedlessWaits.check(runOf(["c1 get a 20..120"]));
+    expect(violation?.summary).toBe(
+      "1 operation took longer than 1 round trip of 2.000 ms while nothing was wrong; the first was get c1#1 on n1 " +
+        '(20.000 to 120.000 ms) of "k"',
+    );
+  });
+
+  test("may be as quick as its policy is for a node that has changed the key last", () => {
+    const lines = ["c1 set a 20..22", "c1 get a 30..32", "c1 set b 40..43", "c2 set c 50..54 on=n2"];
+    const lateAgain = (again?: number) =>
+      noNeedlessWaits
+        .check({ ...runOf(lines), roundTrips: { ...roundTrips, again } })
+        .flatMap(({ operations }) => operations.map(({ id }) => id));
+    expect(lateAgain()).toEqual([]);
+    expect(lateAgain(1)).toEqual(["c1#3"]);
+  });
+
+  test("may wait for its loader", () => {
+    const loads = [{ operation: "c1#1", machine: "n1", key: "k", fromUs: 22_000, untilUs: 62_000 }];
+    expect(late(["c1 getOrLoad a 20..64"], { loads })).toEqual([]);
+    expect(late(["c1 getOrLoad a 20..67"], { loads })).toEqual(["c1#1"]);
+  });
+
+  test.each([
+    ["has just started", ["c1 get a 5..30"], {}, {}],
+    [
+      "had a fault",
+      ["c1 get a 20..50"],
+      { faults: [{ kind: "pause", startMs: 15, endMs: 16, machine: "n3" }] },
+      {},
+    ],
+    ["is used by others", ["c1 get a 20..50", "c2 set b 49..51"], {}, {}],
+    ["has messages under way", ["c1 set a 20..24", "c2 get a 25..50"], {}, {}],
+    ["holds a value that may have ended", ["c1 set a 20..24 ttl=10", "c2 get - 29..50"], {}, {}],
+    ["has an open write", ["c1 set a 20..24?", "c2 get a 100..150"], {}, {}],
+    [
+      "has random latencies",
+      ["c1 get a 20..50"],
+      {},
+      { network: { latency: { kind: "uniform", min: 1, max: 2 }, loss: 0, duplicate: 0, reorder: 0 } },
+    ],
+    ["takes detours", ["c1 get a 20..50"], {}, { detours: { "send-twice": 1 } }],
+  ] as const)("is not known where the cluster %s", (_, lines, parts, plan) => {
+    expect(late(lines, parts as RecordParts, plan as Partial<Plan>)).toEqual([]);
+  });
+});
+
+describe("when a run has settled", () => {
+  const reads = ["c1 get a 20..22", "c2 get a 30..32 on=n2", "c3 get a 40..42 on=n3", "c1 get a 50..52"];
+  const owners = () => ["n1", "n2", "n3"];
+  const found = (requests: number, lines = reads) =>
+    noNeedlessMessages
+      .check({
+        ...runOf(lines, { owners }),
+        sentWhenSettled: new Map([
+          ["read", requests],
+          ["ping", 1000],
+        ]),
+      })
+      .map(({ summary }) => summary);
+
+  test("each reader may ask every other owner once, and the first may write", () => {
+    expect(found(12)).toEqual([]);
+    expect(found(13)).toEqual([
+      "After the run had settled, nodes sent 13 requests for 4 reads, which need 12 at most",
+    ]);
+  });
+
+  test("readers at the same time may have more to do", () => {
+    expect(found(100, ["c1 get a 20..25", "c2 get a 24..26"])).toEqual([]);
+  });
+
+  test("who waits for longer than a retry may ask again", () => {
+    expect(found(14, [...reads.slice(0, 3), "c1 get a 50..160"])).toEqual([]);
+  });
+});

@@ -1,0 +1,264 @@
+import { describe, expect, test } from "vitest";
+import { formatByName } from "../../../sim/engine/check/formats/history-format.ts";
+import { check, edn, NOTHING_READ } from "./check-text.ts";
+
+describe("what came first", () => {
+  const first = [
+    "0 invoke write 1 @1000",
+    "0 ok write 1 @2000",
+    "0 invoke write 2 @5000",
+    "0 ok write 2 @6000",
+  ];
+  const second = ["1 invoke read @3000", "1 ok read 1 @4000"];
+  const stale = ["1 invoke read @7000", "1 ok read 1 @8000"];
+
+  test("is refused where lines and times disagree and it matters, until the user decides", async () => {
+    const joined = edn(...first, ...second);
+    expect(await check(joined)).toBe(
+      "5: by its time line 5 is earlier than line 4 (and 1 more like it): in the order of the lines the history is a " +
+        "violation, in that of the times linearizable; say --order lines or --order times",
+    );
+    expect(await check(joined, { order: "lines" })).toMatchObject({ verdict: "violation", order: "lines" });
+    expect(await check(joined, { order: "times" })).toMatchObject({
+      verdict: "linearizable",
+      order: "times",
+    });
+  });
+
+  test("is decided in the same way where values expire", async () => {
+    const withTtl = (...lines: readonly string[]) =>
+      edn(...lines).replace(":f :write", ":ttl-ms 5000, :f :write");
+    const joined = withTtl(...first, ...second);
+    expect(await check(joined)).toMatch(/say --order lines or --order times$/);
+    expect(await check(joined, { order: "lines" })).toMatchObject({ verdict: "violation" });
+    expect(await check(joined, { order: "times" })).toMatchObject({ verdict: "linearizable" });
+    // Of events with one time the lines tell the order.
+    const coarse = [...first, ...second].map((line) => line.replace(/@\d+/, "@1000"));
+    expect(await check(withTtl(...coarse))).toMatchObject({ verdict: "violation" });
+    // The times still say when a value may be gone.
+    const options = { order: "lines", dialect: { nilRead: "absent" } } as const;
+    const missed = (ns: number) =>
+      withTtl(
+        "1 invoke read @9000",
+        "1 ok read @9500",
+        ...first.slice(0, 2),
+        "1 invoke read @3000",
+        `1 ok read @${ns}`,
+      );
+    expect(await check(missed(5_000_000_000), options)).toMatchObject({ verdict: "violation" });
+    expect(await check(missed(5_000_001_000), options)).toMatchObject({ verdict: "linearizable" });
+  });
+
+  test("matters as well where the lines alone would let a violation pass", async () => {
+    const joined = edn(...stale, ...first).replace(":value 1, :time 8000", ":value nil, :time 8000");
+    expect(await check(joined, { dialect: { nilRead: "absent" } })).toMatch(
+      /^3: by its time .* of the lines the history is linearizable, in that of the times a violation/,
+    );
+  });
+
+  test("is remarked where some lines are a little late and the verdict is the same", async () => {
+    const late = edn(
+      "0 invoke write 1 @1000",
+      "1 invoke read @1002",
+      "2 invoke read @1001",
+      "0 ok write 1 @2000",
+    );
+    expect(await check(late)).toMatchObject({
+      verdict: "linearizable",
+      order: "lines",
+      notes: [
+        "by its time line 3 is earlier than line 2: the verdict is the same in the order of the lines and in that of " +
+          "the times.",
+        NOTHING_READ,
+      ],
+    });
+    expect(await check(late, { order: "lines" })).toMatchObject({ notes: [NOTHING_READ] });
+  });
+
+  test("can be the times alone, whatever the order of the lines", async () => {
+    const newestFirst = edn(...[...first, ...stale].toReversed());
+    expect(await check(newestFirst)).toMatch(
+      /^1: process 1 returns from read, .* --order times goes by their times/,
+    );
+    expect(await check(newestFirst, { order: "times" })).toMatchObject({ verdict: "violation" });
+  });
+
+  test("cannot be shown where some lines have no time", async () => {
+    const some = edn(...first, ...second, "2 invoke read");
+    expect(await check(some)).toMatch(/^5: .* and some lines have no time; --order lines/);
+    expect(await check(some, { order: "times" })).toBe(
+      "7: it has no :time, so that --order times cannot place it",
+    );
+  });
+
+  test.each([
+    ["nanoseconds", "1000", "900"],
+    ["nanoseconds since 1970", "1740823201001000100", "1740823201001000000"],
+    ["dates", '#inst "2025-03-01T00:00:00.100-00:00"', '"2025-03-01T01:00:00+02:00"'],
+  ])("is read from times in %s", async (_, later, earlier) => {
+    const text = `{:process 0 :type :invoke :f :read :time ${later}} {:process 1 :type :invoke :f :read :time ${earlier}}`;
+    expect(await check(text)).toMatchObject({
+      notes: [expect.stringMatching(/^by its time line 1 is earlier/), NOTHING_READ],
+    });
+  });
+
+  test("is seen as well in logs of Jepsen that were put into one file", async () => {
+    const log = (time: string, event: string): string =>
+      `${time}{GMT}\tINFO\t[jepsen worker 0] jepsen.util: ${event}\n`;
+    const writes = [
+      "0\t:invoke\t:write\t1",
+      "0\t:ok\t:write\t1",
+      "0\t:invoke\t:write\t2",
+      "0\t:ok\t:write\t2",
+    ];
+    const joined =
+      writes.map((event, index) => log(`2024-02-29 23:59:5${2 * index},000`, event)).join("") +
+      log("2024-02-29 23:59:53,000", "1\t:invoke\t:read\tnil") +
+      log("2024-02-29 23:59:53,500", "1\t:ok\t:read\t1");
+    expect(await check(joined)).toMatch(/^5: .* a violation, in that of the times linearizable/);
+  });
+
+  test("is refused where an index goes back and there are no times", async () => {
+    const event = (index: number, rest: string): string => `{:index ${index}, :process 0, ${rest}}\n`;
+    const one = event(0, ":type :invoke, :f :write, :value 1") + event(1, ":type :ok, :f :write, :value 1");
+    expect(await check(one)).toMatchObject({ verdict: "linearizable" });
+    expect(await check(one + one)).toMatch(/^3: its index is 0, but that of line 2 is 1: .*--order lines/);
+    expect(await check(one + one, { order: "lines" })).toMatchObject({ verdict: "linearizable" });
+  });
+});
+
+describe("keys that are part of the values", () => {
+  const call = (process: number, f: string, value: string, answer = value): string[] => [
+    `${process} invoke ${f} ${value}`,
+    `${process} ok ${f} ${answer}`,
+  ];
+
+  test.each([
+    [
+      "a queue",
+      [
+        ...call(0, "enqueue", "[1 7]"),
+        ...call(1, "enqueue", "[2 8]"),
+        ...call(2, "dequeue", "[2 nil]", "[2 8]"),
+      ],
+    ],
+    ["a counter", [...call(0, "add", "[1 5]"), ...call(0, "read", "[2 nil]", "[2 0]")]],
+    [
+      "a set",
+      [...call(0, "add", "[1 5]"), ...call(0, "add", "[2 6]"), ...call(0, "read", "[1 nil]", "[1 [5]]")],
+    ],
+    ["a lock", [...call(0, "acquire", "[1 nil]"), ...call(1, "acquire", "[2 nil]")]],
+    [
+      "a register with cas",
+      [...call(0, "write", "[1 5]"), ...call(1, "read", "[2 nil]"), ...call(0, "cas", "[1 [5 6]]")],
+    ],
+  ])("are found in %s", async (_, lines) => {
+    expect(await check(edn(...lines))).toMatchObject({ verdict: "linearizable", keys: "pairs", keyCount: 2 });
+  });
+
+  test("are not made up where values are pairs", async () => {
+    const plain = edn(
+      ...call(0, "write", "[1 5]"),
+      ...call(1, "read", "nil", "[1 5]"),
+      ...call(1, "cas", "[[1 5] [2 5]]"),
+    );
+    expect(await check(plain)).toMatchObject({ verdict: "linearizable", keys: "none", keyCount: 1 });
+    expect(await check(edn(...call(0, "cas", "[nil 1]"), ...call(0, "cas", "[1 nil]")))).toMatchObject({
+      verdict: "linearizable",
+      keys: "none",
+    });
+  });
+
+  test("are not made up where members of a set are pairs", async () => {
+    const members = edn(
+      ...call(0, "add", "[1 2]"),
+      ...call(0, "add", "[1 3]"),
+      ...call(1, "read", "nil", "[[1 2] [1 3]]"),
+    );
+    expect(await check(members)).toMatchObject({ verdict: "linearizable", keys: "none", notes: [] });
+    const first = edn(...call(0, "write", "[1 nil]"), ...call(1, "read", "nil", "[1 nil]"));
+    expect(await check(first)).toMatchObject({ verdict: "linearizable", keys: "none" });
+  });
+
+  test("are asked for where nothing tells them from values and it matters", async () => {
+    const locks = edn(...call(0, "acquire", '[1 "a"]'), ...call(1, "acquire", '[2 "b"]'));
+    expect(await check(locks)).toBe(
+      "1: each value is a pair, perhaps of a key and a value: without keys the history is a violation, with keys " +
+        "linearizable; say --keys none or --keys pairs",
+    );
+    expect(await check(locks, { keys: "pairs" })).toMatchObject({ verdict: "linearizable", keyCount: 2 });
+    expect(await check(locks, { keys: "none" })).toMatchObject({ verdict: "violation", keyCount: 1 });
+    const writes = edn(...call(0, "enqueue", "[1 7]"));
+    expect(await check(writes)).toMatchObject({
+      verdict: "linearizable",
+      notes: [expect.stringContaining("the same"), NOTHING_READ],
+    });
+  });
+
+  test("may be in answers alone", async () => {
+    const text = edn(
+      ...call(0, "enqueue", "[1 7]"),
+      ...call(0, "enqueue", "[2 8]"),
+      ...call(1, "dequeue", "nil", "[2 8]"),
+    );
+    const note =
+      "each value is a pair, perhaps of a key and a value: with keys the history is linearizable (--keys pairs).";
+    expect(await check(text)).toMatchObject({ verdict: "violation", notes: [note] });
+    expect(await check(text, { keys: "pairs" })).toMatchObject({ verdict: "linearizable", keyCount: 2 });
+  });
+
+  test("must be everywhere if the user says so", async () => {
+    expect(await check(edn(...call(0, "write", "5")), { keys: "pairs" })).toBe(
+      "1: the write is not called with a pair of key and value, but with 5",
+    );
+  });
+});
+
+test("who took part is counted: clients by number or name, and apart from them the nemesis", async () => {
+  const text = edn(
+    ":nemesis info start",
+    "0 invoke write 1",
+    '"till-2" invoke read',
+    ":nemesis info start :done",
+    '"till-2" ok read 9',
+  );
+  expect(await check(text)).toEqual({
+    verdict: "violation",
+    keyCount: 1,
+    model: "register",
+    clientCount: 2,
+    keys: "none",
+    order: "lines",
+    initial: "null",
+    nemesisEventCount: 2,
+    notes: [],
+  });
+  expect(await check(edn(":nemesis info start"))).toBe(
+    "1: there is no operation in it, only 1 event of the nemesis",
+  );
+});
+
+test("whoever only remarks things is no client, but a client whose call is lost is noticed", async () => {
+  const remarks = edn("0 invoke write 1", "killer info kill", "killer info heal");
+  expect(await check(remarks)).toMatchObject({ clientCount: 1, nemesisEventCount: 2 });
+  const lost = edn("a info write 1", "a invoke read", "a ok read 1");
+  expect(await check(lost)).toBe("1: process a returns from write, which it has not called");
+});
+
+test("a failed cas that gives another reason found nothing out", async () => {
+  const log = (end: string): string =>
+    [
+      "0\t:invoke\t:write\t1",
+      "0\t:ok\t:write\t1",
+      "0\t:invoke\t:cas\t[1 2]",
+      `0\t:fail\t:cas\t[1 2]${end}`,
+      "",
+    ].join("\n");
+  expect(await check(log(""))).toMatchObject({ verdict: "violation" });
+  expect(await check(log("\t:connection-refused"))).toMatchObject({ verdict: "linearizable" });
+});
+
+test("a format that does not fit is refused with the one that does", async () => {
+  const log = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n";
+  expect(await check(log, { format: formatByName("json") })).toMatch(/; it looks like --format jepsen$/);
+});

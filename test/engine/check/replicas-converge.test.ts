@@ -1,0 +1,133 @@
+import { expect, test } from "vitest";
+import { replicasConverge } from "../../../sim/engine/check/invariants/replicas-converge.ts";
+import type { MachineEnd, ReplicaEntry } from "../../../sim/engine/contract/invariant.ts";
+import { history, record } from "./history-builder.ts";
+
+/** `k=a` is value a under key k, `k=` a tombstone; the fingerprint is the value. */
+function machine(name: string, ...entries: readonly string[]): MachineEnd {
+  const replicas = entries.map((entry): ReplicaEntry => {
+    const [key, value] = entry.split("=") as [string, string];
+    return { key, fingerprint: `version of ${value}`, value: value === "" ? null : value };
+  });
+  return { machine: name, incarnation: 1, isUp: true, bootedAtUs: 0, replicas };
+}
+
+function down(end: MachineEnd): MachineEnd {
+  return { ...end, isUp: false };
+}
+
+function check(owners: readonly string[] | null, ...machines: readonly MachineEnd[]) {
+  const writes = ["c1 set a 0..1", "c2 set b 2..3?", "c3 set c 4..5", "c1 set old 6..7 ttl=100"];
+  const operations = history(...writes, "c1 delete 8..9");
+  return replicasConverge.check(record(operations, { machines, owners: () => owners }));
+}
+
+const OWNERS = ["n1", "n2", "n3"];
+
+test("owners with equal records have converged", () => {
+  expect(check(OWNERS, machine("n1", "k=a"), machine("n2", "k=a"), machine("n3", "k=a"))).toEqual([]);
+  expect(check(OWNERS, machine("n1"), machine("n2"), machine("n3"))).toEqual([]);
+});
+
+test("owners with different records have not", () => {
+  const [violation, ...others] = check(
+    OWNERS,
+    machine("n1", "k=a"),
+    machine("n2", "k=b"),
+    machine("n3", "k=a"),
+  );
+  expect(others).toEqual([]);
+  expect(violation).toMatchObject({
+    invariant: "replicas-converge",
+    key: "k",
+    summary: 'The copies of "k" differ when the run ends: n1 and n3 hold "a"; n2 holds "b"',
+  });
+  expect(violation?.operations.map(({ id }) => id)).toEqual(["c1#1", "c2#1"]);
+  expect(violation?.notes).toContain('"b" was written by set c2#1 on n1 (2.000 to 3.000 ms): indeterminate.');
+});
+
+test("the last reads of a run may bring owners to an agreement that they had not reached by themselves", () => {
+  const agreed = [machine("n1", "k=a"), machine("n2", "k=a"), machine("n3", "k=a")];
+  const summaryOf = (written: string, ...settled: readonly MachineEnd[]) => {
+    const operations = history(`c1 set a 0..1 key=${written}`, "c2 get a 11..12");
+    const run = record(operations, { machines: agreed, owners: () => OWNERS });
+    const phases = { healMs: 5, settleMs: 10, endMs: 20 };
+    return replicasConverge.check({ ...run, settled, plan: { ...run.plan, phases } })[0]?.summary;
+  };
+  const differing = [machine("n1", "k=a"), machine("n2"), machine("n3", "k=a")];
+  expect(summaryOf("k", ...differing)).toBe(
+    'The copies of "k" differ when all must have settled: n1 and n3 hold "a"; n2 holds nothing',
+  );
+  expect(summaryOf("k", ...agreed)).toBeUndefined();
+  // Who was down then had nothing to agree on.
+  const isDown = { machine: "n2", replicas: null };
+  expect(summaryOf("k", machine("n1", "k=a"), isDown as never, machine("n3", "k=a"))).toBeUndefined();
+});
+
+test("a key that is written to until the run ends is not judged", () => {
+  const differ = [machine("n1", "k=a"), machine("n2", "k=b"), machine("n3", "k=a")];
+  const outcomeOf = (...lines: readonly string[]) => {
+    const run = record(history(...lines), { machines: differ, owners: () => OWNERS });
+    const phases = { ...run.plan.phases, settleMs: 10 };
+    return replicasConverge.check({ ...run, plan: { ...run.plan, phases } });
+  };
+  expect(outcomeOf("c1 set a 0..1", "c2 set b 8..10")).toHaveLength(1);
+  expect(outcomeOf("c1 set a 0..1", "c2 set b 8..11")).toEqual([]);
+  expect(outcomeOf("c1 set a 0..1", "c2 delete 11..12")).toEqual([]);
+  // A read leaves the key as it is.
+  expect(outcomeOf("c1 set a 0..1", "c2 set b 8..9", "c3 get a 11..12")).toHaveLength(1);
+});
+
+test("an owner without a record differs from one with a record or a tombstone", () => {
+  expect(check(OWNERS, machine("n1", "k=a"), machine("n2"), machine("n3", "k=a"))[0]?.summary).toBe(
+    'The copies of "k" differ when the run ends: n1 and n3 hold "a"; n2 holds nothing',
+  );
+  expect(check(OWNERS, machine("n1", "k="), machine("n2", "k="), machine("n3"))[0]?.summary).toBe(
+    'The copies of "k" differ when the run ends: n1 and n2 hold a tombstone; n3 holds nothing',
+  );
+});
+
+test("machines that are down or own nothing do not count", () => {
+  expect(check(OWNERS, machine("n1", "k=a"), down(machine("n2", "k=b")), machine("n3", "k=a"))).toEqual([]);
+  expect(check(["n1", "n3"], machine("n1", "k=a"), machine("n2", "k=b"), machine("n3", "k=a"))).toEqual([]);
+});
+
+test("a value that may have expired counts as no record", () => {
+  expect(check(OWNERS, machine("n1", "k=old"), machine("n2"), machine("n3", "k=old"))).toEqual([]);
+  expect(check(null, machine("n1", "k=old"), machine("n2", "k=a"))).toEqual([]);
+  expect(check(OWNERS, machine("n1", "k=old"), machine("n2", "k=a"), machine("n3"))[0]?.summary).toBe(
+    'The copies of "k" differ when the run ends: n1 and n3 hold nothing; n2 holds "a"',
+  );
+});
+
+test("without owners only the machines that hold a copy count", () => {
+  expect(check(null, machine("n1", "k=a"), machine("n2"), machine("n3", "k=a"))).toEqual([]);
+  expect(check(null, machine("n1", "k=a"), machine("n2"), machine("n3", "k=b"))).toHaveLength(1);
+});
+
+test("one violation a key, in the order of the keys", () => {
+  const violations = check(
+    OWNERS,
+    machine("n1", "z=a", "b=a", "m=c"),
+    machine("n2", "m=c"),
+    machine("n3", "m=c"),
+  );
+  expect(violations.map(({ key }) => key)).toEqual(["b", "z"]);
+});
+
+test("a tombstone at the end of its grace may be gone on another machine", () => {
+  const holding = machine("n1", "k=");
+  const isEnding = true as const;
+  const ending = { ...holding, replicas: holding.replicas.map((entry) => ({ ...entry, isEnding })) };
+  expect(check(OWNERS, ending, machine("n2"), machine("n3"))).toEqual([]);
+  expect(check(OWNERS, holding, machine("n2"), machine("n3"))).toHaveLength(1);
+});
+
+test("a tombstone may be what is left of a value that has expired, unless something was written later", () => {
+  const stub = [machine("n1"), machine("n2"), machine("n3", "k=")];
+  const outcomeOf = (...lines: readonly string[]) =>
+    replicasConverge.check(record(history(...lines), { machines: stub, owners: () => OWNERS }));
+  expect(outcomeOf("c1 set a 0..1 ttl=100")).toEqual([]);
+  expect(outcomeOf("c1 set a 0..1")).toHaveLength(1);
+  expect(outcomeOf("c1 set a 0..1 ttl=100", "c2 delete 2..3")).toHaveLength(1);
+});

@@ -1,0 +1,33 @@
+import { expect, test } from "vitest";
+import { runName, subjectName, subjectTitle } from "../../../sim/engine/contract/subject.ts";
+
+test("a variant goes by its own name, anything else by its policy's", () => {
+  const policies = [
+    "abd",
+    "quorum(read=1,write=2)",
+    "./my-policy.ts",
+    "./shop.sim.ts#careful",
+    "../a.b/c.js#x",
+  ];
+  expect(policies.map(subjectName)).toEqual([
+    "abd",
+    "quorum(read=1,write=2)",
+    "my-policy.ts",
+    "careful",
+    "x",
+  ]);
+});
+
+test("the heading says what all of them are", () => {
+  expect(subjectTitle(["abd", "naive"])).toBe("policy");
+  expect(subjectTitle(["./a.ts#x", "./a.ts#y"])).toBe("variant");
+  expect(subjectTitle(["./a.ts"])).toBe("file");
+  expect(subjectTitle(["abd", "./a.ts#y"])).toBe("policy");
+});
+
+test("a run is named after what it tests", () => {
+  const run = { scenario: "calm", seed: 3 };
+  expect(runName({ ...run, system: "cache", policy: "abd" })).toBe("calm, policy abd, seed 3");
+  expect(runName({ ...run, system: "./a.ts", policy: "./a.ts" })).toBe("calm, ./a.ts, seed 3");
+  expect(runName({ ...run, system: "./a.ts", policy: "./a.ts#x" })).toBe("calm, ./a.ts, variant x, seed 3");
+});

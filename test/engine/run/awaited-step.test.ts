@@ -1,0 +1,145 @@
+import { expect, test } from "vitest";
+import type { TraceEvent } from "../../../sim/engine/kernel/trace-sink.ts";
+import { invariants } from "../../../sim/cache/invariants/index.ts";
+import { systems } from "../../../sim/cache/index.ts";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import { faultTimes } from "../../../sim/campaign/report/run/fault-times.ts";
+import { faultText } from "../../../sim/campaign/report/run/plan-summary.ts";
+import { shrink } from "../../../sim/engine/shrink/shrink.ts";
+import type { Fault } from "../../../sim/engine/world/faults/index.ts";
+import type { When } from "../../../sim/engine/world/faults/when.ts";
+import { cachePlan, replayCache } from "../../support/cache-plan.ts";
+
+/** Faults that begin at a step of the protocol. */
+
+function crashOf(machine: string, when: Partial<When>): Fault {
+  const step = { machine, number: 1, lastsMs: 300, ...when };
+  return { kind: "crash", startMs: 100, endMs: 2000, machine, when: step };
+}
+
+/** Three writes of n1, at 200, 300 and 400 ms, which n2 and n3 store 5 ms later. */
+const writes: Plan["operations"] = [1, 2, 3].map((n) => {
+  return { id: `c1#${n}`, client: "c1", atMs: 100 + n * 100, f: "set", key: "k", input: { value: `${n}` } };
+});
+
+async function eventsWith(fault: Fault, changes: Partial<Plan> = {}): Promise<readonly TraceEvent[]> {
+  const { events } = await replayCache(cachePlan({ operations: writes, faults: [fault], ...changes }));
+  return events;
+}
+
+/** The kind of a message that was sent or received. */
+function typeOf({ data }: TraceEvent): unknown {
+  return (data as { readonly message?: { readonly type?: unknown } }).message?.type;
+}
+
+test.each([1, 2, 3])("a machine crashes right after it has confirmed for the %d. time", async (number) => {
+  const events = await eventsWith(crashOf("n2", { sends: ["store-reply"], number }));
+  const crash = events.findIndex(({ kind, machine }) => kind === "machine.crash" && machine === "n2");
+  const confirmed = events
+    .slice(0, crash)
+    .filter(
+      (event) => event.kind === "net.send" && event.machine === "n2" && typeOf(event) === "store-reply",
+    );
+  expect(confirmed).toHaveLength(number);
+  expect(events[crash]?.timeUs).toBe(confirmed.at(-1)?.timeUs);
+  // Its confirmation is on its way and arrives.
+  const arrived = events.filter((event) => event.kind === "net.deliver" && typeOf(event) === "store-reply");
+  expect(arrived.some(({ data, timeUs }) => (data as { from: string }).from === "n2" && timeUs > 0)).toBe(
+    true,
+  );
+});
+
+test("it restarts when the fault has lasted, and the trace says which step set it off", async () => {
+  const fault = crashOf("n2", { receives: ["store"], lastsMs: 250 });
+  const events = await eventsWith(fault);
+  const start = events.find(({ kind }) => kind === "fault.start");
+  const cause = events.find(({ index }) => index === start?.cause);
+  expect(cause?.timeUs).toBe(start?.timeUs);
+  const boots = events.filter(({ kind, machine }) => kind === "machine.boot" && machine === "n2");
+  const startUs = start?.timeUs ?? 0;
+  expect(boots.map(({ timeUs }) => timeUs)).toEqual([0, startUs + 250_000]);
+  expect(faultTimes(fault, events)).toEqual({ startUs, endUs: startUs + 250_000 });
+});
+
+test("a fault is over at its end, however late it began", async () => {
+  const events = await eventsWith({ ...crashOf("n2", { sends: ["store-reply"], number: 3 }), endMs: 500 });
+  expect(events.find(({ kind }) => kind === "fault.stop")?.timeUs).toBe(500_000);
+});
+
+test("without the step nothing happens", async () => {
+  const fault = crashOf("n2", { sends: ["vote-reply"] });
+  const events = await eventsWith(fault);
+  expect(events.filter(({ kind }) => kind.startsWith("fault.")).map(({ kind }) => kind)).toEqual([
+    "fault.wait",
+  ]);
+  expect(faultTimes(fault, events)).toBeNull();
+});
+
+test("a link is cut while a message is on its way", async () => {
+  const events = await eventsWith({
+    kind: "partition",
+    startMs: 100,
+    endMs: 2000,
+    shape: "halves",
+    left: ["n2"],
+    right: ["n1", "n3"],
+    when: { machine: "n2", sends: ["store-reply"], number: 1, lastsMs: 50 },
+  });
+  const lost = events.filter((event) => event.kind === "net.drop" && typeOf(event) === "store-reply");
+  expect(lost.map(({ data }) => (data as { reason: string }).reason)).toContain("partition");
+});
+
+test("a machine that is catching up restarts again, and a fault waits for a state of the members", async () => {
+  const first: Fault = { kind: "crash", startMs: 500, endMs: 700, machine: "n3" };
+  const again: Fault = { ...crashOf("n3", { receives: ["pull-reply"] }), startMs: 701 };
+  const { events } = await replayCache(cachePlan({ operations: writes, faults: [first, again] }));
+  const boots = events.filter(({ kind, machine }) => kind === "machine.boot" && machine === "n3");
+  expect(boots).toHaveLength(3);
+
+  const cluster = { machines: ["n1", "n2", "n3", "s1"], spares: ["s1"], replication: 3 };
+  const changes = [{ atMs: 500, add: ["s1"] }];
+  const during = await eventsWith(crashOf("n1", { reaches: ["configuration changing"] }), {
+    cluster,
+    changes,
+  });
+  const start = during.find(({ kind }) => kind === "fault.start");
+  expect(start?.timeUs).toBeGreaterThanOrEqual(500_000);
+  expect(during.find(({ index }) => index === start?.cause)?.data).toMatchObject({
+    type: "cache.membership.changed",
+  });
+});
+
+test("words say for what a fault waits", () => {
+  expect(faultText(crashOf("n2", { sends: ["store-reply", "policy-reply"], number: 3 }))).toBe(
+    "crash machine n2, once n2 has sent store-reply or policy-reply 3 times, for 300 ms",
+  );
+  expect(faultText(crashOf("n2", { reaches: ["caught-up"] }))).toBe(
+    "crash machine n2, once n2 has reached caught-up, for 300 ms",
+  );
+});
+
+test("shrinking leaves of a step what the failure needs", async () => {
+  // n2 has the first value, never hears of the others, and goes on answering with what it has.
+  const fault: Fault = {
+    kind: "partition",
+    startMs: 100,
+    endMs: 3000,
+    shape: "halves",
+    left: ["n1", "n3"],
+    right: ["n2"],
+    when: { machine: "n1", sends: ["read", "store", "vote"], number: 3, lastsMs: 2345.678 },
+  };
+  const reads = [
+    { id: "c3#1", client: "c3", atMs: 3300, f: "get", key: "k" },
+    { id: "c2#1", client: "c2", atMs: 3500, f: "get", key: "k" },
+  ];
+  const plan = cachePlan({
+    policy: "naive",
+    invariants: ["linearizable"],
+    operations: [...writes, ...reads],
+    faults: [fault],
+  });
+  const shrunk = await shrink(plan, { registry: { systems, invariants } });
+  const [left] = shrunk.kind === "shrunk" ? shrunk.plan.faults : [];
+  expect(left?.when).toEqual({ machine: "n1", sends: ["store"], number: 3, lastsMs: 2000 });
+});

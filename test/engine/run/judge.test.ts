@@ -1,0 +1,72 @@
+import { describe, expect, test } from "vitest";
+import type { Operation } from "../../../sim/engine/contract/history.ts";
+import type { RunRecord } from "../../../sim/engine/contract/invariant.ts";
+import { linearizable } from "../../../sim/engine/check/invariants/linearizable.ts";
+import { judge, recordUntil } from "../../../sim/engine/run/judge.ts";
+import { cachePlan } from "../../support/cache-plan.ts";
+
+function operation(
+  number: number,
+  kind: "set" | "get",
+  value: string | null,
+  callUs: number,
+  returnUs = callUs + 5,
+): Operation {
+  return {
+    id: `c1#${number}`,
+    client: "c1",
+    machine: "n1",
+    key: "k",
+    kind,
+    value,
+    ttlMs: null,
+    callUs,
+    returnUs,
+    deadlineUs: callUs + 1000,
+    result: "ok",
+    error: null,
+  };
+}
+
+/** The last get finds what was replaced. */
+const history = [
+  operation(1, "set", "old", 10),
+  operation(2, "set", "new", 20),
+  operation(3, "get", "old", 30),
+];
+
+const card = {
+  name: "p",
+  summary: "",
+  promises: [],
+  promisesUntil: { storm: ["linearizable"], flood: ["other"] },
+};
+
+function verdictWith(excuses: RunRecord["excuses"]): readonly (string | undefined)[] {
+  const record = { plan: cachePlan(), history, excuses } as unknown as RunRecord;
+  return judge(record, [linearizable], card).map(({ endedBy }) => endedBy);
+}
+
+describe("what was broken when a promise had ended", () => {
+  test("is a failure if that was broken before", () => {
+    expect(verdictWith([{ probe: "storm", atUs: 40 }])).toEqual([undefined]);
+  });
+
+  test("is none if it took what came after", () => {
+    expect(verdictWith([{ probe: "storm", atUs: 35 }])).toEqual(["storm"]);
+    expect(verdictWith([{ probe: "storm", atUs: 25 }])).toEqual(["storm"]);
+  });
+
+  test("is a failure if another promise has ended", () => {
+    expect(verdictWith([{ probe: "flood", atUs: 5 }])).toEqual([undefined]);
+  });
+});
+
+test("what was under way at a moment may have happened or not, and nobody had read anything", () => {
+  const record = { history: [...history, operation(4, "set", "last", 31, 50)] } as unknown as RunRecord;
+  expect(recordUntil(record, 32).history).toMatchObject([
+    { id: "c1#1", result: "ok" },
+    { id: "c1#2", result: "ok" },
+    { id: "c1#4", result: "indeterminate", returnUs: Number.POSITIVE_INFINITY },
+  ]);
+});

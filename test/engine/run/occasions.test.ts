@@ -1,0 +1,75 @@
+import { expect, test } from "vitest";
+import type { Fault } from "../../../sim/engine/world/faults/index.ts";
+import { cachePlan, replayCache } from "../../support/cache-plan.ts";
+
+/** Each machine crashes once it has answered a read for the first time. */
+const crashes = ["n1", "n2", "n3"].map((machine): Fault => {
+  const when = { machine, sends: ["read-reply"], number: 1, lastsMs: 500 };
+  return { kind: "crash", startMs: 1000, endMs: 9000, machine, when };
+});
+const reads = Array.from({ length: 200 }, (_, index) => {
+  const client = `c${(index % 3) + 1}`;
+  return { id: `${client}#${index}`, client, atMs: 1000 + index * 20, f: "get", key: "a" };
+});
+
+/** The machines that crash, and how many are without their memory at the same time, until they have caught up. */
+async function crashesOf(forgettingMax?: number) {
+  const { events, outcome } = await replayCache({
+    ...cachePlan({ operations: reads, faults: crashes }),
+    ...(forgettingMax !== undefined && { forgettingMax }),
+  });
+  const times = events.flatMap(({ kind, timeUs }) => (kind === "machine.crash" ? [timeUs / 1000] : []));
+  return { times, violations: outcome.violations };
+}
+
+test("without a limit, a machine crashes while another one is down", async () => {
+  const { times } = await crashesOf();
+  expect(times).toHaveLength(3);
+  expect((times[1] as number) - (times[0] as number)).toBeLessThan(500);
+});
+
+test("with a limit, each waits until the machine before it has recovered", async () => {
+  const { times, violations } = await crashesOf(1);
+  expect(times).toHaveLength(3);
+  for (const [index, time] of times.slice(1).entries()) {
+    expect(time - (times[index] as number)).toBeGreaterThan(500);
+  }
+  expect(violations).toEqual([]);
+});
+
+test("none begins where no machine may forget", async () => {
+  expect((await crashesOf(0)).times).toEqual([]);
+});
+
+test("a machine that lacks what it had still does so after another crash, though its disk is kept", async () => {
+  const crash = (startMs: number, machine: string, sends: string, keepsDisk: boolean): Fault => {
+    const when = { machine, sends: [sends], number: 1, lastsMs: 100 };
+    return { kind: "crash", startMs, endMs: 9000, machine, keepsDisk, when };
+  };
+  const plan = cachePlan({
+    operations: reads,
+    faults: [
+      crash(1000, "n1", "read-reply", false),
+      {
+        kind: "partition",
+        startMs: 1050,
+        endMs: 3000,
+        shape: "isolate-one",
+        left: ["n1"],
+        right: ["n2", "n3"],
+      },
+      crash(1050, "n1", "pull", true),
+      crash(1300, "n2", "read-reply", false),
+    ],
+  });
+  const { events } = await replayCache({
+    ...plan,
+    cluster: { ...plan.cluster, durability: "journal" },
+    forgettingMax: 1,
+  });
+  const [first, second, third] = events.filter(({ kind }) => kind === "machine.crash");
+  expect([first, second, third].map((event) => event?.machine)).toEqual(["n1", "n1", "n2"]);
+  // While n1 was cut off, it could not catch up.
+  expect(second?.timeUs).toBeLessThan(1_500_000);
+  expect(third?.timeUs).toBeGreaterThan(3_000_000);
+});

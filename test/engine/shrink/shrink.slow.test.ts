@@ -1,0 +1,118 @@
+import { beforeAll, describe, expect, test } from "vitest";
+import { fc } from "@fast-check/vitest";
+import { invariants } from "../../../sim/cache/invariants/index.ts";
+import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import { run } from "../../../sim/engine/run/run.ts";
+import { fingerprintOf, fingerprintText } from "../../../sim/engine/shrink/signature.ts";
+import { type Registry, namesOf, optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
+import { planText } from "../../../sim/engine/plan/plan-text.ts";
+import { keepLikely, minimize } from "../../../sim/engine/shrink/minimize.ts";
+import { planSize } from "../../../sim/engine/shrink/plan-size.ts";
+import { shrink, type Shrunk } from "../../../sim/engine/shrink/shrink.ts";
+import { systems } from "../../../sim/cache/index.ts";
+import { loadedScenario } from "../../support/scenario-files.ts";
+
+const registry: Registry = { systems, invariants };
+
+/** Failures of different kinds: of a clock, of a partition, of silence, and of no fault at all. */
+const FAILURES = [
+  ["calm", 1, "linearizable"],
+  ["partition-heal", 1, "replicas-converge"],
+  ["clock-jump-back", 1, "no-expired-hit"],
+  ["isolated-writer", 1, "operations-end"],
+] as const;
+
+async function shrunk(plan: Plan, invariant: string): Promise<Shrunk> {
+  const shrinking = await shrink(plan, {
+    registry,
+    isMeant: (violation) => violation.invariant === invariant,
+  });
+  if (shrinking.kind !== "shrunk") throw new Error(`${shrinking.kind}: ${plan.scenario}`);
+  return shrinking;
+}
+
+describe.each(FAILURES)("the failure of %s, seed %i, that breaks %s", (scenario, seed, invariant) => {
+  const plan = planOf(registry, { scenario: loadedScenario(scenario), policy: "naive" }, seed);
+  let result: Promise<Shrunk>;
+  beforeAll(() => void (result = shrunk(plan, invariant)));
+
+  test("has at most 6 operations and faults, and nothing is larger than before", async () => {
+    const { plan: small, ended } = await result;
+    const [before, after] = [planSize(plan), planSize(small)];
+    expect(ended).toBe("minimal");
+    expect(after.operations + after.faults).toBeLessThanOrEqual(6);
+    const grown = Object.entries(before).filter(
+      ([part, size]) => size !== null && (after[part as keyof typeof after] ?? 0) > size,
+    );
+    expect(grown).toEqual([]);
+    expect(small.deadlineMs).toBe(plan.deadlineMs);
+    expect(after.choices).toBeLessThanOrEqual(6);
+  });
+
+  test("is still the same when it is read from its file", async () => {
+    const { plan: small, fingerprint } = await result;
+    const loaded = loadPlan(planText(small), "small.plan.json", namesOf(registry));
+    if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
+    const { violations, record } = await run(loaded.value, optionsFor(registry, loaded.value));
+    expect(violations.map((each) => fingerprintText(fingerprintOf("naive", each, record.history)))).toContain(
+      fingerprintText(fingerprint),
+    );
+  });
+
+  test("shrinks to the same plan again, and that plan no further", async () => {
+    const { plan: small, fingerprint } = await result;
+    expect(planText((await shrunk(plan, invariant)).plan)).toBe(planText(small));
+    const again = await shrunk(small, invariant);
+    expect(planText(again.plan)).toBe(planText(small));
+    expect(again.fingerprint).toEqual(fingerprint);
+    expect(again.counts.kept).toBe(0);
+  });
+});
+
+test.each([[[]], [[0]], [[1, 2]], [[0, 5, 6]], [[99]], [[3, 64, 65]]])(
+  "keepLikely finds %j among 100",
+  async (needed: number[]) => {
+    let kept = Array.from({ length: 100 }, (_, index) => index);
+    let tests = 0;
+    await keepLikely(kept, async (part) => {
+      tests++;
+      const passes = needed.every((item) => part.has(item));
+      if (passes) kept = [...part];
+      return passes;
+    });
+    expect(kept).toEqual(needed);
+    expect(tests).toBeLessThanOrEqual(2 + 3 * needed.length * Math.log2(2 + Math.max(0, ...needed)));
+  },
+);
+
+describe("minimize", () => {
+  test("keeps what is needed, and nothing that could be left out", async () => {
+    const needs = fc.uniqueArray(fc.nat(60), { maxLength: 6 });
+    await fc.assert(
+      fc.asyncProperty(fc.integer({ min: 61, max: 90 }), needs, async (length, needed) => {
+        const items = Array.from({ length }, (_, index) => index);
+        let testCount = 0;
+        const kept = await minimize(items, async (part) => {
+          testCount++;
+          return needed.every((item) => part.includes(item));
+        });
+        expect(kept).toEqual(needed.toSorted((a, b) => a - b));
+        expect(testCount).toBeLessThan(length * 4);
+      }),
+    );
+  });
+
+  test("leaves a list in which no single item can go, whatever is asked of it", async () => {
+    const subset = fc.uniqueArray(fc.nat(9), { minLength: 1, maxLength: 4 });
+    await fc.assert(
+      fc.asyncProperty(fc.array(subset, { minLength: 1, maxLength: 4 }), async (alternatives) => {
+        const passes = (part: readonly number[]): boolean =>
+          alternatives.some((needed) => needed.every((item) => part.includes(item)));
+        const kept = await minimize([0, 1, 2, 3, 4, 5, 6, 7, 8, 9], async (part) => passes(part));
+        expect(passes(kept)).toBe(true);
+        expect(kept.filter((item) => passes(kept.filter((other) => other !== item)))).toEqual([]);
+      }),
+    );
+  });
+});

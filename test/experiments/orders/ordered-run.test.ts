@@ -1,0 +1,44 @@
+import { fileURLToPath } from "node:url";
+import { expect, test } from "vitest";
+import { invariants, systems } from "../../../sim/cache/index.ts";
+import { casesOf, type OrderCase } from "../../../sim/experiments/orders/cases.ts";
+import { runInOrder } from "../../../sim/experiments/orders/ordered-run.ts";
+import type { Found } from "../../../sim/experiments/orders/row.ts";
+import { arrivalOf, callOf } from "../../../sim/experiments/orders/step.ts";
+import { optionsFor } from "../../../sim/engine/registry/registry.ts";
+import { withPolicyFiles } from "../../../sim/engine/registry/with-files.ts";
+import { run } from "../../../sim/engine/run/run.ts";
+import { searchRow } from "../../support/orders.ts";
+
+const registry = { systems, invariants };
+
+test("A message overtakes an earlier one on the same link, and the plan replays that", async () => {
+  const { plan } = casesOf(registry, "abd", 1).find(({ name }) => name === "set") as OrderCase;
+  const options = optionsFor(registry, plan);
+  // The question to n3, its answer, and the store to n2, which has not got its question yet.
+  const beginning = [callOf(plan.operations[0]?.id ?? ""), arrivalOf(0, 0), arrivalOf(1, 0), arrivalOf(2, 1)];
+  const { steps, outcome, plan: ordered } = await runInOrder(plan, beginning, options, true);
+  expect(steps[0]?.sent.map(({ to }) => to)).toEqual(["n3", "n2"]);
+  expect(steps[3]?.memory?.kept).toContain("c1:1");
+  expect(steps[3]?.sent.map(({ exchange }) => exchange)).toEqual([
+    { ...steps[2]?.sent[1]?.exchange, role: "answer" },
+  ]);
+  expect((await run(ordered, options)).digest).toBe(outcome.digest);
+});
+
+test("A set and a get of the cache pass in every order", async () => {
+  const row = await searchRow(registry, "abd", "set, get");
+  expect(row.soFar()).toMatchObject({ isComplete: true, unmade: 0 });
+  expect(row.broken.size).toBe(0);
+});
+
+test("A crash before the disk has done its work shows a hasty confirmation, and the plan replays it", async () => {
+  const path = fileURLToPath(new URL("../../../examples/counter.ts", import.meta.url));
+  const [sound, hasty] = [`${path}#sound`, `${path}#hasty`];
+  const own = await withPolicyFiles(registry, [sound, hasty]);
+  expect((await searchRow(own, sound, "add; n1 crashes")).broken.size).toBe(0);
+  const { violation, plan } = (await searchRow(own, hasty, "add; n1 crashes")).broken.get(
+    "linearizable",
+  ) as Found;
+  expect((await run(plan, optionsFor(own, plan))).violations).toEqual([violation]);
+});

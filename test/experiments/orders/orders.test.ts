@@ -1,0 +1,179 @@
+import { test } from "@fast-check/vitest";
+import fc from "fast-check";
+import { describe, expect } from "vitest";
+import { SeenStates } from "../../../sim/experiments/orders/fingerprints.ts";
+import { type OrderSearch, type RunWith, searchOrders } from "../../../sim/experiments/orders/search.ts";
+import {
+  arrivalOf,
+  callOf,
+  type Scope,
+  type Step,
+  type StepName,
+} from "../../../sim/experiments/orders/step.ts";
+import { createTransitions } from "../../../sim/experiments/orders/transitions.ts";
+import type { Memory } from "../../../sim/engine/contract/memory.ts";
+
+const MACHINES = ["n0", "n1", "n2"];
+
+/** Something that happens at a machine: a client calls, or a message arrives that an earlier event has sent. */
+interface Event {
+  readonly to: number;
+  readonly after: number | null;
+}
+
+/** A system in which each event sends those that come after it. */
+interface Toy {
+  readonly events: readonly Event[];
+  /** What a machine tells after these of its events. */
+  readonly recall?: (own: readonly number[]) => string;
+  /** What the client of this call is told at the last of these events of one machine, if anything. */
+  readonly answer?: (call: number, own: readonly number[]) => string | undefined;
+}
+
+const events = fc
+  .array(fc.tuple(fc.nat(2), fc.nat(5)), { minLength: 1, maxLength: 6 })
+  .map((drawn) => drawn.map(([to, after], index): Event => ({ to, after: after < index ? after : null })))
+  .filter((all) => callsOf(all).length <= 4);
+
+function callsOf(all: readonly Event[]): number[] {
+  return [...all.keys()].filter((index) => all[index]?.after === null);
+}
+
+/** The events of each machine, in their order. */
+function byMachine(order: readonly number[], all: readonly Event[]): number[][] {
+  return MACHINES.map((_, machine) => order.filter((each) => all[each]?.to === machine));
+}
+
+function allOrders(all: readonly Event[], order: readonly number[] = []): (readonly number[])[] {
+  if (order.length === all.length) return [order];
+  return all.flatMap(({ after }, index) =>
+    !order.includes(index) && (after === null || order.includes(after))
+      ? allOrders(all, [...order, index])
+      : [],
+  );
+}
+
+/** Does what a run does: takes the given steps, and the others as they come. */
+function runsOf({ events: all, recall, answer }: Toy, orders: number[][]): RunWith {
+  return async (beginning) => {
+    const calls = callsOf(all);
+    const waiting = new Map<StepName, number>(calls.map((index) => [callOf(String(index)), index]));
+    const order: number[] = [];
+    const steps: Step[] = [];
+    for (let [oldest] = waiting.keys(); oldest !== undefined; [oldest] = waiting.keys()) {
+      const name = beginning[steps.length] ?? oldest;
+      const index = waiting.get(name) as number;
+      waiting.delete(name);
+      order.push(index);
+      const own = byMachine(order, all)[all[index]?.to ?? 0] ?? [];
+      const next = [...all.keys()].filter((each) => all[each]?.after === index);
+      for (const [at, each] of next.entries()) waiting.set(arrivalOf(steps.length, at), each);
+      const memory: Memory | null = recall === undefined ? null : { kept: recall(own), own: "", awaited: [] };
+      steps.push({
+        name,
+        isMade: true,
+        sent: next.map((each) => ({
+          kind: "message",
+          to: `n${all[each]?.to}`,
+          content: `${each}`,
+          exchange: null,
+        })),
+        answers: new Map(
+          calls.flatMap((call) => [answer?.(call, own) ?? []].flat().map((text) => [`${call}`, text])),
+        ),
+        memory,
+      });
+    }
+    orders.push(order);
+    return steps;
+  };
+}
+
+async function search(toy: Toy, limits: Partial<Scope> = {}) {
+  const calls = callsOf(toy.events).map((index) => ({
+    id: `${index}`,
+    machine: `n${toy.events[index]?.to}`,
+    content: `${index}`,
+  }));
+  const scope = { machines: MACHINES, calls, crashing: null, atOnce: 4, isExact: false, ...limits };
+  const orders: number[][] = [];
+  let end: OrderSearch | undefined;
+  for await (const soFar of searchOrders(scope, createTransitions(MACHINES), runsOf(toy, orders)))
+    end = soFar;
+  return { end, orders };
+}
+
+test.prop([events], { seed: 28, numRuns: 200 })(
+  "A search runs each order that the machines can tell apart, and counts it once",
+  async (all) => {
+    const nameOf = (order: readonly number[]): string => JSON.stringify(byMachine(order, all));
+    const { end, orders } = await search({ events: all });
+    const expected = new Set(allOrders(all).map(nameOf));
+    expect(new Set(orders.map(nameOf))).toEqual(expected);
+    expect(end).toMatchObject({ orders: expected.size, unmade: 0, isComplete: true });
+  },
+);
+
+test.prop([events], { seed: 28, numRuns: 200 })(
+  "If machines tell what they remember, a search counts the orders after which they remember the same as one",
+  async (all) => {
+    // As with a register: the last write stays, and the others only count.
+    const recall = (own: readonly number[]): string =>
+      `${own.at(-1)} of ${own.toSorted((a, b) => a - b).join()}`;
+    const nameOf = (order: readonly number[]): string => JSON.stringify(byMachine(order, all).map(recall));
+    const callsIn = (order: readonly number[]) =>
+      byMachine(order, all).map((own) => own.filter((each) => all[each]?.after === null));
+    const { end, orders } = await search({ events: all, recall });
+    expect(new Set(orders.map(nameOf))).toEqual(new Set(allOrders(all).map(nameOf)));
+    // The search itself keeps in mind in which order a machine was called.
+    const ends = new Set(allOrders(all).map((order) => `${nameOf(order)} ${JSON.stringify(callsIn(order))}`));
+    expect(end).toMatchObject({ orders: ends.size, unmade: 0, isComplete: true });
+  },
+);
+
+test("A search notices that a machine tells too little of what it remembers", async () => {
+  const all = [{ to: 0, after: null }, ...[1, 1, 1].map((to) => ({ to, after: 0 }))];
+  const answer = (_call: number, own: readonly number[]) => (own.length === 3 ? own.join() : undefined);
+  expect((await search({ events: all, answer, recall: (own) => own.join() })).end?.unmade).toBe(0);
+  const { end } = await search({
+    events: all,
+    answer,
+    recall: (own) => own.toSorted((a, b) => a - b).join(),
+  });
+  expect(end?.unmade).toBeGreaterThan(0);
+});
+
+describe("Two calls at different machines, each answered after one message", () => {
+  const toy: Toy = {
+    events: [
+      { to: 0, after: null },
+      { to: 1, after: null },
+      { to: 0, after: 0 },
+      { to: 1, after: 1 },
+    ],
+    answer: (call, own) => (own.at(-1) === call + 2 ? "ok" : undefined),
+  };
+
+  test("need no order in which they overlap, since one after the other is stricter", async () => {
+    const { end, orders } = await search(toy);
+    expect(end?.orders).toBe(2);
+    expect(orders).toContainEqual([0, 2, 1, 3]);
+    expect(orders).toContainEqual([1, 3, 0, 2]);
+  });
+
+  test("overlap in an exact search", async () => {
+    expect((await search(toy, { isExact: true })).end?.orders).toBe(3);
+  });
+
+  test("do not overlap if only one may be under way", async () => {
+    expect((await search(toy, { isExact: true, atOnce: 1 })).end?.orders).toBe(2);
+  });
+});
+
+test("A state counts as seen only with at least the same constraints, also after the table has grown", () => {
+  const seen = new SeenStates();
+  const all = Array.from({ length: 5000 }, (_, index) => [Math.imul(index, 0x9e3779b1), index] as const);
+  const added = (bits: number): number => all.filter(([high, low]) => seen.add(high, low, bits)).length;
+  expect([0b011, 0b001, 0b110, 0b011, 0b110, 0b111, 0].map(added)).toEqual([5000, 0, 5000, 0, 0, 5000, 0]);
+  expect(seen.size).toBe(15_000);
+});

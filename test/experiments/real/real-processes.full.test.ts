@@ -1,0 +1,148 @@
+import { execFileSync } from "node:child_process";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { ownDiskProblem } from "../../../sim/experiments/real/own-disk.ts";
+import { cli, emptyFolder, root } from "../../support/cli.ts";
+import { hasRedis } from "../../support/redis-server.ts";
+
+/** Processes whose command lines name this folder, as those of a run in it do. */
+function processesIn(folder: string): string[] {
+  const lines = execFileSync("ps", ["-eo", "pid=,args="], { encoding: "utf8" }).split("\n");
+  return lines.filter((line) => line.includes(folder));
+}
+
+const FULL_DISKS = `
+name: disks
+story: The disks of two machines of three are full for a while.
+cluster: { machines: 3, replication: 3, durability: journal }
+network: { latency: { kind: constant, delay: 1ms } }
+workload: { clients: 6, operations: 60, keys: 3, mix: { get: 1, set: 5 } }
+faults:
+  - { kind: full-disk, count: 2, lasts: 2s, between: 1s..3100ms }
+phases: { safety: 5s, settle: 2s, audit: 2s }
+`;
+
+const INSIDE = `
+name: inside
+story: A node dies between two steps of its code, and others join and leave.
+cluster: { machines: 4, spares: 1, replication: 3, durability: journal }
+network: { latency: { kind: constant, delay: 1ms } }
+workload: { clients: 4, operations: 30, keys: 2, mix: { get: 1, set: 3, getOrLoad: 1 } }
+changes:
+  - { add: [s1], at: 1s }
+  - { drain: [n2], at: 3s }
+faults:
+  - { kind: crash-point, disk: kept, among: [n1], point: before-confirm, count: 1, hits: 3, lasts: 1s, between: 4s..6s }
+  - { kind: crash, disk: kept, among: [n3], count: 1, lasts: 500ms, between: 1s..3s, when: { receives: policy, within: 500ms } }
+phases: { safety: 7s, settle: 2s, audit: 2s }
+`;
+
+/**
+ * Waits for a run that shows something. Runs in real time differ, so one of them may miss a race. Only that is waited for:
+ * every run must end without an error, and with a violation only if one is looked for.
+ */
+async function runUntil(args: readonly string[], wanted: RegExp, cwd = root): Promise<string> {
+  const isViolation = wanted.source.includes("UNEXPECTED");
+  let isOver = false;
+  onTestFinished(() => void (isOver = true));
+  const goesOn = (): boolean => !isOver;
+  while (goesOn()) {
+    const { code, stdout, stderr } = await cli([...args, "--real", "--reports", emptyFolder()], { cwd });
+    expect(stderr).toBe("");
+    expect(code, stdout).toBe(isViolation && stdout.includes("UNEXPECTED") ? 1 : 0);
+    if (wanted.test(stdout)) return stdout;
+  }
+  throw new Error(`no run showed ${wanted}`);
+}
+
+describe("real processes", () => {
+  test.each(["SIGINT", "SIGTERM", "SIGKILL"] as const)(
+    "end with the command, ended by %s",
+    async (signal) => {
+      const cwd = emptyFolder();
+      // The journals of the nodes are below this folder, so their command lines name it.
+      const args = ["run", join(root, "scenarios/full-disk.yaml"), "--real", "--policy", "paxos"];
+      let present: string[] = [];
+      const { code } = await cli(args, {
+        cwd,
+        env: { TMPDIR: cwd },
+        onOutput(child) {
+          const look = setInterval(() => {
+            present = processesIn(cwd);
+            if (present.length < 3) return;
+            clearInterval(look);
+            child.kill(signal);
+          }, 50);
+        },
+      });
+      expect(code).toBe({ SIGINT: 130, SIGTERM: 143, SIGKILL: null }[signal]);
+      expect(present.length).toBeGreaterThanOrEqual(3);
+      // If the command was killed, its reaper ends them, and removes their folder after that.
+      const folders = () => readdirSync(cwd).filter((name) => name.startsWith("cache-sim-"));
+      await expect.poll(() => [...processesIn(cwd), ...folders()], { timeout: 60_000 }).toEqual([]);
+    },
+  );
+
+  test("have the bug of a service that the simulator finds", async () => {
+    const system = ["--system", "./examples/services/shop.sim.ts", "--variant", "hasty"];
+    // In this plan a request arrives after the one that repeats it, and many answers are lost.
+    await runUntil(
+      ["run", "partition-heal", "--seed", "10", ...system],
+      /^no order is charged twice {2}UNEXPECTED$/m,
+    );
+  });
+
+  test("have what a service gets from the shelf: a cluster of caches, through Redis clients", async () => {
+    const system = ["--system", "./examples/services/cache.sim.ts", "--reports", emptyFolder()];
+    const { code, stdout, stderr } = await cli(["run", "partition-heal", "--real", "--seed", "2", ...system]);
+    expect(stderr).toBe("");
+    expect(stdout).toMatch(/^\d{2,} ok, /m);
+    expect(stdout).not.toContain("UNEXPECTED");
+    expect(code).toBe(0);
+  });
+
+  const hasPostgres = ["/usr/lib/postgresql", "/usr/local/bin/postgres"].some((path) => existsSync(path));
+
+  test.skipIf(!hasPostgres)("have a database and services of others as well", async () => {
+    const system = ["--system", "./examples/shop/shop.sim.ts", "--variant", "hasty"];
+    const night = ["run", "./examples/shop/bad-night.yaml", "--seed", "1"];
+    await runUntil([...night, ...system], /^nothing is sold twice {2}UNEXPECTED$/m);
+  });
+
+  test("repeat a plan, under pauses and with journals, and keep what the policy promises", async () => {
+    const cwd = emptyFolder();
+    const drawn = await cli(["plan", "quick-restarts", "--policy", "paxos", "--seed", "2"]);
+    writeFileSync(join(cwd, "my.plan.json"), drawn.stdout);
+    const { code, stdout } = await cli(["replay", "my.plan.json", "--real", "--times", "2"], { cwd });
+    expect(stdout).toMatch(/^run 1 .*\nrun 2 /m);
+    expect(stdout).not.toContain("UNEXPECTED");
+    expect(code).toBe(0);
+  });
+
+  test.skipIf(ownDiskProblem() !== null)("refuse writes while their disks are full", async () => {
+    const cwd = emptyFolder();
+    writeFileSync(join(cwd, "disks.yaml"), FULL_DISKS);
+    const refusals = /^\d+ ok, \d+ fail, [1-9]\d* indeterminate; no violation$/m;
+    expect(await runUntil(["run", "disks.yaml"], refusals, cwd)).not.toContain("full-disk (");
+  });
+
+  test("have faults between two steps of their code, and changes of members", async () => {
+    const cwd = emptyFolder();
+    writeFileSync(join(cwd, "inside.yaml"), INSIDE);
+    // One at a crash point, one after a message, and one that has left.
+    expect(await runUntil(["run", "inside.yaml"], /, 3 killed; no violation$/m, cwd)).not.toContain(
+      "not done",
+    );
+  });
+
+  test.skipIf(!hasRedis)(
+    "may be others: Redis with a replica that takes over is not linearizable",
+    async () => {
+      const folder = "examples/redis-failover";
+      const args = ["run", `${folder}/split.yaml`, "--programs", `${folder}/redis.ts`];
+      // The package has both files, wherever the command is run.
+      await runUntil(args, /^linearizable, key k\d+ {2}UNEXPECTED$/m, emptyFolder());
+    },
+  );
+});

@@ -1,0 +1,177 @@
+import { describe, expect, test } from "vitest";
+import { plainStyle } from "../../../sim/campaign/report/text/style.ts";
+import { studyMarkdown } from "../../../sim/experiments/report/study/exports.ts";
+import { studyPage } from "../../../sim/experiments/report/study/page.ts";
+import { lossText, promiseTexts } from "../../../sim/experiments/report/study/promises.ts";
+import { summaryOf } from "../../../sim/experiments/report/study/summary.ts";
+import { renderStudy } from "../../../sim/experiments/report/study/table.ts";
+import { type Conduct, conductsOf, lossesOf } from "../../../sim/experiments/study/conduct.ts";
+import type { BrokenTally, StudyReport, StudyRow } from "../../../sim/experiments/study/explore.ts";
+import type { Promised } from "../../../sim/experiments/study/promised.ts";
+
+/** A policy of a study: what it sends, what it promises, and what it broke, each under every condition if not under one. */
+interface Described {
+  readonly messages: number;
+  readonly promises: readonly (string | (Promised & { readonly within?: string }))[];
+  readonly broken?: readonly BrokenTally[];
+}
+
+const always = (promise: Described["promises"][number]): Promised & { readonly within?: string } =>
+  typeof promise === "string" ? { invariant: promise, until: [] } : promise;
+
+/** Ten seeds under each condition; all policies meet the bound. */
+function reportOf(policies: Readonly<Record<string, Described>>, conditions = ["calm"]): StudyReport {
+  const names = Object.keys(policies);
+  const rows = conditions.flatMap((condition) =>
+    Object.entries(policies).map(([policy, { messages, promises, broken = [] }]): StudyRow => ({
+      condition,
+      parts: { cluster: "-", network: condition, faults: "-", workload: "-" },
+      policy,
+      ranAs: { policy, setting: "-", under: condition },
+      promises: promises
+        .map(always)
+        .filter(({ within = condition }) => within === condition)
+        .map(({ invariant, until }) => ({ invariant, until })),
+      estimates: [{ value: messages, low: messages - 0.1, high: messages + 0.1 }],
+      differences: [{ value: 0, low: 0, high: 0 }],
+      broken,
+      failed: { count: 0, first: null },
+      curves: { hits: [], staleHits: [], called: [], answered: [], found: [], foundStale: [], faulty: [] },
+      readMs: [],
+      writeMs: [],
+    })),
+  );
+  const candidates = Object.entries(policies).map(([policy, { messages }]) => {
+    return { policy, cost: messages, eliminatedBy: null };
+  });
+  const cheapest = candidates.toSorted((a, b) => a.cost - b.cost)[0]?.policy ?? null;
+  return {
+    name: "s",
+    story: "Why.",
+    baseline: names[0] ?? "",
+    seeds: 10,
+    isInterrupted: false,
+    policies: names,
+    conditions,
+    measures: ["messages"],
+    rows,
+    precision: null,
+    search: { cost: "messages", cheapest, unseen: [], candidates },
+  };
+}
+
+const FAILOVER = ["failed-over"];
+const REPORT = reportOf({
+  plain: {
+    messages: 3,
+    promises: [],
+    broken: [
+      { invariant: "linearizable", isPromised: false, seedCount: 9, firstSeed: 1 },
+      { invariant: "regular", isPromised: false, seedCount: 8, firstSeed: 2 },
+    ],
+  },
+  primary: { messages: 5, promises: [{ invariant: "linearizable", until: FAILOVER }, "bounds"] },
+  quorum: { messages: 7, promises: ["regular", "read-your-writes", "bounds"] },
+  majority: { messages: 8, promises: ["linearizable", "regular", "read-your-writes", "bounds"] },
+});
+const told = (report: StudyReport): string[] => summaryOf(report, conductsOf(report));
+
+describe("what policies promise", () => {
+  test("is told without what follows from it, and what all promise once", () => {
+    const { title, lines, remarks } = promiseTexts(conductsOf(REPORT));
+    expect(title).toBe("What they promise, and whether they kept it in 10 runs each");
+    expect(lines.map(({ policy, promises, verdict }) => [policy, promises, verdict])).toEqual([
+      ["plain", "nothing", ""],
+      ["primary", "linearizable until failed-over", "kept"],
+      ["quorum", "regular", "kept"],
+      ["majority", "linearizable", "kept"],
+    ]);
+    expect(lines[0]?.others).toBe("linearizable in 9 runs");
+    expect(remarks[0]).toBe("All but plain also promise bounds.");
+  });
+
+  test("is told as broken, with a run that shows it", () => {
+    const broken = [{ invariant: "regular", isPromised: true, seedCount: 2, firstSeed: 4 }];
+    const report = reportOf({ quorum: { messages: 7, promises: ["regular"], broken } }, ["calm", "lossy"]);
+    expect(promiseTexts(conductsOf(report)).lines).toEqual([
+      {
+        policy: "quorum",
+        promises: "regular",
+        verdict: "BROKEN: regular in 4 runs; see seed 4 under calm",
+        isBroken: true,
+        others: "",
+      },
+    ]);
+  });
+
+  test("comes before all figures, in the terminal, in Markdown and on the page", () => {
+    const page = { width: 100, style: plainStyle };
+    for (const text of [
+      renderStudy(REPORT, "s.yaml", page).join("\n"),
+      studyMarkdown(REPORT, "s.yaml"),
+      studyPage(REPORT, { studyFile: "s.yaml", pageOf: () => null }),
+    ]) {
+      const [promise, cost] = [text.indexOf("linearizable until failed-over"), text.indexOf("messages")];
+      expect(promise).toBeGreaterThan(0);
+      expect(cost).toBeGreaterThan(promise);
+    }
+  });
+});
+
+describe("what is given up", () => {
+  const conductOf = (report: StudyReport, policy: string): Conduct =>
+    conductsOf(report).find((each) => each.policy === policy) as Conduct;
+  const lossOf = (report: StudyReport, policy: string, other: string): string =>
+    lossText(lossesOf(conductOf(report, policy), [conductOf(report, other)]));
+
+  test("is what the other one promises beyond one's own promises", () => {
+    expect(lossOf(REPORT, "plain", "majority")).toBe("linearizable and bounds");
+    expect(lossOf(REPORT, "primary", "majority")).toBe("linearizable after failed-over");
+    expect(lossOf(REPORT, "quorum", "majority")).toBe("linearizable");
+    expect(lossOf(REPORT, "quorum", "primary")).toBe("linearizable");
+    expect(lossOf(REPORT, "majority", "primary")).toBe("");
+    expect(lossOf(REPORT, "majority", "plain")).toBe("");
+  });
+
+  test("may be so under some conditions, and is so when a promise was broken", () => {
+    const broken = [{ invariant: "regular", isPromised: true, seedCount: 1, firstSeed: 4 }];
+    const report = reportOf(
+      {
+        here: { messages: 1, promises: [{ invariant: "regular", until: [], within: "calm" }] },
+        never: { messages: 1, promises: ["regular"], broken },
+        both: { messages: 1, promises: ["regular"] },
+      },
+      ["calm", "lossy"],
+    );
+    expect(lossOf(report, "here", "both")).toBe("regular under lossy");
+    expect(lossOf(report, "never", "both")).toBe("regular (promised, but broken)");
+    expect(lossOf(report, "both", "never")).toBe("");
+  });
+
+  test("stands with every recommendation", () => {
+    const sentences = told(REPORT).filter((sentence) => sentence.includes("give"));
+    expect(sentences.slice(0, 5)).toEqual([
+      "plain is the cheapest that meets all bounds: 3 messages. It gives up linearizable and bounds.",
+      "primary meets them too, for 5 messages. It gives up linearizable after failed-over.",
+      "quorum meets them too, for 7 messages. It gives up linearizable.",
+      "majority meets them too, for 8 messages. It gives up nothing that another one promises.",
+      "plain gives up linearizable and bounds; it is better than primary and majority by messages, and not significantly " +
+        "worse by any measure, under any condition.",
+    ]);
+    expect(sentences.join()).not.toContain("dominated");
+  });
+
+  test("is not mentioned where all promise the same", () => {
+    const report = reportOf({
+      a: { messages: 1, promises: ["regular"] },
+      b: { messages: 2, promises: ["regular"] },
+    });
+    expect(told(report)).toEqual([
+      expect.stringMatching(/^Intervals from 10 seeds/),
+      "a is the cheapest that meets all bounds: 1 messages.",
+      "b meets them too, for 2 messages.",
+      "b is dominated by a, which promises as much: worse by messages, and not significantly better by any measure, under " +
+        "any condition.",
+    ]);
+  });
+});

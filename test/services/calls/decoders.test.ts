@@ -1,0 +1,153 @@
+import fc from "fast-check";
+import { serialize } from "pg-protocol";
+import { describe, expect, test } from "vitest";
+import { message, STARTUP } from "../../../sim/services/backends/postgres/protocol.ts";
+import { type CallLog, Connection } from "../../../sim/services/calls/connection.ts";
+import type { Side } from "../../../sim/services/calls/decoder.ts";
+import { type Attribution, finishCalls } from "../../../sim/services/calls/live-call.ts";
+import { sqlRequest } from "../../../sim/services/calls/protocols/sql.ts";
+import { Secrets } from "../../../sim/engine/text/secrets.ts";
+
+type Write = readonly [Side, string | Uint8Array];
+
+const nobody = (): Attribution => ({
+  origin: { operation: null, parent: null, stack: [], order: 0, isInLibrary: true },
+  evidence: "context",
+  activity: "",
+});
+
+/** @param size all writes after the first are cut into pieces of this size */
+function decode(writes: readonly Write[], size = Infinity, readBytes = Infinity): string[] {
+  let order = 0;
+  const log: CallLog = {
+    calls: [],
+    secrets: new Secrets(),
+    now: () => ({ timeUs: 0, event: -1, order: ++order }),
+  };
+  const connection = new Connection(log, 0, { client: "a", server: "b" }, 1, nobody);
+  connection.connected();
+  for (const [index, [side, data]] of writes.entries()) {
+    const [bytes, step] = [Buffer.from(data), index === 0 ? Infinity : size];
+    for (let at = 0; at < bytes.length; at += step)
+      connection.wrote(side, bytes.subarray(at, at + step), nobody);
+  }
+  connection.read("server", Infinity);
+  connection.read("client", readBytes);
+  return finishCalls(log.calls, log.secrets).map(
+    ({ request, answer, fate }) => `${request.summary} → ${fate === "answered" ? answer?.summary : fate}`,
+  );
+}
+
+const ready = message("Z", Buffer.from("I"));
+const execute = (id: string): Buffer[] => [serialize.bind({ values: [id] }), serialize.execute()];
+const GETS: Write[] = [
+  ["client", "*2\r\n$3\r\nget\r\n$1\r\na\r\n*2\r\n$3\r\nget\r\n$1\r\nb\r\n"],
+  ["server", "$-1\r\n$4\r\nx\r\ny\r\n"],
+];
+
+describe.each<[string, Write[], string[]]>([
+  ["pipelined RESP", GETS, ["GET a → nil", "GET b → x y"]],
+  [
+    "a verbatim string of RESP3",
+    [
+      ["client", "*1\r\n$4\r\ninfo\r\n"],
+      ["server", "=12\r\ntxt:# Server\r\n"],
+    ],
+    ["INFO → # Server"],
+  ],
+  [
+    "pipelined HTTP",
+    [
+      ["client", "GET /a HTTP/1.1\r\nHost: b\r\n\r\nPUT /b HTTP/1.1\r\nHost: b\r\n"],
+      ["client", "Transfer-Encoding: chunked\r\n\r\n2\r\né\r\n0\r\n\r\n"],
+      [
+        "server",
+        "HTTP/1.1 304 x\r\nContent-Length: 9\r\n\r\nHTTP/1.1 100 x\r\n\r\nHTTP/1.1 409 x\r\nContent-Length: 2\r\n\r\nno",
+      ],
+    ],
+    ["GET b/a → 304", "PUT b/b é → 409 no"],
+  ],
+  [
+    "a batch of PostgreSQL that fails in the middle",
+    [
+      ["client", STARTUP],
+      ["server", ready],
+      [
+        "client",
+        Buffer.concat([
+          serialize.parse({ text: "call f($1)" }),
+          ...["1", "2", "x"].flatMap(execute),
+          serialize.sync(),
+        ]),
+      ],
+      ["server", Buffer.concat([message("C", "CALL"), message("E", "C40001", "Mconflict", ""), ready])],
+    ],
+    [
+      "log in → OK",
+      "call f(1) → CALL",
+      "call f(2) → 40001 conflict",
+      "call f('x') → skipped after an earlier error",
+    ],
+  ],
+])("%s", (_name, writes, expected) => {
+  test.each([1, 2, 7, Infinity])("in pieces of %d bytes", (size) =>
+    expect(decode(writes, size)).toEqual(expected),
+  );
+
+  test("keeps its calls whatever bytes follow", () => {
+    const noise = fc.array(
+      fc.tuple(fc.constantFrom<Side>("client", "server"), fc.uint8Array({ maxLength: 30 })),
+    );
+    fc.assert(
+      fc.property(noise, (more) => {
+        expect(decode([...writes, ...more]).slice(0, expected.length)).toEqual(expected);
+      }),
+      { seed: 1, numRuns: 40 },
+    );
+  });
+});
+
+test("of two answers in one write, only the one that was read has arrived", () => {
+  expect(decode(GETS, Infinity, 8)).toEqual(["GET a → nil", "GET b → lost"]);
+});
+
+test.each([
+  "\0\r\n",
+  "HTTP/1.1 200 x\r\nContent-Length: -39\r\n\r\nab",
+  "HTTP/1.1 200 x\r\nTransfer-Encoding: chunked\r\n\r\n-6\r\nab",
+])("a malformed answer is shown as bytes: %j", (answer) => {
+  const shown = answer.replace("\0", "\\x00").replaceAll(/\s+/g, " ").trim();
+  expect(
+    decode([
+      ["client", "GET / HTTP/1.1\r\n\r\n"],
+      ["server", answer],
+    ]),
+  ).toEqual([`GET / → ${shown}`]);
+});
+
+test.each([
+  [
+    'select * from a.b join "C" on x in (1, 2.5, -3) -- why\n for update',
+    'select * from a.b join "C" on x in (?) for update',
+    ["b", "c"],
+    [],
+  ],
+  [
+    "insert into t values ('from x', $1), ($$y$$, 2) on conflict do update set n = 1",
+    "insert into t values (?) on conflict do update set n = ?",
+    [],
+    ["t"],
+  ],
+  ["delete from t where id = E'\\''", "delete from t where id = ?", [], ["t"]],
+])("the kind and the tables of %j", (sql, kind, reads, writes) => {
+  expect(sqlRequest("postgres", sql, [], new Secrets())).toMatchObject({ kind, access: { reads, writes } });
+});
+
+test.each([
+  "update u set password_hash = crypt($1), name = 'ann'",
+  "insert into u (name, at, \"apiKey\") values ('ann', f(1, 2), $1), ('bo', now(), $1)",
+  "alter role ann password 'plain'",
+])("the secret is hidden in %j", (sql) => {
+  const { summary } = sqlRequest("postgres", sql, ["plain"], new Secrets());
+  expect([summary.includes("plain"), summary.includes("ann")]).toEqual([false, true]);
+});

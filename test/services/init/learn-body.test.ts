@@ -1,0 +1,69 @@
+import { Ajv } from "ajv";
+import { expect, test } from "vitest";
+import { z } from "zod";
+import { MARK, withBodyReads } from "../../../sim/services/init/observe/body-reads.ts";
+import { learnBody } from "../../../sim/services/init/observe/learn-body.ts";
+import { drawInput } from "../../../sim/services/workloads/openapi/inputs.ts";
+import { type Route, routesOf } from "../../../sim/services/workloads/openapi/routes.ts";
+import { descriptionOf, routes } from "../../../sim/services/workloads/route-table.ts";
+
+/** @param complain null if the body is valid */
+function learn(complain: (body: unknown) => unknown) {
+  return withBodyReads((reads) =>
+    learnBody({}, (shape) => {
+      const { body } = drawInput(routesOf(descriptionOf({ "POST /": shape }))[0] as Route, new Map(), 0);
+      reads.clear();
+      const errors = complain(JSON.parse(JSON.stringify(body) + MARK)) ?? null;
+      return Promise.resolve({
+        status: errors === null ? 201 : 400,
+        text: JSON.stringify(errors),
+        reads: [...reads],
+      });
+    }),
+  );
+}
+
+test("a nested body is learned from Zod", async () => {
+  const schema = z.object({
+    order: z.object({
+      contact: z.email(),
+      speed: z.enum(["slow", "fast"]),
+      gift: z.boolean(),
+      lines: z.array(z.object({ pieces: z.int() })),
+    }),
+  });
+  expect(await learn((body) => schema.safeParse(body).error?.issues)).toMatchObject({
+    answer: { status: 201 },
+    shape: {
+      order: { contact: "email", speed: "slow|fast", gift: "boolean", lines: [{ pieces: "integer" }] },
+    },
+  });
+});
+
+test("a validator that checks a copy names the fields", async () => {
+  const check = new Ajv().compile({
+    type: "object",
+    required: ["title", "pages"],
+    properties: { pages: { type: "integer" } },
+  });
+  const { shape } = await learn((body) => (check({ ...(body as object) }) ? null : check.errors));
+  expect(shape).toEqual({ title: "string", pages: "integer" });
+});
+
+test("so may a message for people", async () => {
+  const { shape } = await learn((body) =>
+    "firstName" in (body as object) ? null : ["First name is required"],
+  );
+  expect(shape).toEqual({ firstName: "string" });
+});
+
+test("a field that is read keeps its own name", async () => {
+  const { shape } = await learn((body) =>
+    (body as { title?: string }).title ? null : ["Title field is required"],
+  );
+  expect(shape).toEqual({ title: "string" });
+});
+
+test("a mistyped request of routes() is refused", () => {
+  expect(() => routes({ "get notes": null })).toThrow('such as "GET /notes/:id", got "get notes"');
+});

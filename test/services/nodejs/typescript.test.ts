@@ -1,0 +1,62 @@
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
+import { type Files, printedBy, writeProject } from "../../support/project.ts";
+
+const run = async (files: Files): Promise<string> =>
+  printedBy({ n1: await loadProgram(join(writeProject(files), "main.ts")) });
+
+test.each([
+  ["commonjs", "function"],
+  ["module", "undefined"],
+])("paths, endings, types and stack traces under type %s", async (type, require) => {
+  const text = await run({
+    "package.json": JSON.stringify({ type }),
+    "tsconfig.json": '{ "extends": "./base.json", /* a comment */ }',
+    "base.json": '{ "compilerOptions": { "paths": { "@/*": ["./src/*"] } } }',
+    "main.ts": `import { Color, Shape } from "@/parts";
+      import old from "./old.cjs";
+      interface Gone {}
+      const shape: Shape = new Error();
+      console.log(Color[0], old, typeof require, shape.stack.match(/main.ts:\\d+:\\d+/)[0]);
+      import("./src/" + "late").then((late) => console.log(late.default));`,
+    "old.cjs": "exports.a = 1;",
+    "src/late.ts": "export default 5;",
+    "src/parts/index.ts": 'export { Color, Shape } from "./color.js";',
+    "src/parts/color.ts": "export const enum Color { Red }\nexport interface Shape {}",
+  });
+  expect(text).toBe(`Red { a: 1 } ${require} main.ts:4:28\n5\n`);
+});
+
+test("import = and export = are CommonJS, and a top-level await makes ES modules of its importers", async () => {
+  const text = await run({
+    "main.ts": 'import { a } from "./a"; import b from "./b"; console.log(a, b);',
+    "a.ts": "export const a = await 1;",
+    "b.ts": 'import path = require("path"); export = path.basename(__filename);',
+  });
+  expect(text).toBe("1 b.ts\n");
+});
+
+test("decorator metadata follows types into other files, and imports load where they stand, as with tsc", async () => {
+  const text = await run({
+    "tsconfig.json":
+      '{ "compilerOptions": { "experimentalDecorators": true, "emitDecoratorMetadata": true } }',
+    "main.ts": `Reflect.metadata = (_, types) => () => console.log(types.map((type) => type.name).join());
+      import { Store, Level, Count, Ids, Settings } from "./all";
+      import { Declared } from "./declared";
+      @(() => {}) export class Main { constructor(private a: Store, b: Level, c: Count, d: Ids, e: Settings, f: Declared, g: Date) {} }`,
+    "all.ts": 'export * from "./parts";',
+    "declared.d.ts": "export interface Declared {}",
+    "parts.ts": `import { Main } from "./main";
+      @(() => {}) export class Store { constructor(cycle: Main) {} }
+      export enum Level { Low = "low", High = "high" } export enum Count { One }
+      export type Ids = string[]; export interface Settings {}`,
+  });
+  expect(text).toBe("Object\nStore,String,Number,Array,Object,Object,Date\n");
+});
+
+test("standard decorators are refused by name", async () => {
+  await expect(run({ "main.ts": "\n@sealed class A {}" })).rejects.toThrow(
+    "main.ts:2:1: standard decorators are not supported",
+  );
+});

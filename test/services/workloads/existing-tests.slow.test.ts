@@ -1,0 +1,49 @@
+import { expect, test } from "vitest";
+import { run } from "../../../sim/engine/run/run.ts";
+import { createServiceFiles, drawn } from "../../support/service-files.ts";
+
+const { fileOf, load } = createServiceFiles();
+
+test("a test may fail under a fault, but not after it", async () => {
+  const { plan, options } = await drawn("./examples/existing-tests/counter.sim.ts", "aimed-faults");
+  const hit = (effect: "crash" | "lose", target: string) =>
+    run(
+      {
+        ...plan,
+        faults: [{ kind: "aimed", startMs: 1000, endMs: 5000, effect, target, number: 1, lastsMs: 100 }],
+      },
+      options,
+    );
+  const lost = await hit("lose", "counter sends the answer to POST /count");
+  expect(lost.record.history.filter(({ result }) => result !== "ok")).toHaveLength(1);
+  expect(lost.violations).toEqual([]);
+  const { violations } = await hit("crash", "counter reaches file sync");
+  expect(violations).toMatchObject([
+    { invariant: "tests-pass-again", notes: ["Its requests: POST /count: 503"] },
+  ]);
+  expect(violations[0]?.summary).toMatch(/^"counts up" .*counter\.e2e\.mjs:6/);
+});
+
+let count = 0;
+function systemWith(code: string): string {
+  fileOf("server.cjs", 'require("http").createServer((_, response) => response.end()).listen(80)');
+  fileOf(`suite-${++count}.cjs`, `const test = require("node:test"); ${code}`);
+  return fileOf(
+    `system-${count}.mjs`,
+    `import { program, tests } from "cache-sim/node";
+    export const system = { machines: { web: program("./server.cjs") }, operations: tests("./suite-${count}.cjs") };`,
+  );
+}
+
+test.each([
+  ["", "it has no test to run"],
+  ["process.exit(3)", "it exited with code 3"],
+  ['require("./missing.cjs")', "Cannot find module"],
+  ['test("a", () => {})', "its tests send nothing to the service"],
+  ['test("a", (t, done) => {})', "did not end within 30000 ms"],
+  ['test("a", (t) => t.test("b", () => t.assert.fail("inner")))', '"a" (inner'],
+  ['test("a", (t, done) => setTimeout(() => t.assert.fail("later")))', '"a" (later'],
+  ['test.before(() => test.mock.fn()); test("a", () => {})', "mock.fn is not supported"],
+])("%j is refused with the cause", async (code, message) => {
+  await expect(load(systemWith(code))).rejects.toThrow(message);
+});
