@@ -19,7 +19,7 @@ import { zonesOf } from "./adapter/cache-members.ts";
 import { tellCache } from "./adapter/cache-words.ts";
 import { membersAtLast } from "../engine/contract/members.ts";
 import type { Plan } from "../engine/contract/plan.ts";
-import { PolicyFileError } from "../engine/contract/policy-file.ts";
+import { SubjectFileError } from "../engine/contract/subject-file.ts";
 import { policyName } from "../engine/contract/policy-text.ts";
 import type { System } from "../engine/contract/system.ts";
 import { PART } from "./adapter/many-operations.ts";
@@ -105,7 +105,7 @@ export function createCacheSystem(
     },
     withPolicy(file, module) {
       const checked = checkPolicyModule(module);
-      if ("problem" in checked) throw new PolicyFileError(`${file}: ${checked.problem}`);
+      if ("problem" in checked) throw new SubjectFileError(`${file}: ${checked.problem}`);
       return createCacheSystem([...choice, { ...checked.policy, name: file }], starts, others);
     },
     withReleases(releases, policy) {

@@ -3,7 +3,7 @@ import { dataLossOf } from "../engine/plan/draw/draw-plan-data-loss.ts";
 import type { Scenario } from "../engine/plan/scenario/scenario.ts";
 import { type LeftOut, leftOutOf } from "../engine/registry/adapted-scenario.ts";
 import type { Job } from "../engine/registry/job.ts";
-import { findPolicy, type Registry } from "../engine/registry/registry.ts";
+import { findSubject, type Registry } from "../engine/registry/registry.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 
 /** Of a longer list, a remark has this many names. */
@@ -17,7 +17,7 @@ export function adaptationRemarks(
 ): string[] {
   return systems.flatMap((system) => {
     const scenarios = jobs.flatMap(({ scenario, policy }) =>
-      findPolicy(systems, policy)?.system === system ? [scenario] : [],
+      findSubject(systems, policy)?.system === system ? [scenario] : [],
     );
     return [...cacheOnlyRemark(system, scenarios), ...dataLossRemark(system, scenarios)].map((line) =>
       visible(line),

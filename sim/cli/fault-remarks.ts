@@ -1,6 +1,6 @@
 import { graceRemarks } from "../engine/plan/scenario/grace-remarks.ts";
 import type { Job } from "../engine/registry/job.ts";
-import { findPolicy, type Registry } from "../engine/registry/registry.ts";
+import { findSubject, type Registry } from "../engine/registry/registry.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 
 /** A line for each fault that a scenario asks for and the budget leaves out, once for all policies. */
@@ -9,7 +9,7 @@ export function faultRemarks(
   jobs: readonly Pick<Job, "scenario" | "policy">[],
 ): string[] {
   // Services bring their own machines, which keep their disks.
-  const forgetful = jobs.filter(({ policy }) => findPolicy(systems, policy)?.system.machines === undefined);
+  const forgetful = jobs.filter(({ policy }) => findSubject(systems, policy)?.system.machines === undefined);
   return [...new Set(forgetful.flatMap(({ scenario }) => graceRemarks(scenario)))].map((line) =>
     visible(line),
   );

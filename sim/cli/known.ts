@@ -1,4 +1,4 @@
-import { isPolicyFile } from "../engine/contract/policy-file.ts";
+import { isSubjectFile } from "../engine/contract/subject-file.ts";
 import { type KnownNames, withoutOwn } from "../engine/plan/load/load-names.ts";
 import { isSamePolicy, presentPolicies } from "../engine/contract/policy-names.ts";
 import { policyName, policyProblem } from "../engine/contract/policy-text.ts";
@@ -25,7 +25,7 @@ export const knownNames: KnownNames = namesOf(registry);
  * loaded: see `requireNames`.
  */
 export function namesWith(policies: readonly string[]): KnownNames {
-  return policies.some((policy) => isPolicyFile(policyName(policy))) ? withoutOwn(knownNames) : knownNames;
+  return policies.some((policy) => isSubjectFile(policyName(policy))) ? withoutOwn(knownNames) : knownNames;
 }
 
 /**
@@ -38,7 +38,7 @@ export function requireNames(jobs: readonly (Job & { readonly file: string })[],
     .filter(({ scenario }) => scenario.isShipped !== true)
     .flatMap(({ file, scenario, policy }) => {
       const mayBeUnchecked = [policy, ...(scenario.policies ?? [])].some((each) =>
-        isPolicyFile(policyName(each)),
+        isSubjectFile(policyName(each)),
       );
       return mayBeUnchecked ? problemLines(readScenario(file, namesFor(loaded, policy))) : [];
     });
@@ -55,7 +55,7 @@ export function policyProblems(place: string, policy: string, replication: numbe
   const problem = policyProblem(policy, policies, replication);
   if (problem !== null) return [visible(`${place}: ${problem}`)];
   const name = policyName(policy);
-  if (isPolicyFile(name) || policyNames.some((known) => isSamePolicy(known, name))) return [];
+  if (isSubjectFile(name) || policyNames.some((known) => isSamePolicy(known, name))) return [];
   const meant = didYouMean(name, policyNames);
   return [visible(`${place}: expected ${oneOf("policies", policyNames)}, got "${name}"${meant}`)];
 }

@@ -18,7 +18,7 @@ import { readScenarioFile } from "../engine/files/scenario-file.ts";
 import { shippedFile } from "../engine/files/shipped-files.ts";
 import { loadedOrThrow, UsageError } from "./usage-error.ts";
 import { isInvariantFile } from "../engine/contract/invariant-file.ts";
-import { registryFor, invariantPath, policyPath, whatOf } from "./user-policies.ts";
+import { registryFor, invariantPath, policyPath, whatOf } from "./user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases, withMovedReleases } from "./user-releases.ts";
 
 export interface SeedFlags {

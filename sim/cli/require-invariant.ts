@@ -4,7 +4,7 @@ import { visible } from "../campaign/report/text/visible.ts";
 import { invariantsOf, systemOf } from "../engine/registry/registry.ts";
 import type { Replayable } from "./load-replayable.ts";
 import { UsageError } from "./usage-error.ts";
-import { invariantPath } from "./user-policies.ts";
+import { invariantPath } from "./user-subjects.ts";
 
 /**
  * The invariant that was asked for, as violations name it: a file by its path from the current folder.

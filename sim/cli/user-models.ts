@@ -3,9 +3,9 @@ import type { Automaton } from "../engine/check/model-search/automaton.ts";
 import { modelByName, models } from "../engine/check/models/index.ts";
 import type { Model } from "../engine/check/models/model.ts";
 import { visible } from "../campaign/report/text/visible.ts";
-import { isPolicyFile, PolicyFileError } from "../engine/contract/policy-file.ts";
+import { isSubjectFile, SubjectFileError } from "../engine/contract/subject-file.ts";
 import { didYouMean, oneOf } from "../engine/text/suggest.ts";
-import { loadPolicyModule } from "../engine/registry/load-module.ts";
+import { loadSubjectModule } from "../engine/registry/load-module.ts";
 import { UsageError } from "./usage-error.ts";
 
 /**
@@ -14,7 +14,7 @@ import { UsageError } from "./usage-error.ts";
  * @throws UsageError when there is none
  */
 export async function modelNamed(name: string): Promise<Model> {
-  if (isPolicyFile(name)) return guarded(name, modelIn(name, await load(name)));
+  if (isSubjectFile(name)) return guarded(name, modelIn(name, await load(name)));
   const known = modelByName(name);
   if (known !== undefined) return known;
   const names = models.map((model) => model.name);
@@ -24,9 +24,9 @@ export async function modelNamed(name: string): Promise<Model> {
 
 async function load(file: string): Promise<{ readonly model?: unknown; readonly default?: unknown }> {
   try {
-    return await loadPolicyModule(file);
+    return await loadSubjectModule(file);
   } catch (error) {
-    if (error instanceof PolicyFileError) throw new UsageError([visible(`--model ${error.message}`)]);
+    if (error instanceof SubjectFileError) throw new UsageError([visible(`--model ${error.message}`)]);
     throw error;
   }
 }

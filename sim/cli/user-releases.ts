@@ -6,7 +6,7 @@ import { releaseAt } from "../engine/registry/release-code.ts";
 import { movedReleases, requireReleaseNames, withReleasePaths } from "../engine/registry/releases.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 import { UsageError } from "./usage-error.ts";
-import { pathFrom } from "./user-policies.ts";
+import { pathFrom } from "./user-subjects.ts";
 
 /** What `--release` says, as often as it was given. */
 export type GivenReleases = readonly (readonly [name: string, path: string])[];

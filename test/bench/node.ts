@@ -6,7 +6,7 @@ import { systems } from "../../sim/cache/index.ts";
 import { createMachines } from "../../sim/services/nodejs/machines.ts";
 import { loadProgram } from "../../sim/services/nodejs/program/program.ts";
 import { optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
-import { withPolicyFiles } from "../../sim/engine/registry/with-files.ts";
+import { withSubjectFiles } from "../../sim/engine/registry/with-files.ts";
 import { run } from "../../sim/engine/run/run.ts";
 import { applicationFigures } from "./applications.ts";
 import { scenario } from "./end-to-end.ts";
@@ -28,7 +28,7 @@ const BLOCKS = 3;
 const MS_PER_S = 1000;
 
 async function runs(print: Print): Promise<void> {
-  const registry = await withPolicyFiles({ systems, invariants }, [SYSTEM]);
+  const registry = await withSubjectFiles({ systems, invariants }, [SYSTEM]);
   const calm = scenario("calm");
   let seed = 0;
 

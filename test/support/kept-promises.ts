@@ -4,7 +4,7 @@ import { invariants } from "../../sim/cache/invariants/index.ts";
 import { drawPlan } from "../../sim/engine/plan/draw/draw-plan.ts";
 import { minorityOf } from "../../sim/engine/plan/scenario/scenario.ts";
 import { run } from "../../sim/engine/run/run.ts";
-import { withPolicyFiles } from "../../sim/engine/registry/with-files.ts";
+import { withSubjectFiles } from "../../sim/engine/registry/with-files.ts";
 import { cacheSystem } from "../../sim/cache/cache.ts";
 import { type Durability, policies, type Policy, type PolicyPromise } from "../../src/index.ts";
 import { plainCache } from "./plain-cache.ts";
@@ -19,7 +19,7 @@ export interface Way {
 
 /** The example is a policy like the others: whoever writes one has a suite to pass. */
 const EXAMPLE = "./examples/read-one-write-all.ts";
-const registry = await withPolicyFiles({ systems: [cacheSystem], invariants }, [EXAMPLE]);
+const registry = await withSubjectFiles({ systems: [cacheSystem], invariants }, [EXAMPLE]);
 const system = registry.systems[0] ?? cacheSystem;
 
 export const ways: readonly Way[] = [...policies, readOneWriteAll].flatMap((policy) =>

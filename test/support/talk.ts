@@ -2,7 +2,7 @@ import type { Socket, SocketProblem } from "../../sim/engine/world/sockets/port.
 import type { WorldHarness } from "./world-harness.ts";
 
 /** What one side of a connection was told. */
-export interface Ear {
+export interface MessageTap {
   readonly socket: Socket;
   text: string;
   /** The pieces that the text came in. */
@@ -14,9 +14,9 @@ export interface Ear {
 
 export const PORT = 7000;
 
-export function listenTo(registry: WorldHarness, socket: Socket): Ear {
+export function listenTo(registry: WorldHarness, socket: Socket): MessageTap {
   const nowMs = (): number => registry.kernel.nowUs / 1000;
-  const ear: Ear = { socket, text: "", pieces: [], hasEnded: false, closed: undefined };
+  const ear: MessageTap = { socket, text: "", pieces: [], hasEnded: false, closed: undefined };
   socket.open({
     bytes(bytes) {
       const text = new TextDecoder("latin1").decode(bytes);
@@ -35,7 +35,7 @@ export function listenTo(registry: WorldHarness, socket: Socket): Ear {
 }
 
 /** Lets a machine listen; what it accepts is added to the list. */
-export function serve(registry: WorldHarness, machine: string, accepted: Ear[] = []): Ear[] {
+export function serve(registry: WorldHarness, machine: string, accepted: MessageTap[] = []): MessageTap[] {
   const listening = registry
     .env(machine)
     .sockets.listen({ address: "0.0.0.0", port: PORT }, (socket) =>
@@ -50,7 +50,7 @@ export function call(
   registry: WorldHarness,
   from: string,
   to: string,
-  told: (ear: Ear | SocketProblem) => void,
+  told: (ear: MessageTap | SocketProblem) => void,
 ): void {
   const { sockets } = registry.env(from);
   sockets.lookup(to, (problem, [address]) => {
@@ -64,6 +64,6 @@ export function call(
   });
 }
 
-export function say({ socket }: Pick<Ear, "socket">, text: string): void {
+export function say({ socket }: Pick<MessageTap, "socket">, text: string): void {
   socket.write(new TextEncoder().encode(text));
 }

@@ -228,7 +228,7 @@ async function createExecutor({ workers, systemsModule }: CampaignOptions): Prom
   return workers > 0 ? startWorkers({ systemsModule, workers }) : createLocalExecutor(systemsModule);
 }
 
-interface Workshop {
+interface CampaignContext {
   readonly jobs: readonly Job[];
   readonly seeds: SeedRange;
   readonly queue: Queue;
@@ -244,7 +244,7 @@ interface Workshop {
 }
 
 /** Keeps one worker busy until no batches are left. */
-async function runSlot(slot: number, workshop: Workshop): Promise<void> {
+async function runSlot(slot: number, workshop: CampaignContext): Promise<void> {
   const { queue, ledger, add, stopper } = workshop;
   for (let batch = await queue.take(); batch !== undefined; batch = await queue.take()) {
     ledger.begin(batch.jobIndex);
@@ -259,7 +259,11 @@ async function runSlot(slot: number, workshop: Workshop): Promise<void> {
  * Runs a batch as far as it gets in its time, and returns the rest to the queue. If the worker died, the seed
  * that it was running gets an error, and the other seeds go back to the queue.
  */
-async function runOne(slot: number, batch: Batch, workshop: Workshop): Promise<readonly SeedResults[]> {
+async function runOne(
+  slot: number,
+  batch: Batch,
+  workshop: CampaignContext,
+): Promise<readonly SeedResults[]> {
   const { jobs, seeds: campaign, queue, executor, watchdog, isStrict, known, batchMs } = workshop;
   const job = jobs[batch.jobIndex] as Job;
   const { first, last } = batch.seeds;
@@ -294,7 +298,7 @@ async function runOne(slot: number, batch: Batch, workshop: Workshop): Promise<r
  * Some batches went beyond the last seed of the campaign. This runs the missing seeds before it, and drops
  * the results after it.
  */
-async function finishAtCut(workshop: Workshop): Promise<void> {
+async function finishAtCut(workshop: CampaignContext): Promise<void> {
   const { ledger, executor, queue } = workshop;
   const { cut } = ledger;
   if (cut === null) return;

@@ -8,7 +8,7 @@ import type { ReleasePaths } from "../../engine/contract/release.ts";
 import type { Divergence } from "../../engine/trace/divergence.ts";
 import type { CampaignReport } from "./campaign.ts";
 import { missedExpectations, type JudgedScope } from "./expectations/missed-expectations.ts";
-import { findPolicy, type Registry, promisesFor } from "../../engine/registry/registry.ts";
+import { findSubject, type Registry, promisesFor } from "../../engine/registry/registry.ts";
 import type { CampaignRow } from "./ledger.ts";
 import type { JobTally, ProblemKind } from "./tally.ts";
 
@@ -96,7 +96,7 @@ export function reasonOf(
 }
 
 function lossText({ systems }: Registry, plan: Plan): string {
-  const { lossMax = 1 } = findPolicy(systems, plan.policy)?.card.faultBudget ?? {};
+  const { lossMax = 1 } = findSubject(systems, plan.policy)?.card.faultBudget ?? {};
   const percent = (share: number): string => `${Number((share * 100).toPrecision(3))} %`;
   return `the policy promises this where at most ${percent(lossMax)} of messages are lost for good, and here it is ${percent(steadyLoss(plan))}`;
 }

@@ -1,5 +1,5 @@
 import { parsePolicy } from "../../engine/contract/policy-text.ts";
-import type { FoundPolicy } from "../../engine/registry/registry.ts";
+import type { FoundSubject } from "../../engine/registry/registry.ts";
 import type { Job } from "../../engine/registry/job.ts";
 
 /**
@@ -8,7 +8,7 @@ import type { Job } from "../../engine/registry/job.ts";
  */
 export function reachableIn(
   { scenario, policy }: Pick<Job, "scenario" | "policy">,
-  { system, card }: FoundPolicy,
+  { system, card }: FoundSubject,
 ): string[] {
   const parameters = parsePolicy(policy)?.parameters ?? {};
   const { detours = {}, probes = {}, crashpoints = {}, needs = {} } = system.hooks ?? {};

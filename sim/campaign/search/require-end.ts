@@ -1,7 +1,7 @@
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { RUN_LIMIT_MS } from "./campaign.ts";
 import { builtModule } from "../../engine/files/package-files.ts";
 import { isDeath, startThreads, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
@@ -65,5 +65,5 @@ export async function requireEndIn(
 
 /** Whether a run of the plan calls code of the user's own. */
 export function hasOwnCode({ policy, invariants }: Plan): boolean {
-  return isPolicyFile(policy) || invariants.some(isInvariantFile);
+  return isSubjectFile(policy) || invariants.some(isInvariantFile);
 }

@@ -7,7 +7,7 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import { alternatives } from "../../engine/text/suggest.ts";
 import { type Registry, namesOf, optionsFor, planOf } from "../../engine/registry/registry.ts";
-import { withFilesOf, withPolicyFiles, withReleases } from "../../engine/registry/with-files.ts";
+import { withFilesOf, withSubjectFiles, withReleases } from "../../engine/registry/with-files.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 import { withReleasesGiven } from "../../engine/registry/releases.ts";
 import { keepPage } from "./kept-page.ts";
@@ -69,7 +69,7 @@ export async function checkScenario(
   }
   const { first, last } = seedsOf(options.seeds ?? SEEDS_USUAL);
   const policy = policyOf(options);
-  const withSystem = await withPolicyFiles(among, [policy]);
+  const withSystem = await withSubjectFiles(among, [policy]);
   const complete = await completeScenarioOf(scenario, withSystem, policy);
   const job = { scenario: withReleasesGiven(complete, options.releases), policy };
   const registry = await withFilesOf(withSystem, job);

@@ -5,7 +5,7 @@ import { didYouMean } from "../../engine/text/suggest.ts";
 import type { Job } from "../../engine/registry/job.ts";
 import { namesWith, policyProblems } from "../known.ts";
 import { problemLines, UsageError } from "../usage-error.ts";
-import { policyPath } from "../user-policies.ts";
+import { policyPath } from "../user-subjects.ts";
 
 /** A job, and the file of its scenario, for the commands that reports print. */
 export interface FileJob extends Job {

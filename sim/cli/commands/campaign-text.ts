@@ -5,8 +5,8 @@ import { renderShortReport } from "../../campaign/report/campaign/short/short-re
 import { commandLine, subjectFlags } from "../../campaign/report/text/command-line.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
-import { isPolicyFile } from "../../engine/contract/policy-file.ts";
-import { findPolicy, type Registry, promisesAlways } from "../../engine/registry/registry.ts";
+import { isSubjectFile } from "../../engine/contract/subject-file.ts";
+import { findSubject, type Registry, promisesAlways } from "../../engine/registry/registry.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import { expectedViolations, type Finding, rowFindings } from "../../campaign/search/findings.ts";
@@ -58,7 +58,7 @@ export function tableText({ flags, slice, invariantFiles }: CampaignTextOptions,
 /** A summary that fits on one screen. */
 export function shortText(options: CampaignTextOptions, page: Page): CampaignText {
   const { jobs, registry, flags, slice, invariantFiles } = options;
-  const systems = jobs.map(({ policy }) => findPolicy(registry.systems, policy)?.system);
+  const systems = jobs.map(({ policy }) => findSubject(registry.systems, policy)?.system);
   const [subject = "", ...others] = new Set(systems.map((system) => system?.name));
   return {
     isShort: true,
@@ -124,7 +124,7 @@ function nextSteps(
 ): [command: string, what: string][] {
   const npx = (...given: readonly string[]): string => commandLine(["npx", "cache-sim", ...given]);
   const toMend = groupCompared(comparison).news.find(({ finding }) => finding.kind === "violation")?.finding;
-  const hasCache = jobs.every(({ policy }) => !isPolicyFile(policy));
+  const hasCache = jobs.every(({ policy }) => !isSubjectFile(policy));
   return [
     ...(toMend === undefined
       ? []

@@ -11,7 +11,7 @@ import {
   DIFFERENCE_KINDS,
   type DifferenceKind,
 } from "../../experiments/compare/difference.ts";
-import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { type Release, releaseText } from "../../engine/contract/release.ts";
 import { builtModule, packageFile } from "../../engine/files/package-files.ts";
 import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
@@ -26,7 +26,7 @@ import { policies } from "../known.ts";
 import { createStatusLine } from "../status-line.ts";
 import { SEEDS_USUAL } from "../parse/parse-seeds.ts";
 import { UsageError } from "../usage-error.ts";
-import { pathFrom, registryFor } from "../user-policies.ts";
+import { pathFrom, registryFor } from "../user-subjects.ts";
 import { buildAt } from "../user-releases.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { comparedEvents } from "./compared-events.ts";
@@ -138,7 +138,7 @@ async function missingPolicies(
 
 /** What a job tests now, in the same form as the build before it. */
 function presentBuild({ system, policy }: FileJob, before: string): Release {
-  const isOwn = isPolicyFile(policy);
+  const isOwn = isSubjectFile(policy);
   if (isOwn && isFile(before)) return buildAt(policy);
   if (system !== undefined) {
     throw new UsageError([visible(`${before}: expected a file that can take the place of ${system}`)]);

@@ -15,7 +15,7 @@ import { makeFolder, writeFileWhole } from "../../engine/files/write-file.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { registry as known } from "../known.ts";
 import { UsageError } from "../usage-error.ts";
-import { registryFor } from "../user-policies.ts";
+import { registryFor } from "../user-subjects.ts";
 import { writeProblem } from "../write-problem.ts";
 import type { RunKept } from "./kept-progress.ts";
 import type { FoundPlan } from "./write-pages.ts";

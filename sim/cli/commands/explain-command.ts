@@ -16,7 +16,7 @@ import { loadReplayable, type SeedFlags } from "../load-replayable.ts";
 import { requireInvariant } from "../require-invariant.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
-import { withSystem } from "../user-policies.ts";
+import { withSystem } from "../user-subjects.ts";
 import { tellOf, writeExplainedPage } from "./explained-page.ts";
 
 export interface ExplainFlags extends SeedFlags {

@@ -18,7 +18,7 @@ import { createRecordings } from "../recordings.ts";
 import { createStatusLine } from "../status-line.ts";
 import { readStudy, studyPath } from "../study-files.ts";
 import { UsageError } from "../usage-error.ts";
-import { registryFor } from "../user-policies.ts";
+import { registryFor } from "../user-subjects.ts";
 import { writeStudyReports } from "./study-reports.ts";
 
 export interface ExploreFlags {

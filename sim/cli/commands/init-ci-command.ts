@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
 import { PassThrough } from "node:stream";
-import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { subjectName } from "../../engine/contract/subject.ts";
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
@@ -15,7 +15,7 @@ import { type CiFile, ciFiles } from "../ci/templates.ts";
 import { type CliContext, type CliProcess, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { UsageError } from "../usage-error.ts";
-import { pathFrom, policyPath } from "../user-policies.ts";
+import { pathFrom, policyPath } from "../user-subjects.ts";
 import { writeProblem } from "../write-problem.ts";
 import { prepareCampaign } from "./prepare-campaign.ts";
 
@@ -85,7 +85,7 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
   });
   const { targets } = campaign;
   const policies = new Set(targets.flatMap(({ jobs }) => jobs.map(({ system, policy }) => system ?? policy)));
-  const setup = await setupOf(cwd, [...policies].filter(isPolicyFile), Number.parseInt(versions.node, 10));
+  const setup = await setupOf(cwd, [...policies].filter(isSubjectFile), Number.parseInt(versions.node, 10));
   const hasCheckout = server === "github" || server === "gitlab";
   const root = hasCheckout ? repositoryRoot(cwd) : cwd;
   const files = ciFiles(server, campaign, setup).map(({ file, text }) => {

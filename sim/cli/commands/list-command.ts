@@ -9,7 +9,7 @@ import { knownNames } from "../known.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
 import { namedFiles } from "../scenario-files.ts";
 import { problemLines } from "../usage-error.ts";
-import { registryFor, policyPath } from "../user-policies.ts";
+import { registryFor, policyPath } from "../user-subjects.ts";
 
 export interface ListFlags {
   readonly policy?: readonly string[];

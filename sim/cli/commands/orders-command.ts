@@ -9,7 +9,7 @@ import { RunawayError } from "../../engine/kernel/kernel.ts";
 import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
 import type { Shard } from "../../engine/registry/job.ts";
-import { findPolicy, type Registry } from "../../engine/registry/registry.ts";
+import { findSubject, type Registry } from "../../engine/registry/registry.ts";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { limitsOf, lineOf, ORDERS_HEAD, summaryOf } from "../../experiments/report/orders-report.ts";
 import { counted } from "../../campaign/report/text/units.ts";
@@ -20,7 +20,7 @@ import { catchInterrupt } from "../interrupt.ts";
 import { policyProblems } from "../known.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
-import { policyPath, registryFor, withSystem } from "../user-policies.ts";
+import { policyPath, registryFor, withSystem } from "../user-subjects.ts";
 import { writeProblem } from "../write-problem.ts";
 
 export interface OrdersFlags {
@@ -135,7 +135,7 @@ async function subjectOf(
   if (problems.length > 0) throw new UsageError(problems);
   const policy = policyPath(named, cwd);
   const registry = await registryFor([policy]);
-  if (findPolicy(registry.systems, policy)?.system.host !== undefined) {
+  if (findSubject(registry.systems, policy)?.system.host !== undefined) {
     throw new UsageError([
       visible(`${policy}: the order of messages can be chosen for systems, not for services`),
     ]);

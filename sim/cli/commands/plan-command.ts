@@ -2,7 +2,7 @@ import { planText } from "../../engine/plan/plan-text.ts";
 import { type CliContext, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { drawFromFile, type SeedFlags } from "../load-replayable.ts";
-import { withSystem } from "../user-policies.ts";
+import { withSystem } from "../user-subjects.ts";
 
 export type PlanFlags = Required<Pick<SeedFlags, "seed">> &
   Pick<SeedFlags, "system" | "variant" | "policy" | "invariant" | "strategy" | "under" | "release">;

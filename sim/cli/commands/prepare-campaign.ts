@@ -1,10 +1,10 @@
 import { existsSync, statSync } from "node:fs";
 import { visible } from "../../campaign/report/text/visible.ts";
-import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenario.ts";
 import { mayBeIn } from "../../engine/files/scenario-file.ts";
 import { adaptedScenario } from "../../engine/registry/adapted-scenario.ts";
-import { findPolicy, type Registry } from "../../engine/registry/registry.ts";
+import { findSubject, type Registry } from "../../engine/registry/registry.ts";
 import { adaptationRemarks } from "../adaptation-remarks.ts";
 import { type CliContext, printLines } from "../context.ts";
 import { faultRemarks } from "../fault-remarks.ts";
@@ -13,7 +13,7 @@ import { createRecordings } from "../recordings.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
 import { scenarioFiles } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
-import { namedVariants, registryFor, systemPolicies } from "../user-policies.ts";
+import { namedVariants, registryFor, systemPolicies } from "../user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases } from "../user-releases.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
@@ -101,8 +101,8 @@ export async function prepareCampaign(
     },
   );
   const jobs = drawn.map((job): FileJob => {
-    const tested = findPolicy(registry.systems, job.policy)?.system;
-    if (tested === undefined || !isPolicyFile(tested.name)) return job;
+    const tested = findSubject(registry.systems, job.policy)?.system;
+    if (tested === undefined || !isSubjectFile(tested.name)) return job;
     return { ...job, system: tested.name, weight: adaptedScenario(job.scenario, tested).weight };
   });
   if (reportsCode && !registry.systems.some(({ machines }) => machines !== undefined))
@@ -117,7 +117,7 @@ export async function prepareCampaign(
 /** A run of programs is expensive, so each has to try much. */
 async function usualSet(policies: readonly string[]): Promise<string> {
   const { systems } = await registryFor(policies);
-  const runsPrograms = findPolicy(systems, policies[0] ?? "")?.system.machines !== undefined;
+  const runsPrograms = findSubject(systems, policies[0] ?? "")?.system.machines !== undefined;
   return runsPrograms ? SCENARIO_SETS.dense : SCENARIO_SETS.general;
 }
 

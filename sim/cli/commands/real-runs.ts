@@ -1,7 +1,7 @@
 /** Runs plans with real processes, prints what happened, and writes pages of the runs. */
 import { join } from "node:path";
 import type { Violation } from "../../engine/contract/invariant.ts";
-import { PolicyFileError } from "../../engine/contract/policy-file.ts";
+import { SubjectFileError } from "../../engine/contract/subject-file.ts";
 import { shippedFile } from "../../engine/files/shipped-files.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
@@ -10,7 +10,7 @@ import { packageVersion } from "../../engine/files/package-files.ts";
 import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { NoProcessesError, prepareRealRun, type RealRun } from "../../experiments/real/run-real.ts";
-import { loadPolicyModule } from "../../engine/registry/load-module.ts";
+import { loadSubjectModule } from "../../engine/registry/load-module.ts";
 import { optionsFor } from "../../engine/registry/registry.ts";
 import { htmlPage } from "../../campaign/report/html/index.ts";
 import {
@@ -144,9 +144,9 @@ async function runOnce(real: RealRun, isAborted: () => boolean): Promise<Replay 
 async function loadPrograms(file: string): Promise<Partial<Programs>> {
   let module: { readonly programs?: Partial<Programs> };
   try {
-    module = await loadPolicyModule(file);
+    module = await loadSubjectModule(file);
   } catch (error) {
-    if (error instanceof PolicyFileError) throw new UsageError([visible(`--programs ${error.message}`)]);
+    if (error instanceof SubjectFileError) throw new UsageError([visible(`--programs ${error.message}`)]);
     throw error;
   }
   if (typeof module.programs?.start === "function") return module.programs;

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 import { planOf, type Registry, systemOf } from "../../engine/registry/registry.ts";
@@ -13,7 +13,7 @@ import { createRecordings } from "../recordings.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
 import { scenarioFiles } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
-import { namedVariants, registryFor, systemPolicies } from "../user-policies.ts";
+import { namedVariants, registryFor, systemPolicies } from "../user-subjects.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
 import { compareWorlds } from "./compare-worlds.ts";
 import { realWords, refuseWithReal } from "./real-flags.ts";
@@ -87,7 +87,7 @@ function planned(
 ): RealPlan {
   const plan = planOf(registry, job, seed);
   const { policy, file } = job;
-  const system = isPolicyFile(plan.system) ? plan.system : undefined;
+  const system = isSubjectFile(plan.system) ? plan.system : undefined;
   return {
     plan,
     registry,

@@ -38,7 +38,7 @@ import { watchReplay } from "../watch-replay.ts";
 import { filesOf, isInspected, type ReplayFlags } from "./replay-flags.ts";
 import { requireTerminal, stepThrough } from "./step-through.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
-import { registryFor, whatOf, withSystem } from "../user-policies.ts";
+import { registryFor, whatOf, withSystem } from "../user-subjects.ts";
 import { withMovedReleases } from "../user-releases.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 

@@ -3,7 +3,7 @@ import { basename, resolve } from "node:path";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { type RegressionRow, renderRegressions } from "../../campaign/report/run/regressions-report.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
-import { isPolicyFile, systemFileOf } from "../../engine/contract/policy-file.ts";
+import { isSubjectFile, systemFileOf } from "../../engine/contract/subject-file.ts";
 import { policyName } from "../../engine/contract/policy-text.ts";
 import {
   judgeRegression,
@@ -19,7 +19,7 @@ import { type CliContext, pageFor, printLines } from "../context.ts";
 import { registry as known } from "../known.ts";
 import { regressionFolder, regressionFolders } from "../scenario-files.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
-import { registryFor, whatOf } from "../user-policies.ts";
+import { registryFor, whatOf } from "../user-subjects.ts";
 import type { RunKept } from "./kept-progress.ts";
 import type { RunFlags } from "./run-command.ts";
 
@@ -67,7 +67,7 @@ export async function regressionsFor(
 /** The user's file that a policy comes from. Null for a policy of the cache. */
 function fileOf(policy: string): string | null {
   const name = policyName(policy);
-  return isPolicyFile(name) ? resolve(systemFileOf(name)) : null;
+  return isSubjectFile(name) ? resolve(systemFileOf(name)) : null;
 }
 
 /** Loads the wanted regressions of these folders. Throws a UsageError for a file that is no regression. */

@@ -26,7 +26,7 @@ import { shrunkFileName } from "./shrink-findings.ts";
 import { shrunkStory } from "./shrunk-story.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
-import { withSystem } from "../user-policies.ts";
+import { withSystem } from "../user-subjects.ts";
 import { writeProblem } from "../write-problem.ts";
 
 export interface ShrinkFlags extends SeedFlags {

@@ -4,13 +4,13 @@ import { drawPlan as drawFrom } from "../../engine/plan/draw/draw-plan.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import { type AnyPlan as Plan, withFormerNames } from "../../engine/contract/former-plan.ts";
-import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { policyName, policyProblem } from "../../engine/contract/policy-text.ts";
 import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
 import type { System } from "../../engine/contract/system.ts";
 import type { ReleasePaths } from "../../engine/contract/release.ts";
 import { adaptedInvariants } from "../../engine/registry/adapted-scenario.ts";
-import { findPolicy, invariantsOf, namesOf } from "../../engine/registry/registry.ts";
+import { findSubject, invariantsOf, namesOf } from "../../engine/registry/registry.ts";
 import { type GivenSystem, systemGiven, workloadGiven } from "../../engine/registry/given-system.ts";
 import { withReleasesGiven } from "../../engine/registry/releases.ts";
 import { cacheSystem } from "../../cache/cache.ts";
@@ -104,10 +104,10 @@ function seedGiven(given: unknown): number {
 function requirePolicy(policy: string, system: System, replication: number): void {
   if (typeof policy !== "string") throw new RangeError(`policy: expected its name, got ${shown(policy)}`);
   const name = policyName(policy);
-  if (isPolicyFile(name) && system.withPolicy !== undefined) return;
+  if (isSubjectFile(name) && system.withPolicy !== undefined) return;
   const problem = policyProblem(policy, system.policies, replication);
   if (problem !== null) throw new RangeError(`policy: ${problem}`);
-  if (findPolicy([system], policy) !== undefined) return;
+  if (findSubject([system], policy) !== undefined) return;
   const { policies } = namesOf({ systems: [system], invariants: [] });
   throw new RangeError(
     `policy: expected ${oneOf("policies", policies)}, got "${name}"${didYouMean(name, policies)}`,

@@ -1,6 +1,6 @@
 import { workerData } from "node:worker_threads";
 import { loadRegistry } from "../../engine/registry/registry.ts";
-import { withPolicyFiles } from "../../engine/registry/with-files.ts";
+import { withSubjectFiles } from "../../engine/registry/with-files.ts";
 import { performTask, type StudyTask, type StudyTaskResult } from "./task.ts";
 
 // The pool hands its own data over first.
@@ -11,5 +11,5 @@ const loaded = await loadRegistry(systemsModule).catch((error: unknown) => ({ er
 export default async function work(task: StudyTask): Promise<StudyTaskResult> {
   if ("error" in loaded) throw loaded.error;
   const policies = task.kind === "cell" ? [task.policy] : [];
-  return performTask(task, await withPolicyFiles(loaded, policies));
+  return performTask(task, await withSubjectFiles(loaded, policies));
 }

@@ -3,7 +3,7 @@
  * name and an input.
  */
 import { z } from "zod";
-import { isPolicyFile } from "./policy-file.ts";
+import { isSubjectFile } from "./subject-file.ts";
 import { type Plan, PLAN_VERSION, type PlanOperation, planOperationSchema, planSchema } from "./plan.ts";
 
 const FIELDS = ["value", "ttlMs", "loadMs", "waitForOthersMs"] as const;
@@ -69,7 +69,7 @@ export function isFormerName(name: unknown): boolean {
 /** Converts a path in the present form of a plan to the path in its version 1. */
 export function formerPath(path: readonly (string | number)[], plan: Plan): readonly (string | number)[] {
   const [part, index, field, ...rest] = path;
-  if (part !== "operations" || isPolicyFile(plan.system)) return path;
+  if (part !== "operations" || isSubjectFile(plan.system)) return path;
   if (field === "f") return [part, index as number, "kind"];
   return field === "input" ? [part, index as number, ...rest] : path;
 }
@@ -79,7 +79,7 @@ export function formerPath(path: readonly (string | number)[], plan: Plan): read
  * them.
  */
 export function withFormerNames(plan: Plan): Plan {
-  const names = isPolicyFile(plan.system) ? callNames : registerNames;
+  const names = isSubjectFile(plan.system) ? callNames : registerNames;
   return {
     ...plan,
     operations: plan.operations.map((operation) => Object.defineProperties({ ...operation }, names)),

@@ -7,10 +7,10 @@ import { shortened } from "../text/shortened.ts";
 import type { Operation } from "./history.ts";
 import { withFormerNames } from "./former-plan.ts";
 import type { Invariant, RunRecord, Violation } from "./invariant.ts";
-import { isPolicyFile } from "./policy-file.ts";
+import { isSubjectFile } from "./subject-file.ts";
 
 /** Whether the name of an invariant is a path. */
-export const isInvariantFile: (invariant: string) => boolean = isPolicyFile;
+export const isInvariantFile: (invariant: string) => boolean = isSubjectFile;
 
 /** An invariant file that cannot be used, or that throws. The message is one line that begins with the file. */
 export class InvariantFileError extends Error {

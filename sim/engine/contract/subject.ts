@@ -1,5 +1,5 @@
 import type { Plan } from "./plan.ts";
-import { isPolicyFile } from "./policy-file.ts";
+import { isSubjectFile } from "./subject-file.ts";
 
 /** What a run tests: a policy, or the user's own system in one of its variants. */
 export interface Subject {
@@ -13,13 +13,13 @@ const VARIANT = /#([^#/\\]+)$/;
 
 /** The name for reports: "abd", "careful", "my-policy.ts". */
 export function subjectName(policy: string): string {
-  if (!isPolicyFile(policy)) return policy;
+  if (!isSubjectFile(policy)) return policy;
   return VARIANT.exec(policy)?.[1] ?? policy.slice(policy.search(/[^/\\]*$/));
 }
 
 /** The heading for a list of these: policy, variant or file. */
 export function subjectTitle(policies: readonly string[]): string {
-  if (policies.length === 0 || !policies.every(isPolicyFile)) return "policy";
+  if (policies.length === 0 || !policies.every(isSubjectFile)) return "policy";
   return policies.every((policy) => VARIANT.test(policy)) ? "variant" : "file";
 }
 
@@ -33,6 +33,6 @@ export function runName({
   seed,
 }: Pick<Plan, "scenario" | "system" | "policy" | "seed">): string {
   const variant = policy === system ? "" : `, variant ${subjectName(policy)}`;
-  const subject = isPolicyFile(system) ? `${system}${variant}` : `policy ${policy}`;
+  const subject = isSubjectFile(system) ? `${system}${variant}` : `policy ${policy}`;
   return `${scenario}, ${subject}, seed ${seed}`;
 }

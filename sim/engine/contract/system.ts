@@ -288,7 +288,7 @@ export interface System {
    * takes no policies.
    *
    * @param module the exports of the file
-   * @throws PolicyFileError
+   * @throws SubjectFileError
    */
   withPolicy?: (file: string, module: object) => System;
   /**

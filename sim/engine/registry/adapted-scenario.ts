@@ -1,6 +1,6 @@
 /** The shipped scenarios are written for the built-in system. For a user's they leave out what it does not have. */
 import { isInvariantFile } from "../contract/invariant-file.ts";
-import { isPolicyFile } from "../contract/policy-file.ts";
+import { isSubjectFile } from "../contract/subject-file.ts";
 import type { System } from "../contract/system.ts";
 import type { FaultSpec } from "../plan/scenario/scenario-faults.ts";
 import type { Scenario } from "../plan/scenario/scenario.ts";
@@ -19,7 +19,7 @@ const SMALL_WORLD_CLIENTS_MAX = 4;
 const PLAIN_OPERATIONS: ReadonlySet<string> = new Set(["get", "set", "delete"]);
 
 function isAdapted({ isShipped }: Scenario, { name }: System): boolean {
-  return isShipped === true && isPolicyFile(name);
+  return isShipped === true && isSubjectFile(name);
 }
 
 /** The scenario as it happens to a system. The built-in one, and a user's own scenario, get it as it is written. */

@@ -6,11 +6,11 @@ import { type ContentProblem, type Loaded, pathText, shown, valueOf } from "../p
 import { keysAt } from "../plan/load/load-schema.ts";
 import { type AnyPlan, presentPlan, withFormerNames } from "../contract/former-plan.ts";
 import { type Plan, planSchema } from "../contract/plan.ts";
-import { isPolicyFile } from "../contract/policy-file.ts";
+import { isSubjectFile } from "../contract/subject-file.ts";
 import { policyName } from "../contract/policy-text.ts";
 import { suggest } from "../text/suggest.ts";
 import type { System } from "../contract/system.ts";
-import { findPolicy, namesOf } from "./registry.ts";
+import { findSubject, namesOf } from "./registry.ts";
 
 /**
  * Checks a plan that a program passes, or the result of loading one. Plans of programs may exceed the limits
@@ -39,8 +39,8 @@ export function planGiven(given: AnyPlan | Loaded<AnyPlan>): Plan {
  */
 export function requireKnownNames(plan: Plan, system: System): void {
   refuse(checkPlan(plan, knownOf(plan, system)).filter(({ isVoid }) => isVoid));
-  if (system.withPolicy === undefined || !isPolicyFile(policyName(plan.policy))) return;
-  if (findPolicy([system], plan.policy) !== undefined) return;
+  if (system.withPolicy === undefined || !isSubjectFile(policyName(plan.policy))) return;
+  if (findSubject([system], plan.policy) !== undefined) return;
   throw new RangeError(`plan policy: ${plan.policy} is no policy of the system ${system.name}`);
 }
 

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { PolicyFileError } from "../contract/policy-file.ts";
+import { SubjectFileError } from "../contract/subject-file.ts";
 import { useModuleHooks } from "./own-modules/use-hooks.ts";
 
 const CHECK_MS = 10_000;
@@ -10,19 +10,19 @@ const CHECK_MS = 10_000;
 /**
  * Loads the module of a policy file in TypeScript or JavaScript. Types are removed without being checked.
  *
- * @throws PolicyFileError
+ * @throws SubjectFileError
  */
-export async function loadPolicyModule(file: string): Promise<object> {
+export async function loadSubjectModule(file: string): Promise<object> {
   const path = resolve(file);
   if (!existsSync(path)) {
-    throw new PolicyFileError(`${file}: there is no such file; paths start at ${process.cwd()}`);
+    throw new SubjectFileError(`${file}: there is no such file; paths start at ${process.cwd()}`);
   }
   const { href } = pathToFileURL(path);
   useModuleHooks();
   try {
     return (await import(href)) as object;
   } catch (error) {
-    throw new PolicyFileError(explainImport(file, path, href, error));
+    throw new SubjectFileError(explainImport(file, path, href, error));
   }
 }
 

@@ -4,14 +4,14 @@ import type { Invariant } from "../contract/invariant.ts";
 import { type Loaded, shown } from "../plan/load/load-problem.ts";
 import type { AnyPlan } from "../contract/former-plan.ts";
 import type { Plan } from "../contract/plan.ts";
-import { isPolicyFile, systemFileOf } from "../contract/policy-file.ts";
+import { isSubjectFile, systemFileOf } from "../contract/subject-file.ts";
 import { policyName } from "../contract/policy-text.ts";
 import type { System } from "../contract/system.ts";
 import { takeTurn } from "../run/turn.ts";
 import { type GivenSystem, systemGiven } from "./given-system.ts";
 import { planGiven, requireKnownNames } from "./given-plan.ts";
 import { type Registry, invariantsOf, systemOf } from "./registry.ts";
-import { withInvariantFiles, withPolicyFiles, withReleases } from "./with-files.ts";
+import { withInvariantFiles, withSubjectFiles, withReleases } from "./with-files.ts";
 import { withLoaded } from "./loaded-releases.ts";
 
 /** The system to run and the invariants to check. By default the plan names both. */
@@ -44,19 +44,19 @@ export async function readyPlan(
     throw new RangeError(`invariants: expected a list of them, got ${shown(wanted)}`);
   const files = wanted.filter((each): each is string => typeof each === "string" && isInvariantFile(each));
   const isOwn = typeof system === "object" && !(among.systems as readonly GivenSystem[]).includes(system);
-  const policies = isOwn || !isPolicyFile(policyName(plan.policy)) ? [] : [plan.policy];
+  const policies = isOwn || !isSubjectFile(policyName(plan.policy)) ? [] : [plan.policy];
   const { releases } = plan;
   // Loaders take turns of their own.
   const ofLoaders = policies.filter((policy) =>
     among.loaders?.some((loader) => loader.accepts(systemFileOf(policyName(policy)))),
   );
-  const withServices = await withPolicyFiles(among, ofLoaders);
+  const withServices = await withSubjectFiles(among, ofLoaders);
   // Runs take turns, because no file may be read during a run.
   const registry =
     files.length + policies.length > 0 || releases !== undefined
       ? await takeTurn(async () =>
           withReleases(
-            await withInvariantFiles(await withPolicyFiles(withServices, policies), files),
+            await withInvariantFiles(await withSubjectFiles(withServices, policies), files),
             releases,
           ),
         )

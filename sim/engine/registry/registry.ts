@@ -45,13 +45,13 @@ export async function loadRegistry(module: URL | string): Promise<Registry> {
 }
 
 /** A policy and the system that has it. */
-export interface FoundPolicy {
+export interface FoundSubject {
   readonly system: System;
   readonly card: PolicyCard;
 }
 
 /** @param policy its name, also with parameters */
-export function findPolicy(systems: readonly System[], policy: string): FoundPolicy | undefined {
+export function findSubject(systems: readonly System[], policy: string): FoundSubject | undefined {
   const name = parsePolicy(policy)?.name;
   for (const system of systems) {
     const card = system.policies.find((candidate) => candidate.name === name);
@@ -66,7 +66,7 @@ export function promisesFor(
   policy: string,
   replication: number,
 ): readonly string[] {
-  const card = findPolicy(systems, policy)?.card;
+  const card = findSubject(systems, policy)?.card;
   if (card === undefined) return [];
   return [...promisesAlways(systems, policy, replication), ...promisedUntil(card)];
 }
@@ -77,7 +77,7 @@ export function promisesAlways(
   policy: string,
   replication: number,
 ): readonly string[] {
-  const card = findPolicy(systems, policy)?.card;
+  const card = findSubject(systems, policy)?.card;
   if (card === undefined) return [];
   return promisesOf(card, parsePolicy(policy, card.parameters)?.parameters ?? {}, replication);
 }
@@ -88,7 +88,7 @@ export function planOf(
   { scenario, policy, invariantFiles = [] }: Job,
   seed: number,
 ): Plan {
-  const found = findPolicy(registry.systems, policy);
+  const found = findSubject(registry.systems, policy);
   if (found === undefined) {
     const { policies } = namesOf(registry);
     const expected = `expected ${oneOf("policies", policies)}${didYouMean(policyName(policy), policies)}`;
@@ -156,7 +156,7 @@ export function invariantsOf({ invariants }: Registry, system: System): readonly
 
 /** The names that a user's scenario may use with a policy. Of the invariants, these are those of its system. */
 export function namesFor(registry: Registry, policy: string): KnownNames {
-  const { system } = findPolicy(registry.systems, policy) ?? {};
+  const { system } = findSubject(registry.systems, policy) ?? {};
   const invariants = system === undefined ? registry.invariants : invariantsOf(registry, system);
   const { steps: _, ...withoutSteps } = namesOf(registry);
   return {

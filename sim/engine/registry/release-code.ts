@@ -4,9 +4,9 @@ import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { decodeText } from "@phyxius/text";
-import { PolicyFileError, systemFileOf } from "../contract/policy-file.ts";
+import { SubjectFileError, systemFileOf } from "../contract/subject-file.ts";
 import { type Release, ReleaseError } from "../contract/release.ts";
-import { loadPolicyModule } from "./load-module.ts";
+import { loadSubjectModule } from "./load-module.ts";
 
 const CONTENT_DIGITS = 16;
 
@@ -35,10 +35,10 @@ export async function loadRelease(path: string): Promise<object> {
   const file = systemFileOf(path);
   const { entry } = codeOf(path);
   try {
-    if (entry === resolve(file)) return await loadPolicyModule(file);
+    if (entry === resolve(file)) return await loadSubjectModule(file);
     return (await import(pathToFileURL(entry).href)) as object;
   } catch (error) {
-    const problem = error instanceof PolicyFileError ? error.message : `${path}: ${firstLine(error)}`;
+    const problem = error instanceof SubjectFileError ? error.message : `${path}: ${firstLine(error)}`;
     throw new ReleaseError(problem);
   }
 }

@@ -1,7 +1,7 @@
 /** Adds the paths of other releases to scenarios and plans. */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { systemFileOf } from "../contract/policy-file.ts";
+import { systemFileOf } from "../contract/subject-file.ts";
 import {
   type Release,
   ReleaseError,

@@ -7,25 +7,25 @@ import { promisedUntil } from "../contract/conditional-promises.ts";
 import type { Plan } from "../contract/plan.ts";
 import { InvariantFileError, invariantOf, isInvariantFile } from "../contract/invariant-file.ts";
 import { subjectName } from "../contract/subject.ts";
-import { isPolicyFile, PolicyFileError, systemFileOf } from "../contract/policy-file.ts";
+import { isSubjectFile, SubjectFileError, systemFileOf } from "../contract/subject-file.ts";
 import { didYouMean, oneOf } from "../text/suggest.ts";
 import { policyName } from "../contract/policy-text.ts";
 import type { Releases } from "../contract/release.ts";
 import type { System } from "../contract/system.ts";
 import type { Job } from "./job.ts";
-import { loadPolicyModule } from "./load-module.ts";
+import { loadSubjectModule } from "./load-module.ts";
 import { loadReleases } from "./loaded-releases.ts";
-import { findPolicy, type Registry } from "./registry.ts";
+import { findSubject, type Registry } from "./registry.ts";
 
 /**
  * Adds those of the policies that are files.
  *
- * @throws PolicyFileError if one cannot be loaded, or promises an unknown invariant
+ * @throws SubjectFileError if one cannot be loaded, or promises an unknown invariant
  */
-export async function withPolicyFiles(registry: Registry, policies: readonly string[]): Promise<Registry> {
+export async function withSubjectFiles(registry: Registry, policies: readonly string[]): Promise<Registry> {
   let { systems } = registry;
   for (const policy of policies.map(policyName)) {
-    if (!isPolicyFile(policy) || findPolicy(systems, policy) !== undefined) continue;
+    if (!isSubjectFile(policy) || findSubject(systems, policy) !== undefined) continue;
     const file = systemFileOf(policy);
     const known = systems.find(({ name }) => name === file);
     if (known !== undefined) requireVariant(known, policy);
@@ -34,7 +34,7 @@ export async function withPolicyFiles(registry: Registry, policies: readonly str
       systems = withSystem(systems, policy, loaded);
       continue;
     }
-    const module = await loadPolicyModule(file);
+    const module = await loadSubjectModule(file);
     systems = isSystemModule(module)
       ? withSystem(systems, policy, systemIn(file, module))
       : withPolicy(registry, systems, policy, module);
@@ -56,11 +56,11 @@ function withPolicy(
   const file = systemFileOf(policy);
   if (file !== policy) {
     const advice = "leave out the # and what follows";
-    throw new PolicyFileError(`${policy}: ${file} is a policy, which has no variants: ${advice}`);
+    throw new SubjectFileError(`${policy}: ${file} is a policy, which has no variants: ${advice}`);
   }
   const taker = systems.find((system) => system.withPolicy !== undefined);
   if (taker?.withPolicy === undefined) {
-    throw new PolicyFileError(`${policy}: none of the systems takes policies from files`);
+    throw new SubjectFileError(`${policy}: none of the systems takes policies from files`);
   }
   const extended = taker.withPolicy(policy, module);
   requireKnownPromises(registry, extended, policy);
@@ -70,13 +70,13 @@ function withPolicy(
 /**
  * The policies of a system's file, one for each variant. Null if the file contains no system.
  *
- * @throws PolicyFileError if the file cannot be loaded or its system cannot be used
+ * @throws SubjectFileError if the file cannot be loaded or its system cannot be used
  */
-export async function systemPoliciesOf(registry: Registry, file: string): Promise<string[] | null> {
+export async function systemSubjectsOf(registry: Registry, file: string): Promise<string[] | null> {
   const loaded = await fromLoader(registry, file);
   if (loaded !== null) return loaded.policies.map(({ name }) => name);
   if (hasNoSystem(file)) return null;
-  const module = await loadPolicyModule(file);
+  const module = await loadSubjectModule(file);
   return isSystemModule(module) ? systemIn(file, module).policies.map(({ name }) => name) : null;
 }
 
@@ -84,7 +84,7 @@ function systemIn(file: string, module: { readonly system: unknown }): System {
   try {
     return bindSystem(file, module);
   } catch (error) {
-    throw toPolicyFileError(error);
+    throw toSubjectFileError(error);
   }
 }
 
@@ -101,26 +101,26 @@ async function fromLoader({ loaders = [] }: Registry, file: string): Promise<Sys
   try {
     return await loader.load(file);
   } catch (error) {
-    throw toPolicyFileError(error);
+    throw toSubjectFileError(error);
   }
 }
 
-function toPolicyFileError(error: unknown): unknown {
+function toSubjectFileError(error: unknown): unknown {
   const isTold = error instanceof SystemFileError || error instanceof InvariantFileError;
-  return isTold ? new PolicyFileError(error.message) : error;
+  return isTold ? new SubjectFileError(error.message) : error;
 }
 
 function requireVariant({ name, policies }: System, policy: string): void {
   const names = policies.map((card) => card.name);
   if (names.includes(policy)) return;
-  if (names.includes(name)) throw new PolicyFileError(`${policy}: it has no variants: give ${name}`);
+  if (names.includes(name)) throw new SubjectFileError(`${policy}: it has no variants: give ${name}`);
   const variants = names.map(subjectName);
   const given = subjectName(policy);
   const problem =
     policy === name
       ? `it has variants: choose one of ${variants.join(", ")}`
       : `expected ${oneOf("variants", variants)}, got "${given}"${didYouMean(given, variants)}`;
-  throw new PolicyFileError(`${name}: ${problem}`);
+  throw new SubjectFileError(`${name}: ${problem}`);
 }
 
 /**
@@ -143,13 +143,13 @@ export async function withInvariantFiles(
 /** Adds all files that a job names. */
 export async function withFilesOf(registry: Registry, job: Job): Promise<Registry> {
   const files = [...(job.scenario.invariants ?? []), ...(job.invariantFiles ?? [])];
-  const extended = await withInvariantFiles(await withPolicyFiles(registry, [job.policy]), files);
+  const extended = await withInvariantFiles(await withSubjectFiles(registry, [job.policy]), files);
   return withReleases(extended, job.scenario.releases);
 }
 
 /** Adds all files that a plan names. */
 export async function withFilesOfPlan(registry: Registry, plan: Plan): Promise<Registry> {
-  const extended = await withInvariantFiles(await withPolicyFiles(registry, [plan.policy]), plan.invariants);
+  const extended = await withInvariantFiles(await withSubjectFiles(registry, [plan.policy]), plan.invariants);
   return withReleases(extended, plan.releases);
 }
 
@@ -165,9 +165,9 @@ export async function withReleases(registry: Registry, wanted: Releases | undefi
 
 async function loadInvariantModule(file: string): Promise<object> {
   try {
-    return await loadPolicyModule(file);
+    return await loadSubjectModule(file);
   } catch (error) {
-    throw error instanceof PolicyFileError ? new InvariantFileError(error.message) : error;
+    throw error instanceof SubjectFileError ? new InvariantFileError(error.message) : error;
   }
 }
 
@@ -179,11 +179,11 @@ function requireKnownPromises({ invariants }: Registry, { policies, hooks }: Sys
   const unknown = [...card.promises, ...promisedUntil(card)].find((name) => !names.includes(name));
   if (unknown !== undefined) {
     const expected = `expected ${oneOf("invariants", names)}, got "${unknown}"${didYouMean(unknown, names)}`;
-    throw new PolicyFileError(`${policy}: policy.promises: ${expected}`);
+    throw new SubjectFileError(`${policy}: policy.promises: ${expected}`);
   }
   const probe = Object.keys(card.promisesUntil ?? {}).find((name) => !probes.includes(name));
   if (probe !== undefined) {
     const expected = `expected ${oneOf("probes", probes)}, got "${probe}"${didYouMean(probe, probes)}`;
-    throw new PolicyFileError(`${policy}: policy.promisesUntil: ${expected}`);
+    throw new SubjectFileError(`${policy}: policy.promisesUntil: ${expected}`);
   }
 }

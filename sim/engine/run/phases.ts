@@ -4,9 +4,9 @@ import type { SettledMachine } from "../contract/invariant.ts";
 import { movesMachines } from "../contract/members.ts";
 import { needsSteps } from "../contract/program-steps.ts";
 import { aimFaults } from "./aim/aim-faults.ts";
-import { createOccasions } from "./occasions.ts";
+import { createFaultGate } from "./fault-gate.ts";
 import { startOperator } from "./operator.ts";
-import { LOOKS_MS, QuietLooks } from "./quiet-looks.ts";
+import { LEAK_SAMPLES_MS, LeakSamples } from "./leak-samples.ts";
 import { watchRejections } from "./rejections.ts";
 import { scheduleFaults } from "./schedule-faults.ts";
 import { describeError, type Simulation } from "./simulation.ts";
@@ -14,7 +14,7 @@ import { describeError, type Simulation } from "./simulation.ts";
 /** What was seen of the machines after the faults had ended. Nothing, for a system with a host. */
 export interface QuietPhases {
   readonly settled: readonly SettledMachine[];
-  readonly leftovers: QuietLooks;
+  readonly leftovers: LeakSamples;
   /** How many messages of each kind had been sent when the cluster had settled. */
   readonly sentBefore: ReadonlyMap<string | null, number> | null;
 }
@@ -38,7 +38,7 @@ export async function drivePhases(simulation: Simulation, stopsUs: Iterable<numb
     schedulePlan(simulation);
     if (host === undefined) return await runAndLook(simulation, stopsUs);
     await runToEnd(simulation);
-    return { settled: [], leftovers: new QuietLooks(), sentBefore: null };
+    return { settled: [], leftovers: new LeakSamples(), sentBefore: null };
   } finally {
     await host?.end();
     await stopWatching();
@@ -62,7 +62,7 @@ async function runToEnd({ plan, system, kernel, clients }: Simulation): Promise<
 /** Schedules the faults, the operations of clients, and the changes of members. */
 function schedulePlan({ plan, system, kernel, world, nodes, mover, clients, observed }: Simulation): void {
   const nowMs = (): number => kernel.nowUs / 1000;
-  const occasions = createOccasions(plan, system, world, (machine) => nodes.get(machine), nowMs);
+  const occasions = createFaultGate(plan, system, world, (machine) => nodes.get(machine), nowMs);
   scheduleFaults(plan, kernel, world, observed.behaviour, occasions);
   clients.start();
   startOperator(
@@ -84,11 +84,11 @@ async function runAndLook(
 ): Promise<QuietPhases> {
   for (const atUs of stopsUs) await kernel.run(atUs);
   // What waits for long was there at an earlier look.
-  await lookAt(plan.phases.healMs, new QuietLooks());
+  await lookAt(plan.phases.healMs, new LeakSamples());
   // Reads may repair what they find. So what background work has done is seen before the last ones begin.
   const { settleMs } = plan.phases;
-  const looks = new QuietLooks();
-  for (const beforeMs of LOOKS_MS) if (beforeMs > 0) await lookAt(settleMs - beforeMs, looks);
+  const looks = new LeakSamples();
+  for (const beforeMs of LEAK_SAMPLES_MS) if (beforeMs > 0) await lookAt(settleMs - beforeMs, looks);
   // The first of them begins at `settleMs`, and may write at once.
   await kernel.run(Math.max(kernel.nowUs, Math.round(settleMs * 1000) - 1));
   const replicas = kernel.inspect(() =>
@@ -105,13 +105,13 @@ async function runAndLook(
   const sentBefore = new Map(world.network.kinds);
   return { settled, sentBefore, leftovers: await lookUntil(plan.phases.endMs) };
 
-  async function lookUntil(endMs: number): Promise<QuietLooks> {
-    const quiet = new QuietLooks();
-    for (const beforeMs of LOOKS_MS) await lookAt(endMs - beforeMs, quiet);
+  async function lookUntil(endMs: number): Promise<LeakSamples> {
+    const quiet = new LeakSamples();
+    for (const beforeMs of LEAK_SAMPLES_MS) await lookAt(endMs - beforeMs, quiet);
     return quiet;
   }
 
-  async function lookAt(atMs: number, quiet: QuietLooks): Promise<void> {
+  async function lookAt(atMs: number, quiet: LeakSamples): Promise<void> {
     const atUs = Math.round(atMs * 1000);
     if (atUs < kernel.nowUs) return;
     await kernel.run(atUs);

@@ -5,7 +5,7 @@ import { type Fault, faultKind } from "../world/faults/index.ts";
 import { stepOf, type When } from "../world/faults/when.ts";
 import type { BuiltWorld } from "../world/world.ts";
 import type { BehaviourRecorder } from "./behaviour/behaviour.ts";
-import type { Occasions } from "./occasions.ts";
+import type { FaultGate } from "./fault-gate.ts";
 
 /** What begins in the middle of an event comes before everything else that is due at that moment. */
 export const NEXT = Number.MIN_SAFE_INTEGER;
@@ -16,7 +16,7 @@ export function scheduleFaults(
   kernel: Kernel,
   world: BuiltWorld,
   behaviour: BehaviourRecorder,
-  occasions: Occasions,
+  occasions: FaultGate,
 ): void {
   for (const fault of faults)
     if (fault.kind !== "aimed") scheduleFault(fault, kernel, world, behaviour, occasions);
@@ -27,7 +27,7 @@ function scheduleFault(
   kernel: Kernel,
   world: BuiltWorld,
   behaviour: BehaviourRecorder,
-  occasions: Occasions,
+  occasions: FaultGate,
 ): void {
   const definition = faultKind(fault.kind);
   if (definition === undefined) throw new RangeError(`no fault is called "${fault.kind}"`);

@@ -1,5 +1,5 @@
 import type { Plan } from "../../engine/contract/plan.ts";
-import { isPolicyFile, systemFileOf } from "../../engine/contract/policy-file.ts";
+import { isSubjectFile, systemFileOf } from "../../engine/contract/subject-file.ts";
 import type { Release } from "../../engine/contract/release.ts";
 
 /** What machines run in a comparison, whichever build it is: so the plans of both builds are alike. */
@@ -18,7 +18,7 @@ export function planWith(plan: Plan, build: Release): Plan {
   return {
     ...plan,
     policy: policyIn(path, policy),
-    ...(isPolicyFile(system) && { system: systemFileOf(path) }),
+    ...(isSubjectFile(system) && { system: systemFileOf(path) }),
   };
 }
 

@@ -1,5 +1,5 @@
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
-import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { loadScenario } from "../../engine/plan/load/load-scenario.ts";
 import { LATENCY_MS, MACHINES, OPERATIONS_MAX, START_MS } from "./scope.ts";
 import { crashingIn, isOrdered } from "./ordered-run.ts";
@@ -49,7 +49,7 @@ export function casesOf(registry: Registry, policy: string, count: number): read
   if (rows > ROWS_MAX)
     throw new TooManyRows(`${count} of ${kinds.length} kinds of operations make ${rows} rows`);
   const audit = first.operations.filter(({ atMs }) => atMs >= first.phases.settleMs);
-  const isOwn = isPolicyFile(first.system);
+  const isOwn = isSubjectFile(first.system);
   const crashes = [null, ...first.cluster.machines];
   return combinations(kinds, count).flatMap((combination) =>
     crashes.map((machine) => {

@@ -5,7 +5,7 @@ import type { Socket } from "../../engine/world/sockets/port.ts";
 export type Act = (work: () => void) => void;
 
 /** Hears the bytes of one connection, as the machine of the process sees them. */
-export interface Ear {
+export interface MessageTap {
   sent(bytes: Uint8Array): void;
   received(bytes: Uint8Array): void;
 }
@@ -14,7 +14,7 @@ export interface Ear {
  * Joins a connection of a process with one of the simulated network, so that all bytes take the time and the
  * risks of that network.
  */
-export function carry(real: RealSocket, simulated: Socket, act: Act, ear?: Ear): void {
+export function carry(real: RealSocket, simulated: Socket, act: Act, ear?: MessageTap): void {
   let isOver = false;
   const over = (): void => {
     isOver = true;

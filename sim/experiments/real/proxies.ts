@@ -4,7 +4,7 @@
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket as RealSocket } from "node:net";
 import type { Socket, SocketAddress, SocketProblem, SocketsPort } from "../../engine/world/sockets/port.ts";
-import { type Act, carry, type Ear } from "./carry.ts";
+import { type Act, carry, type MessageTap } from "./carry.ts";
 import { answerSocksRequest, readSocksRequest } from "./socks.ts";
 
 const HOST = "127.0.0.1";
@@ -19,7 +19,7 @@ export interface Inside {
   /** Runs code in the name of that machine. */
   readonly act: Act;
   /** Hears a new connection with another machine. */
-  readonly listen?: (() => Ear) | undefined;
+  readonly listen?: (() => MessageTap) | undefined;
 }
 
 /**

@@ -9,11 +9,11 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { StepVerb } from "../../engine/world/moments.ts";
 import { createDoors, type Doors, type Inside } from "./proxies.ts";
-import { earsOf, follow } from "./ears.ts";
+import { messageTapsOf, follow } from "./message-taps.ts";
 import { flipBit } from "./flip-bit.ts";
 import { openOwnDisk, type OwnDisk } from "./own-disk.ts";
 import type { FromInside } from "./program/link.ts";
-import { createProgramDoor, type ProgramDoor } from "./program-door.ts";
+import { createControlSocket, type ControlSocket } from "./control-socket.ts";
 import { freePort } from "./ports.ts";
 import { type RunningProcess, startProcess, untilListening } from "./process.ts";
 import type { RealKernel } from "./real-kernel.ts";
@@ -47,7 +47,7 @@ export class RealMachine {
   private readonly ports = new Map<string, Promise<number>>();
   private readonly lastLines: string[] = [];
   private doors: Doors | null = null;
-  private link: ProgramDoor | null = null;
+  private link: ControlSocket | null = null;
   /** Only for machines whose disk a fault fills. */
   private disk: OwnDisk | null = null;
   private diskNumber = 1;
@@ -87,10 +87,10 @@ export class RealMachine {
         return sockets();
       },
       act: (work) => this.act(cause, work),
-      listen: earsOf(id, plan, programs, stepped),
+      listen: messageTapsOf(id, plan, programs, stepped),
     };
     this.doors = await createDoors(inside);
-    this.link = await createProgramDoor(this.doors, inside, (message) => this.hear(message));
+    this.link = await createControlSocket(this.doors, inside, (message) => this.hear(message));
     await mkdir(this.folder, { recursive: true });
     const isFilled = plan.faults.some((fault) => fault.kind === "full-disk" && fault.machine === id);
     if (isFilled) this.disk = await openOwnDisk(this.folder, reaper);
@@ -199,8 +199,8 @@ export class RealMachine {
   }
 
   /** Does what a program does for the simulator. */
-  get inside(): Pick<ProgramDoor, "remove" | "fail" | "calm"> {
-    return this.link as ProgramDoor;
+  get inside(): Pick<ControlSocket, "remove" | "fail" | "calm"> {
+    return this.link as ControlSocket;
   }
 
   async close(): Promise<void> {
@@ -290,7 +290,7 @@ export class RealMachine {
       folder,
       signal: this.controller.signal,
       proxy: doors.proxy,
-      link: this.link as ProgramDoor,
+      link: this.link as ControlSocket,
       port: (name) => {
         const known = this.ports.get(name) ?? freePort();
         this.ports.set(name, known);

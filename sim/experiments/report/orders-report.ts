@@ -1,7 +1,7 @@
 /** The text of `cache-sim orders`. */
 import { isOrdered } from "../orders/ordered-run.ts";
 import type { Row } from "../orders/row.ts";
-import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { count, counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 
@@ -31,11 +31,11 @@ export function limitsOf(rows: readonly Row[], { isExact }: OrdersAsked): string
     return length === 0 ? [] : [say(counted(length, "row"))];
   };
   const [first] = rows;
-  const isTold = !isExact && first !== undefined && !isPolicyFile(first.plan.system);
+  const isTold = !isExact && first !== undefined && !isSubjectFile(first.plan.system);
   const doubt = isTold ? "; other rows may lack orders too, so repeat the search with --exact" : "";
   return [
     ...inputsOf(rows),
-    ...(isTold && isPolicyFile(first.plan.policy)
+    ...(isTold && isSubjectFile(first.plan.policy)
       ? [
           "The search cannot see state that the policy keeps in variables of its own; add --exact if it has such state",
         ]
@@ -59,7 +59,7 @@ export function limitsOf(rows: readonly Row[], { isExact }: OrdersAsked): string
 
 /** Each client has one input for each kind of operation of a user's system. */
 function inputsOf(rows: readonly Row[]): string[] {
-  const own = rows.filter(({ plan }) => isPolicyFile(plan.system));
+  const own = rows.filter(({ plan }) => isSubjectFile(plan.system));
   const operations = own.flatMap(({ plan }) => plan.operations.filter(isOrdered));
   const inputs = operations.flatMap(({ client, f, input }) =>
     input === undefined ? [] : `${client} ${f} ${JSON.stringify(input)}`,

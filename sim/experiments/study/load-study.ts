@@ -17,7 +17,7 @@ import {
   problemsOf,
 } from "../../engine/plan/load/load-problem.ts";
 import { type FileKind, readText } from "../../engine/plan/load/load-text.ts";
-import { isPolicyFile } from "../../engine/contract/policy-file.ts";
+import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { isSamePolicy } from "../../engine/contract/policy-names.ts";
 import { policyName, policyProblem } from "../../engine/contract/policy-text.ts";
 import { composeConditions } from "./compose-conditions.ts";
@@ -124,7 +124,7 @@ function checkPolicies(
     const wrong = policyProblem(policy, known.cards ?? [], replication);
     if (wrong !== null) return [problem(path, wrong)];
     const name = policyName(policy);
-    return isPolicyFile(name) ? [] : checkPolicyName(path, name, known.policies);
+    return isSubjectFile(name) ? [] : checkPolicyName(path, name, known.policies);
   };
   const found = checkNames(["policies"], listed, check);
   for (const policy of Object.keys(grid)) {

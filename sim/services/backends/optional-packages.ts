@@ -1,13 +1,13 @@
 /** Packages that only some backends need, and that users install themselves. */
 import { createRequire } from "node:module";
-import { ShelfError } from "./shelf-error.ts";
+import { BackendError } from "./backend-error.ts";
 
 /**
  * The main file of each package, looked up from the machine file and then from this package.
  *
  * @param backend its name in the error
  * @param packages as `npm install` takes them: `name` or `name@version`
- * @throws ShelfError with the command that installs all missing ones
+ * @throws BackendError with the command that installs all missing ones
  */
 export function findPackages<const Packages extends readonly string[]>(
   backend: string,
@@ -17,7 +17,7 @@ export function findPackages<const Packages extends readonly string[]>(
   const files = packages.map((each) => find(each.replace(/(?<=.)@.*/, ""), from));
   const missing = packages.filter((_, index) => files[index] === null);
   if (missing.length === 0) return files as { [Index in keyof Packages]: string };
-  throw new ShelfError(`${backend} is not installed: npm install --save-dev ${missing.join(" ")}`);
+  throw new BackendError(`${backend} is not installed: npm install --save-dev ${missing.join(" ")}`);
 }
 
 function find(name: string, from: string): string | null {

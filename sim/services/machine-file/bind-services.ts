@@ -12,8 +12,8 @@ import { ProgramError } from "../nodejs/program/program-error.ts";
 import { loadHttp } from "../backends/http/http-machine.ts";
 import { loadInstalled } from "../backends/installed/installed-machine.ts";
 import { loadPostgres } from "../backends/postgres/postgres-machine.ts";
-import { ShelfError } from "../backends/shelf-error.ts";
-import type { ShelfMachine } from "../backends/shelf-machine.ts";
+import { BackendError } from "../backends/backend-error.ts";
+import type { BackendMachine } from "../backends/backend-machine.ts";
 import { loadS3 } from "../backends/s3/s3-machine.ts";
 import { loadSmtp } from "../backends/smtp/smtp-machine.ts";
 import { bindSystem } from "../../engine/registry/custom/bind-system.ts";
@@ -50,13 +50,13 @@ async function bindServices(file: string): Promise<System> {
   const { module, program } = await readDefinition(file);
   const services = servicesOf(file, module);
   const machines = machinesOf(file, services);
-  const shelf = await loadShelf(file, services, program, machines);
+  const backends = await loadBackends(file, services, program, machines);
   const deployment: Deployment = {
     file,
     machines,
     programs: await loadPrograms(file, machines),
     clients: program,
-    shelf,
+    backends,
     checks: services.checks ?? {},
     audit: services.audit,
     recordsCalls: services.recordsCalls === true,
@@ -86,7 +86,7 @@ export function assemble(
   deployment: Deployment,
   builtIn: readonly Invariant[] = [],
 ): System {
-  const { file, machines, shelf } = deployment;
+  const { file, machines, backends } = deployment;
   const { withReleases: _, ...bound } = bindSystem(
     file,
     {
@@ -110,13 +110,14 @@ export function assemble(
       ...bound.workload,
       machines: namesOf(machines.filter(({ service }) => service === first?.service)),
     },
-    notes: [...shelf].flatMap(([name, { notes = [] }]) =>
+    notes: [...backends].flatMap(([name, { notes = [] }]) =>
       notes.map((note) => `${file}: system.machines.${name}: ${note}`),
     ),
     survives: (loss, machine) =>
       loss === "disk-loss" && services.survives?.includes(loss) === true && programMachines.includes(machine),
     tell,
-    outsideDivergence: () => [...shelf.values()].flatMap(({ divergence }) => divergence?.() ?? [])[0] ?? null,
+    outsideDivergence: () =>
+      [...backends.values()].flatMap(({ divergence }) => divergence?.() ?? [])[0] ?? null,
     rulesOf: () => [
       "antithesis-output",
       "seeded-randomness",
@@ -132,33 +133,33 @@ export function assemble(
 }
 
 /** @param definition the program of the system's own file */
-export async function loadShelf(
+export async function loadBackends(
   file: string,
   { machines }: ServiceSystem,
   definition: Program,
   all: readonly ServiceMachine[],
-): Promise<ReadonlyMap<string, ShelfMachine>> {
-  const shelf = new Map<string, ShelfMachine>();
+): Promise<ReadonlyMap<string, BackendMachine>> {
+  const backends = new Map<string, BackendMachine>();
   for (const [name, machine] of Object.entries(machines)) {
     try {
       const server = installedServerOf(file, [name, machine]);
       if (server !== null) {
         const own = all.filter(({ service }) => service === name).map((each) => each.name);
         const setup = setupStepsOf(file, name, machine);
-        shelf.set(
+        backends.set(
           name,
           await loadInstalled(server, { file: resolve(file), service: name, machines: own, setup }),
         );
-      } else if ("http" in machine) shelf.set(name, await loadHttp(definition, name));
-      else if ("s3" in machine) shelf.set(name, await loadS3(resolve(file), name, machine.s3));
-      else if ("smtp" in machine) shelf.set(name, await loadSmtp(resolve(file), name, machine.smtp));
-      else if ("postgres" in machine) shelf.set(name, await loadPostgres(resolve(file), machine.postgres));
+      } else if ("http" in machine) backends.set(name, await loadHttp(definition, name));
+      else if ("s3" in machine) backends.set(name, await loadS3(resolve(file), name, machine.s3));
+      else if ("smtp" in machine) backends.set(name, await loadSmtp(resolve(file), name, machine.smtp));
+      else if ("postgres" in machine) backends.set(name, await loadPostgres(resolve(file), machine.postgres));
     } catch (error) {
-      if (!(error instanceof ShelfError)) throw error;
+      if (!(error instanceof BackendError)) throw error;
       throw new SystemFileError(`${file}: system.machines.${name}: ${error.message}`);
     }
   }
-  return shelf;
+  return backends;
 }
 
 /** What `service-host.ts` writes into the journal. */

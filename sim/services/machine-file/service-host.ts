@@ -23,7 +23,7 @@ import type { DeadEnds } from "../../engine/world/sockets/dead-ends.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { type ClientMachine, createClientMachine, type Generated } from "./client-machine.ts";
 import { type ServiceMachine, textsOf } from "./service-machines.ts";
-import type { KeptDatabase, ShelfMachine, ShelfRun } from "../backends/shelf-machine.ts";
+import type { KeptDatabase, BackendMachine, BackendRun } from "../backends/backend-machine.ts";
 import type { ServiceSystem } from "./service-system.ts";
 import { createEndings } from "./endings.ts";
 import { notedStep } from "./noted-steps.ts";
@@ -43,8 +43,8 @@ export interface Deployment {
   readonly clients: Program;
   /** @param memory lasts for the run, whereas the machine of the clients restarts after a power loss */
   readonly generated?: (clients: StartedInstance, plan: Plan, memory: object) => Generated;
-  /** What comes from the shelf, by the name of its service. */
-  readonly shelf: ReadonlyMap<string, ShelfMachine>;
+  /** The backends, by the name of their service. */
+  readonly backends: ReadonlyMap<string, BackendMachine>;
   readonly recordsCalls: boolean;
   readonly checks: CheckLevels;
   readonly audit: string | undefined;
@@ -58,7 +58,7 @@ export function createServiceHost(
   extras: Extras = {},
 ): Host {
   requireMachines(deployment, plan);
-  const { file, machines, programs, clients: clientProgram, shelf, audit, variants } = deployment;
+  const { file, machines, programs, clients: clientProgram, backends, audit, variants } = deployment;
   const variant = variants[policyName(plan.policy).slice(file.length + 1)];
   const antithesis = hasRule(plan, "antithesis-output") && { [OUTPUT_VARIABLE]: OUTPUT_FOLDER };
   const byName = new Map(machines.map((machine) => [machine.name, machine]));
@@ -96,7 +96,7 @@ export function createServiceHost(
   const isTroubled = (): boolean => nowUs() < plan.phases.healMs * 1000;
 
   let begun: { readonly kernel: Kernel; readonly world: BuiltWorld };
-  const shelfRun: ShelfRun = {
+  const backendRun: BackendRun = {
     isTroubled,
     names: () => begun.world.sockets.names,
     watchRoute: (...route) => watch?.observer?.watchRoute(...route),
@@ -107,10 +107,10 @@ export function createServiceHost(
       });
     },
   };
-  const fromShelf = new Map([...shelf].map(([name, prepare]) => [name, prepare(shelfRun)]));
+  const backendPrograms = new Map([...backends].map(([name, prepare]) => [name, prepare(backendRun)]));
 
   function programOf({ file, service }: ServiceMachine): Program {
-    return (file === null ? fromShelf.get(service) : programs.get(service)) as Program;
+    return (file === null ? backendPrograms.get(service) : programs.get(service)) as Program;
   }
 
   function start(env: MachineEnv): StartedInstance {
@@ -149,7 +149,7 @@ export function createServiceHost(
       supervisor = createSupervisor(kernel, world);
       nowUs = () => kernel.nowUs;
       ({ deadEnds } = world.sockets);
-      for (const [name, { aliases = [] }] of fromShelf)
+      for (const [name, { aliases = [] }] of backendPrograms)
         for (const alias of aliases) world.sockets.names.group(alias, [name]);
       for (const { service } of machines) {
         const group = machines.filter((other) => other.service === service);
@@ -210,10 +210,10 @@ export function createServiceHost(
     end() {
       code = endCounting?.();
       watch?.stop();
-      held = [...fromShelf].flatMap(([machine, { contents }]) =>
+      held = [...backendPrograms].flatMap(([machine, { contents }]) =>
         contents && instances.has(machine) ? [{ machine, ...contents() }] : [],
       );
-      for (const [service, { keep }] of fromShelf) if (keep) kept.set(service, keep());
+      for (const [service, { keep }] of backendPrograms) if (keep) kept.set(service, keep());
       for (const instance of instances.values()) instance.release();
     },
     databases: () =>

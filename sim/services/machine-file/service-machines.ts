@@ -14,7 +14,7 @@ import type { Environment, Machine, ServiceProgram, ServiceSystem } from "./serv
 export interface ServiceMachine {
   readonly name: string;
   readonly service: string;
-  /** Where its program begins; null for one from the shelf. */
+  /** Where its program begins; null for a backend. */
   readonly file: string | null;
   readonly settings: Omit<ServiceProgram, "program">;
   /** Where it is started; null for the folder of its program. */

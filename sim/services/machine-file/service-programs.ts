@@ -14,7 +14,7 @@ import type { Environment } from "./service-system.ts";
 
 /** @param servers those that the machines need */
 export function createServicePrograms(
-  { file, machines, variants, shelf }: Deployment,
+  { file, machines, variants, backends }: Deployment,
   servers: readonly InstalledServer[],
 ): Programs {
   const asked = new Set(
@@ -40,8 +40,8 @@ export function createServicePrograms(
     },
     start({ machine, link }, { policy }) {
       const { file: program = null, settings = {} } = machines.find(({ name }) => name === machine) ?? {};
-      const isFromShelf = program === null && machine !== CLIENTS;
-      const snapshot = shelf.get(machine)?.snapshot;
+      const isBackend = program === null && machine !== CLIENTS;
+      const snapshot = backends.get(machine)?.snapshot;
       const { args = [], env = {} } = settings;
       const variant = variants[policyName(policy).slice(file.length + 1)];
       const { NODE_OPTIONS, ...variables }: Environment = {
@@ -66,7 +66,7 @@ export function createServicePrograms(
           }),
           CACHE_SIM_LINK: link.address,
           ...(machine === CLIENTS && { CACHE_SIM_CLIENTS: "1" }),
-          ...(isFromShelf && { CACHE_SIM_SHELF: machine }),
+          ...(isBackend && { CACHE_SIM_BACKEND: machine }),
           ...(snapshot !== undefined && { CACHE_SIM_SNAPSHOT: snapshot }),
         },
         listens: {},

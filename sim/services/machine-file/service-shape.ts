@@ -100,7 +100,7 @@ const bucket = z
     "expected the name of a bucket: 3 to 63 small letters, digits, '-' and '.'",
   );
 
-/** Those from the shelf, by what their functions return. */
+/** The backends, by what their functions return. */
 const SHELF = {
   mysql: z.strictObject({
     schema: z.string().optional(),

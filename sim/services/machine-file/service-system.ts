@@ -16,7 +16,7 @@ import type { PostgresMachine } from "../backends/postgres/postgres-machine.ts";
 import type { ProgramReports } from "../../engine/contract/program-reports.ts";
 import type { CheckLevels } from "../../engine/contract/built-in-checks.ts";
 
-/** What stands under a name in `machines`: a program of the user's own, or something from the shelf. */
+/** What stands under a name in `machines`: a program of the user's own, or a backend. */
 export type Machine =
   | ServiceProgram
   | NamedMachine

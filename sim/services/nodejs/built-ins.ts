@@ -10,7 +10,7 @@ import util from "node:util";
 import vm from "node:vm";
 import { FORBIDDEN_MODULES } from "../../engine/kernel/real-world.ts";
 import { createAsyncHooks } from "./async-hooks.ts";
-import type { Chance } from "./chance/chance.ts";
+import type { Chance } from "./random/random.ts";
 import { changedModule } from "./changed-module.ts";
 import { createDgram } from "./datagrams/dgram.ts";
 import { createDns } from "./dns/dns.ts";

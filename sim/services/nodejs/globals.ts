@@ -2,7 +2,7 @@
 import { declarationsOf } from "./assertions/declarations.ts";
 import { SINK_KEY } from "./assertions/reporter.ts";
 import { createBuiltIns } from "./built-ins.ts";
-import { createChance, createMath } from "./chance/chance.ts";
+import { createRandomness, createMath } from "./random/random.ts";
 import { createGlobalObject, lazily } from "./global-object.ts";
 import { activeIsolation } from "./isolation/isolation.ts";
 import type { ProgramInstance } from "./program-instance.ts";
@@ -32,7 +32,7 @@ export function createGlobals(
   const { promises, ...timers } = createTimers(instance, (text, kind) => process.emitWarning(text, kind));
   const performance = createPerformance(instance);
   const PerformanceObserver = createPerformanceObserver(instance, performance);
-  const chance = createChance(instance, (work) => void timers.setImmediate(work));
+  const chance = createRandomness(instance, (work) => void timers.setImmediate(work));
   const builtIn = createBuiltIns(instance, {
     timers: { ...timers, promises },
     performance,

@@ -4,10 +4,10 @@ import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
 import { policySkeleton } from "../../../sim/cli/commands/policy-skeleton.ts";
-import { policyPath } from "../../../sim/cli/user-policies.ts";
+import { policyPath } from "../../../sim/cli/user-subjects.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
-import { withPolicyFiles } from "../../../sim/engine/registry/with-files.ts";
+import { withSubjectFiles } from "../../../sim/engine/registry/with-files.ts";
 import { systems } from "../../../sim/cache/index.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
 
@@ -24,7 +24,7 @@ function fileOf(name: string, text: string): string {
   return policyPath(relative(process.cwd(), join(folder, name)), process.cwd());
 }
 
-const load = (file: string) => withPolicyFiles(registry, [file]);
+const load = (file: string) => withSubjectFiles(registry, [file]);
 
 describe("the policy that init writes", () => {
   const file = fileOf("mine.ts", SOUND);

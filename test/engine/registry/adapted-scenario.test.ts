@@ -12,10 +12,10 @@ import { adaptedScenario } from "../../../sim/engine/registry/adapted-scenario.t
 import { bindSystem } from "../../../sim/engine/registry/custom/bind-system.ts";
 import type { OwnSystem } from "../../../sim/engine/registry/custom/own-system.ts";
 import { namesOf, optionsFor, planOf, type Registry } from "../../../sim/engine/registry/registry.ts";
-import { withPolicyFiles } from "../../../sim/engine/registry/with-files.ts";
+import { withSubjectFiles } from "../../../sim/engine/registry/with-files.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { scenarioOf } from "../../../sim/campaign/testing/scenario-of.ts";
-import { policyPath } from "../../../sim/cli/user-policies.ts";
+import { policyPath } from "../../../sim/cli/user-subjects.ts";
 import { readPlan } from "../../../sim/engine/plan/load/load-file.ts";
 import { valueOf } from "../../../sim/engine/plan/load/load-problem.ts";
 import { scenarioNames } from "../../support/scenario-files.ts";
@@ -138,7 +138,7 @@ describe("the sound counter", () => {
   const sound = `${policyPath(pathOf("../../../examples/counter.ts"), process.cwd())}#sound`;
 
   async function brokenBy(name: string, keepsDisks: boolean): Promise<string[]> {
-    const registry = await withPolicyFiles(cache, [sound]);
+    const registry = await withSubjectFiles(cache, [sound]);
     const read = valueOf(readPlan(pathOf(`../../fixtures/counter/${name}.plan.json`), namesOf(cache)));
     const faults = read.faults.map((fault) =>
       keepsDisks && fault.kind === "crash" ? { ...fault, keepsDisk: true } : fault,

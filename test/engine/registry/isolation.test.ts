@@ -6,7 +6,7 @@ import { createDraw } from "../../../sim/engine/kernel/draw.ts";
 import { drawTransactions } from "../../../sim/cli/library/draw-transactions.ts";
 import { bindSystem } from "../../../sim/engine/registry/custom/bind-system.ts";
 import { optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
-import { withPolicyFiles } from "../../../sim/engine/registry/with-files.ts";
+import { withSubjectFiles } from "../../../sim/engine/registry/with-files.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
 
@@ -15,7 +15,7 @@ const scenario = loadedScenario("../examples/isolation");
 
 async function violationsOf(variant: string, seed: number): Promise<readonly Violation[]> {
   const policy = `${FILE}#${variant}`;
-  const registry = await withPolicyFiles({ systems, invariants }, [policy]);
+  const registry = await withSubjectFiles({ systems, invariants }, [policy]);
   const plan = planOf(registry, { scenario, policy }, seed);
   return (await run(plan, optionsFor(registry, plan))).violations;
 }

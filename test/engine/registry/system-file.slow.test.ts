@@ -7,13 +7,13 @@ import type { Figure } from "../../../sim/engine/check/measures/figure.ts";
 import { measureByName } from "../../../sim/engine/check/measures/index.ts";
 import { estimate, type Measure } from "../../../sim/engine/check/measures/measure.ts";
 import { systemSkeleton } from "../../../sim/cli/commands/system-skeleton.ts";
-import { policyPath } from "../../../sim/cli/user-policies.ts";
+import { policyPath } from "../../../sim/cli/user-subjects.ts";
 import { readScenario } from "../../../sim/engine/plan/load/load-file.ts";
 import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
 import { namesOf, optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
-import { withPolicyFiles } from "../../../sim/engine/registry/with-files.ts";
+import { withSubjectFiles } from "../../../sim/engine/registry/with-files.ts";
 import { planText } from "../../../sim/engine/plan/plan-text.ts";
 import { runCell } from "../../../sim/experiments/study/cell.ts";
 import { systems } from "../../../sim/cache/index.ts";
@@ -35,7 +35,7 @@ function fileOf(name: string, text: string): string {
   return policyPath(relative(process.cwd(), join(folder, name)), process.cwd());
 }
 
-const load = (policy: string) => withPolicyFiles(registry, [policy]);
+const load = (policy: string) => withSubjectFiles(registry, [policy]);
 
 async function violationsOf(policy: string, seed: number, scenario = calm) {
   const extended = await load(policy);

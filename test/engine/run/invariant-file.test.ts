@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
 import { invariantSkeleton } from "../../../sim/cli/commands/invariant-skeleton.ts";
-import { invariantPath } from "../../../sim/cli/user-policies.ts";
+import { invariantPath } from "../../../sim/cli/user-subjects.ts";
 import { invariantOf } from "../../../sim/engine/contract/invariant-file.ts";
 import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";
 import { run } from "../../../sim/engine/run/run.ts";

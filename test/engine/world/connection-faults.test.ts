@@ -1,26 +1,26 @@
 import { describe, expect, test } from "vitest";
 import type { SocketProblem } from "../../../sim/engine/world/sockets/port.ts";
 import { injure } from "../../support/injure.ts";
-import { call, type Ear, say, serve } from "../../support/talk.ts";
+import { call, type MessageTap, say, serve } from "../../support/talk.ts";
 import { type WorldHarness, worldHarness } from "../../support/world-harness.ts";
 
 interface Callers {
   readonly registry: WorldHarness;
-  readonly accepted: Ear[];
+  readonly accepted: MessageTap[];
   /** Connects at a time; what comes of it is there when it has come. */
-  readonly callAt: (atMs: number, from: string, to: string) => { ear?: Ear; problem?: SocketProblem };
+  readonly callAt: (atMs: number, from: string, to: string) => { ear?: MessageTap; problem?: SocketProblem };
   readonly runUntil: (ms: number) => Promise<void>;
 }
 
 function begin(): Callers {
   const registry = worldHarness(["n1", "n2", "n3"], {}, 7);
-  const accepted: Ear[] = [];
+  const accepted: MessageTap[] = [];
   for (const machine of ["n1", "n2", "n3"]) registry.at(1, () => serve(registry, machine, accepted));
   return {
     registry,
     accepted,
     callAt(atMs, from, to) {
-      const result: { ear?: Ear; problem?: SocketProblem } = {};
+      const result: { ear?: MessageTap; problem?: SocketProblem } = {};
       registry.at(atMs, () =>
         call(registry, from, to, (told) => {
           if (typeof told === "string") result.problem = told;
@@ -39,7 +39,7 @@ describe("faults of connections", () => {
     const quiet = callAt(10, "n1", "n2");
     const busy = callAt(10, "n3", "n2");
     injure(registry, "half-open", { machine: "n2", startMs: 100, endMs: 1000 });
-    registry.at(200, () => say(busy.ear as Ear, "are you there?"));
+    registry.at(200, () => say(busy.ear as MessageTap, "are you there?"));
     await runUntil(999);
     expect([busy.ear?.closed, quiet.ear?.closed]).toEqual([undefined, undefined]);
     await runUntil(60_000);
@@ -51,7 +51,7 @@ describe("faults of connections", () => {
     const { registry, accepted, callAt, runUntil } = begin();
     const caller = callAt(10, "n1", "n2");
     injure(registry, "reset", { share: 1, from: "n1", startMs: 100, endMs: 200 });
-    registry.at(150, () => say(caller.ear as Ear, "a frame that is long enough to be cut"));
+    registry.at(150, () => say(caller.ear as MessageTap, "a frame that is long enough to be cut"));
     await runUntil(1000);
     const [far] = accepted;
     expect("a frame that is long enough to be cut").toMatch(new RegExp(`^${far?.text ?? "?"}`));
@@ -65,8 +65,8 @@ describe("faults of connections", () => {
     const during = callAt(150, "n1", "n2");
     const back = callAt(150, "n2", "n1");
     injure(registry, "accept-only", { machine: "n2", startMs: 100, endMs: 5000 });
-    registry.at(300, () => say(during.ear as Ear, "anybody?"));
-    registry.at(300, () => say(back.ear as Ear, "me"));
+    registry.at(300, () => say(during.ear as MessageTap, "anybody?"));
+    registry.at(300, () => say(back.ear as MessageTap, "me"));
     await runUntil(4999);
     expect(before.ear?.closed?.problem).toBe("ECONNRESET");
     expect(during.ear?.closed).toBeUndefined();
@@ -157,10 +157,10 @@ test("idle-timeout: what is sent on a connection that was idle is lost, and neit
   const [idle, busy, probed] = [callAt(10, "n1", "n2"), callAt(20, "n1", "n2"), callAt(30, "n1", "n2")];
   injure(registry, "idle-timeout", { afterMs: 500, startMs: 100, endMs: 2000 });
   registry.at(50, () => probed.ear?.socket.keepAlive?.({ idleMs: 400, intervalMs: 1000, probes: 10 }));
-  for (const atMs of [400, 800, 1200]) registry.at(atMs, () => say(busy.ear as Ear, "."));
-  registry.at(1500, () => [idle, busy, probed].forEach(({ ear }) => say(ear as Ear, "still there?")));
+  for (const atMs of [400, 800, 1200]) registry.at(atMs, () => say(busy.ear as MessageTap, "."));
+  registry.at(1500, () => [idle, busy, probed].forEach(({ ear }) => say(ear as MessageTap, "still there?")));
   // Nobody remembers it when the timeout is longer again.
-  registry.at(3000, () => say(idle.ear as Ear, "hello?"));
+  registry.at(3000, () => say(idle.ear as MessageTap, "hello?"));
   await runUntil(60_000);
   expect(accepted.map(({ text }) => text)).toEqual(["", "...still there?", "still there?"]);
   expect(idle.ear?.closed).toBeUndefined();

@@ -2,7 +2,7 @@ import { fc, test } from "@fast-check/vitest";
 import { describe, expect } from "vitest";
 import type { NetworkOptions } from "../../../sim/engine/world/network/network.ts";
 import { injure } from "../../support/injure.ts";
-import { call, type Ear, say, serve } from "../../support/talk.ts";
+import { call, type MessageTap, say, serve } from "../../support/talk.ts";
 import { type WorldHarness, worldHarness } from "../../support/world-harness.ts";
 
 /** What holds for every connection whatever happens to the network and to machines. All faults end at 2 s. */
@@ -75,7 +75,7 @@ function drawn(injury: fc.Arbitrary<Injury>) {
 type Drawn = ReturnType<typeof drawn> extends fc.Arbitrary<infer Value> ? Value : never;
 
 interface Side {
-  readonly ear: Ear;
+  readonly ear: MessageTap;
   said: string;
 }
 
@@ -83,7 +83,7 @@ interface Side {
 async function hold({ network: options, injuries, calls, speeches }: Drawn, seed: number) {
   const registry: WorldHarness = worldHarness(MACHINES, options, seed);
   const callers: Side[] = [];
-  const accepted: Ear[] = [];
+  const accepted: MessageTap[] = [];
   for (const each of MACHINES) registry.at(0, () => serve(registry, each, accepted));
   for (const { kind, ...fault } of injuries) injure(registry, kind, fault);
   const failures: string[] = [];

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { NetworkOptions } from "../../../sim/engine/world/network/network.ts";
 import type { SocketProblem } from "../../../sim/engine/world/sockets/port.ts";
 import { injure } from "../../support/injure.ts";
-import { call, type Ear, PORT, say, serve } from "../../support/talk.ts";
+import { call, type MessageTap, PORT, say, serve } from "../../support/talk.ts";
 import { type WorldHarness, worldHarness } from "../../support/world-harness.ts";
 
 const MACHINES = ["n1", "n2"];
@@ -11,15 +11,15 @@ const MINUTE_MS = 60_000;
 interface Talk {
   readonly registry: WorldHarness;
   /** The side that has connected, on n1, and the one that was connected to, on n2. */
-  readonly near: Ear;
-  readonly far: Ear;
+  readonly near: MessageTap;
+  readonly far: MessageTap;
 }
 
 /** A connection that is there after 20 ms. */
 async function talk(network: Partial<NetworkOptions> = {}, seed = 1): Promise<Talk> {
   const registry = worldHarness(MACHINES, network, seed);
-  const accepted: Ear[] = [];
-  let near: Ear | SocketProblem = "ETIMEDOUT";
+  const accepted: MessageTap[] = [];
+  let near: MessageTap | SocketProblem = "ETIMEDOUT";
   registry.at(0, () => serve(registry, "n2", accepted));
   registry.at(1, () => call(registry, "n1", "n2", (result) => (near = result)));
   await registry.kernel.run(20_000);

@@ -6,7 +6,7 @@ import { runInOrder } from "../../../sim/experiments/orders/ordered-run.ts";
 import type { Found } from "../../../sim/experiments/orders/row.ts";
 import { arrivalOf, callOf } from "../../../sim/experiments/orders/step.ts";
 import { optionsFor } from "../../../sim/engine/registry/registry.ts";
-import { withPolicyFiles } from "../../../sim/engine/registry/with-files.ts";
+import { withSubjectFiles } from "../../../sim/engine/registry/with-files.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { searchRow } from "../../support/orders.ts";
 
@@ -35,7 +35,7 @@ test("A set and a get of the cache pass in every order", async () => {
 test("A crash before the disk has done its work shows a hasty confirmation, and the plan replays it", async () => {
   const path = fileURLToPath(new URL("../../../examples/counter.ts", import.meta.url));
   const [sound, hasty] = [`${path}#sound`, `${path}#hasty`];
-  const own = await withPolicyFiles(registry, [sound, hasty]);
+  const own = await withSubjectFiles(registry, [sound, hasty]);
   expect((await searchRow(own, sound, "add; n1 crashes")).broken.size).toBe(0);
   const { violation, plan } = (await searchRow(own, hasty, "add; n1 crashes")).broken.get(
     "linearizable",

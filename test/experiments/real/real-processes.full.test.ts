@@ -93,7 +93,7 @@ describe("real processes", () => {
     );
   });
 
-  test("have what a service gets from the shelf: a cluster of caches, through Redis clients", async () => {
+  test("have the backends of a service: a cluster of caches, through Redis clients", async () => {
     const system = ["--system", "./examples/services/cache.sim.ts", "--reports", emptyFolder()];
     const { code, stdout, stderr } = await cli(["run", "partition-heal", "--real", "--seed", "2", ...system]);
     expect(stderr).toBe("");

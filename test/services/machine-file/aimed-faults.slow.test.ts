@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
-import { createSight, type StepKind } from "../../../sim/engine/run/aim/sight.ts";
+import { createTargetMatcher, type StepKind } from "../../../sim/engine/run/aim/target-matcher.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { gistOf } from "../../../sim/engine/text/gist.ts";
 import { replay } from "../../../sim/engine/trace/replay.ts";
@@ -113,7 +113,7 @@ test("a fault that persists hits each retry, until its end", async () => {
 
 test("a crash that persists does not restart a program without end", () => {
   const start: StepKind = { name: "start", timesUs: [], effects: ["crash"] };
-  const sees = createSight({ ...aimed("crash", "start"), persists: true }, new Map());
+  const sees = createTargetMatcher({ ...aimed("crash", "start"), persists: true }, new Map());
   expect(Array.from({ length: 50 }).filter(() => sees(start, 1e6))).toHaveLength(4);
 });
 
@@ -154,7 +154,7 @@ test("a rare kind of step is chosen as often as a frequent one, and one that nev
   const kindOf = (name: string, timesUs: number[]): StepKind => ({ name, timesUs, effects: ["crash"] });
   const [beat, vote] = [kindOf("beat", [1, 2, 3, 2e6]), kindOf("vote", [4, 1e6])];
   const kinds = new Map([beat, vote].map((kind) => [kind.name, kind]));
-  const sight = (target: string, pick = 0) => createSight({ ...aimed("crash", target), pick }, kinds);
+  const sight = (target: string, pick = 0) => createTargetMatcher({ ...aimed("crash", target), pick }, kinds);
   expect([0, 1, 2, 3].map((pick) => sight("any", pick)(vote, 1e6))).toEqual([false, true, false, true]);
   expect([beat, vote].map((kind) => sight("rare")(kind, 1e6))).toEqual([false, true]);
   const waiting = sight("any", 1);
@@ -173,7 +173,7 @@ test("`each` has tried every effect at every step after twice as many seeds as t
     .flatMap((fault) => (fault.kind === "aimed" && fault.target === "each" ? [fault] : []))
     .map(
       (fault) =>
-        `${fault.effect} ${[...kinds.values()].find((kind) => createSight(fault, kinds)(kind, 1e6))?.name}`,
+        `${fault.effect} ${[...kinds.values()].find((kind) => createTargetMatcher(fault, kinds)(kind, 1e6))?.name}`,
     );
   expect(new Set(tried).size).toBe(8 * kinds.size);
 });

@@ -4,7 +4,7 @@
  */
 import type { CampaignReport, StoppedBy } from "../campaign.ts";
 import { type IsExpected, type Finding, rowFindings, untestedFindings } from "../findings.ts";
-import { findPolicy } from "../../../engine/registry/registry.ts";
+import { findSubject } from "../../../engine/registry/registry.ts";
 import type { Job, SeedRange, Shard } from "../../../engine/registry/job.ts";
 import type { System } from "../../../engine/contract/system.ts";
 import { reachableIn } from "../reachable.ts";
@@ -128,11 +128,11 @@ export function documentOf(report: CampaignReport, options: DocumentOptions): Ca
   const fileOf = new Map(jobs.map(({ scenario, file }) => [scenario.name, file]));
   const reachableOf = ({ scenario, policy }: CampaignRow): string[] => {
     const job = jobs.find((each) => each.scenario.name === scenario && each.policy === policy);
-    const found = findPolicy(options.systems, policy);
+    const found = findSubject(options.systems, policy);
     return job === undefined || found === undefined ? [] : reachableIn(job, found);
   };
   const mustHold = ({ policy, replication }: CampaignRow): string[] => {
-    const own = findPolicy(options.systems, policy)?.system.invariants ?? [];
+    const own = findSubject(options.systems, policy)?.system.invariants ?? [];
     const names = new Set([...invariants, ...own.map(({ name }) => name)]);
     return [...names].filter((name) => !isExpected(policy, name, replication));
   };

@@ -1,4 +1,4 @@
-import { isPolicyFile } from "../../contract/policy-file.ts";
+import { isSubjectFile } from "../../contract/subject-file.ts";
 import { isSamePolicy } from "../../contract/policy-names.ts";
 import { policyName } from "../../contract/policy-text.ts";
 import type { Scenario } from "../../plan/scenario/scenario.ts";
@@ -23,7 +23,7 @@ export function expectationProblem(
   const own = scenario.policies?.flatMap((policy) => [policyName(policy), policy]);
   const bound = parseBound(text);
   const within = ("problem" in bound ? null : bound.within) ?? "";
-  const isOwnFile = own === undefined && isPolicyFile(within);
+  const isOwnFile = own === undefined && isSubjectFile(within);
   const isKnown = (own ?? policies).some((name) => isSamePolicy(name, within));
   const names = isOwnFile || isKnown ? [within] : [...new Set(own ?? policies)];
   const named = parseBound(text, { word: "for", what: "policies", names });

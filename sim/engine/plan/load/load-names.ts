@@ -1,6 +1,6 @@
 import { type ContentProblem, type Path, shown } from "./load-problem.ts";
 import { isInvariantFile } from "../../contract/invariant-file.ts";
-import { isPolicyFile } from "../../contract/policy-file.ts";
+import { isSubjectFile } from "../../contract/subject-file.ts";
 import { isSamePolicy } from "../../contract/policy-names.ts";
 import { policyName, policyProblem } from "../../contract/policy-text.ts";
 import { didYouMean, oneOf } from "../../text/suggest.ts";
@@ -69,7 +69,7 @@ export function checkPolicy(
   replication: number,
 ): ContentProblem[] {
   const name = policyName(policy);
-  if (isPolicyFile(name)) return [];
+  if (isSubjectFile(name)) return [];
   const message = policyProblem(policy, known.cards ?? [], replication);
   return message === null
     ? checkPolicyName(path, name, known.policies)

@@ -23,7 +23,7 @@ import { checkTransport } from "./load-transport-check.ts";
 import { checkTtlMode } from "./load-ttl-check.ts";
 import { checkWhen } from "./load-when-check.ts";
 import { membersAtFirst } from "../../contract/members.ts";
-import { isPolicyFile, systemFileOf } from "../../contract/policy-file.ts";
+import { isSubjectFile, systemFileOf } from "../../contract/subject-file.ts";
 import { policyName } from "../../contract/policy-text.ts";
 import { certainFaults, clusterOf, type Plan } from "../../contract/plan.ts";
 
@@ -55,7 +55,7 @@ export function checkPlan(plan: Plan, known: KnownNames): ContentProblem[] {
       checkHook(["detours", name], "detours", name, known),
     ),
     ...checkNames(["invariants"], plan.invariants, (path, name) =>
-      isPolicyFile(plan.system) ? [] : checkInvariant(path, name, known.invariants),
+      isSubjectFile(plan.system) ? [] : checkInvariant(path, name, known.invariants),
     ),
     ...checkRegression(plan),
   ];
@@ -63,7 +63,7 @@ export function checkPlan(plan: Plan, known: KnownNames): ContentProblem[] {
 
 /** What the file of a system contains is checked when it is loaded. */
 function checkSystem({ system, policy }: Plan, { systems }: KnownNames): ContentProblem[] {
-  if (!isPolicyFile(system)) return checkName(["system"], "systems", system, systems);
+  if (!isSubjectFile(system)) return checkName(["system"], "systems", system, systems);
   const file = systemFileOf(policyName(policy));
   if (file === system) return [];
   return [
@@ -78,7 +78,7 @@ function checkRegression({ regression, invariants }: Plan): ContentProblem[] {
 }
 
 function checkFaults(plan: Plan, given: KnownNames): ContentProblem[] {
-  const isLoaded = !isPolicyFile(plan.system) || given.systems.includes(plan.system);
+  const isLoaded = !isSubjectFile(plan.system) || given.systems.includes(plan.system);
   const known = isLoaded ? given : withoutOwn(given);
   const found = [
     ...plan.faults.flatMap((fault, index) => [
@@ -201,7 +201,7 @@ function checkFault(plan: Plan, fault: Fault, index: number): ContentProblem[] {
     found.push(at("kind", `${fault.kind} needs at least ${kind.machinesMin} machines`));
   }
   // A user's system decides itself what it writes to its disk.
-  const hasDisk = clusterOf(plan).durability === "journal" || isPolicyFile(plan.system);
+  const hasDisk = clusterOf(plan).durability === "journal" || isSubjectFile(plan.system);
   if (kind.needsJournal?.(fault) === true && !hasDisk) {
     const message = `${fault.kind} needs machines with a journal: add cluster.durability "journal", or take it out`;
     found.push(at("kind", message));

@@ -29,7 +29,7 @@ import { MACHINES_MAX } from "./scenario-cluster.ts";
 import type { FaultSpec } from "./scenario-faults.ts";
 import { MIX_NAMES, MODEL_DEADLINE_MS, OPERATIONS_MAX } from "./scenario-workload.ts";
 import { minorityOf, promisedDriftPpm, type Scenario } from "./scenario.ts";
-import { isPolicyFile } from "../../contract/policy-file.ts";
+import { isSubjectFile } from "../../contract/subject-file.ts";
 import { policyName } from "../../contract/policy-text.ts";
 
 /**
@@ -38,7 +38,7 @@ import { policyName } from "../../contract/policy-text.ts";
  */
 export function checkScenario(scenario: Scenario, given: Omit<KnownNames, "systems">): ContentProblem[] {
   const isLoaded = (policy: string): boolean =>
-    !isPolicyFile(policyName(policy)) || given.policies.includes(policy);
+    !isSubjectFile(policyName(policy)) || given.policies.includes(policy);
   const known = (scenario.policies ?? []).every(isLoaded) ? given : withoutOwn(given);
   return [
     ...checkCluster(scenario),

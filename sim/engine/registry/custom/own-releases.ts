@@ -1,5 +1,5 @@
 import { ReleaseError } from "../../contract/release.ts";
-import { systemFileOf } from "../../contract/policy-file.ts";
+import { systemFileOf } from "../../contract/subject-file.ts";
 import { didYouMean, oneOf } from "../../text/suggest.ts";
 import type { LoadedRelease } from "../../contract/system.ts";
 import { isSystemModule, ownSystemOf } from "./own-system-shape.ts";

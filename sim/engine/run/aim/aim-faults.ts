@@ -6,8 +6,8 @@ import { type AimedFault, isNamed } from "../../world/faults/aimed.ts";
 import { stepOf } from "../../world/faults/when.ts";
 import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
-import { type Blow, possibleEffects, strike } from "./effects.ts";
-import { createSight, type StepKind } from "./sight.ts";
+import { type Injection, possibleEffects, strike } from "./effects.ts";
+import { createTargetMatcher, type StepKind } from "./target-matcher.ts";
 
 /** A name may contain a value that nobody has recognized, and a program may print anything. Neither may displace all other steps. */
 const KINDS_MAX = { sends: 200, reaches: 40 };
@@ -18,7 +18,7 @@ export function aimFaults(simulation: Simulation): void {
   const kinds = new Map<string, StepKind>();
   const room = { ...KINDS_MAX };
   const aims = plan.faults.flatMap((fault, index) =>
-    fault.kind === "aimed" ? { fault, index, sees: createSight(fault, kinds) } : [],
+    fault.kind === "aimed" ? { fault, index, sees: createTargetMatcher(fault, kinds) } : [],
   );
   const named = new Set(aims.map(({ fault }) => fault.target).filter(isNamed));
   const awaited = plan.faults.flatMap(({ when }) => (when && stepOf(when)) ?? []);
@@ -58,7 +58,7 @@ export function aimFaults(simulation: Simulation): void {
   };
 }
 
-function carryOut(simulation: Simulation, fault: AimedFault, blow: Blow): void {
+function carryOut(simulation: Simulation, fault: AimedFault, blow: Injection): void {
   const { kernel, observed } = simulation;
   const { start, stop } = strike(simulation, fault.effect, blow);
   const cause = backgroundCause(`fault/aimed/${fault.effect}/${fault.target}`);

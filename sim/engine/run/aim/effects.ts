@@ -3,14 +3,14 @@ import type { Effect } from "../../world/faults/aimed.ts";
 import type { Outgoing } from "../../world/moments.ts";
 import type { Simulation } from "../simulation.ts";
 
-export interface Blow {
+export interface Injection {
   readonly machine: string;
   readonly message: Outgoing | undefined;
   readonly untilUs: number;
 }
 
 /** What follows right after the event of the step, and at the end of the effect. */
-interface Sequel {
+interface FaultActions {
   readonly start?: () => void;
   readonly stop?: (() => void) | undefined;
 }
@@ -26,7 +26,11 @@ export function possibleEffects(isService: boolean, message: Outgoing | undefine
 }
 
 /** Called in the middle of the step, before its message leaves. */
-export function strike({ world, clients, system }: Simulation, effect: Effect, blow: Blow): Sequel {
+export function strike(
+  { world, clients, system }: Simulation,
+  effect: Effect,
+  blow: Injection,
+): FaultActions {
   const { machine, message, untilUs } = blow;
   switch (effect) {
     case "lose":

@@ -18,7 +18,7 @@ export type Effect = (typeof EFFECTS)[number];
 /** Only a proxy that retries repeats a request. A system without one need not survive that. */
 const USUAL = EFFECTS.filter((effect) => effect !== "repeat");
 
-/** The targets that the run resolves: see `sim/engine/run/aim/sight.ts`. */
+/** The targets that the run resolves: see `sim/engine/run/aim/target-matcher.ts`. */
 export const ANY = "any";
 export const EACH = "each";
 export const INTERNAL = "internal";

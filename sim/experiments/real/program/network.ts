@@ -179,7 +179,7 @@ function replaceLookup(ask: (question: Record<string, unknown>) => Promise<Answe
   });
 }
 
-/** They come from the shelf, and are known to whoever trusts all that Node does. */
+/** They belong to backends, and are known to whoever trusts all that Node does. */
 function trustServicesOfOthers(): void {
   const { createSecureContext } = tls;
   Object.assign(tls, {

@@ -13,7 +13,7 @@ import { isInstalled } from "../../../services/nodejs/program/resolve/packages.t
 import { createRealScope } from "../../../services/nodejs/program/scope.ts";
 import type { ServiceSystem } from "../../../services/machine-file/service-system.ts";
 import { joinNetwork } from "./network.ts";
-import { serveFromShelf } from "./shelf.ts";
+import { serveBackend } from "./backend.ts";
 import { serveClients } from "./serve-clients.ts";
 
 const GIVEN = ["cache-sim/node", "cache-sim/system"];
@@ -23,8 +23,8 @@ const STARTING_MS_MAX = 1000;
 const [, , file = "", ...args] = process.argv;
 const address = process.env["CACHE_SIM_LINK"] ?? "";
 const isOfClients = process.env["CACHE_SIM_CLIENTS"] === "1";
-/** The name of a machine from the shelf, if this is one. The file is then that of the system. */
-const shelf = process.env["CACHE_SIM_SHELF"];
+/** The name of a backend, if this is one. The file is then that of the system. */
+const backend = process.env["CACHE_SIM_BACKEND"];
 const { settings, env } = JSON.parse(process.env["CACHE_SIM_LOADING"] ?? "{}") as {
   readonly settings?: LoadSettings;
   readonly env?: object;
@@ -33,7 +33,7 @@ Object.assign(process.env, env);
 for (const name of ["LINK", "LOADING", "CLIENTS", "SHELF"]) delete process.env[`CACHE_SIM_${name}`];
 process.argv.splice(1, process.argv.length, file, ...args);
 
-const isHarness = isOfClients || shelf !== undefined;
+const isHarness = isOfClients || backend !== undefined;
 const given = isHarness
   ? Object.fromEntries(await Promise.all(GIVEN.map(async (name) => [name, await loadGiven(name)] as const)))
   : {};
@@ -54,11 +54,11 @@ stackReplacement.install();
 const tellStart = (): void => link.tell({ kind: "started" });
 if (!isHarness) setTimeout(tellStart, STARTING_MS_MAX).unref();
 const exported = await modules.runMain(file, { ...settings, given, isHarness });
-if (shelf !== undefined) {
+if (backend !== undefined) {
   const { machines } = (exported as { readonly system: ServiceSystem }).system;
   let isTroubled = true;
   link.onCalm = () => (isTroubled = false);
-  await serveFromShelf(machines[shelf], file, () => isTroubled);
+  await serveBackend(machines[backend], file, () => isTroubled);
 }
 if (isOfClients) {
   serveClients(link, (exported as { readonly system: ServiceSystem }).system);

@@ -1,7 +1,7 @@
 /** A service of somebody else, such as payments or mail, as it is known to those who use it: by its routes, and by what goes wrong. */
 import type { Program } from "../../nodejs/program/program.ts";
 import { identityFor } from "../../nodejs/tls/public-authority.ts";
-import { loadShelfProgram, type ShelfMachine } from "../shelf-machine.ts";
+import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
 import type { Trouble } from "../trouble.ts";
 import type { serve } from "./http-server.ts";
 
@@ -83,8 +83,8 @@ export function http<State = undefined>(settings: HttpSettings<State>): HttpMach
 }
 
 /** @param definition the system's own file: the routes are functions in it, so it runs on this machine too */
-export async function loadHttp(definition: Program, service: string): Promise<ShelfMachine> {
-  const server = await loadShelfProgram("http-server");
+export async function loadHttp(definition: Program, service: string): Promise<BackendMachine> {
+  const server = await loadBackendProgram("http-server");
   const identity = identityFor(service);
   return ({ isTroubled, watchRoute }) => ({
     file: definition.file,

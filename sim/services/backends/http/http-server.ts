@@ -21,7 +21,7 @@ export interface HttpServing {
   readonly isTroubled: () => boolean;
   /** What it shows clients that speak TLS, unless its settings have something else. */
   readonly identity: HttpTls;
-  /** See `ShelfRun`. */
+  /** See `BackendRun`. */
   readonly watchRoute?: ((request: string, state: unknown) => (() => void) | undefined) | undefined;
 }
 

@@ -17,7 +17,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { ShelfError } from "../shelf-error.ts";
+import { BackendError } from "../backend-error.ts";
 import { CONTROLLER, installNative, LIBRARY } from "./native-build.ts";
 
 /** In the order of `native/shared.h`. */
@@ -88,7 +88,7 @@ export class Controller {
       closeSync(replies.writer);
       [this.requests, this.replies] = [requests.writer, replies.reader];
       if (child.pid === undefined)
-        throw new ShelfError(`cannot run ${program}: set TMPDIR to a folder in which programs may run`);
+        throw new BackendError(`cannot run ${program}: set TMPDIR to a folder in which programs may run`);
       giveToServer(folder);
     } catch (error) {
       rmSync(folder, { recursive: true, force: true });
@@ -114,7 +114,8 @@ export class Controller {
   private take(length: number): Buffer {
     while (this.unread.length < length) {
       const count = readSync(this.replies, this.chunk);
-      if (count === 0) throw new ShelfError("the process that controls the server has ended: was it killed?");
+      if (count === 0)
+        throw new BackendError("the process that controls the server has ended: was it killed?");
       this.unread = Buffer.concat([this.unread, this.chunk.subarray(0, count)]);
     }
     const taken = this.unread.subarray(0, length);

@@ -5,7 +5,7 @@
  */
 import type * as dgram from "node:dgram";
 import type { ProgramInstance } from "../../nodejs/program-instance.ts";
-import type { ShelfRun } from "../shelf-machine.ts";
+import type { BackendRun } from "../backend-machine.ts";
 import type { Gateway, Surroundings } from "./gateway.ts";
 import type { Replication } from "./installed-server.ts";
 import type { Connection, ServerProcess } from "./server-process.ts";
@@ -29,7 +29,7 @@ export interface Member {
 }
 
 /** For one life of one of the two machines. */
-export function watchPrimary(run: ShelfRun, pair: Pair, replication: Replication, member: Member): void {
+export function watchPrimary(run: BackendRun, pair: Pair, replication: Replication, member: Member): void {
   const { instance, surroundings, process, gateway } = member;
   const self = instance.machine.id;
   const other = pair.machines.find((machine) => machine !== self) as string;

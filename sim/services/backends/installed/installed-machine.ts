@@ -3,8 +3,8 @@ import { renameSync } from "node:fs";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 import type { ProgramInstance } from "../../nodejs/program-instance.ts";
 import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
-import { ShelfError } from "../shelf-error.ts";
-import type { KeptDatabase, ShelfMachine } from "../shelf-machine.ts";
+import { BackendError } from "../backend-error.ts";
+import type { KeptDatabase, BackendMachine } from "../backend-machine.ts";
 import { type Snapshot, snapshotOf } from "./data-folder.ts";
 import { type Pair, watchPrimary } from "./failover.ts";
 import { Gateway, type Surroundings } from "./gateway.ts";
@@ -27,11 +27,11 @@ export interface InstalledService {
   readonly setup: readonly SetupStep[];
 }
 
-/** @throws ShelfError */
+/** @throws BackendError */
 export async function loadInstalled(
   server: InstalledServer,
   installed: InstalledService,
-): Promise<ShelfMachine> {
+): Promise<BackendMachine> {
   const { service, machines } = installed;
   const processes = machines.map(() => new ServerProcess(server));
   const { snapshot, notes } = await prepareOnce(processes[0] as ServerProcess, installed);
@@ -42,14 +42,14 @@ export async function loadInstalled(
       : null;
   const template = server.isForked === true ? createTemplate(processes[0] as ServerProcess, snapshot) : null;
 
-  const shelfMachine: ShelfMachine = (run) => {
+  const backendMachine: BackendMachine = (run) => {
     transcript.beginRun();
     const pair: Pair = { service, machines, primary: machines[0] as string };
     const disks = new Map<string, MachineEnv["disk"]>();
     const running = new Set<ServerProcess>();
     let isKept = false;
     const failed = (error: unknown): void =>
-      run.abort(new ShelfError(`${service}: ${(error as Error).message}`, { cause: error }));
+      run.abort(new BackendError(`${service}: ${(error as Error).message}`, { cause: error }));
 
     function begin(surroundings: Surroundings, instance: ProgramInstance): void {
       const { machine } = instance;
@@ -119,7 +119,7 @@ export async function loadInstalled(
     });
     return { ...program, keep };
   };
-  return Object.assign(shelfMachine, { notes, divergence, snapshot: snapshot.path });
+  return Object.assign(backendMachine, { notes, divergence, snapshot: snapshot.path });
 }
 
 interface Prepared {

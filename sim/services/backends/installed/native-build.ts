@@ -6,7 +6,7 @@ import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { packageFile } from "../../../engine/files/package-files.ts";
-import { ShelfError } from "../shelf-error.ts";
+import { BackendError } from "../backend-error.ts";
 import { COMPILER, findProgram, installCommand } from "./software.ts";
 
 export const CONTROLLER = "controller";
@@ -47,7 +47,7 @@ function compile(cwd: string, args: readonly string[]): void {
   const { status, stderr, error } = spawnSync(compiler, args, { cwd, encoding: "utf8" });
   if (status === 0) return;
   const reason = error?.message ?? stderr.split("\n").find((line) => line.includes("error")) ?? stderr.trim();
-  throw new ShelfError(
+  throw new BackendError(
     `${compiler} cannot compile ${cwd}: ${reason}. If headers are missing: ${installCommand(COMPILER)}`,
   );
 }

@@ -9,7 +9,7 @@ import type { LoadSettings } from "../../nodejs/program/modules.ts";
 import { loadProgram, type Program } from "../../nodejs/program/program.ts";
 import { takeTurn } from "../../../engine/run/turn.ts";
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
-import { ShelfError } from "../shelf-error.ts";
+import { BackendError } from "../backend-error.ts";
 import { Gateway, type Surroundings } from "./gateway.ts";
 import { lastLines, type ServerProcess } from "./server-process.ts";
 import { serverProgram, THIS_COMPUTER } from "./surroundings.ts";
@@ -51,7 +51,8 @@ export async function prepareFiles(
       const problem = await (step.isReal
         ? runReal(process, host, step)
         : runSimulated(process, host, step, 2 ** 32 - 1 - index));
-      if (problem !== null) throw new ShelfError(`setup: ${step.name} ${stripVTControlCharacters(problem)}`);
+      if (problem !== null)
+        throw new BackendError(`setup: ${step.name} ${stripVTControlCharacters(problem)}`);
     }
     process.requestStop();
     process.runUntil("shut down", () => process.exitCode === 0);

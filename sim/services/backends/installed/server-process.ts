@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
-import { ShelfError } from "../shelf-error.ts";
+import { BackendError } from "../backend-error.ts";
 import { Controller, type Message, OWNER } from "./controller.ts";
 import { DataFolder } from "./data-folder.ts";
 import type { InstalledServer, Role, ServerPaths } from "./installed-server.ts";
@@ -69,7 +69,7 @@ export class ServerProcess {
     const options = { ...OWNER, cwd: this.controller.folder, env: this.environment() };
     const { status, error, stdout, stderr } = spawnSync(command, args, { ...options, encoding: "utf8" });
     if (status !== 0)
-      throw new ShelfError(`${command} has failed: ${error?.message ?? lastLines(stderr || stdout)}`);
+      throw new BackendError(`${command} has failed: ${error?.message ?? lastLines(stderr || stdout)}`);
   }
 
   /** It begins to run with the next step. */
@@ -128,7 +128,7 @@ export class ServerProcess {
       controller.flush();
     }
     if (busyS >= stepSMax) {
-      throw new ShelfError(
+      throw new BackendError(
         `${this.server.software.name} has worked for ${stepSMax} s of real time without waiting. Work takes no virtual time, ` +
           "so no time-out can end it: look for an endless query or script",
       );
@@ -141,7 +141,7 @@ export class ServerProcess {
     const limitUs = this.monoUs + WAIT_US_MAX;
     for (this.step(); !isDone(); this.step(this.deadlineUs)) {
       if (this.exitCode !== null || this.deadlineUs > limitUs)
-        throw new ShelfError(`${this.server.software.name} did not ${goal}: ${this.lastWords()}`);
+        throw new BackendError(`${this.server.software.name} did not ${goal}: ${this.lastWords()}`);
     }
   }
 

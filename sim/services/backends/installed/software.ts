@@ -1,7 +1,7 @@
 /** Finds programs on this computer, and says how to install those that are missing. */
 import { existsSync } from "node:fs";
 import { delimiter, resolve } from "node:path";
-import { ShelfError } from "../shelf-error.ts";
+import { BackendError } from "../backend-error.ts";
 
 export interface Software {
   /** As in "needs Redis". */
@@ -30,17 +30,17 @@ export const COMPILER: Software = {
   packages: { "apt-get": "gcc libc6-dev", dnf: "gcc", pacman: "gcc", conda: "c-compiler" },
 };
 
-/** @throws ShelfError if it is not installed, or cannot work on this operating system */
+/** @throws BackendError if it is not installed, or cannot work on this operating system */
 export function findProgram(software: Software): string {
   const { name, programs, folders } = software;
   if (process.platform !== "linux" || existsSync("/etc/alpine-release")) {
-    throw new ShelfError(
+    throw new BackendError(
       `${name} runs in virtual time only on Linux with glibc: use WSL 2, or a container such as node:22-bookworm`,
     );
   }
   const found = search(programs, [...(folders?.() ?? []), `${CONDA_PREFIX}/bin`]);
   if (found !== undefined) return found;
-  throw new ShelfError(
+  throw new BackendError(
     `it needs ${name}, and there is no ${programs.join(" or ")} in PATH. Install it: ${installCommand(software)}`,
   );
 }

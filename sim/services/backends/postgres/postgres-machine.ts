@@ -1,7 +1,7 @@
 /** PostgreSQL beside a user's services. */
 import type { Setup } from "../installed/setup.ts";
 import { readSchema } from "../schema/read-schema.ts";
-import { loadShelfProgram, type ShelfMachine } from "../shelf-machine.ts";
+import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
 import { beginning, createDatabase } from "./database.ts";
 import type { serve } from "./postgres-server.ts";
 import { message, quoted } from "./protocol.ts";
@@ -37,14 +37,14 @@ export function postgres(settings: PostgresSettings = {}): PostgresMachine {
 }
 
 /** @param file of the system, from which paths begin */
-export async function loadPostgres(file: string, settings: PostgresSettings): Promise<ShelfMachine> {
+export async function loadPostgres(file: string, settings: PostgresSettings): Promise<BackendMachine> {
   const { connectionsMax = 100 } = settings;
   const schema = readSchema(file, settings.schema ?? "");
   const [server, database] = await Promise.all([
-    loadShelfProgram("postgres-server"),
+    loadBackendProgram("postgres-server"),
     createDatabase(file, schema),
   ]);
-  const machine: ShelfMachine = () => {
+  const machine: BackendMachine = () => {
     let isRecovering = false;
     let instance: ProgramInstance | null = null;
     return {

@@ -3,7 +3,7 @@ import type { RunRecord } from "../../../engine/contract/invariant.ts";
 import { identityFor } from "../../nodejs/tls/public-authority.ts";
 import { contentsOf } from "../contents.ts";
 import { findPackages } from "../optional-packages.ts";
-import { loadShelfProgram, type ShelfMachine } from "../shelf-machine.ts";
+import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
 import type { ProviderSettings } from "../trouble.ts";
 import type { serve } from "./s3-server.ts";
 
@@ -39,9 +39,9 @@ export function objectsOf(run: RunRecord, machine: string): readonly S3Object[] 
 }
 
 /** @param file of the system */
-export async function loadS3(file: string, host: string, settings: S3Settings): Promise<ShelfMachine> {
+export async function loadS3(file: string, host: string, settings: S3Settings): Promise<BackendMachine> {
   const [s3rver] = findPackages("the S3 server", file, ["@20minutes/s3rver@4"]);
-  const server = await loadShelfProgram("s3-server");
+  const server = await loadBackendProgram("s3-server");
   const aliases = (settings.buckets ?? []).map((bucket) => `${bucket}.${host}`);
   const identity = identityFor(host, aliases);
   return ({ isTroubled }) => {

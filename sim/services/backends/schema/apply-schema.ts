@@ -3,7 +3,7 @@
  * `BEGIN`, run as in psql. PostgreSQL's own errors decide the rest: which statement cannot run in a transaction, and which role is
  * missing.
  */
-import { ShelfError } from "../shelf-error.ts";
+import { BackendError } from "../backend-error.ts";
 import { isAboutStorage, onOwnDatabase } from "./one-database.ts";
 import type { Schema } from "./read-schema.ts";
 import { CONNECT, type Script, type Step, toScript } from "./script.ts";
@@ -38,7 +38,7 @@ interface Progress {
   readonly extensionAdvice: string;
 }
 
-/** @throws ShelfError with the file and the line of the statement that fails */
+/** @throws BackendError with the file and the line of the statement that fails */
 export async function applySchema(
   { scripts, isSupabase, notes }: Schema,
   exchange: Exchange,
@@ -83,7 +83,7 @@ async function runScript(progress: Progress, script: Script): Promise<void> {
   if (isWrapped) await commit(session, last);
   if (session.isInTransaction) {
     const { file, line } = steps.findLast(isControl) ?? last;
-    throw new ShelfError(`${file}:${line}: ${name} ends in an open transaction: add COMMIT`);
+    throw new BackendError(`${file}:${line}: ${name} ends in an open transaction: add COMMIT`);
   }
   // A dump empties the search path, which the migrations after it need.
   if (isDump) await session.reconnect();
@@ -170,12 +170,12 @@ function skipped(steps: readonly Step[], reason: string): string {
   return `${file}:${line}: skipped ${[...kinds].join(", ")}: ${reason}`;
 }
 
-function failure(step: Step, error: SqlError): ShelfError {
+function failure(step: Step, error: SqlError): BackendError {
   const [text = "", ...more] = error.text.split("\n");
   const parts = [more.length === 0 ? text : `${text}...`, error.detail, error.hint];
   if (text.includes("\u00A0")) parts.push("It has a no-break space (U+00A0): replace that with a space");
   const sentences = parts.flatMap((part) => part?.replaceAll("\n", "; ").replace(/(?<!\.)\.$/, "") ?? []);
-  return new ShelfError(`${step.file}:${lineOf(step, error)}: ${sentences.join(". ")}`);
+  return new BackendError(`${step.file}:${lineOf(step, error)}: ${sentences.join(". ")}`);
 }
 
 function lineOf({ sql, line, rows }: Step, { position, context = "" }: SqlError): number {

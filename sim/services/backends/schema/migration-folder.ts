@@ -1,7 +1,7 @@
 /** Which files of a folder build a schema, and in which order, by the conventions of the usual migration tools. */
 import { readdirSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path/posix";
-import { ShelfError } from "../shelf-error.ts";
+import { BackendError } from "../backend-error.ts";
 
 export interface Migrations {
   /** Paths from the folder, in the order in which they run. */
@@ -149,7 +149,7 @@ function listedOrder(names: ReadonlySet<string>, readText: (file: string) => str
     const { entries } = JSON.parse(text) as { readonly entries: readonly { readonly tag: string }[] };
     return entries.map(({ tag }) => `${tag}.sql`);
   } catch (error) {
-    throw new ShelfError(`schema: ${JOURNAL} is not a journal of Drizzle: ${(error as Error).message}`);
+    throw new BackendError(`schema: ${JOURNAL} is not a journal of Drizzle: ${(error as Error).message}`);
   }
 }
 

@@ -1,7 +1,7 @@
 /** What `postgres({ schema })` names, as scripts in the order in which they run. */
 import { existsSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { ShelfError } from "../shelf-error.ts";
+import { BackendError } from "../backend-error.ts";
 import { findMigrations, type Reason } from "./migration-folder.ts";
 import { binaryDump, readScript, readText, type Script, toScript } from "./script.ts";
 import { needsSupabase } from "./supabase.ts";
@@ -32,7 +32,7 @@ const REASONS: Readonly<Record<Reason, string>> = {
 /**
  * @param file of the system, from which paths begin
  * @param schema SQL, or where it is: a file, or a folder of migrations
- * @throws ShelfError
+ * @throws BackendError
  */
 export function readSchema(file: string, schema: string): Schema {
   const [base, name] = [dirname(file), schema.trim()];
@@ -41,7 +41,7 @@ export function readSchema(file: string, schema: string): Schema {
   if (!existsSync(path)) {
     if (!PATH.test(name))
       return { scripts: [toScript(base, "schema", schema)], isSupabase: false, notes: [] };
-    throw new ShelfError(`schema: there is no ${path}; paths start at the folder of this file`);
+    throw new BackendError(`schema: there is no ${path}; paths start at the folder of this file`);
   }
   const { scripts, notes } = statSync(path).isDirectory() ? readFolder(base, name) : readFile(base, name);
   return { scripts, isSupabase: needsSupabase(path, scripts), notes };
@@ -49,7 +49,7 @@ export function readSchema(file: string, schema: string): Schema {
 
 function readFile(base: string, name: string): Omit<Schema, "isSupabase"> {
   if (NOT_SQL.test(name)) {
-    throw new ShelfError(`${name} is not SQL: give the folder of your migrations, or ${DUMP_THEM}`);
+    throw new BackendError(`${name} is not SQL: give the folder of your migrations, or ${DUMP_THEM}`);
   }
   return { scripts: [readScript(base, name)], notes: [] };
 }
@@ -60,7 +60,7 @@ function readFolder(base: string, name: string): Omit<Schema, "isSupabase"> {
   const found = findMigrations(path, (file) => readText(base, join(name, file)));
   if (found.files.length === 0) {
     const [code] = [...found.skipped].find(([, reason]) => reason === "code") ?? [];
-    throw new ShelfError(
+    throw new BackendError(
       code === undefined
         ? `schema: the folder ${path} has no .sql files that build a schema`
         : `schema: the migrations in ${name} are programs, such as ${code}, and only SQL can run here: ${DUMP_THEM}. ` +

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import { decodeText, TextError } from "@phyxius/text";
-import { ShelfError } from "../shelf-error.ts";
+import { BackendError } from "../backend-error.ts";
 import { splitSql, type Statement } from "./split-sql.ts";
 
 export interface Script {
@@ -63,7 +63,7 @@ function resolveCommand(base: string, step: Step, outer: readonly string[]): rea
   const path = quoted ?? plain;
   if (path === undefined) {
     const problem = `psql's command ${sql.split(/\s/, 1)[0]} is not supported`;
-    throw new ShelfError(
+    throw new BackendError(
       `${file}:${line}: ${problem}: run the file with psql, and give what pg_dump writes then`,
     );
   }
@@ -71,9 +71,9 @@ function resolveCommand(base: string, step: Step, outer: readonly string[]): rea
   const beside = isAbsolute(path) ? path : join(dirname(file), path);
   const candidates = command === "i" || command === "include" ? [path, beside] : [beside];
   const name = candidates.find((each) => existsSync(resolve(base, each)));
-  if (name === undefined) throw new ShelfError(`${file}:${line}: there is no ${resolve(base, beside)}`);
+  if (name === undefined) throw new BackendError(`${file}:${line}: there is no ${resolve(base, beside)}`);
   const chain = [...outer, resolve(base, file)];
-  if (chain.includes(resolve(base, name))) throw new ShelfError(`${file}:${line}: ${name} includes itself`);
+  if (chain.includes(resolve(base, name))) throw new BackendError(`${file}:${line}: ${name} includes itself`);
   return readScript(base, name, chain).steps;
 }
 
@@ -89,7 +89,7 @@ export function readText(base: string, name: string): string {
     return isUntouched ? bytes.toString() : text;
   } catch (error) {
     if (!(error instanceof TextError)) throw error;
-    throw new ShelfError(
+    throw new BackendError(
       `${name}${error.position === null ? "" : `:${error.position.line}`}: ${error.message}`,
     );
   }
@@ -99,11 +99,11 @@ function readBytes(base: string, name: string): Buffer {
   try {
     return readFileSync(resolve(base, name));
   } catch (error) {
-    throw new ShelfError(`${name}: cannot be read: ${(error as Error).message}`);
+    throw new BackendError(`${name}: cannot be read: ${(error as Error).message}`);
   }
 }
 
-export function binaryDump(name: string, format: "custom" | "tar" | "directory"): ShelfError {
+export function binaryDump(name: string, format: "custom" | "tar" | "directory"): BackendError {
   const advice = `convert it to SQL with pg_restore --file schema.sql ${name}`;
-  return new ShelfError(`${name}: a binary dump, in the ${format} format of pg_dump: ${advice}`);
+  return new BackendError(`${name}: a binary dump, in the ${format} format of pg_dump: ${advice}`);
 }

@@ -3,7 +3,7 @@ import type { RunRecord } from "../../../engine/contract/invariant.ts";
 import { identityFor } from "../../nodejs/tls/public-authority.ts";
 import { contentsOf } from "../contents.ts";
 import { findPackages } from "../optional-packages.ts";
-import { loadShelfProgram, type ShelfMachine } from "../shelf-machine.ts";
+import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
 import type { ProviderSettings } from "../trouble.ts";
 import type { serve } from "./smtp-server.ts";
 
@@ -41,9 +41,9 @@ export function mailsOf(run: RunRecord, machine: string): readonly Mail[] {
 }
 
 /** @param file of the system */
-export async function loadSmtp(file: string, host: string, settings: SmtpSettings): Promise<ShelfMachine> {
+export async function loadSmtp(file: string, host: string, settings: SmtpSettings): Promise<BackendMachine> {
   const packages = findPackages("the mail server", file, ["smtp-server@3", "postal-mime@4"]);
-  const server = await loadShelfProgram("smtp-server");
+  const server = await loadBackendProgram("smtp-server");
   const identity = identityFor(host);
   return ({ isTroubled }) => {
     const mails: Mail[] = [];

@@ -88,7 +88,7 @@ export class Observer {
     });
   };
 
-  /** See `ShelfRun.watchRoute`. */
+  /** See `BackendRun.watchRoute`. */
   watchRoute(machine: string, request: string, state: unknown): (() => void) | undefined {
     const [moment, identity] = [`${machine} ${this.kernel.nowUs}`, `${machine} ${request}`];
     this.routeEffects.set(moment, null);

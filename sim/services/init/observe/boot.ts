@@ -1,7 +1,7 @@
 /** Starts the machines of a draft in the simulator, without faults, and calls the first program. */
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
-import type { ShelfMachine } from "../../backends/shelf-machine.ts";
+import type { BackendMachine } from "../../backends/backend-machine.ts";
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
 import type { LogLine } from "../../../engine/contract/program-reports.ts";
 import { isLoopback } from "../../nodejs/net/addressing.ts";
@@ -9,7 +9,7 @@ import type { Program } from "../../nodejs/program/program.ts";
 import { ProgramError } from "../../nodejs/program/program-error.ts";
 import { SystemFileError } from "../../../engine/registry/custom/own-system.ts";
 import { runWithoutFaults } from "../../machine-file/bind-generated.ts";
-import { assemble, loadPrograms, loadShelf } from "../../machine-file/bind-services.ts";
+import { assemble, loadPrograms, loadBackends } from "../../machine-file/bind-services.ts";
 import { machinesOf } from "../../machine-file/service-machines.ts";
 import type { Machine } from "../../machine-file/service-system.ts";
 import type { Client } from "../../workloads/generated-workload.ts";
@@ -41,7 +41,7 @@ const STEP_MS = 50;
 const SETTLE_MS = 1000;
 
 /** Preparing a database takes seconds, so it is kept while its settings stay the same. */
-const prepared = new Map<string, Promise<ShelfMachine | undefined>>();
+const prepared = new Map<string, Promise<BackendMachine | undefined>>();
 
 const definitionOf = (file: string, machines: object): Program => ({
   file,
@@ -54,7 +54,11 @@ function machineOf(draft: Draft, backend: Backend, cache: CacheMaker): Machine {
 }
 
 /** Gives up seeds, then one way to migrate after another, then the backend itself. */
-async function prepare(draft: Draft, backend: Backend, cache: CacheMaker): Promise<ShelfMachine | undefined> {
+async function prepare(
+  draft: Draft,
+  backend: Backend,
+  cache: CacheMaker,
+): Promise<BackendMachine | undefined> {
   const { name } = backend;
   const services = { machines: { [name]: machineOf(draft, backend, cache) }, operations: {} };
   const key = JSON.stringify([draft.root, services, [...backend.routes]]);
@@ -63,8 +67,8 @@ async function prepare(draft: Draft, backend: Backend, cache: CacheMaker): Promi
   if (!prepared.has(key))
     prepared.set(
       key,
-      loadShelf(file, services, definitionOf(file, services.machines), machinesOf(file, services)).then(
-        (shelf) => shelf.get(name),
+      loadBackends(file, services, definitionOf(file, services.machines), machinesOf(file, services)).then(
+        (backends) => backends.get(name),
       ),
     );
   try {
@@ -101,10 +105,10 @@ export async function boot<T>(
   const all: Record<string, Machine> = Object.fromEntries(
     draft.apps.map((app) => [app.name, programOf(draft, app)]),
   );
-  const shelf = new Map<string, ShelfMachine>();
+  const backends = new Map<string, BackendMachine>();
   for (const backend of working.backends) {
     const loaded = backend.leftOut === undefined ? await prepare(working, backend, cache) : undefined;
-    if (loaded !== undefined) shelf.set(backend.name, loaded);
+    if (loaded !== undefined) backends.set(backend.name, loaded);
     if (backend.leftOut === undefined) all[backend.name] = machineOf(working, backend, cache);
   }
   const services = { machines: all, operations: {} };
@@ -120,7 +124,7 @@ export async function boot<T>(
     file,
     machines,
     programs,
-    shelf,
+    backends,
     clients: definitionOf(file, all),
     checks: {},
     audit: undefined,

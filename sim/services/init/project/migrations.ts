@@ -1,7 +1,7 @@
 /** How a project creates and fills its tables. These are candidates: a boot shows which one works. */
 import { existsSync } from "node:fs";
 import { readSchema } from "../../backends/schema/read-schema.ts";
-import { ShelfError } from "../../backends/shelf-error.ts";
+import { BackendError } from "../../backends/backend-error.ts";
 import type { Backend, Kind, Launch } from "../draft.ts";
 import { launchesOf } from "./commands.ts";
 import { readManifest } from "./manifest.ts";
@@ -32,7 +32,7 @@ export function hasSql(path: string): boolean {
   try {
     return path.endsWith(".sql") || readSchema(path, path).scripts.length > 0;
   } catch (error) {
-    if (error instanceof ShelfError) return false;
+    if (error instanceof BackendError) return false;
     throw error;
   }
 }

@@ -1,6 +1,6 @@
 /** Writes certificates (RFC 5280), which Node can only read. */
 import { createHash, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
-import { type Draw, signOnCurve } from "../chance/curves.ts";
+import { type Draw, signOnCurve } from "../random/curves.ts";
 
 export interface Signer {
   /** What it is called in the certificates that it signs. */

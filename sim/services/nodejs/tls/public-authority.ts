@@ -6,7 +6,7 @@
  */
 import { createHash, type X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
-import { createCurveKey, curveOf, type Draw } from "../chance/curves.ts";
+import { createCurveKey, curveOf, type Draw } from "../random/curves.ts";
 import { createCertificate, type Signer } from "./certificate.ts";
 
 /** What a server shows, in PEM. */

@@ -7,7 +7,7 @@ import { renderCoverage } from "../../../../sim/campaign/report/campaign/coverag
 import { plainStyle } from "../../../../sim/campaign/report/text/style.ts";
 import { loadScenario } from "../../../../sim/engine/plan/load/load-scenario.ts";
 import { run } from "../../../../sim/engine/run/run.ts";
-import { findPolicy, type Registry, namesOf, planOf } from "../../../../sim/engine/registry/registry.ts";
+import { findSubject, type Registry, namesOf, planOf } from "../../../../sim/engine/registry/registry.ts";
 import { reachableIn } from "../../../../sim/campaign/search/reachable.ts";
 import {
   mergeBehaviours,
@@ -28,7 +28,7 @@ function jobOf(file: string, policy: string) {
 }
 
 function reachableOf(file: string, policy: string): string[] {
-  const found = findPolicy(registry.systems, policy);
+  const found = findSubject(registry.systems, policy);
   if (found === undefined) throw new Error(policy);
   return reachableIn(jobOf(file, policy), found);
 }

@@ -1,5 +1,5 @@
 /** The MongoDB of this computer. */
-import { ShelfError } from "../../shelf-error.ts";
+import { BackendError } from "../../backend-error.ts";
 import type { InstalledServer } from "../installed-server.ts";
 import type { MongodbSettings } from "./mongodb-machine.ts";
 import { askMongodb, queryMongodb } from "../../final-state/query-mongodb.ts";
@@ -44,18 +44,18 @@ export function mongodbServer(
     ],
     prepare(connect) {
       for (const [createUser, pwd] of Object.entries(users)) {
-        if (replicaSet !== undefined) throw new ShelfError("users: with replicaSet, create them in setup");
+        if (replicaSet !== undefined) throw new BackendError("users: with replicaSet, create them in setup");
         const connection = connect();
         const { errmsg } = askMongodb(connection, "admin", { createUser, pwd, roles: ["root"] });
         connection.close();
-        if (errmsg !== undefined) throw new ShelfError(`users: ${errmsg}`);
+        if (errmsg !== undefined) throw new BackendError(`users: ${errmsg}`);
       }
       if (replicaSet === undefined) return Promise.resolve([]);
       const connection = connect();
       const members = [{ _id: 0, host: `${host}:${PORT}` }];
       const { errmsg } = askMongodb(connection, "admin", { replSetInitiate: { _id: replicaSet, members } });
       connection.close();
-      if (errmsg !== undefined) throw new ShelfError(`replicaSet: ${errmsg}`);
+      if (errmsg !== undefined) throw new BackendError(`replicaSet: ${errmsg}`);
       return Promise.resolve([]);
     },
     query: queryMongodb,

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { findMigrations } from "../../schema/migration-folder.ts";
 import { DOWN } from "../../schema/split-sql.ts";
-import { ShelfError } from "../../shelf-error.ts";
+import { BackendError } from "../../backend-error.ts";
 import type { InstalledServer } from "../installed-server.ts";
 import { createDatabase, quoted, runScripts } from "./mysql-client.ts";
 import { translateLogin } from "./mysql-login.ts";
@@ -81,7 +81,7 @@ export function mysqlServer(
         ...readSql(file, schema).flatMap(splitAtDelimiters),
       ];
       const error = runScripts(connect(), scripts, true);
-      if (error !== null) throw new ShelfError(`schema: ${error}`);
+      if (error !== null) throw new BackendError(`schema: ${error}`);
       return Promise.resolve([]);
     },
     query: (connection, sql) => queryMysql(connection, database, sql),
@@ -93,13 +93,13 @@ function readSql(file: string, schema: string): string[] {
   if (!/^(?:\S+|\.{1,2}\/.*)$/.test(schema)) return [schema];
   const path = resolve(dirname(file), schema);
   if (!existsSync(path))
-    throw new ShelfError(`schema: there is no ${path}; paths start at the folder of this file`);
+    throw new BackendError(`schema: there is no ${path}; paths start at the folder of this file`);
   if (statSync(path).isDirectory()) {
     const read = (name: string): string => readText(join(path, name), join(schema, name));
     const { files } = findMigrations(path, read);
     if (files.length > 0) return files.map((name) => upSection(read(name)));
   } else if (path.endsWith(".sql")) return [readText(path, schema)];
-  throw new ShelfError(`schema: ${schema} is no .sql file, or folder of them: run migrations with setup`);
+  throw new BackendError(`schema: ${schema} is no .sql file, or folder of them: run migrations with setup`);
 }
 
 /** Also without Drizzle's separators, which are no comments, and its redundant `AUTO_INCREMENT`, which MariaDB refuses. */
@@ -117,7 +117,7 @@ function readText(path: string, schema: string): string {
   try {
     return new TextDecoder("utf8", { fatal: true }).decode(readFileSync(path));
   } catch (error) {
-    throw new ShelfError(
+    throw new BackendError(
       `schema: cannot read ${schema} (${(error as Error).message}): it must be UTF-8, so dump with --hex-blob`,
     );
   }

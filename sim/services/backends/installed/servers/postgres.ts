@@ -6,7 +6,7 @@ import type { PostgresSettings } from "../../postgres/postgres-machine.ts";
 import { errorMessage, message, messagesOf, STARTUP, textsOf } from "../../postgres/protocol.ts";
 import { applySchema } from "../../schema/apply-schema.ts";
 import { readSchema } from "../../schema/read-schema.ts";
-import { ShelfError } from "../../shelf-error.ts";
+import { BackendError } from "../../backend-error.ts";
 import type { ConnectionEnds, InstalledServer, Translator } from "../installed-server.ts";
 import { queryPostgres } from "../../final-state/query-postgres.ts";
 
@@ -86,7 +86,7 @@ export function postgresServer(
       const connection = connect();
       function exchange(messages: Buffer): Buffer {
         const answer = connection.ask(messages, isAnswered);
-        if (answer.length === 0) throw new ShelfError("schema: PostgreSQL has closed the connection");
+        if (answer.length === 0) throw new BackendError("schema: PostgreSQL has closed the connection");
         return answer;
       }
       exchange(STARTUP);

@@ -1,6 +1,6 @@
 /** The Redis or Valkey of this computer. */
 import { relative } from "node:path";
-import { ShelfError } from "../../shelf-error.ts";
+import { BackendError } from "../../backend-error.ts";
 import type { InstalledServer, Replication } from "../installed-server.ts";
 import type { Connection } from "../server-process.ts";
 import { hideComputer } from "./redis-info.ts";
@@ -39,7 +39,7 @@ export function redisServer(settings: RedisSettings): InstalledServer {
     args({ data, socket }, { isPreparing, primary }) {
       const reserved = Object.keys(config).find((name) => RESERVED.test(name));
       if (reserved !== undefined)
-        throw new ShelfError(`config: ${reserved} cannot be set in a simulation: leave it out`);
+        throw new BackendError(`config: ${reserved} cannot be set in a simulation: leave it out`);
       const all = {
         ...CONFIG,
         ...PERSISTENCE[persistence],

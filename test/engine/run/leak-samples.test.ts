@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { QuietLooks } from "../../../sim/engine/run/quiet-looks.ts";
+import { LeakSamples } from "../../../sim/engine/run/leak-samples.ts";
 
 const node = (timers: number, requests: number) => ({
   leftovers: () => [
@@ -9,7 +9,7 @@ const node = (timers: number, requests: number) => ({
 });
 
 test("of several looks at a machine, the lowest level of each thing counts", () => {
-  const looks = new QuietLooks();
+  const looks = new LeakSamples();
   looks.look("n1", node(7, 0));
   looks.look("n1", node(3, 2));
   looks.look("n1", undefined);

@@ -10,7 +10,7 @@ import {
   type ToSimulator,
 } from "./program/link.ts";
 
-export interface ProgramDoor {
+export interface ControlSocket {
   readonly address: string;
   /** Whether the program that runs now has evaluated its modules. */
   readonly isStarted: boolean;
@@ -30,11 +30,11 @@ export interface ProgramDoor {
 }
 
 /** @param told called with what happens inside the program */
-export async function createProgramDoor(
+export async function createControlSocket(
   doors: Doors,
   inside: Inside,
   told: (message: FromInside) => void,
-): Promise<ProgramDoor> {
+): Promise<ControlSocket> {
   let present: Socket | null = null;
   let isStarted = false;
   const ports = new Set<number>();

@@ -5,7 +5,7 @@ import type { ProgramInstance } from "../program-instance.ts";
 import { createExchanges } from "./exchanges.ts";
 import { createKeys } from "./keys.ts";
 import { createSignatures } from "./signatures.ts";
-import { createSubtleChance } from "./subtle-chance.ts";
+import { createSubtleRandomness } from "./subtle-random.ts";
 import { createSubtle, inTurns } from "../work/crypto-work.ts";
 
 const BYTES_PER_DRAW = 4;
@@ -25,7 +25,7 @@ export interface Chance {
   readonly webCrypto: typeof globalThis.crypto;
 }
 
-export function createChance(instance: ProgramInstance, later: (work: () => void) => void): Chance {
+export function createRandomness(instance: ProgramInstance, later: (work: () => void) => void): Chance {
   /** @param offset in elements, as the length is */
   function fill(view: ArrayBufferView | ArrayBuffer, offset = 0, length?: number): void {
     const { BYTES_PER_ELEMENT: unit = 1 } = view as Partial<Uint8Array>;
@@ -106,7 +106,7 @@ export function createChance(instance: ProgramInstance, later: (work: () => void
 
   const getRandomValues = <T extends ArrayBufferView>(view: T): T => randomFillSync(view);
   const webCrypto = Object.create(globalThis.crypto, {
-    subtle: { value: createSubtle(createSubtleChance(draw, keys)) },
+    subtle: { value: createSubtle(createSubtleRandomness(draw, keys)) },
     getRandomValues: { value: getRandomValues },
     randomUUID: { value: randomUUID },
   }) as typeof globalThis.crypto;

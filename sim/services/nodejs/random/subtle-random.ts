@@ -23,7 +23,7 @@ const BLOCK_BYTES: Readonly<Record<string, number>> = {
   "SHA-512": 128,
 };
 
-export function createSubtleChance(draw: Draw, keys: Keys) {
+export function createSubtleRandomness(draw: Draw, keys: Keys) {
   const { subtle } = globalThis.crypto;
 
   function secretBytes({ name, length, hash }: Algorithm): number | null {

@@ -1,4 +1,4 @@
-/** Machines from the shelf as processes. */
+/** Backends as processes. */
 import { hostname } from "node:os";
 import { identityFor } from "../../../services/nodejs/tls/public-authority.ts";
 import type { Machine } from "../../../services/machine-file/service-system.ts";
@@ -12,7 +12,7 @@ import { serveInstalled } from "./installed.ts";
  * @param file of the system, from which paths begin
  * @param isTroubled whether anything may still go wrong by chance
  */
-export async function serveFromShelf(
+export async function serveBackend(
   machine: Machine | undefined,
   file: string,
   isTroubled: () => boolean,

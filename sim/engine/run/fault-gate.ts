@@ -4,12 +4,12 @@ import { type AnyFaultKind, type Fault, faultKind, outagesOf } from "../world/fa
 import type { BuiltWorld } from "../world/world.ts";
 
 /** Finds out when the system can survive a fault. */
-export interface Occasions {
+export interface FaultGate {
   /** Whether the fault may begin now. If so, it counts as begun. */
   take(fault: Fault): boolean;
 }
 
-const ALWAYS: Occasions = { take: () => true };
+const ALWAYS: FaultGate = { take: () => true };
 
 /** A machine that a fault has struck. */
 interface Struck {
@@ -23,13 +23,13 @@ interface Struck {
  * a time. A machine counts from its crash until it has recovered, which it says itself. If it says so too early, the
  * next crash shows that. For a system that does not say it, the budget has kept the faults apart when they were drawn.
  */
-export function createOccasions(
+export function createFaultGate(
   plan: Plan,
   { tellsRecovery }: Pick<System, "tellsRecovery">,
   world: BuiltWorld,
   nodeOf: (machine: string) => SystemNode | undefined,
   nowMs: () => number,
-): Occasions {
+): FaultGate {
   const { forgettingMax } = plan;
   if (forgettingMax === undefined || tellsRecovery !== true) return ALWAYS;
   const cluster = clusterOf(plan);

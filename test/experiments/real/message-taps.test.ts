@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { cachePrograms } from "../../../sim/cache/adapter/processes.ts";
-import { earsOf, follow } from "../../../sim/experiments/real/ears.ts";
+import { messageTapsOf, follow } from "../../../sim/experiments/real/message-taps.ts";
 import { MachineStopped } from "../../../sim/engine/world/machines/hooks.ts";
 import type { MachineEnv } from "../../../sim/engine/world/machines/machine-env.ts";
 import { FRAME, FrameBatch } from "../../../src/cluster/frames.ts";
@@ -26,7 +26,7 @@ describe("messages for which a fault waits", () => {
 
   test("are heard in both directions, in whatever pieces they come", () => {
     const heard: string[] = [];
-    const ear = earsOf("n1", plan, cachePrograms, (verb, name) => heard.push(`${verb} ${name}`))?.();
+    const ear = messageTapsOf("n1", plan, cachePrograms, (verb, name) => heard.push(`${verb} ${name}`))?.();
     const bytes = connectionBytes();
     ear?.sent(bytes.subarray(0, 7));
     expect(heard).toEqual([]);
@@ -36,7 +36,7 @@ describe("messages for which a fault waits", () => {
   });
 
   test("of other machines are not heard", () => {
-    expect(earsOf("n2", plan, cachePrograms, () => {})).toBeUndefined();
+    expect(messageTapsOf("n2", plan, cachePrograms, () => {})).toBeUndefined();
   });
 });
 

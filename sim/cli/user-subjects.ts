@@ -3,16 +3,16 @@ import process from "node:process";
 import type { Plan } from "../engine/contract/plan.ts";
 import { policyName } from "../engine/contract/policy-text.ts";
 import { InvariantFileError, isInvariantFile } from "../engine/contract/invariant-file.ts";
-import { isPolicyFile, PolicyFileError, systemFileOf } from "../engine/contract/policy-file.ts";
+import { isSubjectFile, SubjectFileError, systemFileOf } from "../engine/contract/subject-file.ts";
 import { ReleaseError, type Releases } from "../engine/contract/release.ts";
 import { didYouMean, oneOf } from "../engine/text/suggest.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 import { shippedFile } from "../engine/files/shipped-files.ts";
-import { findPolicy, type Registry } from "../engine/registry/registry.ts";
+import { findSubject, type Registry } from "../engine/registry/registry.ts";
 import {
-  systemPoliciesOf,
+  systemSubjectsOf,
   withInvariantFiles,
-  withPolicyFiles,
+  withSubjectFiles,
   withReleases,
 } from "../engine/registry/with-files.ts";
 import { withLoaded } from "../engine/registry/loaded-releases.ts";
@@ -30,7 +30,7 @@ export async function systemPolicies(
   cwd: string,
 ): Promise<string[]> {
   const file = pathFrom(system, cwd);
-  const all = await toUsageError(() => systemPoliciesOf(registry, file));
+  const all = await toUsageError(() => systemSubjectsOf(registry, file));
   if (all === null) {
     throw new UsageError([
       visible(`--system ${file}: it exports no system: write "export const system: OwnSystem = { ... }"`),
@@ -112,7 +112,7 @@ export async function registryFor(
 ): Promise<Registry> {
   return toUsageError(
     async () => {
-      let extended = await withInvariantFiles(await withPolicyFiles(registry, policies), invariants);
+      let extended = await withInvariantFiles(await withSubjectFiles(registry, policies), invariants);
       for (const each of releases) extended = await withReleases(extended, each);
       for (const policy of policies) requireReleases(extended, policy, releases);
       printNotes(extended);
@@ -138,7 +138,7 @@ function requireReleases(
   policy: string,
   releases: readonly (Releases | undefined)[],
 ): void {
-  const system = findPolicy(systems, policy)?.system;
+  const system = findSubject(systems, policy)?.system;
   if (system === undefined) return;
   for (const each of releases) withLoaded(system, loaded, { releases: each, policy });
 }
@@ -147,7 +147,7 @@ async function toUsageError<T>(work: () => Promise<T>, before = ""): Promise<T> 
   try {
     return await work();
   } catch (error) {
-    if (error instanceof PolicyFileError) throw new UsageError([visible(before + error.message)]);
+    if (error instanceof SubjectFileError) throw new UsageError([visible(before + error.message)]);
     if (error instanceof InvariantFileError || error instanceof ReleaseError) {
       throw new UsageError([visible(error.message)]);
     }
@@ -157,13 +157,13 @@ async function toUsageError<T>(work: () => Promise<T>, before = ""): Promise<T> 
 
 /** What the policy of a plan is. */
 export function whatOf({ system }: Plan): "policy" | "system" {
-  return isPolicyFile(system) ? "system" : "policy";
+  return isSubjectFile(system) ? "system" : "policy";
 }
 
 /** A policy as plans and commands name it: a file by its path from the current folder, anything else as it is. */
 export function policyPath(policy: string, cwd: string): string {
   const name = policyName(policy);
-  if (!isPolicyFile(name)) return policy;
+  if (!isSubjectFile(name)) return policy;
   return pathFrom(name, cwd) + policy.slice(name.length);
 }
 

@@ -4,7 +4,7 @@ import type { Programs } from "../../engine/contract/programs.ts";
 import { MachineStopped } from "../../engine/world/machines/hooks.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { StepVerb } from "../../engine/world/moments.ts";
-import type { Ear } from "./carry.ts";
+import type { MessageTap } from "./carry.ts";
 import type { FromInside } from "./program/link.ts";
 
 /**
@@ -12,12 +12,12 @@ import type { FromInside } from "./program/link.ts";
  *
  * @param stepped called when the machine has sent or received a message
  */
-export function earsOf(
+export function messageTapsOf(
   machine: string,
   { faults, changes = [] }: Plan,
   { inside }: Programs,
   stepped: (verb: StepVerb, name: string) => void,
-): (() => Ear) | undefined {
+): (() => MessageTap) | undefined {
   const isAwaited = [...faults.filter(({ when }) => when?.machine === machine), ...changes].some(
     ({ when }) => when !== undefined && when.reaches === undefined,
   );

@@ -38,7 +38,7 @@ function inTurn(kinds: StepKind[], turn: number): StepKind | undefined {
 }
 
 /** @returns says for each step in the fault's time whether it is the one */
-export function createSight(
+export function createTargetMatcher(
   { target, effect, pick = 0, number, persists = false, startMs, endMs }: AimedFault,
   kinds: ReadonlyMap<string, StepKind>,
 ): (kind: StepKind, nowUs: number) => boolean {

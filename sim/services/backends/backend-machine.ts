@@ -5,7 +5,7 @@ import { packageFile } from "../../engine/files/package-files.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
 import type { Names } from "../../engine/world/sockets/names.ts";
 
-export interface ShelfRun {
+export interface BackendRun {
   /** Whether anything may still go wrong by chance. */
   readonly isTroubled: () => boolean;
   /** The host names of the run, once it has begun. */
@@ -16,7 +16,7 @@ export interface ShelfRun {
   readonly watchRoute?: (machine: string, request: string, state: unknown) => (() => void) | undefined;
 }
 
-export interface ShelfProgram extends Program {
+export interface BackendProgram extends Program {
   /** Further host names of its machine. */
   readonly aliases?: readonly string[];
   /** What it holds at the end of the run, for invariants. */
@@ -32,7 +32,7 @@ export interface KeptDatabase {
 }
 
 /** Prepares a run, and returns what the machine executes in each of its lives. */
-export type ShelfMachine = ((run: ShelfRun) => ShelfProgram) & {
+export type BackendMachine = ((run: BackendRun) => BackendProgram) & {
   /** What its user should know about how it was loaded. */
   readonly notes?: readonly string[];
   /** For an installed server: the folder with the files from which each run starts. */
@@ -42,7 +42,7 @@ export type ShelfMachine = ((run: ShelfRun) => ShelfProgram) & {
 };
 
 /** A program of the package's own, for a simulated machine: the names are those of `bundle.js`. */
-export function loadShelfProgram(
+export function loadBackendProgram(
   name: "http-server" | "s3-server" | "smtp-server" | "postgres-server",
 ): Promise<Program> {
   return loadProgram(fileURLToPath(packageFile(`dist/bundle/${name}.js`)), { isHarness: true });

@@ -4,7 +4,7 @@
  */
 
 /** Whether the name of a policy is a path. */
-export function isPolicyFile(policy: string): boolean {
+export function isSubjectFile(policy: string): boolean {
   return /[/\\]/.test(policy) || /\.[cm]?[jt]s(?:#[^/\\]*)?$/.test(policy);
 }
 
@@ -20,6 +20,7 @@ export function systemFileOf(policy: string): string {
  * A policy file that cannot be used. The message is one line with the file, the line if known, and what to
  * do.
  */
-export class PolicyFileError extends Error {
+export class SubjectFileError extends Error {
+  /** Programs of users may compare this name. */
   override readonly name = "PolicyFileError";
 }

@@ -5,10 +5,10 @@ import type { SystemNode } from "../contract/system.ts";
  * When machines are looked at, in milliseconds before the end of a quiet time. Background work holds something now and then, and
  * what stays is there each time.
  */
-export const LOOKS_MS = [700, 410, 130, 0] as const;
+export const LEAK_SAMPLES_MS = [700, 410, 130, 0] as const;
 
 /** The lowest level of all that a machine had left over at each look. */
-export class QuietLooks {
+export class LeakSamples {
   private readonly lowest = new Map<string, readonly Gauge[]>();
 
   look(machine: string, node: Pick<SystemNode, "leftovers"> | undefined): void {
