@@ -17,6 +17,11 @@ export const policies = systems.flatMap((system) => system.policies);
 
 const policyNames = presentPolicies(policies).map(({ name }) => name);
 
+/** The shipped policies that give guarantees. A search for bugs of the cache needs all of them. */
+export const soundPolicies: readonly string[] = presentPolicies(policies)
+  .filter(({ promises }) => promises.length > 0)
+  .map(({ name }) => name);
+
 /** The names that files may use. */
 export const knownNames: KnownNames = namesOf(registry);
 

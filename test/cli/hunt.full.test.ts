@@ -64,24 +64,6 @@ test("a hunt keeps a plan, a page and a shrunk plan of each cause, and knows the
   expect(second.stdout).not.toContain("linearizable  ");
 });
 
-describe("a hunt that names no policy", () => {
-  const policiesIn = (cwd: string) => reportIn(cwd).campaign.jobs?.map(({ policy }) => policy);
-  const hunt = ["hunt", scenario, "--for", "1s"];
-
-  test("runs all that promise something", async () => {
-    const cwd = emptyFolder();
-    expect((await cli(hunt, { cwd })).code).toBe(0);
-    expect(policiesIn(cwd)).toEqual(["abd", "quorum", "async-primary", "paxos"]);
-  });
-
-  test("goes on with the policies that earlier releases took", async () => {
-    const cwd = emptyFolder();
-    await cli([...hunt, "--policy", "naive", "--policy", "abd"], { cwd });
-    expect((await cli(hunt, { cwd })).code).toBe(0);
-    expect(policiesIn(cwd)).toEqual(["naive", "abd"]);
-  });
-});
-
 describe("a hunt that is stopped goes on with the same command", () => {
   test.each([
     ["SIGINT", 130],

@@ -15,9 +15,6 @@ export interface FileJob extends Job {
 /** A baseline that breaks, and a sound policy that must not. */
 export const POLICIES_USUAL = ["naive", "abd"];
 
-/** Those that keep what they promise. Whoever looks for defects of the cache needs all of them. */
-export const POLICIES_SOUND = ["abd", "quorum", "async-primary", "paxos"];
-
 /**
  * Every scenario under every policy, in the order given. Throws a UsageError with everything that is wrong with
  * any of the files.

@@ -5,10 +5,11 @@ import type { CampaignDocument } from "../../campaign/search/document/document.t
 import { differenceOf, identify } from "../../campaign/search/document/identity.ts";
 import { makeFolder } from "../../engine/files/write-file.ts";
 import type { Job, Shard } from "../../engine/registry/job.ts";
+import { soundPolicies } from "../known.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";
-import { POLICIES_SOUND, POLICIES_USUAL } from "./campaign-jobs.ts";
+import { POLICIES_USUAL } from "./campaign-jobs.ts";
 import { documentIn } from "./document-file.ts";
 import { type HuntLock, lockHunt } from "./hunt-lock.ts";
 import { requireFolder } from "./prepare-campaign.ts";
@@ -46,15 +47,16 @@ export function earlierHunt(folder: string, shard: Shard | null): CampaignDocume
   return existsSync(file) ? documentIn(file) : null;
 }
 
-/** The policies of a hunt that names none. Earlier releases took those of `run`, and such a hunt goes on with them. */
+/** What earlier releases hunted by default, the latest first. */
+const FORMER_POLICIES = [["abd", "quorum", "async-primary", "paxos"], POLICIES_USUAL];
+
+/** The policies of a hunt that names none. One that an earlier release began keeps the default of that release. */
 export function usualPolicies(earlier: CampaignDocument | null): readonly string[] {
   const jobs = earlier?.campaign.jobs ?? [];
   const policiesOf = (name: string): string[] =>
     jobs.flatMap(({ scenario, policy }) => (scenario === name ? [policy] : []));
   const lists = new Set(jobs.map(({ scenario }) => policiesOf(scenario).join()));
-  return lists.has(POLICIES_USUAL.join()) && !lists.has(POLICIES_SOUND.join())
-    ? POLICIES_USUAL
-    : POLICIES_SOUND;
+  return [soundPolicies, ...FORMER_POLICIES].find((list) => lists.has(list.join())) ?? soundPolicies;
 }
 
 /** Throws a UsageError if the folder has another hunt, or if one is running there. */

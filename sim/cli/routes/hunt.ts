@@ -11,7 +11,7 @@ import { output, tag, workers, runLimit } from "./campaign-parameters.ts";
 export const huntHelp: HelpText = {
   intro: `Continuous fuzzing: runs new seeds until you stop it or --for has passed.
 Scenarios and policies whose coverage still grows get most of the time. The
-default policies are those with guarantees: abd, quorum, async-primary, paxos.
+default policies are all that give guarantees, as cache-sim list shows them.
 With --system it runs your own scenarios, or else those tagged general
 (dense, for Node.js programs).
 
