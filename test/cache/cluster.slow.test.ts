@@ -8,6 +8,7 @@ import { NO_HOOKS } from "../../src/base/hooks.ts";
 import { DEFAULT_LIMITS } from "../../src/base/options.ts";
 import { createMachines, type Machine, type Machines, PORT } from "../support/cluster-machines.ts";
 import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
+import { defined } from "../support/defined.ts";
 
 /** What the page on clusters says to do, by situation; and what a node says that was started wrongly. */
 
@@ -411,7 +412,7 @@ describe("a cluster", () => {
     for (const machine of first) machine.kill();
     const again = start([1, 2, 3]);
     await ready(again);
-    expect(await done(again[0]?.cache?.get("k0"))).toBeUndefined();
+    expect(await done(defined(again[0]?.cache).get("k0"))).toBeUndefined();
   });
 
   test.each(["memory", "journals"])(
@@ -461,7 +462,7 @@ describe("a cluster", () => {
       machines.internet.cut(a.address, b.address);
       const [again] = start([1], { replication }) as [Machine];
       await machines.pass(20_000);
-      expect(c.cache?.members().previous).not.toBeNull();
+      expect(defined(c.cache).members().previous).not.toBeNull();
       machines.internet.heal();
       const all = [again, b, c, d];
       await ready(all, 30_000);
@@ -483,7 +484,7 @@ describe("a cluster", () => {
     }
     const again = start([1, 2], options);
     await machines.pass(20_000);
-    expect(c.cache?.members().previous).not.toBeNull();
+    expect(defined(c.cache).members().previous).not.toBeNull();
     machines.internet.heal();
     const all = [...again, c, d, e];
     await ready(all, 30_000);
@@ -514,7 +515,7 @@ describe("a cluster", () => {
     machines.internet.cut("10.0.0.1", "10.0.0.4");
     start([4], options);
     expect(await machines.until(() => namesOf(b)?.length === 4, 10_000)).toBe(true);
-    expect(await machines.until(() => namesOf(b)?.length === 3, 15_000)).toBe(false);
+    expect(await machines.until(() => defined(namesOf(b)).length === 3, 15_000)).toBe(false);
     machines.all.get("10.0.0.4")?.kill();
     expect(await machines.until(() => namesOf(b)?.length === 3, 30_000)).toBe(true);
   });

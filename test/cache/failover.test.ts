@@ -11,6 +11,7 @@ import {
   policyNamed,
   UnavailableError,
 } from "../../src/index.ts";
+import { defined } from "../support/defined.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const [first, second, third] = createPlacement({ nodes: NODES, replication: 3 }).ownersOf("k") as [
@@ -161,7 +162,7 @@ describe("when the primary of a key is cut off", () => {
     network.heal();
     await pass(SUSPECTED_MS);
     for (const name of NODES) expect(await ended(cache(name).get("k"))).toBe("late");
-    expect(cache(first).getStats().failover?.writesLost ?? 0).toBe(0);
+    expect(defined(cache(first).getStats().failover).writesLost).toBe(0);
   });
 });
 

@@ -183,13 +183,16 @@ describe("a lock", () => {
 
   test("is not held by a node that was stopped in the moment in which it got it", async () => {
     start();
+    const held = new Set<boolean>();
     for (let turns = 0; turns < 30; turns++) {
       const cache = createCache({ policy: "paxos", clock: cluster.clock });
       const taking = cache.lock("k").catch(() => undefined);
       for (let turn = 0; turn < turns; turn++) await Promise.resolve();
       await cache.stop();
-      expect((await taking)?.isHeld()).not.toBe(true);
+      const lock = await taking;
+      if (lock !== undefined) held.add(lock.isHeld());
     }
+    expect([...held]).toEqual([false]);
   });
 
   test("ends with its node", async () => {

@@ -155,9 +155,9 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     const reading = cache.get("k");
     await cluster.pass(20);
     await cluster.await(cluster.node(other).set("k", 2));
-    await reading;
+    expect(await reading).toBe(1);
     await cluster.pass(100);
-    expect(cache.peek("k")?.value).not.toBe(1);
+    expect(cache.peek("k")).toBeUndefined();
   });
 
   test("makes way for those used later", async () => {

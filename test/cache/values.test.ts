@@ -3,6 +3,7 @@ import { runInNewContext } from "node:vm";
 import { afterEach, describe, expect, test } from "vitest";
 import { type Cache, createCache, type Serializer } from "../../src/index.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
+import { defined } from "../support/defined.ts";
 
 class Money {
   readonly cents = 5;
@@ -122,7 +123,7 @@ describe("an own serializer", () => {
     await cluster.await(one.set("k", value));
     expect(await cluster.await(other.get("k"))).toStrictEqual(value);
     expect(other.peek("k")?.value).toStrictEqual(value);
-    expect(other.peek("k")?.value).not.toBe(other.peek("k")?.value);
+    expect(defined(other.peek("k")).value).not.toBe(defined(other.peek("k")).value);
     const options = { ttlMs: 100, staleMs: 1000 };
     expect(await cluster.await(one.getOrLoad("loaded", () => value, options))).toStrictEqual(value);
     await cluster.pass(200);

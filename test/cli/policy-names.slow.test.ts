@@ -8,6 +8,7 @@ import { loadStudy } from "../../sim/experiments/study/load-study.ts";
 import { createCache, createInMemoryNetwork, policies, policyNamed } from "../../src/index.ts";
 import { createControlledClock } from "@phyxius/clock";
 import { cli, emptyFolder, root } from "../support/cli.ts";
+import { defined } from "../support/defined.ts";
 
 /** The policy `naive` was called `seed`: what was written then still works, and is about the same policy. */
 
@@ -32,7 +33,7 @@ test("a report of a campaign knows the findings of the policy by its other name"
     findings: { id: string }[];
   };
   expect(report.rows.map(({ policy }) => policy)).toEqual(["seed"]);
-  expect(report.rows[0]?.tally.gates).toEqual(earlier.rows[0]?.tally.gates);
+  expect(report.rows[0]?.tally.gates).toEqual(defined(earlier.rows[0]).tally.gates);
   expect(report.findings).toMatchObject(
     earlier.findings.map(({ id }) => ({
       policy: "seed",

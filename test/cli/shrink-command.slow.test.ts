@@ -6,6 +6,7 @@ import { describe, expect, test } from "vitest";
 import type { PagePayload } from "../../sim/campaign/report/page/payload.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { cli, emptyFolder, linesOf, root } from "../support/cli.ts";
+import { defined } from "../support/defined.ts";
 
 const FAILURE = [join(root, "scenarios/isolated-writer.yaml"), "--policy", "naive", "--seed", "1"];
 
@@ -78,7 +79,7 @@ describe("cache-sim shrink", () => {
     ]);
     expect(payload.plan).toBe(readFileSync(join(cwd, "small.plan.json"), "utf8"));
     expect(payload.explanation?.story.length).toBeGreaterThan(0);
-    expect(payload.explanation?.violation).not.toBeNull();
+    expect(defined(payload.explanation).violation).not.toBeNull();
   });
 
   test("gives the best so far when it is interrupted, whole, and ends with 130", async () => {

@@ -12,7 +12,7 @@ async function perform(f: string) {
   const once = async () => (await runCalls(registry, FILE, [{ f, input: null }])).outcome;
   const { record, digest, violations } = await once();
   expect(violations).toEqual([]);
-  expect(record.history[0]?.error ?? null).toBeNull();
+  expect(record.history.map(({ error }) => error ?? null)).toEqual([null]);
   expect((await once()).digest).toBe(digest);
   return { record, output: record.history[0]?.output };
 }

@@ -4,6 +4,7 @@ import { bugs, invariants } from "../../scenarios/bugs/index.ts";
 import type { Bug } from "../../sim/cache/bugs/bug.ts";
 import { hunt } from "../../sim/cache/bugs/hunt.ts";
 import { loadedBugScenario } from "../support/bug-scenario.ts";
+import { defined } from "../support/defined.ts";
 
 /** The long tests hunt all of them, and make each small. */
 const hunted = bugs.filter((_bug, index) => index % 5 === 0);
@@ -15,7 +16,7 @@ test.each(hunted)("$id $name is found, and nothing without it", async (bug) => {
     invariants,
     seeds: { first: 1, last: 100 },
   });
-  expect(detection?.broken.filter((name) => bug.expected.includes(name))).not.toEqual([]);
+  expect(defined(detection).broken.filter((name) => bug.expected.includes(name))).not.toEqual([]);
   expect(falseAlarms).toEqual([]);
 });
 

@@ -14,6 +14,7 @@ import {
 } from "../../src/index.ts";
 import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
 import { testKeptPromises, ways } from "../support/kept-promises.ts";
+import { defined } from "../support/defined.ts";
 
 /** What every policy must do when nothing goes wrong, and what each must do that it has promised. */
 
@@ -85,7 +86,7 @@ describe.each(ways)("policy $name, in $durability", ({ policy, durability }) => 
       await caches.get("n1")?.set("k", { value: reader });
       expect(await caches.get("n1")?.get("k")).toEqual({ value: reader });
       expect(await caches.get(reader)?.get("k")).toEqual({ value: reader });
-      expect(await caches.get(reader)?.get("never set")).toBeUndefined();
+      expect(await defined(caches.get(reader)).get("never set")).toBeUndefined();
     }
   });
 
@@ -95,7 +96,7 @@ describe.each(ways)("policy $name, in $durability", ({ policy, durability }) => 
     clock.advanceBy(4999);
     expect(await caches.get("n2")?.get("k")).toBe("v");
     clock.advanceBy(2);
-    expect(await caches.get("n2")?.get("k")).toBeUndefined();
+    expect(await defined(caches.get("n2")).get("k")).toBeUndefined();
   });
 
   test("every operation leaves one start and one end in the audit log", async () => {

@@ -153,7 +153,7 @@ describe("watching", () => {
     ]);
     atom.reset(7);
     atom.compareAndSet(7, 8, { cause: { why: "cas" } });
-    expect(seen[2]?.[1].cause).toBeUndefined();
+    expect(seen.slice(2, 4).map(([, { cause }]) => cause)).toEqual([undefined, undefined]);
     expect(seen[4]?.[1]).toMatchObject({ from: 7, to: 8, versionTo: 7, cause: { why: "cas" } });
   });
 

@@ -66,7 +66,7 @@ describe("fork", () => {
     const one = await nap.fork().run({ clock });
     const two = await all([nap.fork(), nap.fork()]).run({ clock });
     expect(new Set([one.id, ...two.map((fiber) => fiber.id)]).size).toBeGreaterThan(1);
-    expect(two[0]?.id).not.toBe(two[1]?.id);
+    expect(new Set(two.map(({ id }) => id)).size).toBe(2);
     const kept = await effect(async (env) => (await nap.fork().run(env)).id)
       .flatMap(() => succeed("not the handle"))
       .run({ clock });

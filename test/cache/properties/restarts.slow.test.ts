@@ -29,6 +29,7 @@ test.each(["abd", "quorum"])(
       isCounted: fc.boolean(),
       steps: fc.array(step, { minLength: 10, maxLength: 40 }),
     });
+    let hitCount = 0;
     await fc.assert(
       fc.asyncProperty(history, async ({ latencyMs, isCounted, steps }) => {
         const clock = createControlledClock({ initialTime: 1_700_000_000_000 });
@@ -83,7 +84,10 @@ test.each(["abd", "quorum"])(
           const found = await settled(
             caches.get(name)?.get<number>("k", { deadlineMs: 300 }) ?? Promise.resolve(undefined),
           );
-          expect(found?.value ?? confirmed).toBeGreaterThanOrEqual(confirmed);
+          // A read may fail, and restarts may lose the value.
+          if (found?.value === undefined) return;
+          expect(found.value).toBeGreaterThanOrEqual(confirmed);
+          hitCount++;
         }
 
         for (const name of NODES) start(name);
@@ -114,6 +118,7 @@ test.each(["abd", "quorum"])(
       }),
       { seed: 21, numRuns: 60 },
     );
+    expect(hitCount).toBeGreaterThan(20);
   },
   60_000,
 );

@@ -6,6 +6,7 @@ import { Mutex } from "redis-semaphore";
 import Redlock from "redlock";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type ServedCluster, serveCluster } from "../../support/served-cluster.ts";
+import { defined } from "../../support/defined.ts";
 
 let cluster: ServedCluster;
 let clients: Redis[];
@@ -109,7 +110,7 @@ describe("packages whose scripts touch one key", () => {
     expect(await loader.get("1", "company")).toBe("user 1");
     expect(await groups[1]?.getFromGroup("1", "company")).toBe("user 1");
     await groups[2]?.deleteGroup("company");
-    expect(await groups[1]?.getFromGroup("1", "company")).toBeUndefined();
+    expect(await defined(groups[1]).getFromGroup("1", "company")).toBeUndefined();
     await loader.close();
   });
 

@@ -327,7 +327,8 @@ describe("a disk that is full", () => {
     const writes = ["a", "b", "c"].map((key) => cluster.node("n1").set(key, 1));
     const ends = await cluster.await(Promise.allSettled(writes));
     expect(ends.map(({ status }) => status)).toEqual(["fulfilled", "fulfilled", "rejected"]);
-    for (const name of cluster.names) expect(cluster.node(name).getStats().disk?.refused ?? 0).toBe(0);
+    // A node has counts of its disk only once it has counted something.
+    for (const name of cluster.names) expect(cluster.node(name).getStats().disk).toBeUndefined();
   });
 
   test("keeps a node from starting, which may then be tried again", async () => {

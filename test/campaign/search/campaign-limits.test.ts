@@ -7,6 +7,7 @@ import { createLocalExecutor } from "../../../sim/campaign/search/local-executor
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
 import { createWatchdog, type SlowRun } from "../../../sim/campaign/search/watchdog.ts";
 import { harnessModule, toyScenario } from "./toy-harness.ts";
+import { defined } from "../../support/defined.ts";
 
 const scenarios = ["one", "two"].map(toyScenario);
 
@@ -41,7 +42,7 @@ describe("a campaign that ends after some failures", () => {
     const strict = await campaign("central", { failuresMax: 1, isStrict: true });
     expect(strict.stoppedBy).toBe("failures");
     expect(strict.rows[0]?.tally.violatingSeedCount).toBe(1);
-    expect(strict.rows[0]?.tally.violations[0]?.seed).toBe(strict.rows[0]?.tally.seedCount);
+    expect(strict.rows[0]?.tally.violations[0]?.seed).toBe(defined(strict.rows[0]).tally.seedCount);
   });
 
   test("is complete when that seed is the last", async () => {

@@ -11,6 +11,7 @@ import {
 import type { Divergence } from "../../../sim/engine/trace/divergence.ts";
 import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
 import { harnessModule, systems, toyScenario } from "./toy-harness.ts";
+import { defined } from "../../support/defined.ts";
 
 const registry = { systems, invariants };
 const one = toyScenario("one");
@@ -46,7 +47,7 @@ describe("a campaign", () => {
     const [row] = first.rows;
     expect(row?.tally.seedCount).toBe(12);
     expect(row?.tally.virtualUs).toBe(12 * 2_000_000);
-    expect(row?.tally.operations.ok).toBe(row?.tally.operations.total);
+    expect(row?.tally.operations.ok).toBe(defined(row).tally.operations.total);
     expect(row?.tally.rerunCount).toBe(1);
     expect(row?.tally.mismatches).toEqual([]);
   });
@@ -69,7 +70,7 @@ describe("a campaign", () => {
     ]);
     expect(verdictOf(central ?? [])).toBe("expected");
     expect(verdictOf(promising ?? [])).toBe("failed");
-    expect(central?.[0]?.seed).toBe(promising?.[0]?.seed);
+    expect(central?.[0]?.seed).toBe(defined(promising?.[0]).seed);
     const strict = findingsOf(report, expectedViolations(registry, true));
     expect(strict.every(({ isExpected }) => !isExpected)).toBe(true);
   });

@@ -9,6 +9,7 @@ import {
 import type { Finding } from "../../../sim/campaign/search/findings.ts";
 import { groupCompared } from "../../../sim/campaign/search/document/baseline.ts";
 import { mergeTallies, tallyError } from "../../../sim/campaign/search/tally.ts";
+import { defined } from "../../support/defined.ts";
 
 function finding(parts: Partial<Finding>): Finding {
   return {
@@ -61,7 +62,7 @@ describe("findings of one defect", () => {
     const groups = groupFindings([...weaker, strongest]);
     expect(groups).toMatchObject([{ finding: strongest, seedCount: 9 }]);
     // Whatever a night finds of it, it is the same defect.
-    expect(groupFindings([strongest])[0]?.id).toBe(groups[0]?.id);
+    expect(groupFindings([strongest])[0]?.id).toBe(defined(groups[0]).id);
     // Under a policy that does not promise the stronger one, nothing ties them together.
     expect(groupFindings(weaker.slice(1))).toHaveLength(2);
   });
@@ -72,7 +73,7 @@ describe("findings of one defect", () => {
     );
     const [group, ...others] = groupFindings(found);
     expect(others).toEqual([]);
-    expect(group?.id).toBe(groupFindings(found.slice(5))[0]?.id);
+    expect(group?.id).toBe(defined(groupFindings(found.slice(5))[0]).id);
   });
 
   test("are one where errors say the same, and two where they do not", () => {

@@ -10,6 +10,7 @@ import { replay } from "../../../sim/engine/trace/replay.ts";
 import { leaks, leakySystem, PLANTED } from "../../support/leaky-systems.ts";
 import { toyPlan } from "../../support/toy-plan.ts";
 import { toySystem } from "../../support/toy-system.ts";
+import { defined } from "../../support/defined.ts";
 
 const invariants = [] as const;
 
@@ -128,7 +129,7 @@ describe("a leak that gets only", () => {
       const { first, second } = mismatch?.divergence ?? {};
       expect(first).toMatchObject({ kind, machine: "n2", timeUs: 90_000 });
       expect(second).toMatchObject({ kind, machine: "n2", timeUs: 90_000 });
-      expect(first?.data).not.toEqual(second?.data);
+      expect(defined(first).data).not.toEqual(defined(second).data);
     }
   });
 

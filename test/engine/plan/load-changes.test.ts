@@ -10,6 +10,7 @@ import { changesText } from "../../../sim/campaign/report/run/plan-summary.ts";
 import { replayCache } from "../../support/cache-plan.ts";
 import { known as names } from "./known-names.ts";
 import { plainCache } from "../../support/plain-cache.ts";
+import { defined } from "../../support/defined.ts";
 
 const messages = ["pull", "vote"];
 const known = { ...names, steps: { sends: messages, receives: messages, reaches: [] } };
@@ -39,7 +40,7 @@ describe("changes of members", () => {
     const [first, second] = plan.changes ?? [];
     expect(first?.atMs).toBeGreaterThanOrEqual(4000);
     // Not before the one that it follows.
-    expect(second?.atMs).toBe(first?.atMs);
+    expect(second?.atMs).toBe(defined(first).atMs);
     expect(plan.cluster.spares).toEqual(["s1", "s2"]);
     expect(membersAtFirst(plan)).toEqual(["n1", "n2", "n3", "n4"]);
     expect(membersAtLast(plan)).toEqual(["n1", "n4", "s1", "s2"]);
@@ -116,7 +117,7 @@ describe("changes of members", () => {
     expect(outcome.violations).toEqual([]);
 
     const needed = planOf(`changes:\n  - { add: [s1], ${givesUp} }\n  - { drain: [n1, n2] }\n`);
-    expect(needed.changes?.[0]).not.toHaveProperty("givesUpMs");
+    expect(defined(needed.changes?.[0])).not.toHaveProperty("givesUpMs");
     const [first, ...others] = needed.changes ?? [];
     const unsure = { ...needed, changes: [{ atMs: 1, ...first, givesUpMs: 1 }, ...others] };
     expect(checkPlan(unsure, { ...known, systems: ["cache"] }).map(({ message }) => message)).toEqual([

@@ -11,6 +11,7 @@ import { namesOf, planOf } from "../../../sim/engine/registry/registry.ts";
 import { shrink } from "../../../sim/engine/shrink/shrink.ts";
 import type { Fault } from "../../../sim/engine/world/faults/index.ts";
 import { cachePlan, replayCache } from "../../support/cache-plan.ts";
+import { defined } from "../../support/defined.ts";
 
 const registry = { systems, invariants };
 
@@ -169,8 +170,8 @@ test("variations of its plans are valid as well", () => {
 
 test("a usual world has none of it", () => {
   const [plan] = plansOf({ worlds: "usual" });
-  expect(plan?.timing).toBeUndefined();
-  expect(plan?.thresholds).toBeUndefined();
+  expect(defined(plan).timing).toBeUndefined();
+  expect(defined(plan).thresholds).toBeUndefined();
 });
 
 const writes: Plan["operations"] = ["a", "b", "c"].map((key, index) => {

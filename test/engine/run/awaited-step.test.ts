@@ -9,6 +9,7 @@ import { shrink } from "../../../sim/engine/shrink/shrink.ts";
 import type { Fault } from "../../../sim/engine/world/faults/index.ts";
 import type { When } from "../../../sim/engine/world/faults/when.ts";
 import { cachePlan, replayCache } from "../../support/cache-plan.ts";
+import { defined } from "../../support/defined.ts";
 
 /** Faults that begin at a step of the protocol. */
 
@@ -41,7 +42,7 @@ test.each([1, 2, 3])("a machine crashes right after it has confirmed for the %d.
       (event) => event.kind === "net.send" && event.machine === "n2" && typeOf(event) === "store-reply",
     );
   expect(confirmed).toHaveLength(number);
-  expect(events[crash]?.timeUs).toBe(confirmed.at(-1)?.timeUs);
+  expect(events[crash]?.timeUs).toBe(defined(confirmed.at(-1)).timeUs);
   // Its confirmation is on its way and arrives.
   const arrived = events.filter((event) => event.kind === "net.deliver" && typeOf(event) === "store-reply");
   expect(arrived.some(({ data, timeUs }) => (data as { from: string }).from === "n2" && timeUs > 0)).toBe(
@@ -54,7 +55,7 @@ test("it restarts when the fault has lasted, and the trace says which step set i
   const events = await eventsWith(fault);
   const start = events.find(({ kind }) => kind === "fault.start");
   const cause = events.find(({ index }) => index === start?.cause);
-  expect(cause?.timeUs).toBe(start?.timeUs);
+  expect(cause?.timeUs).toBe(defined(start).timeUs);
   const boots = events.filter(({ kind, machine }) => kind === "machine.boot" && machine === "n2");
   const startUs = start?.timeUs ?? 0;
   expect(boots.map(({ timeUs }) => timeUs)).toEqual([0, startUs + 250_000]);

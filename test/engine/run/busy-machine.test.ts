@@ -4,6 +4,7 @@ import { run } from "../../../sim/engine/run/run.ts";
 import { replay } from "../../../sim/engine/trace/replay.ts";
 import { toyPlan } from "../../support/toy-plan.ts";
 import { toySystem } from "../../support/toy-system.ts";
+import { defined } from "../../support/defined.ts";
 
 const options = { system: toySystem, invariants: [] };
 const patient = {
@@ -33,7 +34,7 @@ describe("a client's call to a machine that stands still", () => {
       returnUs: 300_000,
       result: "ok",
     });
-    expect(record.history[1]).not.toHaveProperty("takenUs");
+    expect(defined(record.history[1])).not.toHaveProperty("takenUs");
   });
 
   test("outlasts its client's patience, and is carried out all the same", async () => {
@@ -54,7 +55,7 @@ describe("a client's call to a machine that stands still", () => {
     ];
     const { record } = await run(paused(0, 0, { faults }), options);
     expect(record.history[0]).toMatchObject({ result: "indeterminate", error: "crashed", returnUs: 200_000 });
-    expect(record.history[0]).not.toHaveProperty("takenUs");
+    expect(defined(record.history[0])).not.toHaveProperty("takenUs");
     expect(record.history[1]).toMatchObject({ result: "ok", value: null });
   });
 
@@ -68,7 +69,7 @@ describe("a client's call to a machine that stands still", () => {
       data: { waitedUs: 200_000 },
     });
     expect(events[resume?.cause ?? -1]).toMatchObject({ kind: "client.call", timeUs: 100_000 });
-    expect(events.find(({ kind }) => kind === "client.return")?.cause).toBe(resume?.index);
+    expect(events.find(({ kind }) => kind === "client.return")?.cause).toBe(defined(resume).index);
   });
 
   test("counts against the machine's own time", async () => {

@@ -7,6 +7,7 @@ import { run } from "../../../sim/engine/run/run.ts";
 import { planGiven } from "../../../sim/engine/registry/given-plan.ts";
 import { optionsFor } from "../../../sim/engine/registry/registry.ts";
 import { reasonOf } from "../../../sim/campaign/search/findings.ts";
+import { defined } from "../../support/defined.ts";
 
 /**
  * Two messages by which copies would have become equal are lost by hand, after a primary was taken for gone since one
@@ -42,7 +43,7 @@ describe("copies that are not equal in time", () => {
   test("are a failure where the network loses no more than the policy allows for", async () => {
     const { violations } = await run(losing(0.02), optionsFor(registry, plan));
     expect(violations).toMatchObject([{ invariant: "replicas-converge", key: "k12" }]);
-    expect(violations[0]?.endedBy).toBeUndefined();
+    expect(defined(violations[0]).endedBy).toBeUndefined();
   });
 
   test("are a measurement where it loses more, with the reason", async () => {

@@ -3,6 +3,7 @@ import type { SocketProblem } from "../../../sim/engine/world/sockets/port.ts";
 import { injure } from "../../support/injure.ts";
 import { call, type MessageTap, say, serve } from "../../support/talk.ts";
 import { type WorldHarness, worldHarness } from "../../support/world-harness.ts";
+import { defined } from "../../support/defined.ts";
 
 interface Callers {
   readonly registry: WorldHarness;
@@ -69,7 +70,7 @@ describe("faults of connections", () => {
     registry.at(300, () => say(back.ear as MessageTap, "me"));
     await runUntil(4999);
     expect(before.ear?.closed?.problem).toBe("ECONNRESET");
-    expect(during.ear?.closed).toBeUndefined();
+    expect(defined(during.ear).closed).toBeUndefined();
     expect(accepted.map(({ text }) => text)).toEqual(["", "me"]);
     await runUntil(6000);
     expect(during.ear?.closed?.problem).toBe("ECONNRESET");
@@ -163,7 +164,7 @@ test("idle-timeout: what is sent on a connection that was idle is lost, and neit
   registry.at(3000, () => say(idle.ear as MessageTap, "hello?"));
   await runUntil(60_000);
   expect(accepted.map(({ text }) => text)).toEqual(["", "...still there?", "still there?"]);
-  expect(idle.ear?.closed).toBeUndefined();
+  expect(defined(idle.ear).closed).toBeUndefined();
   await runUntil(1_000_000);
   expect([idle, busy, probed].map(({ ear }) => ear?.closed?.problem)).toEqual([
     "ETIMEDOUT",

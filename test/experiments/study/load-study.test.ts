@@ -5,6 +5,7 @@ import { knownNames } from "../../../sim/cli/known.ts";
 import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
 import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
 import { conditionName, ONLY, scenariosOf, someScenario } from "../../../sim/experiments/study/study.ts";
+import { defined } from "../../support/defined.ts";
 
 const folder = fileURLToPath(new URL("../../../studies/", import.meta.url));
 
@@ -83,7 +84,7 @@ describe("a study", () => {
     expect(loaded.value.baseline).toBe("abd (usual)");
     expect([...scenariosOf(loaded.value).keys()][1]).toBe("hasty, near, none, reads");
     expect(scenarios.get("usual")).toMatchObject({ timing: { healthMs: 1000, repairMs: 2000 } });
-    expect(scenarios.get("usual")?.thresholds).toBeUndefined();
+    expect(defined(scenarios.get("usual")).thresholds).toBeUndefined();
     expect(scenarios.get("hasty")).toMatchObject({
       cluster: { machines: ["n1", "n2", "n3", "n4", "n5"] },
       timing: { healthMs: 300, repairMs: 2000 },

@@ -14,6 +14,7 @@ import { message, messagesOf, rowsOf, STARTUP } from "../../../sim/services/back
 import { readSchema } from "../../../sim/services/backends/schema/read-schema.ts";
 import { folderOf } from "../../support/folder-of.ts";
 import { createServiceFiles, runCalls } from "../../support/service-files.ts";
+import { defined } from "../../support/defined.ts";
 
 const FIXTURES = fileURLToPath(new URL("../../fixtures/schemas", import.meta.url));
 const server = postgresServer("", {});
@@ -194,7 +195,7 @@ test("a run that loads an extension is the same whether it is the first or not",
   });
   expect(first?.at(-1)).toBe("0.5");
   expect(again).toEqual(first);
-  expect(other?.[0]).not.toBe(first?.[0]);
+  expect(defined(other?.[0])).not.toBe(defined(first?.[0]));
 });
 
 describe("a system", () => {

@@ -3,6 +3,7 @@ import { optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
 import { createServiceFiles, runCalls } from "../../support/service-files.ts";
+import { defined } from "../../support/defined.ts";
 
 const { fileOf, load } = createServiceFiles();
 
@@ -385,7 +386,7 @@ test("a run is the same whatever the process has run before", async () => {
   expect(new Set(first.orders.map(({ id }) => id)).size).toBe(first.orders.length);
   expect(first.orders.length).toBeGreaterThan(20);
   expect(other.orders[0]).toMatchObject({ id: 1 });
-  expect(other.orders[0]).not.toEqual(first.orders[0]);
+  expect(defined(other.orders[0])).not.toEqual(first.orders[0]);
 });
 
 test.each([

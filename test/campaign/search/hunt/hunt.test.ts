@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { expectedViolations, findingsOf } from "../../../../sim/campaign/search/findings.ts";
 import { createHunt, type HuntOptions } from "../../../../sim/campaign/search/hunt/hunt.ts";
 import { harnessModule, invariants, systems, toyScenario } from "../toy-harness.ts";
+import { defined } from "../../../support/defined.ts";
 
 const isExpected = expectedViolations({ systems, invariants }, false);
 const round = { workers: 0, systemsModule: harnessModule, timeBudgetMs: 300 };
@@ -41,7 +42,7 @@ test("a hunt stops for what is broken for the first time, and goes on after it w
 test("a hunt does not stop for what a policy does not promise, only when its time is up or somebody says so", async () => {
   const hunt = huntOf(["central"]);
   await hunt.round(round);
-  expect(hunt.report().rows[0]?.tally.violations).not.toEqual([]);
+  expect(defined(hunt.report().rows[0]).tally.violations).not.toEqual([]);
   const { seedCount } = hunt;
   await hunt.round({ ...round, timeBudgetMs: 60_000, signal: AbortSignal.abort() });
   expect(hunt.seedCount).toBe(seedCount);

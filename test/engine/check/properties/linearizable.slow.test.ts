@@ -113,10 +113,13 @@ describe.each([{ hasTtl: false }, { hasTtl: true }])("with times to live: $hasTt
       expect(holds(strict, violation.operations)).toBe(false);
       expect(isLinearizable(violation.operations)).toBe(false);
       expect(history).toEqual(expect.arrayContaining([...violation.operations]));
-      expect(checkRegister(history)?.operations.length ?? 0).toBeLessThanOrEqual(6);
-      return "wrong";
+      const ofHits = checkRegister(history);
+      if (ofHits === null) return "wrong misses";
+      expect(ofHits.operations.length).toBeLessThanOrEqual(6);
+      return "wrong hits";
     });
-    expect(counts["wrong"]).toBeGreaterThan(200);
+    expect(counts["wrong misses"]).toBeGreaterThan(0);
+    expect(counts["wrong hits"]).toBeGreaterThan(200);
   });
 });
 

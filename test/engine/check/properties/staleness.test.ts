@@ -76,7 +76,8 @@ test("Δ is the least by which gets must be earlier for the history to be linear
     const { deltaUs, oldest } = measured;
     expect(isLinearizable(earlier(operations, deltaUs))).toBe(true);
     if (deltaUs > 0) expect(isLinearizable(earlier(operations, deltaUs - 1))).toBe(false);
-    expect(oldest?.byUs ?? 0).toBeLessThanOrEqual(deltaUs);
+    if (oldest === null) return;
+    expect(oldest.byUs).toBeLessThanOrEqual(deltaUs);
     if (deltaUs > 0) staleCount++;
   });
   fc.assert(property, { seed: SEED, numRuns: 1500 });
