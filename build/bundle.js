@@ -1,8 +1,9 @@
 // Puts what the compiler wrote together into few files. Reading several hundred small modules takes longer than most
 // runs do, and a process and each of its threads would begin with half a second of it. No module is in two files, so
 // whoever loads it, by whatever name, has the same copy.
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { build } from "rolldown";
+import { esmExternalRequirePlugin } from "rolldown/plugins";
 import { noticesOf } from "./notices.js";
 
 /** Users load these by the exports of the package, threads by their names: see `sim/engine/files/package-files.ts`. */
@@ -47,18 +48,22 @@ const modules = {
   process: "packages/process/dist/index.js",
 };
 
-/**
- * Those of which a user's own modules must see the same copy, one that starts threads with a file of its own, and two that
- * only programs and TypeScript files of the user's own need.
- */
-export const external = [
-  /^(@fast-check\/)?vitest$/,
-  "fast-check",
-  "tinypool",
-  "@swc/wasm-typescript",
-  "rolldown",
-  // Only `openapi()` loads it.
-  "@apidevtools/json-schema-ref-parser",
+/** The only packages of others that are bundled. docs/decisions/0020-one-package.md has the reason for each. */
+const BUNDLED = new Set(["fengari", "immutable", "zod"]);
+
+const { dependencies, peerDependencies } = JSON.parse(readFileSync("package.json", "utf8"));
+const installed = Object.keys({ ...dependencies, ...peerDependencies }).filter((name) => !BUNDLED.has(name));
+
+/** The server never opens Lua's libraries `os` and `debug`, which need packages for temporary files and terminals. */
+const withoutUnusedLua = {
+  name: "without-unused-lua",
+  load: { filter: { id: /fengari[\\/]src[\\/]l(?:os|db)lib\.js$/ }, handler: () => "module.exports = {};" },
+};
+
+/** Leaves installed packages out of a bundle. It imports them even where CommonJS requires them, so that other bundlers find them. */
+export const withoutInstalled = () => [
+  esmExternalRequirePlugin({ external: installed.map((name) => new RegExp(`^${name}(?:/|$)`)) }),
+  withoutUnusedLua,
 ];
 
 /** Scripts that are put into a page, each whole. */
@@ -87,7 +92,7 @@ export const form = {
 export async function bundle() {
   const { output } = await build({
     input: modules,
-    external,
+    plugins: withoutInstalled(),
     platform: "node",
     output: { ...form, dir: "dist/bundle" },
   });

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { build } from "rolldown";
 import { SWITCH } from "../dist/test/mutants/instrument.js";
-import { external, form } from "./bundle.js";
+import { form, withoutInstalled } from "./bundle.js";
 import { inPlace } from "./in-place.js";
 
 /** The first line of a file whose code asks the switch. */
@@ -14,9 +14,8 @@ export const SWITCH_IMPORT = `import { isOn as ${SWITCH} } from ${JSON.stringify
 export function buildHunter(folder, changed) {
   return build({
     input: { hunt: "dist/test/mutants/hunt.js" },
-    external,
     platform: "node",
-    plugins: [inPlace(changed)],
+    plugins: [inPlace(changed), ...withoutInstalled()],
     output: { ...form, dir: folder },
   });
 }

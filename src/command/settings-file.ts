@@ -6,21 +6,10 @@
  * that reason it does not pass on those of the parser.
  */
 import { readFileSync, statSync } from "node:fs";
+import { createRequire } from "node:module";
 import { decodeText, TextError } from "@phyxius/text";
-import {
-  type Document,
-  type ErrorCode,
-  isAlias,
-  isMap,
-  isScalar,
-  isSeq,
-  LineCounter,
-  type Pair,
-  parseAllDocuments,
-  type ParsedNode,
-  type Scalar,
-  visit,
-} from "yaml";
+import type * as Yaml from "yaml";
+import type { Document, ErrorCode, Pair, ParsedNode, Scalar } from "yaml";
 import { messageOf } from "../base/errors.ts";
 import { didYouMean } from "../base/names.ts";
 import { UsageError } from "./usage-error.ts";
@@ -36,6 +25,9 @@ interface Source {
   readonly text: string;
   readonly document: Document.Parsed;
 }
+
+/** Loaded on first use: the package has some 70 files, and most nodes start without `--config`. */
+const yaml = (): typeof Yaml => createRequire(import.meta.url)("yaml") as typeof Yaml;
 
 const BYTES_MAX = 1_048_576;
 const QUOTE = "put the value in single quotes";
@@ -73,13 +65,13 @@ export function readSettingsFile(file: string, fields: ReadonlyMap<string, Field
 }
 
 function parseSettings(text: string, fields: ReadonlyMap<string, Field>): Map<string, unknown> {
-  const lineCounter = new LineCounter();
+  const lineCounter = new (yaml().LineCounter)();
   const at = (offset: number): string => `at line ${lineCounter.linePos(offset).line}`;
   for (const [pattern, cause] of PASTED) {
     const offset = text.search(pattern);
     if (offset >= 0) throw new UsageError(`${cause} (at line ${text.slice(0, offset).split("\n").length})`);
   }
-  const documents = parseAllDocuments(text, { lineCounter, prettyErrors: false, uniqueKeys: false });
+  const documents = yaml().parseAllDocuments(text, { lineCounter, prettyErrors: false, uniqueKeys: false });
   const [error] = documents.flatMap(({ errors }) => errors);
   if (error !== undefined) {
     const [offset] = error.pos;
@@ -92,7 +84,7 @@ function parseSettings(text: string, fields: ReadonlyMap<string, Field>): Map<st
   if (second !== undefined) {
     throw new UsageError(`a second YAML document begins ${at(second.range[0])}: remove the "---"`);
   }
-  if (!isMap(document.contents)) throw new UsageError(EXPECTED_LINES);
+  if (!yaml().isMap(document.contents)) throw new UsageError(EXPECTED_LINES);
   const offsets = new Map<string, number>();
   for (const pair of document.contents.items) {
     const [offset] = pair.key.range;
@@ -117,7 +109,7 @@ function fieldOf(
   place: string,
 ): [string, Field] {
   const lettersOf = (name: string): string => name.toLowerCase().replaceAll(/[-_]/g, "");
-  const written = isScalar(key) ? key.source : "";
+  const written = yaml().isScalar(key) ? key.source : "";
   const found = [...fields].find(([name]) => lettersOf(name) === lettersOf(written));
   if (found !== undefined) return found;
   // Anything else may be a piece of a password: `password:abc: d`, or `{ password: abc,d }`.
@@ -130,19 +122,19 @@ function fieldOf(
 /** Undefined where the setting keeps its default. */
 function valueOf(written: ParsedNode | null, name: string, { parse, kind }: Field, source: Source): unknown {
   const node = resolved(written, source);
-  if (kind === "secret" && isScalar(node)) requireWholeSecret(node, source);
+  if (kind === "secret" && yaml().isScalar(node)) requireWholeSecret(node, source);
   if (isNull(node)) {
     if (kind !== "secret" && kind !== "certificate") return undefined;
     throw new UsageError(
       `the value is empty or null: give one, or remove the line; if it begins with #, ${QUOTE}`,
     );
   }
-  if (kind === "list" && isSeq(node)) {
+  if (kind === "list" && yaml().isSeq(node)) {
     const items = node.items.map((item) => resolved(item, source)).filter((item) => !isNull(item));
     return parse(items.map((item) => textOf(item, source)).join());
   }
   const text = textOf(node, source);
-  if (kind !== "switch" && isScalar(node) && typeof node.value === "boolean") {
+  if (kind !== "switch" && yaml().isScalar(node) && typeof node.value === "boolean") {
     throw new UsageError(
       `got a boolean, and this is no switch: remove the line or, if it is a text, ${QUOTE}`,
     );
@@ -151,18 +143,18 @@ function valueOf(written: ParsedNode | null, name: string, { parse, kind }: Fiel
   if (name === "password" && /\p{Cc}/u.test(text)) {
     throw new UsageError(`the value has a line break or a control character, as after | or \\: ${QUOTE}`);
   }
-  return parse(text, isScalar(node) && (node.type !== "PLAIN" || node.tag !== undefined));
+  return parse(text, yaml().isScalar(node) && (node.type !== "PLAIN" || node.tag !== undefined));
 }
 
 /** Follows an alias, and refuses tags and anchors that are more likely the beginning of a value. */
 function resolved(written: ParsedNode | null, { document }: Source): ParsedNode | null {
   if (written === null) return null;
-  const node = (isAlias(written) ? written.resolve(document) : written) as ParsedNode | undefined;
+  const node = (yaml().isAlias(written) ? written.resolve(document) : written) as ParsedNode | undefined;
   if (node === undefined) throw new UsageError(`YAML reads * as an alias: ${QUOTE}`);
   if (node.tag !== undefined && !/^tag:yaml\.org,2002:(?:str|int|float|bool|seq)$/.test(node.tag)) {
     throw new UsageError(`YAML reads ! as a tag: ${QUOTE}`);
   }
-  if (isScalar(node) && node.anchor !== undefined && !hasAlias(document, node.anchor)) {
+  if (yaml().isScalar(node) && node.anchor !== undefined && !hasAlias(document, node.anchor)) {
     throw new UsageError(`YAML reads & as an anchor, and no alias uses it: remove it, or ${QUOTE}`);
   }
   return node;
@@ -181,14 +173,14 @@ function requireWholeSecret(node: Scalar.Parsed, { text }: Source): void {
 
 function hasAlias(document: Document, anchor: string): boolean {
   let isFound = false;
-  visit(document, { Alias: (_key, { source }) => void (isFound ||= source === anchor) });
+  yaml().visit(document, { Alias: (_key, { source }) => void (isFound ||= source === anchor) });
   return isFound;
 }
 
 function textOf(node: ParsedNode | null, { text }: Source): string {
-  if (!isScalar(node)) {
+  if (!yaml().isScalar(node)) {
     throw new UsageError(
-      `expected one value, got a ${isSeq(node) ? "list" : "mapping"}: if it is a text, ${QUOTE}`,
+      `expected one value, got a ${yaml().isSeq(node) ? "list" : "mapping"}: if it is a text, ${QUOTE}`,
     );
   }
   const isBlock = node.type === "BLOCK_LITERAL" || node.type === "BLOCK_FOLDED";
@@ -199,5 +191,5 @@ function textOf(node: ParsedNode | null, { text }: Source): string {
 }
 
 function isNull(node: ParsedNode | null): boolean {
-  return node === null || (isScalar(node) && node.value === null);
+  return node === null || (yaml().isScalar(node) && node.value === null);
 }

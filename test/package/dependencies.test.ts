@@ -1,7 +1,15 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
+import { isBuiltin } from "node:module";
+import { parseSync } from "rolldown/utils";
 import { expect, test } from "vitest";
 
-const read = (file: string): string => readFileSync(new URL(`../../${file}`, import.meta.url), "utf8");
+const urlOf = (file: string): URL => new URL(`../../${file}`, import.meta.url);
+const read = (file: string): string => readFileSync(urlOf(file), "utf8");
+
+const { dependencies, peerDependencies } = JSON.parse(read("package.json")) as Record<
+  "dependencies" | "peerDependencies",
+  Record<string, string>
+>;
 
 /** The build writes one notice for each package of which the bundler has included a module. */
 function bundledVersions(): Record<string, string> {
@@ -9,9 +17,30 @@ function bundledVersions(): Record<string, string> {
   return Object.fromEntries(notices.map((notice) => notice.split(" ", 2) as [string, string]));
 }
 
-test("each package in the bundle is a dependency at its exact version, so that npm audit sees it", () => {
+/** The modules of other packages that a file of the bundle imports. */
+function importsOf(file: string): string[] {
+  return parseSync(file, read(`dist/bundle/${file}`))
+    .module.staticImports.map(({ moduleRequest }) => moduleRequest.value)
+    .filter((name) => !name.startsWith(".") && !isBuiltin(name));
+}
+
+test("three packages are bundled, and each is a dependency at that version, so that npm audit sees it", () => {
   const bundled = bundledVersions();
-  expect(Object.keys(bundled)).toEqual(expect.arrayContaining(["fengari", "prom-client", "tdigest", "yaml"]));
-  const { dependencies } = JSON.parse(read("package.json")) as { dependencies: Record<string, string> };
+  expect(Object.keys(bundled)).toEqual(["fengari", "immutable", "zod"]);
   expect(dependencies).toMatchObject(bundled);
+});
+
+test("the bundle imports only packages that are installed with it", () => {
+  const files = readdirSync(urlOf("dist/bundle"), { recursive: true, encoding: "utf8" });
+  const packages = files
+    .filter((file) => file.endsWith(".js"))
+    .flatMap(importsOf)
+    .map((name) => name.split("/", name.startsWith("@") ? 2 : 1).join("/"));
+  expect(packages).toEqual(expect.arrayContaining(["hpack.js", "prom-client", "sprintf-js", "yaml"]));
+  expect(packages.filter((name) => !(name in dependencies || name in peerDependencies))).toEqual([]);
+});
+
+test("dependencies have exact versions, so that every installation gives the same hashes", () => {
+  const ranges = Object.entries(dependencies).filter(([, version]) => !/^\d+\.\d+\.\d+$/.test(version));
+  expect(ranges.map(([name]) => name)).toEqual(["fast-check"]);
 });
