@@ -9,12 +9,8 @@ import { noticesOf } from "./notices.js";
 /** Users load these by the exports of the package, threads by their names: see `sim/engine/files/package-files.ts`. */
 const modules = {
   cli: "dist/sim/cli/main.js",
-  worker: "dist/sim/campaign/search/worker.js",
+  worker: "dist/sim/cli/worker.js",
   hunter: "dist/sim/cache/bugs/hunter.js",
-  "trial-worker": "dist/sim/campaign/search/trial-worker.js",
-  "study-worker": "dist/sim/cli/workers/study-worker.js",
-  "page-worker": "dist/sim/cli/workers/page-worker.js",
-  "compare-worker": "dist/sim/experiments/compare/compare-worker.js",
   "module-hooks": "dist/sim/engine/registry/own-modules/module-hooks.js",
   reaper: "dist/sim/experiments/real/reaper-process.js",
   program: "dist/sim/experiments/real/program/program-process.js",

@@ -74,8 +74,8 @@ export const invariants = [];
 `;
 
 const CAMPAIGN = `
-import { runCampaign } from ${moduleText("campaign/campaign.js")};
-import { readScenario } from ${moduleText("plan/load/load-file.js")};
+import { runCampaign } from ${moduleText("campaign/search/campaign.js")};
+import { readScenario } from ${moduleText("engine/plan/load/load-file.js")};
 const { value: scenario } = readScenario(process.argv[2], { policies: [], invariants: [] });
 const report = await runCampaign({
   jobs: [{ scenario, policy: "looping" }],

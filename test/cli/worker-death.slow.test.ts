@@ -22,8 +22,8 @@ export const invariants = [];
 
 /** Uses the harness as a library, built, as worker threads need it. */
 const CAMPAIGN = `
-import { runCampaign } from ${moduleText("campaign/campaign.js")};
-import { readScenario } from ${moduleText("plan/load/load-file.js")};
+import { runCampaign } from ${moduleText("campaign/search/campaign.js")};
+import { readScenario } from ${moduleText("engine/plan/load/load-file.js")};
 const { value: scenario } = readScenario(process.argv[2], { policies: [], invariants: [] });
 const report = await runCampaign({
   jobs: [{ scenario, policy: "deadly" }],

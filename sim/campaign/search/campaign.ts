@@ -2,6 +2,7 @@ import { performance } from "node:perf_hooks";
 import { type Batch, batchesOf, without } from "./batches.ts";
 import { guidedSeed } from "./guided/guide.ts";
 import type { Executor } from "./executor.ts";
+import { builtModule } from "../../engine/files/package-files.ts";
 import { countSeeds, type Job, type SeedRange, SEEDS_MAX } from "../../engine/registry/job.ts";
 import { type CampaignRow, createLedger, type Ledger, type SeedResults, type RowTiming } from "./ledger.ts";
 import { createLocalExecutor } from "./local-executor.ts";
@@ -38,11 +39,11 @@ export interface CampaignOptions {
   /**
    * The number of worker threads. With 0, everything runs in this thread. Nothing else should run in it then:
    * other code would get few turns, and what it does between two events would count as an action of the
-   * system under test.
+   * system under test. Default: one for each core.
    */
-  readonly workers: number;
-  /** A module that exports `systems`, the systems under test. */
-  readonly systemsModule: URL;
+  readonly workers?: number | undefined;
+  /** A module that exports `systems`, the systems under test. Default: the shipped ones. */
+  readonly systemsModule?: URL | undefined;
   /** Workers that have been started already. The campaign ends them. By default it starts its own. */
   readonly executor?: Executor | undefined;
   /** Ends the campaign early, with the results so far. */
@@ -109,13 +110,15 @@ const STOP_PATIENCE_MS = 3000;
 /** Runs every job with every seed. */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignReport> {
   const { jobs, seeds, slice = seeds, isStrict = false, failuresMax = null } = options;
-  const { signal, timeBudgetMs, known } = options;
+  const { signal, timeBudgetMs, known, workers, systemsModule = builtModule("systems") } = options;
   const seedCount = countSeeds(slice);
   if (!(seedCount >= 1 && countSeeds(seeds) <= SEEDS_MAX)) {
     throw new RangeError(`a campaign has 1 to ${SEEDS_MAX} seeds, not ${countSeeds(seeds)}`);
   }
   const startedMs = performance.now();
-  const executor = options.executor ?? (await createExecutor(options));
+  const executor =
+    options.executor ??
+    (workers === 0 ? await createLocalExecutor(systemsModule) : startWorkers(workers, systemsModule));
   const { control, slotCount } = executor;
   const schedule =
     options.schedule ??
@@ -222,10 +225,6 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
   }
 
   return reportSoFar(stopper.reason);
-}
-
-async function createExecutor({ workers, systemsModule }: CampaignOptions): Promise<Executor> {
-  return workers > 0 ? startWorkers({ systemsModule, workers }) : createLocalExecutor(systemsModule);
 }
 
 interface CampaignContext {

@@ -2,7 +2,7 @@
 import type { Plan } from "../../engine/contract/plan.ts";
 import { RunawayError } from "../../engine/kernel/kernel.ts";
 import type { KeptRun } from "../../engine/regressions/regressions.ts";
-import { isDeath } from "../../engine/threads/worker-threads.ts";
+import { isDeath, performAll } from "../../engine/threads/worker-threads.ts";
 import { RUN_LIMIT_MS } from "./campaign.ts";
 import { createWatchdog } from "./watchdog.ts";
 import type { WorkerPool } from "./worker-pool.ts";
@@ -25,40 +25,26 @@ export async function runKeptPlans(
 ): Promise<readonly (KeptRun | Error | undefined)[]> {
   if (plans.length === 0) return [];
   const { control, slotCount } = workers;
-  const results: (KeptRun | Error | undefined)[] = plans.map(() => undefined);
-  const waiting = plans.entries();
   const watchdog = createWatchdog<Plan>(control, slotCount, limitMs);
   let doneCount = 0;
-
-  async function work(slot: number): Promise<void> {
-    for (const [index, plan] of waiting) {
-      if (signal.aborted) return;
-      try {
-        const ended = AbortSignal.any([signal, watchdog.watch(slot, plan)]);
-        results[index] = await workers.runKept({ plan, slot }, ended);
-      } catch (error) {
-        if (signal.aborted) return;
-        const tooLong = watchdog.reasonOf(slot);
-        if (tooLong !== null) results[index] = new RunawayError(`${tooLong.summary}: ${tooLong.advice}`);
-        else if (isDeath(error))
-          results[index] = new RunawayError(`the thread of the run died: ${error.message}`);
-        else results[index] = error instanceof Error ? error : new Error(String(error));
-      } finally {
-        control.clear(slot);
-      }
-      doneCount++;
-    }
-  }
-
   onProgress(0);
   const timer = setInterval(() => {
     watchdog.look();
     onProgress(doneCount);
   }, LOOK_EVERY_MS);
-  try {
-    await Promise.all(Array.from({ length: slotCount }, (_, slot) => work(slot)));
-  } finally {
-    clearInterval(timer);
-  }
-  return results;
+  return performAll(plans, workers, signal, async (plan, slot): Promise<KeptRun | Error> => {
+    try {
+      const ended = AbortSignal.any([signal, watchdog.watch(slot, plan)]);
+      return await workers.perform({ kind: "kept", plan, slot }, ended);
+    } catch (error) {
+      if (signal.aborted) throw error;
+      const tooLong = watchdog.reasonOf(slot);
+      if (tooLong !== null) return new RunawayError(`${tooLong.summary}: ${tooLong.advice}`);
+      if (isDeath(error)) return new RunawayError(`the thread of the run died: ${error.message}`);
+      return error instanceof Error ? error : new Error(String(error));
+    } finally {
+      control.clear(slot);
+      doneCount++;
+    }
+  }).finally(() => clearInterval(timer));
 }

@@ -3,10 +3,9 @@ import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { RUN_LIMIT_MS } from "./campaign.ts";
-import { builtModule } from "../../engine/files/package-files.ts";
-import { isDeath, startThreads, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
-import type { TrialResult } from "../../engine/shrink/trial.ts";
-import type { TrialSetup, TrialTask } from "./trial-worker.ts";
+import { isDeath, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
+import type { Experiment } from "../explain/experiment.ts";
+import { type KeptTask, startWorkers } from "./worker-pool.ts";
 
 export interface RequireEndOptions {
   /** The time limit of the run, in real time. Default: one minute. */
@@ -22,17 +21,21 @@ export interface RequireEndOptions {
  * @throws RunawayError, AbortedError
  */
 export async function requireEnd(plan: Plan, options: RequireEndOptions): Promise<void> {
-  if (hasOwnCode(plan)) await withTrialThread(plan, (thread) => requireEndIn(thread, options));
+  if (hasOwnCode(plan)) await withTrialThread((thread) => requireEndIn(thread, plan, options));
 }
 
-export type TrialThread = WorkerThreads<TrialTask, TrialResult | null>;
+/** `load` only loads the files of a plan, so that later tasks find them. */
+export type TrialTask =
+  | KeptTask
+  | { readonly kind: "load"; readonly plan: Plan }
+  | { readonly kind: "trial"; readonly experiment: Experiment };
+
+export type TrialThread = WorkerThreads<TrialTask, unknown>;
 
 export async function withTrialThread<Result>(
-  plan: Plan,
   work: (thread: TrialThread) => Promise<Result>,
 ): Promise<Result> {
-  const setup: TrialSetup = { systemsModule: builtModule("systems").href, plan };
-  const thread: TrialThread = startThreads(builtModule("trial-worker"), 1, setup);
+  const thread = startWorkers<TrialTask, unknown>(1);
   try {
     return await work(thread);
   } finally {
@@ -43,14 +46,15 @@ export async function withTrialThread<Result>(
 /** Like {@link requireEnd}, in a thread that keeps its compiled code for later trials. */
 export async function requireEndIn(
   thread: TrialThread,
+  plan: Plan,
   { limitMs = RUN_LIMIT_MS, signal }: RequireEndOptions,
 ): Promise<void> {
   let limit: AbortSignal | undefined;
   try {
     // The limit is for the run, not for loading its code.
-    await thread.perform("load", AbortSignal.any([signal]));
+    await thread.perform({ kind: "load", plan }, AbortSignal.any([signal]));
     limit = AbortSignal.timeout(limitMs);
-    await thread.perform("run", AbortSignal.any([signal, limit]));
+    await thread.perform({ kind: "kept", plan, slot: 0 }, AbortSignal.any([signal, limit]));
   } catch (error) {
     if (signal.aborted) throw new AbortedError("the run was stopped");
     if (limit?.aborted === true) {

@@ -43,15 +43,15 @@ async function watched<Result>(
   work: (runner?: ExperimentRunner) => Promise<Result>,
 ): Promise<Result> {
   if (!hasOwnCode(plan)) return work();
-  return withTrialThread(plan, async (thread) => {
-    if (ending !== undefined) await requireEndIn(thread, ending);
+  return withTrialThread(async (thread) => {
+    if (ending !== undefined) await requireEndIn(thread, plan, ending);
     return work((trial, limits) => runIn(thread, trial, limits));
   });
 }
 
 async function runIn(
   thread: TrialThread,
-  trial: Experiment,
+  experiment: Experiment,
   { isAborted, limitMs }: TrialLimits,
 ): Promise<TrialResult> {
   const stop = new AbortController();
@@ -61,9 +61,9 @@ async function runIn(
   let limit: NodeJS.Timeout | undefined;
   try {
     // The limit is for the run, not for loading its code.
-    await thread.perform("load", stop.signal);
+    await thread.perform({ kind: "load", plan: experiment.candidate }, stop.signal);
     limit = setTimeout(() => stop.abort(), limitMs);
-    return (await thread.perform(trial, stop.signal)) as TrialResult;
+    return (await thread.perform({ kind: "trial", experiment }, stop.signal)) as TrialResult;
   } catch (error) {
     if (isAborted()) throw new AbortedError("the run was stopped");
     if (stop.signal.aborted || isDeath(error)) return { kind: "unfinished" };

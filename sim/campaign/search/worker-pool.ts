@@ -1,10 +1,10 @@
+import { availableParallelism } from "node:os";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { builtModule } from "../../engine/files/package-files.ts";
 import type { KeptRun } from "../../engine/regressions/regressions.ts";
 import { createControl } from "../../engine/threads/control.ts";
-import type { BatchTask, Executor } from "./executor.ts";
-import { builtModule } from "../../engine/files/package-files.ts";
-import type { BatchResult } from "./run-batch.ts";
-import { startThreads } from "../../engine/threads/worker-threads.ts";
+import { startThreads, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
+import type { Executor } from "./executor.ts";
 
 /** The data with which every worker starts. */
 export interface WorkerSetup {
@@ -12,38 +12,32 @@ export interface WorkerSetup {
   readonly control: SharedArrayBuffer;
 }
 
-export interface WorkerPoolOptions {
-  /** A module that exports `systems`, the systems under test. */
-  readonly systemsModule: URL;
-  readonly workers: number;
-}
-
-/** A plan of an earlier failure, and the slot in which it runs. */
+/** A plan to run as it is, and the slot in which it runs. */
 export interface KeptTask {
+  readonly kind: "kept";
   readonly plan: Plan;
   readonly slot: number;
 }
 
-export interface WorkerPool extends Executor {
-  /** @param signal ends the thread that runs the plan */
-  runKept(task: KeptTask, signal: AbortSignal): Promise<KeptRun>;
-}
+/** Runs batches, and tasks of another kind that `sim/cli/worker.ts` knows. */
+export type WorkerPool<Task = KeptTask, Result = KeptRun> = Executor & WorkerThreads<Task, Result>;
 
-/** Starts threads that run batches, so that the thread of the campaign stays free for signals and progress. */
-export function startWorkers({ systemsModule, workers }: WorkerPoolOptions): WorkerPool {
-  const control = createControl(workers);
+/**
+ * Starts threads that run plans, so that this thread stays free for signals and progress.
+ *
+ * @param systemsModule exports `systems`, the systems under test
+ */
+export function startWorkers<Task = KeptTask, Result = KeptRun>(
+  workerCount = availableParallelism(),
+  systemsModule = builtModule("systems"),
+): WorkerPool<Task, Result> {
+  const control = createControl(workerCount);
   const setup: WorkerSetup = { systemsModule: systemsModule.href, control: control.buffer };
-  const threads = startThreads<BatchTask | KeptTask, BatchResult | KeptRun>(
-    builtModule("worker"),
-    workers,
-    setup,
-  );
+  const threads = startThreads<unknown, never>(builtModule("worker"), workerCount, setup);
   return {
-    slotCount: workers,
-    workerCount: workers,
+    ...threads,
+    workerCount,
     control,
-    execute: (task, signal) => threads.perform(task, signal) as Promise<BatchResult>,
-    runKept: (task, signal) => threads.perform(task, signal) as Promise<KeptRun>,
-    close: () => threads.close(),
+    execute: (task, signal) => threads.perform({ kind: "batch", ...task }, signal),
   };
 }

@@ -1,10 +1,8 @@
-import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { isFile, policyIn } from "../../experiments/compare/build.ts";
 import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
 import type { Builds } from "../../experiments/compare/both-plans.ts";
-import { compareAll } from "../../experiments/compare/compare-all.ts";
-import type { CompareTask } from "../../experiments/compare/compare-worker.ts";
+import { compareAll, type CompareTask } from "../../experiments/compare/compare-all.ts";
 import { tallyDifferences } from "../../experiments/compare/compared.ts";
 import {
   type Difference,
@@ -13,12 +11,12 @@ import {
 } from "../../experiments/compare/difference.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { type Release, releaseText } from "../../engine/contract/release.ts";
-import { builtModule, packageFile } from "../../engine/files/package-files.ts";
+import { packageFile } from "../../engine/files/package-files.ts";
 import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
 import { renderCompared } from "../../experiments/report/compared-table.ts";
 import { commandLine, strategyFlag, subjectFlags } from "../../campaign/report/text/command-line.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
-import { startThreads } from "../../engine/threads/worker-threads.ts";
+import { startWorkers } from "../../campaign/search/worker-pool.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
@@ -69,11 +67,7 @@ async function compareBuilds(
   const page = pageFor(stdout, process.env);
   printLines(stdout, [visible(`before: ${path}${isFile(path) ? "" : `, ${releaseText(before)}`}`)]);
 
-  const threads = startThreads<CompareTask, Difference | null>(
-    builtModule("compare-worker"),
-    flags.workers ?? availableParallelism(),
-    builtModule("systems").href,
-  );
+  const threads = startWorkers<CompareTask, Difference | null>(flags.workers);
   const interrupt = catchInterrupt(process, takeOver);
   const status = createStatusLine(stderr);
   try {

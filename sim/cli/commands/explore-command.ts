@@ -1,4 +1,3 @@
-import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { measures } from "../../engine/check/measures/index.ts";
 import { alignedLines } from "../../campaign/report/text/columns.ts";
@@ -6,9 +5,8 @@ import { renderStudy } from "../../experiments/report/study/table.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { explore, NothingToReportError } from "../../experiments/study/explore.ts";
-import { builtModule } from "../../engine/files/package-files.ts";
 import type { RecordingReader } from "../../engine/files/recordings.ts";
-import { startThreads } from "../../engine/threads/worker-threads.ts";
+import { startWorkers } from "../../campaign/search/worker-pool.ts";
 import type { Condition, Study } from "../../experiments/study/study.ts";
 import type { CellResult, CellTask } from "../../experiments/study/cell.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
@@ -61,12 +59,7 @@ async function exploreStudies(
   const registry = await registryFor(
     studies.flatMap(({ study }) => study.candidates.map(({ policy }) => policy)),
   );
-  const workers = flags.workers ?? availableParallelism();
-  const pool = startThreads<CellTask, CellResult>(
-    builtModule("study-worker"),
-    workers,
-    builtModule("systems").href,
-  );
+  const pool = startWorkers<CellTask, CellResult>(flags.workers);
   const interrupt = catchInterrupt(context.process, context.takeOver);
   const status = createStatusLine(stderr);
   let exitCode: ExitCode = EXIT.ok;

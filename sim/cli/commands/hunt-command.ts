@@ -1,6 +1,4 @@
-import { availableParallelism } from "node:os";
 import { startWorkers } from "../../campaign/search/worker-pool.ts";
-import { builtModule } from "../../engine/files/package-files.ts";
 import type { Shard } from "../../engine/registry/job.ts";
 import { type CliContext, toAction } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
@@ -24,15 +22,10 @@ export interface HuntFlags extends JobFlags {
 
 /** The workers load their code at the same time as this thread. */
 async function hunt(context: CliContext, flags: HuntFlags, ...words: string[]): Promise<ExitCode> {
-  const start = () =>
-    startWorkers({
-      systemsModule: builtModule("systems"),
-      workers: flags.workers ?? availableParallelism(),
-    });
-  const first = start();
+  const first = startWorkers(flags.workers);
   try {
     const { runHunt } = await import("./run-hunt.ts");
-    return await runHunt(context, flags, { first, start }, words);
+    return await runHunt(context, flags, first, words);
   } finally {
     await first.close();
   }

@@ -3,7 +3,6 @@ import { type CampaignReport, runCampaign } from "../../campaign/search/campaign
 import type { SeedRange } from "../../engine/registry/job.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
-import { builtModule } from "../../engine/files/package-files.ts";
 import type { KeptPlan } from "../../campaign/search/document/document.ts";
 import { type CliContext, printLines } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
@@ -77,8 +76,6 @@ export async function printedCampaign(
             known,
             timeBudgetMs: flags.timeBudget,
             runLimitMs: flags.runLimit,
-            workers: executor.workerCount,
-            systemsModule: builtModule("systems"),
             executor,
             signal: interrupt.signal,
             onProgress: (now) => progress.show(textOf(now)),

@@ -1,6 +1,4 @@
-import { availableParallelism } from "node:os";
 import type { SeedRange, Shard } from "../../engine/registry/job.ts";
-import { builtModule } from "../../engine/files/package-files.ts";
 import { startWorkers } from "../../campaign/search/worker-pool.ts";
 import { type CliContext, toAction } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
@@ -65,10 +63,7 @@ async function run(context: CliContext, given: GivenRunFlags, ...words: string[]
   }
   requireReal(given);
   const flags: RunFlags = { ...given, seeds: seeds ?? SEEDS_USUAL };
-  const executor = startWorkers({
-    systemsModule: builtModule("systems"),
-    workers: flags.workers ?? availableParallelism(),
-  });
+  const executor = startWorkers(flags.workers);
   try {
     const { runScenarios } = await import("./run-scenarios.ts");
     return await runScenarios(context, flags, executor, words);

@@ -19,7 +19,7 @@ import {
 } from "../../campaign/search/findings.ts";
 import { groupFindings } from "../../campaign/search/finding-groups.ts";
 import { createHunt, type Hunt } from "../../campaign/search/hunt/hunt.ts";
-import { builtModule } from "../../engine/files/package-files.ts";
+import { startWorkers } from "../../campaign/search/worker-pool.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -34,12 +34,6 @@ import { prepareCampaign, type PreparedCampaign } from "./prepare-campaign.ts";
 import { findingPlans } from "./save-findings.ts";
 import { createCheckpoints, writeOutputs } from "./write-outputs.ts";
 
-/** Worker threads for each round. The first ones have been started already. */
-export interface HuntWorkers {
-  readonly first: Executor;
-  readonly start: () => Executor;
-}
-
 /** Between rounds, the hunt shrinks what it has found, and starts new threads, which have leaked no memory yet. */
 const ROUND_MS = 300_000;
 /** A hunt that is killed loses at most a tenth of its time, and never more than a minute. */
@@ -52,7 +46,7 @@ const UNTESTED_RUNS_MAX = 20;
 export async function runHunt(
   context: CliContext,
   flags: HuntFlags,
-  workers: HuntWorkers,
+  workers: Executor,
   words: readonly string[],
 ): Promise<ExitCode> {
   const { stdout } = context.process;
@@ -110,7 +104,7 @@ export async function runHunt(
 }
 
 interface HuntParts {
-  readonly workers: HuntWorkers;
+  readonly workers: Executor;
   readonly hunt: Hunt;
   readonly prepared: PreparedCampaign;
   readonly files: HuntFolder;
@@ -163,12 +157,10 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
     );
   };
   try {
-    for (let executor = workers.first; ; executor = workers.start()) {
+    for (let executor = workers; ; executor = startWorkers(flags.workers)) {
       const runsBefore = hunt.seedCount;
       saveLater();
       await hunt.round({
-        workers: executor.workerCount,
-        systemsModule: builtModule("systems"),
         executor,
         signal: AbortSignal.any([signal, pointless.signal]),
         timeBudgetMs: Math.min(ROUND_MS, leftMs()),

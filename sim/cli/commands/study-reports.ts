@@ -12,7 +12,7 @@ import { makeFolder, writeFileWhole } from "../../engine/files/write-file.ts";
 import type { StudyReport } from "../../experiments/study/explore.ts";
 import { scenariosOf, type Study } from "../../experiments/study/study.ts";
 import { writeProblem } from "../write-problem.ts";
-import { type Pages, startPages } from "../workers/pages.ts";
+import { pagesOf } from "./write-pages.ts";
 
 export interface StudyReportsOptions {
   readonly folder: string;
@@ -70,14 +70,16 @@ export async function writeStudyReports(
   await write("json", studyJson(report));
   await removePages(join(folder, `${study.name}-runs`));
   const fileOf = new Map<string, string>();
-  const pages = startPages();
-  for (const run of runsToShow(report, pagesMax)) {
-    const page = await pageOfRun(study, run, pages, options);
-    if (page === null) continue;
-    const file = `${study.name}-runs/${fileName(run)}`;
-    if (await writeText(file, page)) fileOf.set(fileName(run), file);
+  const tasks = runsToShow(report, pagesMax).flatMap((run) => {
+    const plan = planOfRun(study, run, options.registry);
+    return plan === null
+      ? []
+      : [[fileName(run), { plan, command: replayOf(studyFile, run), isStrict: false }] as const];
+  });
+  for await (const [name, page] of pagesOf(new Map(tasks))) {
+    const file = `${study.name}-runs/${name}`;
+    if (page !== null && (await writeText(file, page))) fileOf.set(name, file);
   }
-  await pages.close();
   await write("html", studyPage(report, { studyFile, pageOf: (run) => fileOf.get(fileName(run)) ?? null }));
   return { page: htmlFile, problems };
 }
@@ -91,22 +93,13 @@ async function removePages(folder: string): Promise<void> {
 }
 
 /** Null if the run has no page: the study's page gives the reason, and the command that replays the run. */
-async function pageOfRun(
-  study: Study,
-  run: BrokenRun,
-  pages: Pages,
-  { registry, studyFile }: StudyReportsOptions,
-): Promise<string | null> {
-  const { policy, under, seed } = run;
+function planOfRun(study: Study, { policy, under, seed }: BrokenRun, registry: Registry): Plan | null {
   const scenario = scenariosOf(study).get(under);
-  if (scenario === undefined) return null;
-  let plan: Plan;
   try {
-    plan = planOf(registry, { scenario, policy }, seed);
+    return scenario === undefined ? null : planOf(registry, { scenario, policy }, seed);
   } catch {
     return null;
   }
-  return pages.pageOf({ plan, command: replayOf(studyFile, run), isStrict: false });
 }
 
 const PAGE = /-seed-\d+\.html$/;

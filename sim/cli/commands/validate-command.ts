@@ -1,13 +1,10 @@
-import { availableParallelism } from "node:os";
 import { renderValidation, validationSummary } from "../../cache/validation/validation-report.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
-import { builtModule } from "../../engine/files/package-files.ts";
-import { startThreads } from "../../engine/threads/worker-threads.ts";
-import { performAll } from "../../experiments/study/pool.ts";
-import type { StudyTask, StudyTaskResult } from "../workers/task.ts";
+import { startWorkers } from "../../campaign/search/worker-pool.ts";
+import { performAll } from "../../engine/threads/worker-threads.ts";
 import type { Comparison } from "../../cache/validation/comparison.ts";
-import { validationParts } from "../../cache/validation/index.ts";
+import { type ValidationPart, validationParts } from "../../cache/validation/index.ts";
 import { formerTables, type ValidationTable, validationTables } from "../../cache/validation/tables.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -19,6 +16,12 @@ export interface ValidateFlags {
   readonly trials: number;
   readonly workers?: number;
   readonly json: boolean;
+}
+
+export interface ValidationTask {
+  readonly kind: "validation";
+  readonly part: ValidationPart;
+  readonly trialCount: number;
 }
 
 /** Prints every published number beside the measured one. A difference is a failure. */
@@ -34,30 +37,26 @@ async function validate(
   const tables = words.length === 0 ? validationTables : [...new Set(named.map(tableOf))];
   if (tables.length === 0) return EXIT.ok;
   const parts = validationParts(tables);
-  const tasks = parts.map((part): StudyTask => ({ kind: "validation", part, trialCount: flags.trials }));
-  const workers = flags.workers ?? availableParallelism();
-  const pool = startThreads<StudyTask, StudyTaskResult>(
-    builtModule("study-worker"),
-    workers,
-    builtModule("systems").href,
-  );
+  const pool = startWorkers<ValidationTask, Comparison[]>(flags.workers);
   const interrupt = catchInterrupt(process, takeOver);
   const status = createStatusLine(stderr);
-  let done: StudyTaskResult[];
-  try {
-    const onResult = (_result: StudyTaskResult, index: number): void =>
-      status.show(`${index + 1} of ${tasks.length} parts`);
-    done = await performAll(pool, tasks, onResult, interrupt.signal);
-  } finally {
+  let doneCount = 0;
+  const results = await performAll(parts, pool, interrupt.signal, async (part) => {
+    const found = await pool.perform(
+      { kind: "validation", part, trialCount: flags.trials },
+      interrupt.signal,
+    );
+    status.show(`${++doneCount} of ${parts.length} parts`);
+    return found;
+  }).finally(() => {
     status.clear();
     interrupt.release();
-    await pool.close();
-  }
-  const findings = done.flatMap((result) => (result.kind === "validation" ? result.findings : []));
-  if (done.length < tasks.length) {
-    printLines(stderr, [`interrupted after ${done.length} of ${tasks.length} parts`]);
-  }
-  if (done.length === 0) return interrupt.exitCode ?? EXIT.sigint;
+    return pool.close();
+  });
+  const findings = results.flatMap((found) => found ?? []);
+  if (doneCount < parts.length)
+    printLines(stderr, [`interrupted after ${doneCount} of ${parts.length} parts`]);
+  if (doneCount === 0) return interrupt.exitCode ?? EXIT.sigint;
   const page = pageFor(stdout, process.env);
   printLines(
     stdout,

@@ -21,19 +21,7 @@ export function packageVersion(): string {
 
 /** Modules that worker threads load by their file, and so as JavaScript. `bundle.js` uses the same names. */
 export type ThreadModule =
-  | "trial-worker"
-  | "worker"
-  | "hunter"
-  | "study-worker"
-  | "page-worker"
-  | "compare-worker"
-  | "module-hooks"
-  | "reaper"
-  | "program"
-  | "cache-node"
-  | "echo"
-  | "systems"
-  | "bugs";
+  "worker" | "hunter" | "module-hooks" | "reaper" | "program" | "cache-node" | "echo" | "systems" | "bugs";
 
 export function builtModule(name: ThreadModule): URL {
   return packageFile(`dist/bundle/${name}.js`);

@@ -105,3 +105,32 @@ export function startThreads<Task, Result>(
     close: () => (closing ??= pool.destroy().catch(() => undefined)),
   };
 }
+
+/**
+ * Performs tasks in their order, one at a time in each slot.
+ *
+ * @param signal starts no further task; a task that fails after it counts as stopped
+ * @returns the result of each task that has begun, undefined if it was stopped
+ */
+export async function performAll<Task, Result>(
+  tasks: Iterable<Task>,
+  { slotCount }: { readonly slotCount: number },
+  signal: AbortSignal | undefined,
+  perform: (task: Task, slot: number) => Promise<Result>,
+): Promise<(Result | undefined)[]> {
+  const results: (Result | undefined)[] = [];
+  const waiting = tasks[Symbol.iterator]();
+  const isStopped = (): boolean => signal?.aborted === true;
+  async function work(slot: number): Promise<void> {
+    for (let next = waiting.next(); next.done !== true && !isStopped(); next = waiting.next()) {
+      const index = results.push(undefined) - 1;
+      try {
+        results[index] = await perform(next.value, slot);
+      } catch (error) {
+        if (!isStopped()) throw error;
+      }
+    }
+  }
+  await Promise.all(Array.from({ length: slotCount }, (_, slot) => work(slot)));
+  return results;
+}

@@ -1,8 +1,10 @@
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Release } from "../../engine/contract/release.ts";
-import { invariantsOf, type Registry, systemOf } from "../../engine/registry/registry.ts";
+import { invariantsOf, optionsFor, type Registry, systemOf } from "../../engine/registry/registry.ts";
 import { withFilesOfPlan } from "../../engine/registry/with-files.ts";
+import { runToItsEnd } from "../../engine/trace/determinism.ts";
 import { planWith } from "./build.ts";
+import { type Difference, differenceBetween } from "./difference.ts";
 
 /** The builds before and now. */
 export type Builds = readonly [before: Release, now: Release];
@@ -28,4 +30,10 @@ export async function bothPlans(registry: Registry, plan: Plan, builds: Builds):
       { ...now, invariants },
     ],
   };
+}
+
+/** Runs both plans. @returns null if the runs are the same */
+export async function runBoth({ registry, plans: [before, now] }: BothPlans): Promise<Difference | null> {
+  const first = await runToItsEnd(before, optionsFor(registry, before));
+  return differenceBetween(first, await runToItsEnd(now, optionsFor(registry, now)));
 }

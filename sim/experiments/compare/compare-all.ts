@@ -1,9 +1,15 @@
 import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
-import { isDeath, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
+import { isDeath, performAll, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import type { Builds } from "./both-plans.ts";
-import type { CompareTask } from "./compare-worker.ts";
 import type { Compared } from "./compared.ts";
 import type { Difference } from "./difference.ts";
+
+export interface CompareTask {
+  readonly kind: "compare";
+  readonly job: Job;
+  readonly seed: number;
+  readonly builds: Builds;
+}
 
 export interface ComparisonOptions<J extends Job> {
   readonly threads: WorkerThreads<CompareTask, Difference | null>;
@@ -23,16 +29,10 @@ export async function compareAll<J extends Job>(
   const { threads, seeds, signal, onProgress } = options;
   const compared: Compared<J>[] = [];
   const total = jobs.length * countSeeds(seeds);
-  const left = seedsOf(jobs, seeds);
-  async function work(): Promise<void> {
-    for (const [job, seed] of left) {
-      const difference = await compareSeed(job, seed, options);
-      if (signal.aborted) return;
-      compared.push({ job, seed, difference });
-      onProgress(compared.length, total);
-    }
-  }
-  await Promise.all(Array.from({ length: threads.slotCount }, work));
+  await performAll(seedsOf(jobs, seeds), threads, signal, async ([job, seed]) => {
+    compared.push({ job, seed, difference: await compareSeed(job, seed, options) });
+    onProgress(compared.length, total);
+  });
   return compared;
 }
 
@@ -51,9 +51,12 @@ async function compareSeed<J extends Job>(
 ): Promise<Difference | null> {
   const tooLong = AbortSignal.timeout(limitMs);
   try {
-    return await threads.perform({ job, seed, builds: buildsOf(job) }, AbortSignal.any([signal, tooLong]));
+    return await threads.perform(
+      { kind: "compare", job, seed, builds: buildsOf(job) },
+      AbortSignal.any([signal, tooLong]),
+    );
   } catch (error) {
-    if (signal.aborted) return null;
+    if (signal.aborted) throw error;
     if (isDeath(error))
       return { kind: "checks", summary: `the thread of the runs died: ${error.message}`, endsThread: true };
     if (!tooLong.aborted) throw error;

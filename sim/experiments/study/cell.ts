@@ -25,7 +25,6 @@ export interface CellTask {
 }
 
 export interface CellResult {
-  readonly kind: "cell";
   /** The promises of the policy in all of these runs. */
   readonly promises: readonly Promised[];
   /** In the order of the seeds. */
@@ -73,7 +72,7 @@ export async function runCell(task: CellTask, registry: Registry): Promise<CellR
   const judged = judgedBy(task, registry);
   const runs: SeedResult[] = [];
   for (let seed = task.firstSeed; seed <= task.lastSeed; seed++) runs.push(await runSeed(task, judged, seed));
-  return { kind: "cell", promises: judged.promises, runs };
+  return { promises: judged.promises, runs };
 }
 
 /** A policy with everything that is needed to run and judge it. */

@@ -3,7 +3,7 @@ import { measureByName } from "../../engine/check/measures/index.ts";
 import { type Measure, quantileOf } from "../../engine/check/measures/measure.ts";
 import { type CellResult, type CellTask, type Curves, NOTHING, type SeedResult } from "./cell.ts";
 import { type BoundVerdict, searchCheapest } from "./cheapest.ts";
-import { performAll, type StudyPool } from "./pool.ts";
+import { performAll, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import { createSampler, type Estimate, worstShare } from "./statistics.ts";
 import type { Promised } from "./promised.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
@@ -103,7 +103,7 @@ const SEEDS_PER_TASK = 5;
 const SEEDS_MIN = 2;
 
 export interface ExploreOptions {
-  readonly pool: StudyPool<CellTask, CellResult>;
+  readonly pool: WorkerThreads<CellTask, CellResult>;
   /** Called from time to time with the number of finished runs, and of those planned so far. */
   readonly onProgress?: ((done: number, planned: number) => void) | undefined;
   /** Ends the study with the seeds that every policy has finished. */
@@ -146,19 +146,17 @@ export async function explore(
         return { kind: "cell", scenario, policy, firstSeed, lastSeed, measures };
       }),
     );
-    const results = await performAll<CellTask, CellResult>(
-      pool,
-      tasks,
-      (result) => {
-        done += result.runs.length;
-        onProgress?.(done, cells.length * next);
-      },
-      signal,
-    );
-    const wholeCount = results.length - (results.length % cells.length);
+    const results = await performAll(tasks, pool, signal, async (task) => {
+      const result = await pool.perform(task, signal);
+      done += result.runs.length;
+      onProgress?.(done, cells.length * next);
+      return result;
+    });
+    const finishedCount = [...results, undefined].indexOf(undefined);
+    const wholeCount = finishedCount - (finishedCount % cells.length);
     for (const [index, result] of results.slice(0, wholeCount).entries()) {
       const cell = cells[index % cells.length] as (typeof cells)[number];
-      const { promises, runs } = result;
+      const { promises, runs } = result as CellResult;
       cell.promises = promises;
       cell.runs.push(...runs);
     }

@@ -5,8 +5,7 @@ import { registry, knownNames } from "../../../sim/cli/known.ts";
 import { explore, type StudyReport, type StudyRow } from "../../../sim/experiments/study/explore.ts";
 import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
 import type { Candidate } from "../../../sim/experiments/study/study.ts";
-import { performTask } from "../../../sim/cli/workers/task.ts";
-import type { CellTask } from "../../../sim/experiments/study/cell.ts";
+import { type CellTask, runCell } from "../../../sim/experiments/study/cell.ts";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 const names = readdirSync(`${root}studies`)
@@ -35,7 +34,7 @@ test.each(names.map((name, index) => ({ name, index })))(
     const part = { ...study, candidates: [candidate], baseline: policy, conditions };
     const pool = {
       slotCount: 1,
-      perform: (task: CellTask) => performTask(task, registry),
+      perform: (task: CellTask) => runCell(task, registry),
       close: async () => undefined,
     };
     const { rows } = await explore(part, { pool });

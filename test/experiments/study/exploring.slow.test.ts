@@ -8,10 +8,9 @@ import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
 import { dominancesOf } from "../../../sim/experiments/study/dominance.ts";
 import { explore, NothingToReportError, type StudyReport } from "../../../sim/experiments/study/explore.ts";
 import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
-import type { StudyPool } from "../../../sim/experiments/study/pool.ts";
+import type { WorkerThreads } from "../../../sim/engine/threads/worker-threads.ts";
 import { ONLY, type Study } from "../../../sim/experiments/study/study.ts";
-import { performTask } from "../../../sim/cli/workers/task.ts";
-import type { CellResult, CellTask } from "../../../sim/experiments/study/cell.ts";
+import { type CellResult, type CellTask, runCell } from "../../../sim/experiments/study/cell.ts";
 
 function study(changes: Partial<Study> = {}): Study {
   const text = `name: small
@@ -37,8 +36,8 @@ bounds: [lost-writes = 0, "messages < 0.1"]
 
 const ABD_ALONE = [{ name: "abd", policy: "abd", setting: ONLY }];
 
-function localPool(slotCount: number): StudyPool<CellTask, CellResult> {
-  return { slotCount, perform: (task) => performTask(task, registry), close: async () => undefined };
+function localPool(slotCount: number): WorkerThreads<CellTask, CellResult> {
+  return { slotCount, perform: (task) => runCell(task, registry), close: async () => undefined };
 }
 
 describe("exploring", () => {

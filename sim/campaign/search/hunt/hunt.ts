@@ -62,7 +62,7 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
 
   return {
     async round(options) {
-      workerCount = options.workers;
+      workerCount = options.executor?.workerCount ?? 0;
       const failed = new AbortController();
       const signals = [failed.signal, ...(options.signal === undefined ? [] : [options.signal])];
       await runCampaign({

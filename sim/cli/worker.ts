@@ -1,0 +1,98 @@
+/** What a thread of `startWorkers` runs. Code that a campaign does not need is loaded with the first task that does. */
+import { workerData } from "node:worker_threads";
+import type { BatchTask } from "../campaign/search/executor.ts";
+import { reasonOf } from "../campaign/search/findings.ts";
+import type { TrialTask } from "../campaign/search/require-end.ts";
+import { runBatch } from "../campaign/search/run-batch.ts";
+import type { WorkerSetup } from "../campaign/search/worker-pool.ts";
+import { packageVersion } from "../engine/files/package-files.ts";
+import { holdGuards } from "../engine/kernel/guards.ts";
+import { findSubject, loadRegistry, optionsFor, planOf, type Registry } from "../engine/registry/registry.ts";
+import { withFilesOf, withFilesOfPlan, withSubjectFiles } from "../engine/registry/with-files.ts";
+import { runKept } from "../engine/regressions/regressions.ts";
+import { openControl } from "../engine/threads/control.ts";
+import type { CompareTask } from "../experiments/compare/compare-all.ts";
+import type { CellTask } from "../experiments/study/cell.ts";
+import type { ValidationTask } from "./commands/validate-command.ts";
+import type { PageTask } from "./commands/write-pages.ts";
+
+type Task =
+  (BatchTask & { readonly kind: "batch" }) | TrialTask | PageTask | CellTask | CompareTask | ValidationTask;
+
+// The first element belongs to the thread pool.
+const [, setup] = workerData as [unknown, WorkerSetup];
+const control = openControl(setup.control);
+
+/**
+ * Includes the files of the jobs so far. The systems are loaded before the worker is ready, because an idle worker sleeps
+ * and could not continue loading. The first task reports a failure.
+ */
+let registry = await loadRegistry(setup.systemsModule).catch((error: unknown) => ({ error }));
+
+export default async function work(task: Task): Promise<unknown> {
+  if ("error" in registry) throw registry.error;
+  switch (task.kind) {
+    case "batch":
+      registry = await withFilesOf(registry, task.job);
+      return runBatch(task, registry, control);
+    case "load":
+      registry = await withFilesOfPlan(registry, task.plan);
+      return null;
+    case "kept": {
+      const { plan, slot } = task;
+      const own = await withFilesOfPlan(registry, plan);
+      // The time limit begins here, when the files of the plan have been loaded.
+      control.show(slot, { seed: plan.seed, doneCount: 0, violatingCount: 0 });
+      return runKept(plan, own, {
+        isAborted(nowUs) {
+          control.showShare(slot, nowUs / (plan.phases.endMs * 1000));
+          return false;
+        },
+      });
+    }
+    case "trial": {
+      const { runExperiment } = await import("../campaign/explain/experiment.ts");
+      return runExperiment(await withFilesOfPlan(registry, task.experiment.candidate), task.experiment);
+    }
+    case "page":
+      return pageOf(task, await withFilesOfPlan(registry, task.plan));
+    case "cell": {
+      const { runCell } = await import("../experiments/study/cell.ts");
+      const own = await withSubjectFiles(registry, [task.policy]);
+      return guarded(() => runCell(task, own));
+    }
+    case "compare": {
+      const { bothPlans, runBoth } = await import("../experiments/compare/both-plans.ts");
+      const own = await withFilesOf(registry, task.job);
+      const both = await bothPlans(own, planOf(own, task.job, task.seed), task.builds);
+      registry = both.registry;
+      return guarded(() => runBoth(both));
+    }
+    case "validation": {
+      const { validate } = await import("../cache/validation/index.ts");
+      const system = findSubject(registry.systems, "quorum")?.system;
+      if (system === undefined) throw new RangeError('validation needs a system with a policy "quorum"');
+      return guarded(() => validate(task.part, system, task.trialCount));
+    }
+  }
+}
+
+async function pageOf({ plan, command, isStrict }: PageTask, own: Registry): Promise<string> {
+  const { htmlPage } = await import("../campaign/report/html/index.ts");
+  const { replayWithinRoom } = await import("./watch-replay.ts");
+  return htmlPage(await replayWithinRoom(plan, optionsFor(own, plan)), {
+    command,
+    whyExpected: reasonOf(own, plan, isStrict),
+    writer: { code: packageVersion(), node: process.version },
+  });
+}
+
+/** Installs the guards once for all runs of a task, each of which takes only a few milliseconds. */
+async function guarded<Result>(runs: () => Promise<Result>): Promise<Result> {
+  const letGo = holdGuards();
+  try {
+    return await runs();
+  } finally {
+    letGo();
+  }
+}
