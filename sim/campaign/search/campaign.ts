@@ -21,6 +21,8 @@ export interface CampaignOptions {
   readonly slice?: SeedRange | undefined;
   /** Chooses the batches. By default the jobs run one after the other, or share the time if there is a budget. */
   readonly schedule?: Schedule | undefined;
+  /** What these jobs have found before, with other seeds. The report and the progress include it. */
+  readonly earlier?: Pick<CampaignReport, "rows" | "timings"> | undefined;
   /** Any violation is a failure, whatever the policy promises. */
   readonly isStrict?: boolean | undefined;
   /**
@@ -52,7 +54,9 @@ export interface CampaignOptions {
   readonly onProgress?: ((progress: CampaignProgress) => void) | undefined;
   /** Called at most once for each batch, with a run that will exceed its time limit. */
   readonly onSlowRun?: ((run: SlowRun) => void) | undefined;
-  /** Called every ten seconds with the results so far, in case the process is killed. */
+  /** The real time until the next checkpoint. Default: 10 s. */
+  readonly checkpointMs?: (() => number) | undefined;
+  /** Called at each checkpoint with the results so far, in case the process is killed. */
   readonly onCheckpoint?: ((report: CampaignReport) => void) | undefined;
   /** Called with the results of each batch. */
   readonly onResults?: ((jobIndex: number, results: SeedResults) => void) | undefined;
@@ -110,7 +114,7 @@ const STOP_PATIENCE_MS = 3000;
 /** Runs every job with every seed. */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignReport> {
   const { jobs, seeds, slice = seeds, isStrict = false, failuresMax = null } = options;
-  const { signal, timeBudgetMs, known, workers, systemsModule = builtModule("systems") } = options;
+  const { signal, timeBudgetMs, known, earlier, workers, systemsModule = builtModule("systems") } = options;
   const seedCount = countSeeds(slice);
   if (!(seedCount >= 1 && countSeeds(seeds) <= SEEDS_MAX)) {
     throw new RangeError(`a campaign has 1 to ${SEEDS_MAX} seeds, not ${countSeeds(seeds)}`);
@@ -128,6 +132,8 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
   const ledger = createLedger({
     jobs,
     seeds: slice,
+    earlier:
+      earlier?.rows.map((row, index) => [row, earlier.timings.rows[index] as RowTiming] as const) ?? [],
     failuresMax: schedule === null ? failuresMax : null,
     onRow: (row, timing) => options.onRow?.(row, timing),
   });
@@ -142,11 +148,12 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
   if (signal?.aborted === true) onAbort();
   else signal?.addEventListener("abort", onAbort, { once: true });
   let isTimeUp = false;
+  const seedsBefore = ledger.seedsDone;
   const seedsDone = (): number =>
     control.allProgress().reduce((total, { doneCount }) => total + doneCount, ledger.seedsDone);
   // A campaign without a single run would pass, and have tested nothing.
   const stopIfTimeUp = (): void => {
-    if (isTimeUp && seedsDone() > 0) stopper.stop("time");
+    if (isTimeUp && seedsDone() > seedsBefore) stopper.stop("time");
   };
   const timeUp = (): void => {
     isTimeUp = true;
@@ -183,11 +190,13 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
       },
     };
   };
-  // If the process is killed, this is the last report. It then says that a signal stopped the campaign.
-  const checkpointTimer = setInterval(
-    () => options.onCheckpoint?.(reportSoFar("signal")),
-    CHECKPOINT_EVERY_MS,
-  );
+  const checkpointLater = (): NodeJS.Timeout =>
+    setTimeout(() => {
+      checkpointTimer = checkpointLater();
+      // If the process is killed, this is the last report. It then says that a signal stopped the campaign.
+      options.onCheckpoint?.(reportSoFar("signal"));
+    }, options.checkpointMs?.() ?? CHECKPOINT_EVERY_MS);
+  let checkpointTimer = checkpointLater();
 
   try {
     const batchMs = options.batchMs ?? BATCH_MS;
@@ -219,7 +228,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
     queue.close();
     clearTimeout(budget);
     clearInterval(progressTimer);
-    clearInterval(checkpointTimer);
+    clearTimeout(checkpointTimer);
     signal?.removeEventListener("abort", onAbort);
     await executor.close();
   }

@@ -73,6 +73,8 @@ export interface LedgerOptions {
   readonly jobs: readonly Job[];
   /** The seeds of each job. */
   readonly seeds: SeedRange;
+  /** What these jobs have found before, with other seeds. */
+  readonly earlier: readonly TimedRow[];
   /** The campaign ends after this many failed seeds. Null for never. */
   readonly failuresMax: number | null;
   /** Called with each row once it and all rows before it are complete. */
@@ -90,9 +92,18 @@ export function rowOf(job: Job, tally: JobTally, isComplete: boolean): CampaignR
   return { scenario: scenario.name, policy, replication, ...asked, tally, isComplete };
 }
 
-export function createLedger({ jobs, seeds, failuresMax, onRow }: LedgerOptions): Ledger {
+export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: LedgerOptions): Ledger {
   const seedsPerJob = countSeeds(seeds);
-  const entries = jobs.map((): Entry => ({ parts: [], tally: emptyTally, busyMs: 0, hasBegun: false }));
+  const entries = jobs.map(({ scenario, policy }): Entry => {
+    const [row, timing] =
+      earlier.find(([each]) => each.scenario === scenario.name && each.policy === policy) ?? [];
+    return {
+      parts: [],
+      tally: row?.tally ?? emptyTally,
+      busyMs: timing?.busyMs ?? 0,
+      hasBegun: row !== undefined,
+    };
+  });
   let rowsTold = 0;
   let cut: CampaignEnd | null = null;
 

@@ -1,8 +1,9 @@
 import { performance } from "node:perf_hooks";
+import { coverageOf } from "../../campaign/report/campaign/coverage.ts";
 import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { isFailure } from "../../campaign/report/campaign/verdict.ts";
 import { renderWarnings } from "../../campaign/report/campaign/warnings.ts";
-import { counted } from "../../campaign/report/text/units.ts";
+import { count, counted, percent, rate, span } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { compareWith } from "../../campaign/search/document/baseline.ts";
 import {
@@ -18,17 +19,19 @@ import {
   untestedReasons,
 } from "../../campaign/search/findings.ts";
 import { groupFindings } from "../../campaign/search/finding-groups.ts";
-import { createHunt, type Hunt } from "../../campaign/search/hunt/hunt.ts";
+import { createHunt, type Hunt } from "../../campaign/search/hunt.ts";
+import { countErrors } from "../../campaign/search/tally.ts";
 import { startWorkers } from "../../campaign/search/worker-pool.ts";
+import { subjectName } from "../../engine/contract/subject.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import { slowRunText } from "../progress.ts";
+import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import type { HuntFlags } from "./hunt-command.ts";
 import { earlierHunt, type HuntFolder, openHunt, usualPolicies } from "./hunt-folder.ts";
-import { createHuntStatus } from "./hunt-status.ts";
 import { keepCauses } from "./keep-causes.ts";
 import { prepareCampaign, type PreparedCampaign } from "./prepare-campaign.ts";
 import { findingPlans } from "./save-findings.ts";
@@ -69,12 +72,8 @@ export async function runHunt(
     isStrict,
     isExpected: expectedViolations(registry, isStrict),
     shard: shard ?? { index: 1, count: 1 },
-    firstSeed: earlier?.campaign.seeds.first ?? flags.firstSeed ?? 1,
-    earlier: earlier && {
-      ...earlier,
-      lastSeed: earlier.campaign.seeds.last,
-      findings: documentFindings(earlier),
-    },
+    firstSeed: flags.firstSeed,
+    earlier,
   });
   const documentNow = (): CampaignDocument => huntDocument(hunt, prepared, flags);
   const before =
@@ -120,7 +119,7 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
   const startedMs = performance.now();
   const elapsedMs = (): number => performance.now() - startedMs;
   const leftMs = (): number => (forMs ?? Infinity) - elapsedMs();
-  const status = createHuntStatus(process.stderr, forMs, elapsedMs);
+  const status = createStatusLine(process.stderr);
   // The example of a bound is the worst run, which is another one each time.
   const earlier = files.earlier === null ? [] : groupFindings(documentFindings(files.earlier));
   const done = new Set(earlier.flatMap(({ id, finding }) => (finding.kind === "bound" ? [id] : [])));
@@ -142,37 +141,36 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
   const giveUpIfPointless = (): void => {
     if (hunt.seedCount - runsAtStart >= UNTESTED_RUNS_MAX && testsNothing()) pointless.abort();
   };
-  let saving: NodeJS.Timeout | undefined;
-  const saveLater = (): void => {
-    saving = setTimeout(
-      () => {
-        const document = documentNow();
-        files.lock.refresh();
-        status.read(document);
-        checkpoints.write(document);
-        giveUpIfPointless();
-        saveLater();
-      },
-      Math.min(SAVE_MS_MAX, Math.max(SAVE_MS_MIN, elapsedMs() / 10)),
-    );
+  let found = { errorCount: 0, text: "" };
+  const progressText = (runs: number): string => {
+    const { errorCount, text } = found;
+    const time = span(elapsedMs()) + (forMs === null ? "" : ` of ${span(forMs)}`);
+    const errors = errorCount === 0 ? "" : ` and ${count(errorCount)} that ended in an error`;
+    return `${time}: ${count(runs - errorCount)} runs${errors}, ${rate(((runs - runsAtStart) * 1000) / elapsedMs())}/s${text}`;
   };
   try {
     for (let executor = workers; ; executor = startWorkers(flags.workers)) {
-      const runsBefore = hunt.seedCount;
-      saveLater();
       await hunt.round({
         executor,
         signal: AbortSignal.any([signal, pointless.signal]),
         timeBudgetMs: Math.min(ROUND_MS, leftMs()),
         runLimitMs: flags.runLimit,
-        onProgress: ({ seedsDone, job }) => status.show(runsBefore + seedsDone, job),
+        checkpointMs: () => Math.min(SAVE_MS_MAX, Math.max(SAVE_MS_MIN, elapsedMs() / 10)),
+        onCheckpoint() {
+          const document = documentNow();
+          files.lock.refresh();
+          found = foundIn(document);
+          if (!process.stderr.isTTY) printLines(process.stderr, [progressText(hunt.seedCount)]);
+          checkpoints.write(document);
+          giveUpIfPointless();
+        },
+        onProgress: ({ seedsDone, job: { scenario, policy } }) =>
+          status.show(visible(`${progressText(seedsDone)}; ${scenario.name} ${subjectName(policy)}`)),
         onSlowRun(slow) {
           status.clear();
           printLines(process.stderr, [slowRunText(slow)]);
         },
       });
-      // While plans are shrunk, nothing else may run in this thread.
-      clearTimeout(saving);
       status.clear();
       await checkpoints.end();
       files.lock.refresh();
@@ -182,18 +180,31 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
       // What else fails while nothing works follows from that, and is not worth shrinking.
       if (testsNothing() && !isOver()) continue;
       // Bounds on all runs together are only judged at the end.
-      const found = findingsOf(hunt.report(), expectedViolations(registry, isStrict)).filter(({ kind }) =>
+      const findings = findingsOf(hunt.report(), expectedViolations(registry, isStrict)).filter(({ kind }) =>
         kind === "untested" ? isOver() : !testsNothing(),
       );
-      const plans = findingPlans(registry, jobs, found);
+      const plans = findingPlans(registry, jobs, findings);
       await keepCauses(context, plans, { folder, isStrict, invariantFiles, signal, done });
       if (isOver()) return interrupt.exitCode;
     }
   } finally {
-    clearTimeout(saving);
     await checkpoints.end();
     interrupt.release();
   }
+}
+
+/** What the progress says of the results so far. */
+function foundIn(document: CampaignDocument): { errorCount: number; text: string } {
+  const { rows, campaign } = document;
+  const failures = documentFindings(document).filter(({ isExpected }) => !isExpected);
+  const novelties = coverageOf(rows, campaign.seeds).map(({ novelty }) => novelty);
+  const total = novelties.reduce((sum, novelty) => sum + novelty.total, 0);
+  const fresh = novelties.reduce((sum, novelty) => sum + novelty.newInLastTenth, 0);
+  const share = total === 0 ? "" : `, ${percent(fresh / total)} of the behaviour new in the last tenth`;
+  return {
+    errorCount: rows.reduce((sum, { tally }) => sum + countErrors(tally), 0),
+    text: `, ${counted(groupFindings(failures).length, "problem")}${share}`,
+  };
 }
 
 function huntDocument(hunt: Hunt, { jobs, registry }: PreparedCampaign, flags: HuntFlags): CampaignDocument {

@@ -64,6 +64,7 @@ describe("the cut of a ledger", () => {
       for (const order of [parts, parts.toReversed()]) {
         const jobs = scenarios.map((scenario) => ({ scenario, policy: "central" }));
         const ledger = createLedger({
+          earlier: [],
           jobs,
           seeds: { first: 1, last: 6 },
           failuresMax: 2,

@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
-import { expectedViolations, findingsOf } from "../../../../sim/campaign/search/findings.ts";
-import { createHunt, type HuntOptions } from "../../../../sim/campaign/search/hunt/hunt.ts";
-import { harnessModule, invariants, systems, toyScenario } from "../toy-harness.ts";
-import { defined } from "../../../support/defined.ts";
+import { documentOf } from "../../../sim/campaign/search/document/document.ts";
+import { expectedViolations, findingsOf } from "../../../sim/campaign/search/findings.ts";
+import { createHunt, type HuntOptions } from "../../../sim/campaign/search/hunt.ts";
+import { harnessModule, invariants, systems, toyScenario } from "./toy-harness.ts";
+import { defined } from "../../support/defined.ts";
 
 const isExpected = expectedViolations({ systems, invariants }, false);
 const round = { workers: 0, systemsModule: harnessModule, timeBudgetMs: 300 };
@@ -27,10 +28,17 @@ test("a hunt stops for what is broken for the first time, and goes on after it w
   expect(hunt.seedCount).toBeGreaterThan(before);
 
   const { timings } = hunt.report();
-  const busyMs = timings.rows.map((row) => row.busyMs);
-  const documentRows = hunt.report().rows.map((row) => ({ ...row, file: "", mustHold: [], reachable: [] }));
   const lastSeed = hunt.report().seeds.last;
-  const earlier = { rows: documentRows, timings: { ...timings, busyMs }, lastSeed, findings: failures };
+  const earlier = documentOf(hunt.report(), {
+    jobs: [],
+    isStrict: false,
+    shard: null,
+    regressions: { replayed: 0, wrong: [] },
+    keptPlans: [],
+    invariants: invariants.map(({ name }) => name),
+    isExpected,
+    systems,
+  });
   const next = huntOf(["promising"], earlier);
   expect(next.seedCount).toBe(hunt.seedCount);
   await next.round(round);

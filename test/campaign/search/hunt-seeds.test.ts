@@ -1,7 +1,7 @@
 import { fc, test as propertyTest } from "@fast-check/vitest";
 import { expect, test } from "vitest";
-import { createHuntSeeds } from "../../../../sim/campaign/search/hunt/hunt-seeds.ts";
-import { countSeeds } from "../../../../sim/engine/registry/job.ts";
+import { createHuntSeeds } from "../../../sim/campaign/search/hunt.ts";
+import { countSeeds } from "../../../sim/engine/registry/job.ts";
 
 test("a hunt on one machine takes one seed after the other, and goes on after the last one", () => {
   const seeds = createHuntSeeds({ index: 1, count: 1 }, 0);

@@ -1,0 +1,127 @@
+import { performance } from "node:perf_hooks";
+import { type Job, type SeedRange, SEEDS_MAX, type Shard } from "../../engine/registry/job.ts";
+import { type CampaignOptions, type CampaignReport, runCampaign } from "./campaign.ts";
+import { type CampaignDocument, documentFindings } from "./document/document.ts";
+import { type Finding, type IsExpected, rowFindings } from "./findings.ts";
+import { rowOf } from "./ledger.ts";
+import { createSchedule } from "./schedule.ts";
+
+export interface HuntOptions {
+  readonly jobs: readonly Job[];
+  readonly isStrict: boolean;
+  readonly isExpected: IsExpected;
+  /** Which of several machines this is. */
+  readonly shard: Shard;
+  /** Of a new hunt. Default: 1. */
+  readonly firstSeed?: number | undefined;
+  /** The report of the hunt when it was last stopped. */
+  readonly earlier: CampaignDocument | null;
+}
+
+/** A campaign without a last seed. It runs in rounds, between which others can use this thread. */
+export interface Hunt {
+  /** Runs until its time is up, the signal comes, or a policy breaks something for the first time. */
+  round(options: Omit<CampaignOptions, "jobs" | "seeds">): Promise<void>;
+  /** Everything up to the latest checkpoint, or to the end of the latest round. */
+  report(): CampaignReport;
+  readonly seedCount: number;
+}
+
+export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, earlier }: HuntOptions): Hunt {
+  const { elapsedMs = 0, busyMs = [] } = earlier?.timings ?? {};
+  const startedMs = performance.now() - elapsedMs;
+  const { first, last } = earlier?.campaign.seeds ?? { first: firstSeed, last: firstSeed - 1 };
+  const seeds = createHuntSeeds(shard, last, first);
+  let soFar: Pick<CampaignReport, "rows" | "timings"> = {
+    rows: earlier?.rows ?? [],
+    timings: { workers: 0, elapsedMs, rows: busyMs.map((ms) => ({ busyMs: ms })) },
+  };
+  const claims = jobs.map(({ scenario, policy, weight = scenario.weight }) => {
+    const row = soFar.rows.find((each) => each.scenario === scenario.name && each.policy === policy);
+    return { weight, behaviour: row?.tally.behaviour };
+  });
+  const schedule = createSchedule(claims, (count) => seeds.take(count));
+  const failures = new Set(earlier === null ? [] : documentFindings(earlier).flatMap(failureName));
+
+  return {
+    async round({ signal, onCheckpoint, ...options }) {
+      const failed = new AbortController();
+      soFar = await runCampaign({
+        ...options,
+        jobs,
+        isStrict,
+        seeds: { first: seeds.last + 1, last: seeds.last + SEEDS_MAX },
+        schedule,
+        earlier: soFar,
+        signal: AbortSignal.any([failed.signal, ...(signal === undefined ? [] : [signal])]),
+        onCheckpoint(report) {
+          soFar = report;
+          onCheckpoint?.(report);
+        },
+        onResults(jobIndex, { tally, failedSeeds }) {
+          if (failedSeeds.length === 0) return;
+          const knownCount = failures.size;
+          const found = rowFindings(rowOf(jobs[jobIndex] as Job, tally, true), isExpected);
+          for (const name of found.flatMap(failureName)) failures.add(name);
+          if (failures.size > knownCount) failed.abort();
+        },
+      });
+      schedule.abandonOpen();
+    },
+    report() {
+      const { rows, timings } = soFar;
+      const hasRun = (_: unknown, index: number): boolean => rows[index]?.tally.seedCount !== 0;
+      // Whatever a hunt has run, it has run completely: it has no other seeds.
+      return {
+        seeds: { first, last: Math.max(first, seeds.last) },
+        isComplete: true,
+        stoppedBy: null,
+        rows: rows.filter(hasRun).map((row) => ({ ...row, isComplete: true })),
+        timings: { ...timings, elapsedMs: performance.now() - startedMs, rows: timings.rows.filter(hasRun) },
+      };
+    },
+    get seedCount() {
+      return soFar.rows.reduce((sum, { tally }) => sum + tally.seedCount, 0);
+    },
+  };
+}
+
+/** What was broken by whom, in whatever way. Nothing for what is expected. */
+function failureName({ policy, kind, name, isExpected }: Finding): string[] {
+  return isExpected ? [] : [JSON.stringify([policy, kind, name])];
+}
+
+/**
+ * The seeds of a hunt, which has no last one. Each run takes the next seeds, whatever its job is, so a larger seed ran
+ * later. Several machines take turns in blocks, so their seeds are never the same, and are in the order of time too.
+ */
+interface HuntSeeds {
+  /** @param count how many at most */
+  take(count: number): SeedRange;
+  /** The last seed that was taken. */
+  readonly last: number;
+}
+
+const BLOCK = 100;
+
+/**
+ * @param last the last seed that an earlier part of the hunt has run; `firstSeed - 1` if there was none
+ * @param firstSeed the first seed of the first machine
+ */
+export function createHuntSeeds({ index, count }: Shard, last: number, firstSeed = 1): HuntSeeds {
+  const round = BLOCK * count;
+  const endOf = (turn: number): number => firstSeed - 1 + turn * round + index * BLOCK;
+  let turn = last < firstSeed ? -1 : Math.floor((last - firstSeed) / round);
+  let next = last + 1;
+  return {
+    take(wanted) {
+      if (turn < 0 || next > endOf(turn)) next = endOf(++turn) - BLOCK + 1;
+      const first = next;
+      next = Math.min(endOf(turn) + 1, first + wanted);
+      return { first, last: next - 1 };
+    },
+    get last() {
+      return next - 1;
+    },
+  };
+}
