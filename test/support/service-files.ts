@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll } from "vitest";
-import { systems } from "../../sim/cache/index.ts";
+import { loaders, systems } from "../../sim/cache/index.ts";
 import { invariants } from "../../sim/cache/invariants/index.ts";
 import { policyPath } from "../../sim/cli/user-subjects.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
@@ -30,7 +30,7 @@ export function createServiceFiles(): ServiceFiles {
       writeFileSync(join(folder, name), text);
       return policyPath(relative(process.cwd(), join(folder, name)), process.cwd());
     },
-    load: (policy) => withSubjectFiles({ systems, invariants }, [policy]),
+    load: (policy) => withSubjectFiles({ systems, invariants, loaders }, [policy]),
   };
 }
 
@@ -58,7 +58,7 @@ export async function runCalls(
 
 /** The plan of a seed, and what runs it. */
 export async function drawn(policy: string, scenario: string, seed = 1) {
-  const registry = await withSubjectFiles({ systems, invariants }, [policy]);
+  const registry = await withSubjectFiles({ systems, invariants, loaders }, [policy]);
   const plan = planOf(registry, { scenario: loadedScenario(scenario), policy }, seed);
   return { registry, plan, options: optionsFor(registry, plan) };
 }
