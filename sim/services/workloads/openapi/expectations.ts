@@ -3,6 +3,7 @@
  * rename or hide a resource, and a deletion may cascade. So nothing is expected of one that any write may have reached.
  */
 import { type Created, type Exchange, isChange, isNotFound, isSuccess } from "./exchange.ts";
+import { indexBy } from "./index-by.ts";
 import { leavesOf } from "./json.ts";
 import { createRelations } from "./relations.ts";
 import type { Route } from "./routes.ts";
@@ -37,36 +38,37 @@ export function expectationsOf(
       (each.route.method !== "GET" && !isNotFound(each) && each.status !== 401),
   );
   const creations = exchanges.filter(isCreated);
-  const sent = new Map(writes.map((write) => [write, sentBy(write)]));
-  const sends = (write: Exchange, value: string): boolean => sent.get(write)?.includes(value) === true;
-  const isUnknown = (write: Exchange): boolean => isSuccess(write) && !isUnderstood(write.route);
+  const senders = indexBy(writes, sentBy);
+  const sends = (write: Exchange, value: string): boolean => sentBy(write).includes(value);
+  const writesAt = indexBy(writes, ({ path }) => [path]);
+  const creationsOf = indexBy(creations, ({ created }) => [created.path]);
+  const claimsOf = indexBy(writes, ({ created }) => [created?.path]);
+  const unknown = writes.filter((write) => isSuccess(write) && !isUnderstood(write.route));
+  const posts = writes.filter(({ route }) => route.method === "POST");
+  const hasDeleted = (write: Exchange): boolean => write.route.method === "DELETE" && isSuccess(write);
   const relations = createRelations(writes, creations);
+  const latestFirst = writes.toSorted((a, b) => Number(a.endMs < b.endMs) - Number(a.endMs > b.endMs));
+  const lastWritesTo = relations.reaching(latestFirst, (write) => write);
+  const deletionsOf = relations.reaching(writes.filter(hasDeleted), ({ path }) => path);
 
   /** The texts that only this write has sent. */
   const marksOf = (write: Exchange): string[] =>
     valuesIn(write.input.body).filter(
-      (text) =>
-        text.length >= UNIQUE_LENGTH_MIN && writes.every((other) => other === write || !sends(other, text)),
+      (text) => text.length >= UNIQUE_LENGTH_MIN && senders(text).length === 1,
     );
 
   function existence(creation: Created): Expectation[] {
     const { id, path } = creation.created;
     if (leavesOf([creation.input, creation.body]).some(([name]) => EXPIRY.test(name))) return [];
-    const mayReach = relations.writesTo(creation);
-    const mayRemove = (write: Exchange): boolean =>
-      isUnknown(write) || (write !== creation && mayReach(write));
+    const others = [...lastWritesTo(creation), ...deletionsOf(creation)].filter(
+      (write) => write !== creation,
+    );
     // The deletion of a parent may cascade later, in the background.
-    if (
-      writes.some(
-        (write) =>
-          (write.endMs >= creation.startMs ||
-            (write.route.method === "DELETE" && isSuccess(write) && write.path !== path)) &&
-          mayRemove(write),
-      )
-    )
-      return [];
-    const successors = creations.filter(
-      (each) => each !== creation && each.created.path === path && each.status === 201 && !sends(each, id),
+    const mayRemove = (write: Exchange): boolean =>
+      write.endMs >= creation.startMs || (hasDeleted(write) && write.path !== path);
+    if (others.some(mayRemove) || unknown.some(mayRemove)) return [];
+    const successors = creationsOf(path).filter(
+      (each) => each !== creation && each.status === 201 && !sends(each, id),
     );
     const shows = (read: Exchange, write: Exchange): boolean =>
       marksOf(write).some((mark) => valuesIn(read.body).includes(mark));
@@ -80,29 +82,19 @@ export function expectationsOf(
 
   function absence(creation: Created): Expectation[] {
     const { id, path } = creation.created;
-    const deletion = writes.findLast(
-      (each) =>
-        each.route.method === "DELETE" &&
-        each.path === path &&
-        isSuccess(each) &&
-        each.startMs >= creation.endMs,
-    );
+    const deletion = writesAt(path).findLast((each) => hasDeleted(each) && each.startMs >= creation.endMs);
     if (deletion === undefined || deletion.endMs === Infinity) return [];
-    const later = writes.filter(
-      (each) => each.route.method !== "DELETE" && each.endMs >= deletion.startMs && each !== creation,
-    );
-    const mayRestore = (write: Exchange): boolean =>
-      isUnknown(write) ||
-      write.created?.path === path ||
-      (isChange(write) ? relations.names(write, creation) : sends(write, id) && sends(creation, id));
-    if (later.some(mayRestore)) return [];
+    const isLater = (each: Exchange): boolean =>
+      each.route.method !== "DELETE" && each.endMs >= deletion.startMs && each !== creation;
+    const recreations = sends(creation, id) ? senders(id).filter((write) => !isChange(write)) : [];
+    if ([unknown, claimsOf(path), relations.naming(creation), recreations].some((each) => each.some(isLater)))
+      return [];
     // SQLite gives the id of a deleted row to the next one, whose response may have been lost.
     const isIdUnique =
       (id.length >= RANDOM_ID_LENGTH_MIN && /\d/.test(id)) ||
-      later.every(
-        (each) => each.route.method !== "POST" || (each.route === creation.route && isCreated(each)),
-      );
-    const marks = new Set(writes.filter((each) => each === creation || each.path === path).flatMap(marksOf));
+      posts.findLast((each) => isLater(each) && !(each.route === creation.route && isCreated(each))) ===
+        undefined;
+    const marks = new Set([creation, ...writesAt(path)].flatMap(marksOf));
     return [
       {
         creation,

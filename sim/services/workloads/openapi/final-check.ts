@@ -6,8 +6,9 @@ import type { WorkloadCall } from "../generated-workload.ts";
 import type { Baseline } from "./baseline.ts";
 import { answerText, type Created, type Exchange, isFailure, isSuccess } from "./exchange.ts";
 import { expectationsOf } from "./expectations.ts";
+import { indexBy } from "./index-by.ts";
 import { leavesOf } from "./json.ts";
-import { lostEntry } from "./lists.ts";
+import { lostEntries } from "./lists.ts";
 import { isMissing, logIn, read, readBack, type Reader, type Reading, retried, send } from "./read-back.ts";
 import type { Session } from "./session.ts";
 
@@ -77,11 +78,12 @@ async function check(reader: Reader, baseline: Baseline, checked: Checked): Prom
     reported.add(key);
   }
   if (readings.some(({ verdict }) => verdict === "failed")) return;
-  for (const route of baseline.inLists) {
-    const lost = await lostEntry(reader, route, baseline.inLists);
-    if (lost !== undefined) problems.push(unlisted(lost.post, lost.answer));
-  }
+  for await (const { post, answer } of lostEntries(reader, baseline.inLists))
+    problems.push(unlisted(post, answer));
 
+  const creatorsOf = indexBy(session.api.routes, ({ creates }) => [creates?.kind]);
+  const isRenewed = (each: Exchange): boolean => each.operation === reader.id && isSuccess(each);
+  const renewed = new Set(session.exchanges.filter(isRenewed).map(({ route }) => route.creates?.kind));
   for (const machine of session.api.machines) {
     for (const [route, inputs] of baseline.healthy) {
       const attempt = (count: number): Promise<Exchange> =>
@@ -91,14 +93,13 @@ async function check(reader: Reader, baseline: Baseline, checked: Checked): Prom
           session.fill(route, inputs[count % inputs.length] ?? {}, reader.id),
         );
       // An older resource may be gone, or in a state that the run without faults has not tried.
-      const isFresh = route.slots.every(({ kind }) => {
-        const creations = session.exchanges.filter((each) => each.route.creates?.kind === kind);
-        const isCreatable = session.api.routes.some((each) => each !== route && each.creates?.kind === kind);
-        return !isCreatable || creations.some((each) => each.operation === reader.id && isSuccess(each));
-      });
+      const isFresh = route.slots.every(
+        ({ kind }) => renewed.has(kind) || creatorsOf(kind).every((each) => each === route),
+      );
       if (!isFresh) continue;
       const answer = await retried(reader, attempt, (each) => !isFailure(each));
       checked.calls++;
+      if (isSuccess(answer)) renewed.add(route.creates?.kind);
       if (isFailure(answer)) return void problems.push(failure(answer));
     }
   }

@@ -1,9 +1,20 @@
 /** Finds lost entries of a collection that has only `POST /notes` and `GET /notes`, by the texts that were sent. */
 import { type Exchange, isSuccess } from "./exchange.ts";
+import { indexBy } from "./index-by.ts";
 import { leavesOf } from "./json.ts";
 import { type Reader, retried, send } from "./read-back.ts";
 import type { Route } from "./routes.ts";
 import type { Session } from "./session.ts";
+
+interface Entry {
+  readonly post: Exchange;
+  readonly isIn: (list: Exchange) => boolean;
+}
+
+interface Loss {
+  readonly post: Exchange;
+  readonly answer: Exchange;
+}
 
 const MARK_LENGTH_MIN = 8;
 
@@ -18,27 +29,36 @@ function listOf(route: Route, { api: { routes } }: Session): Route | undefined {
   return routes.find(({ method, path }) => method === "GET" && path === route.path);
 }
 
-/** The acknowledged posts that have a text of their own, and that no write of another kind can have removed. */
-function entriesOf(route: Route, { exchanges }: Session, mayRemove: (route: Route) => boolean) {
+/** By route, the acknowledged posts that have a text of their own, and that no write of another kind can have removed. */
+function entriesIn({ exchanges }: Session, mayRemove: (route: Route) => boolean): (route: Route) => Entry[] {
   const writes = exchanges.filter((each) => each.route.method !== "GET");
-  const sent = writes.flatMap(({ input }) => textsIn(input.body));
-  return writes.flatMap((post) => {
-    if (post.route !== route || !isSuccess(post) || post.endMs === Infinity) return [];
-    if (writes.some((each) => each.endMs >= post.startMs && mayRemove(each.route))) return [];
-    const marks = textsIn(post.input.body).filter(
-      (text) => text.length >= MARK_LENGTH_MIN && sent.indexOf(text) === sent.lastIndexOf(text),
-    );
-    const isIn = ({ body }: Exchange): boolean => marks.some((mark) => JSON.stringify(body).includes(mark));
-    return marks.length === 0 ? [] : [{ post, isIn }];
-  });
+  const sendings = indexBy(
+    writes.flatMap(({ input }) => textsIn(input.body)),
+    (text) => [text],
+  );
+  const writesOf = indexBy(writes, ({ route }) => [route]);
+  const removedUntilMs = writes.reduce(
+    (ms, each) => (mayRemove(each.route) ? Math.max(ms, each.endMs) : ms),
+    -Infinity,
+  );
+  return (route) =>
+    writesOf(route).flatMap((post) => {
+      if (!isSuccess(post) || post.endMs === Infinity || post.startMs <= removedUntilMs) return [];
+      const marks = textsIn(post.input.body).filter(
+        (text) => text.length >= MARK_LENGTH_MIN && sendings(text).length === 1,
+      );
+      const isIn = ({ body }: Exchange): boolean => marks.some((mark) => JSON.stringify(body).includes(mark));
+      return marks.length === 0 ? [] : [{ post, isIn }];
+    });
 }
 
 /** The routes of which the list shows every entry, after a run without faults. */
 export async function listedRoutes(reader: Reader): Promise<Set<Route>> {
   const listed = new Set<Route>();
+  const entriesOf = entriesIn(reader.session, () => false);
   for (const route of reader.session.api.routes) {
     const list = listOf(route, reader.session);
-    const entries = list === undefined ? [] : entriesOf(route, reader.session, () => false);
+    const entries = list === undefined ? [] : entriesOf(route);
     if (list === undefined || entries.length < 2) continue;
     const answer = await send(reader, list, {});
     if (entries.every(({ isIn }) => isIn(answer))) listed.add(route);
@@ -49,13 +69,17 @@ export async function listedRoutes(reader: Reader): Promise<Set<Route>> {
 export const hasLists = (session: Session): boolean =>
   session.api.routes.some((route) => listOf(route, session) !== undefined);
 
+/** One for each route at most. */
+export async function* lostEntries(reader: Reader, listed: ReadonlySet<Route>): AsyncGenerator<Loss> {
+  const entriesOf = entriesIn(reader.session, (each) => !listed.has(each) && each.creates === undefined);
+  for (const route of listed) {
+    const lost = await lostEntry(reader, route, entriesOf(route));
+    if (lost !== undefined) yield lost;
+  }
+}
+
 /** A list may be one page, or filtered. So an entry is lost only if the same request now adds it to the list, and displaces nothing. */
-export async function lostEntry(
-  reader: Reader,
-  route: Route,
-  listed: ReadonlySet<Route>,
-): Promise<{ readonly post: Exchange; readonly answer: Exchange } | undefined> {
-  const entries = entriesOf(route, reader.session, (each) => !listed.has(each) && each.creates === undefined);
+async function lostEntry(reader: Reader, route: Route, entries: readonly Entry[]): Promise<Loss | undefined> {
   if (entries.length === 0) return undefined;
   const list = (): Promise<Exchange> => send(reader, listOf(route, reader.session) as Route, {});
   const answer = await retried(

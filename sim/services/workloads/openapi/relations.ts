@@ -1,13 +1,27 @@
 /** Which resources a write may reach, judged by the ids in requests and responses. In doubt, it may. */
 import { type Created, type Exchange, isChange } from "./exchange.ts";
+import { append, indexBy } from "./index-by.ts";
 import { leavesOf, plainName, stemOf } from "./json.ts";
 
 export interface Relations {
-  names(write: Exchange, resource: Created): boolean;
-  /** Returns whether a write may reach the resource, or one that it belongs to. */
-  writesTo(resource: Created): (write: Exchange) => boolean;
+  /** The changes that have the resource as their target. */
+  naming(resource: Created): readonly Exchange[];
+  /**
+   * Returns which of these writes may reach a resource, or one that it belongs to: at least the first two with different labels.
+   * So the first is known also if those with one label are left out.
+   */
+  reaching(
+    writes: readonly Exchange[],
+    labelOf: (write: Exchange) => unknown,
+  ): (resource: Created) => readonly Exchange[];
   shareParent(a: Created, b: Created): boolean;
 }
+
+/** The resources that an id may stand for, such as `note/7`. Equal mentions are the same array. */
+type Mention = readonly string[];
+
+/** Stands for the kinds that no request has named together with the id. */
+const OTHER_KINDS = "*";
 
 export function createRelations(writes: readonly Exchange[], creations: readonly Created[]): Relations {
   const kinds = new Set(
@@ -15,18 +29,34 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
   );
   const keyOf = ({ route, created }: Created): string => `${route.creates?.kind}/${created.id}`;
   const created = new Set(writes.map(({ route }) => route.creates?.kind));
+  const ids = new Set(creations.map((each) => each.created.id));
+  const known = new Map<string, string[]>();
+  /** By id. They are filled when all requests have been read. */
+  const named = new Map<string, string[]>();
+  const open: { readonly keys: string[]; readonly id: string; readonly except: string | undefined }[] = [];
 
-  /** Tables count their rows alike, so a number stands for one kind of resource if its name says which. */
-  function keysOf(kind: string, value: unknown): string[] {
-    const isKnown = created.has(kind) && /^\d+$/.test(String(value));
-    return (isKnown ? [kind] : [...kinds]).map((each) => `${each}/${String(value)}`);
+  function exactly(kind: string | undefined, id: string): Mention {
+    const key = `${kind}/${id}`;
+    if (!known.has(key)) append(named, id, key);
+    return known.get(key) ?? (known.set(key, [key]).get(key) as Mention);
   }
 
-  const inPath = ({ route, input }: Exchange): string[][] =>
-    route.slots.map(({ kind, name }) => keysOf(kind, input.path?.[name]));
+  /** Tables count their rows alike, so a number stands for one kind of resource if its name says which. */
+  function mentionOf(kind: string, value: unknown, except?: string): Mention {
+    const id = String(value);
+    if (created.has(kind) && /^\d+$/.test(id)) return exactly(kind, id);
+    const name = `${OTHER_KINDS} but ${except}/${id}`;
+    const keys = known.get(name) ?? [`${OTHER_KINDS}/${id}`];
+    if (!known.has(name)) open.push({ keys, id, except });
+    known.set(name, keys);
+    return keys;
+  }
+
+  const inPath = ({ route, input }: Exchange): Mention[] =>
+    route.slots.map(({ kind, name }) => mentionOf(kind, input.path?.[name]));
 
   /** @param own the kind of the outermost `id` */
-  function inData(data: unknown, own: string): string[] {
+  function inData(data: unknown, own: string): Mention[] {
     const leaves = leavesOf(data).map(([name, value]) => [plainName(name), value] as const);
     const ownAt = leaves.findIndex(([name]) => name === "id");
     return leaves.flatMap(([name, value], at) => {
@@ -34,64 +64,89 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
       const isReference =
         kinds.has(kind) ||
         /ids?$|^parent|^owner|^author$|^$/.test(name) ||
-        (typeof value === "string" && creations.some((each) => each.created.id === value));
+        (typeof value === "string" && ids.has(value));
       // The `userId` of a note names no other note, also if no route is about users.
       const isOfUser = name === "userid" && !/user|account|member|profile|customer/.test(own);
-      return isReference ? keysOf(kind, value).filter((key) => !isOfUser || !key.startsWith(`${own}/`)) : [];
+      return isReference ? [mentionOf(kind, value, isOfUser ? own : undefined)] : [];
     });
   }
 
-  const sentBy = ({ route, input }: Exchange): string[] =>
+  const sentBy = ({ route, input }: Exchange): Mention[] =>
     inData([input.query, input.body], route.creates ? "" : route.kind);
-  const mentions = new Map(
-    writes.map((write) => [
-      write,
-      [...inPath(write).flat(), ...sentBy(write), ...inData(write.body, write.route.kind)],
-    ]),
-  );
   /** `PATCH /lists/1/tasks/2` changes the task. `POST /lists/1/merge` may change all that it names. */
   const targets = new Map(
     writes
       .filter(isChange)
       .map((write) => [
         write,
-        write.route.isItem ? (inPath(write).at(-1) ?? []) : [...inPath(write).flat(), ...sentBy(write)],
+        write.route.isItem ? inPath(write).slice(-1) : [...inPath(write), ...sentBy(write)],
       ]),
   );
-
-  /** By resource, what it may belong to. */
-  const owners = new Map<string, string[]>();
-  for (const [write, keys] of [
+  /** What a write has changed or created may belong to all that the write mentions. */
+  const links = [
     ...targets,
-    ...creations.map((each): [Exchange, string[]] => [each, [keyOf(each)]]),
-  ])
-    for (const key of keys) owners.set(key, [...(owners.get(key) ?? []), ...(mentions.get(write) ?? [])]);
+    ...creations.map((each) => [each, [exactly(each.route.creates?.kind, each.created.id)]] as const),
+  ].map(([write, owned]) => ({
+    owned,
+    owners: [...inPath(write), ...sentBy(write), ...inData(write.body, write.route.kind)],
+  }));
+  for (const { keys, id, except } of open)
+    keys.push(...(named.get(id) ?? []).filter((key) => key !== `${except}/${id}`));
+
+  const mentionsOf = indexBy<string, Mention>(known.values(), (keys) => keys);
+  const linksFrom = indexBy(links, ({ owners }) => owners);
+  const linksTo = indexBy(links, ({ owned }) => owned);
+  const changesOf = indexBy(targets.keys(), (write) => targets.get(write) ?? []);
+  const creationsAt = indexBy(creations, ({ path }) => [path]);
+
+  /** What a write to a whole collection, such as `POST /tasks/purge`, may change. */
+  function inCollections(write: Exchange): string[] {
+    const { route, path } = write;
+    if (!targets.has(write) || route.isItem || /search|query|count/i.test(route.path)) return [];
+    return Array.from(path, (_, at) => creationsAt(path.slice(0, at + 1)))
+      .flat()
+      .filter((each) => route.slots.length <= each.route.slots.length)
+      .map(keyOf);
+  }
+
+  /** A deletion may also take along what its target refers to, such as the address of an order. */
+  function takenAlong(write: Exchange): Set<Mention> {
+    const keys =
+      write.route.method === "DELETE" && write.route.isItem ? (targets.get(write) ?? []).flat() : [];
+    return new Set([...new Set(keys.flatMap(mentionsOf))].flatMap(linksTo).flatMap(({ owners }) => owners));
+  }
 
   return {
-    names: (write, resource) => targets.get(write)?.includes(keyOf(resource)) === true,
-    shareParent: (a, b) => sentBy(a).some((key) => sentBy(b).includes(key)),
-    writesTo(resource) {
-      const related = new Set([keyOf(resource)]);
-      for (const key of related) for (const owner of owners.get(key) ?? []) related.add(owner);
-      return (write) => {
-        const keys = targets.get(write) ?? [];
-        if (keys.some((key) => related.has(key))) return true;
-        // A deletion may also take along what its target refers to, such as the address of an order.
-        if (write.route.method === "DELETE" && write.route.isItem)
-          return keys.some((key) => owners.get(key)?.includes(keyOf(resource)));
-        // A write to the whole collection, such as `POST /tasks/purge`.
-        const isBulk =
-          targets.has(write) && !write.route.isItem && !/search|query|count/i.test(write.route.path);
-        return (
-          isBulk &&
-          creations.some(
-            (each) =>
-              related.has(keyOf(each)) &&
-              write.route.slots.length <= each.route.slots.length &&
-              write.path.startsWith(each.path),
-          )
-        );
-      };
+    naming: (resource) => mentionsOf(keyOf(resource)).flatMap(changesOf),
+    shareParent: (a, b) =>
+      sentBy(a)
+        .flat()
+        .some((key) => sentBy(b).flat().includes(key)),
+    reaching(candidates, labelOf) {
+      // A write goes from its targets to all that belongs to them, and stops where it adds nothing. So each step is taken twice at most.
+      const [changed, passed, taken] = [createMarks(labelOf), createMarks(labelOf), createMarks(labelOf)];
+      for (const write of candidates) {
+        const reached: Mention[] = [...(targets.get(write) ?? []), inCollections(write)];
+        for (const mention of reached) {
+          const keys = changed.add(mention, write) ? mention.filter((key) => changed.add(key, write)) : [];
+          for (const owner of keys.flatMap(mentionsOf))
+            if (passed.add(owner, write)) for (const { owned } of linksFrom(owner)) reached.push(...owned);
+        }
+        for (const mention of takenAlong(write)) taken.add(mention, write);
+      }
+      return (resource) => [...changed.of(keyOf(resource)), ...mentionsOf(keyOf(resource)).flatMap(taken.of)];
     },
   };
+}
+
+/** Keeps the first two writes with different labels for each resource or mention. */
+function createMarks(labelOf: (write: Exchange) => unknown) {
+  const marks = new Map<string | Mention, Exchange[]>();
+  const of = (marked: string | Mention): readonly Exchange[] => marks.get(marked) ?? [];
+  function add(marked: string | Mention, write: Exchange): boolean {
+    const isNew = of(marked).length < 2 && of(marked).every((each) => labelOf(each) !== labelOf(write));
+    if (isNew) append(marks, marked, write);
+    return isNew;
+  }
+  return { of, add };
 }
