@@ -43,7 +43,7 @@ export async function discover(
   const [{ name, folder, launch, healthPath }] = draft.apps;
   const descriptions: Description[] = [];
   for (const path of descriptionFiles(folder).map((each) => pathFrom(draft.root, each)))
-    descriptions.push(...(await tryDescription(path, path, file, draft.notes)));
+    descriptions.push(...tryDescription(path, path, file, draft.notes));
   const texts = isAbsolute(launch.program) ? textsIn(launch.program) : [];
   const paths = [healthPath ?? "", ...texts]
     .flatMap((text) => /^(?:[A-Z]+ )?(\/[\w:/-]+)$/.exec(text)?.[1] ?? [])

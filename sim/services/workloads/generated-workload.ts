@@ -99,6 +99,10 @@ export function listed(names: readonly string[]): string {
   return names.slice(0, NAMES_SHOWN).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
 }
 
+/** No note if there is nothing to list. */
+export const noteOf = (text: string, names: readonly string[]): string[] =>
+  names.length === 0 ? [] : [`${text}: ${listed(names)}`];
+
 /** A note that is not true of all variants names its own. */
 export function notesOf(byVariant: ReadonlyMap<string, { readonly notes: readonly string[] }>): string[] {
   const isShared = (note: string): boolean =>

@@ -96,12 +96,25 @@ test("a description in memory may stand beside written operations, and supply th
   expect(history.find(({ client }) => client === "audit-web")?.output).toMatchObject({ status: 200 });
 });
 
+test("the notes name what is not checked of the schemas", async () => {
+  const schema = '{ $ref: "#/text", minLength: 1 }';
+  const paths = `{ "/a": { get: { responses: { 200: { content: { "application/json": { schema: ${schema} } } } } } } }`;
+  const system = systemWith(`openapi({ openapi: "3.0.3", text: { format: "uuid" }, paths: ${paths} })`);
+  expect((await drawn(system, "calm")).options.system.notes?.join("\n")).toMatch(
+    /ignored beside a \$ref.*: minLength\n.*not checked in responses: format\n/,
+  );
+});
+
 test.each([
   ["openapi(api, { port: 81 })", "but web listens on port 80"],
   ['openapi("GET /docs")', "GET /docs got HTTP 404"],
   ['openapi("GET /a")', "expected YAML or JSON, got HTML"],
   ['openapi(api, { exclude: ["GET /b"] })', 'no operation matches "GET /b"'],
   ['openapi(api, { exclude: ["* /a"] })', "there is no operation to call"],
+  [
+    'openapi({ ...api, paths: Object.fromEntries(Array.from({ length: 2001 }, (_, at) => ["/" + at, { get: {} }])) })',
+    "2001 operations are more than the limit of 2000",
+  ],
   ["openapi(api, { logIn() {} })", '"logIn"'],
   [
     'openapi(api, { login: () => ({ authorization: "Bearer " + api.token }) })',

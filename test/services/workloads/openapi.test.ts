@@ -19,12 +19,12 @@ const taking = (schema: unknown, type = "application/json"): Route =>
   routeOf({ requestBody: { content: { [type]: { schema } } } });
 
 describe("a description", () => {
-  test("may be spread over files, in any usual encoding", async () => {
+  test("may be spread over files, in any usual encoding", () => {
     const folder = writeProject({
       "my api/main.yaml": '\uFEFFopenapi: 3.0.0\r\npaths: { $ref: "pâths.yml#/all" }\r\n',
     });
     writeFileSync(join(folder, "my api/pâths.yml"), "\uFEFFall: { /é: { get: {} } }", "utf16le");
-    const { document } = await readDescription("./my api/main.yaml", join(folder, "a.sim.ts"));
+    const { document } = readDescription("./my api/main.yaml", join(folder, "a.sim.ts"));
     expect(document["paths"]).toEqual({ "/é": { get: {} } });
   });
 
@@ -36,12 +36,9 @@ describe("a description", () => {
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/a.json`;
     const file = join(writeProject({ "b.json": JSON.stringify({ $ref: url }) }), "a.sim.ts");
     const given = { openapi: "3.1.0", a: { $ref: url }, b: { $ref: "b.json" } };
-    expect((await readDescription(given, file)).unfollowed).toEqual([url]);
-    expect((await readDescription(Buffer.from(JSON.stringify(given)), file)).unfollowed).toEqual([
-      "b.json",
-      url,
-    ]);
-    await expect(readDescription(url, file)).rejects.toThrow("never downloaded");
+    expect(readDescription(given, file).unfollowed).toEqual([url]);
+    expect(readDescription(Buffer.from(JSON.stringify(given)), file).unfollowed).toEqual(["b.json", url]);
+    expect(() => readDescription(url, file)).toThrow("never downloaded");
     expect(requests).toBe(0);
   });
 
@@ -51,10 +48,11 @@ describe("a description", () => {
     ["openapi: 3.0.0\na: [1\nb: 2", "at line 3"],
     ['openapi: 3.0.0\na: { $ref: "#/nothing" }', "#/nothing"],
     ["openapi: 3.0.0\na: { $ref: other.yaml }", "cannot read other.yaml"],
-  ])("%j is refused", async (text, message) => {
-    await expect(
-      readDescription("api.yaml", join(writeProject({ "api.yaml": text }), "a.ts")),
-    ).rejects.toThrow(message);
+    ['openapi: 3.0.0\na: { $ref: "#/a" }', "leads back to itself"],
+  ])("%j is refused", (text, message) => {
+    expect(() => readDescription("api.yaml", join(writeProject({ "api.yaml": text }), "a.ts"))).toThrow(
+      message,
+    );
   });
 });
 
@@ -179,6 +177,35 @@ describe("resources", () => {
       "",
     );
     expect(filled).toEqual({ path: { category: 7, noteSlug: "hi" }, body: { category_id: 7 } });
+  });
+
+  test("of many kinds are judged without comparing each request with each other", () => {
+    const readsWith = (count: number): number => {
+      let reads = 0;
+      const exchanges = Array.from({ length: count }, (_, at): Exchange => {
+        const route = {
+          ...named("POST /categories"),
+          creates: { kind: `k${at}`, read: undefined, links: {} },
+        };
+        const [path, id] = [`/k${at}`, `x${at}`];
+        const created = { id, read: {}, path: `${path}/${id}` };
+        const exchange = {
+          operation: "",
+          route,
+          input: {},
+          path,
+          startMs: at,
+          endMs: at,
+          status: 201,
+          body: { id },
+          created,
+        };
+        return new Proxy(exchange, { get: (target, key) => (reads++, Reflect.get(target, key) as unknown) });
+      });
+      expect(expectationsOf(exchanges, () => true)).toHaveLength(count);
+      return reads;
+    };
+    expect(readsWith(200) / readsWith(20)).toBeLessThan(11);
   });
 
   test.each<[string, Step[], string[]]>([

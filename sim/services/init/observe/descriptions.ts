@@ -23,14 +23,14 @@ const USUAL_PATHS = ["/openapi.json", "/swagger.json", "/api-docs.json", "/api-d
 export const descriptionFiles = (folder: string): string[] => findNamed(folder, FILE);
 
 /** Empty if it is none. @param file the machine file */
-export async function tryDescription(
+export function tryDescription(
   source: string,
   content: string | Uint8Array,
   file: string,
   notes: Set<string>,
-): Promise<Description[]> {
+): Description[] {
   try {
-    return [{ source, routes: routesOf((await readDescription(content, file)).document) }];
+    return [{ source, routes: routesOf(readDescription(content, file).document) }];
   } catch (error) {
     if (!(error instanceof WorkloadError)) throw error;
     if (!error.message.includes("is not OpenAPI")) notes.add(`${source} is not used: ${error.message}`);

@@ -1,6 +1,6 @@
 /** Finds a body that a route accepts: adds the fields that the program reads or asks for, and changes those that it complains of. */
 import { fieldsOf, isObject, listOf, mapFields, plainName, textOf } from "../../workloads/openapi/json.ts";
-import { partsOf } from "../../workloads/openapi/schema-arbitrary.ts";
+import { partsOf } from "../../workloads/openapi/schema-keywords.ts";
 import { FORMATS, type Shape } from "../../workloads/route-table.ts";
 
 export interface Answer {

@@ -2,10 +2,11 @@
 import { createDraw } from "../../../engine/kernel/draw.ts";
 import { Secrets } from "../../../engine/text/secrets.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
-import { listed, WorkloadError } from "../generated-workload.ts";
+import { listed, noteOf, WorkloadError } from "../generated-workload.ts";
 import { waitUntilListening } from "../listening.ts";
 import { answerText, type Exchange, isFailure, isSuccess } from "./exchange.ts";
 import { expectationsOf } from "./expectations.ts";
+import { indexBy } from "./index-by.ts";
 import { drawInput, type Input } from "./inputs.ts";
 import { hasLists, listedRoutes } from "./lists.ts";
 import { isMissing, logIn, read, readBack, type Reader, type Reading, send } from "./read-back.ts";
@@ -74,7 +75,7 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
   );
   const inLists = await listedRoutes(reader);
 
-  const callsOf = (route: Route) => calls.filter((each) => each.route === route);
+  const callsOf = indexBy(calls, ({ route }) => [route]);
   const succeeded = api.routes.filter((route) => callsOf(route).some(isSuccess));
   const failed = api.routes.flatMap((route) => callsOf(route).find(isFailure) ?? []);
   const refused = api.routes.filter(
@@ -90,8 +91,6 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
   const deletable = judge(readings.filter(({ deletion }) => deletion !== undefined));
   const creations = (routes: readonly Route[]): string =>
     routes.length === 0 ? "nothing" : `what ${listed(routes.map(({ label }) => label))} creates`;
-  const note = (text: string, items: readonly string[]): string[] =>
-    items.length === 0 ? [] : [`${text}: ${listed(items)}`];
   return {
     succeeded: new Set(succeeded),
     healthy: new Map(
@@ -113,13 +112,13 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
     logsInAgain: secondRefusal === null,
     notes: [
       `without faults, ${succeeded.length} of ${api.routes.length} operations succeed (${calls.filter(isSuccess).length} of ${calls.length} requests)`,
-      ...note(
+      ...noteOf(
         "always refused (see login, values and basePath)",
         refused.flatMap((route) => callsOf(route).slice(-1).map(described)),
       ),
-      ...note("failed without faults, so not checked for 5xx", failed.map(described)),
-      ...note("created and not readable even without faults", durable.exceptions),
-      ...note("deleted and not gone even without faults", deletable.exceptions),
+      ...noteOf("failed without faults, so not checked for 5xx", failed.map(described)),
+      ...noteOf("created and not readable even without faults", durable.exceptions),
+      ...noteOf("deleted and not gone even without faults", deletable.exceptions),
       ...(secondRefusal === null
         ? []
         : [`a second ${secondRefusal}; exclude operations that change the account`]),

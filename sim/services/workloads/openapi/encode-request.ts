@@ -2,7 +2,7 @@
 import type { Input } from "./inputs.ts";
 import { type Fields, fieldsOf, isObject, mapFields } from "./json.ts";
 import { JSON_TYPE, type Route, SLOT } from "./routes.ts";
-import { partsOf } from "./schema-arbitrary.ts";
+import { partsOf } from "./schema-keywords.ts";
 
 const BOUNDARY = "simulated-form-boundary";
 const DELIMITERS: Fields = { spaceDelimited: " ", pipeDelimited: "|" };
@@ -66,11 +66,10 @@ function bodyOf({ type, media }: NonNullable<Route["body"]>, value: unknown): [t
   if (type.includes("urlencoded")) return [type, formOf(value, (name) => fieldsOf(media["encoding"])[name])];
   if (!type.startsWith("multipart/form-data")) return [type, plain(value)];
   const parts = Object.entries(fieldsOf(value)).flatMap(([name, field]) => {
-    const isFile = partsOf(media["schema"]).some(({ properties }) => {
-      const schema = fieldsOf(fieldsOf(properties)[name]);
-      const { format, contentMediaType } = fieldsOf(schema["items"] ?? schema);
-      return format === "binary" || contentMediaType !== undefined;
-    });
+    const isFile = partsOf(media["schema"])
+      .flatMap(({ properties }) => partsOf(fieldsOf(properties)[name]))
+      .flatMap((schema) => partsOf(schema["items"] ?? schema))
+      .some(({ format, contentMediaType }) => format === "binary" || contentMediaType !== undefined);
     const head = `Content-Disposition: form-data; name=${JSON.stringify(name)}${isFile ? '; filename="file.txt"\r\nContent-Type: text/plain' : ""}`;
     return [field].flat().map((each) => `--${BOUNDARY}\r\n${head}\r\n\r\n${plain(each)}\r\n`);
   });

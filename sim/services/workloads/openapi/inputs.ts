@@ -3,7 +3,13 @@ import { isDeepStrictEqual } from "node:util";
 import fc, { type Arbitrary } from "fast-check";
 import { type Fields, fieldsOf, textOf } from "./json.ts";
 import type { Route } from "./routes.ts";
-import { type Generation, recordOf, schemaArbitrary, sometimes } from "./schema-arbitrary.ts";
+import {
+  type Generation,
+  recordOf,
+  schemaArbitrary,
+  sometimes,
+  withoutReadOnly,
+} from "./schema-arbitrary.ts";
 
 /** The ids in it are used only if the run has none to put in their place. */
 export interface Input {
@@ -58,7 +64,9 @@ function valueArbitrary(
     (each) => each !== undefined,
   );
   const isWanted = schema === undefined ? !how.values.has(name) : how.usesExamples && how.values.size === 0;
-  return isWanted && given.length > 0 ? fc.constantFrom(...given) : schemaArbitrary(schema, name, how, depth);
+  return isWanted && given.length > 0
+    ? fc.constantFrom(...given.map((each) => withoutReadOnly(each, schema)))
+    : schemaArbitrary(schema, name, how, depth);
 }
 
 const once = (seed: number) => ({ seed, numRuns: 1, unbiased: true });

@@ -2,6 +2,7 @@
 import { createDraw } from "../../../engine/kernel/draw.ts";
 import { pathOf } from "./encode-request.ts";
 import { type Exchange, isNotFound, isSuccess } from "./exchange.ts";
+import { append } from "./index-by.ts";
 import type { Input } from "./inputs.ts";
 import {
   fieldsOf,
@@ -16,7 +17,7 @@ import {
   textOf,
 } from "./json.ts";
 import type { Route } from "./routes.ts";
-import { partsOf } from "./schema-arbitrary.ts";
+import { partsOf } from "./schema-keywords.ts";
 
 interface Resource {
   readonly kind: string;
@@ -26,6 +27,8 @@ interface Resource {
   readonly fields: ReadonlyMap<string, Id>;
   /** The ids in the path that it came from, by kind. */
   readonly parents: ReadonlyMap<string, unknown>;
+  /** The results of `idOf`. */
+  readonly ids: Map<string, Id | undefined>;
   isDeleted: boolean;
 }
 
@@ -41,10 +44,18 @@ const REFERENCE = /^(.+?)(?:[_-](?:uu)?id|I[dD]|Uuid)s?$/;
 /** Changes go to so many of the oldest resources. They collide there, and the others stay untouched for the final check. */
 const CONTENDED = 2;
 const LISTED_MAX = 20;
+/** Other requests name one of so many of the newest. */
+const CANDIDATES_MAX = 200;
 
 /** @param fixed names whose values the user has given */
 export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
-  const resources: Resource[] = [];
+  /** The oldest first. */
+  const [byKind, byParent, byField] = [
+    new Map<string, Resource[]>(),
+    new Map<string, Resource[]>(),
+    new Map<string, Resource[]>(),
+  ];
+  const ofKind = (kind: string): readonly Resource[] => byKind.get(kind) ?? [];
 
   function add(
     kind: string,
@@ -54,10 +65,13 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
   ): Resource {
     const fields = new Map(leaves.toReversed().map(([name, value]) => [plainName(name), value]));
     const parents = new Map(route.slots.map((slot) => [slot.kind, input.path?.[slot.name]]));
-    const resource = { kind, creator, fields, parents, isDeleted: false };
+    const resource = { kind, creator, fields, parents, ids: new Map(), isDeleted: false };
     const id = idOf(resource, "id");
-    if (creator !== undefined || !resources.some((each) => each.kind === kind && idOf(each, "id") === id))
-      resources.push(resource);
+    if (creator === undefined && ofKind(kind).some((each) => idOf(each, "id") === id)) return resource;
+    append(byKind, kind, resource);
+    for (const [parent, parentId] of parents)
+      if (parent !== kind) append(byParent, keyOf(parent, parentId), resource);
+    for (const name of fields.keys()) append(byField, name, resource);
     return resource;
   }
 
@@ -92,10 +106,9 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
       const { route, input, body } = exchange;
       const last = route.slots.at(-1)?.name ?? "";
       if (route.isItem && (isNotFound(exchange) || (route.method === "DELETE" && isSuccess(exchange)))) {
-        for (const each of resources) {
-          const id = each.kind === route.kind ? idOf(each, last) : each.parents.get(route.kind);
-          if (id === input.path?.[last]) each.isDeleted = true;
-        }
+        const id = input.path?.[last];
+        for (const each of ofKind(route.kind)) if (idOf(each, last) === id) each.isDeleted = true;
+        for (const each of byParent.get(keyOf(route.kind, id)) ?? []) each.isDeleted = true;
       }
       if (!isSuccess(exchange)) return;
       if (route.creates !== undefined || (route.method === "POST" && !route.isItem)) learnCreation(exchange);
@@ -111,22 +124,25 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
       const chosen = new Map<string, unknown>();
 
       function choose(kind: string, name: string, isTarget: boolean, label = name): Id | undefined {
-        const all = resources.filter((each) => each.kind === kind && idOf(each, name) !== undefined);
+        const all = ofKind(kind).filter((each) => idOf(each, name) !== undefined);
         const live = all.filter(({ isDeleted }) => !isDeleted);
         const own = live.filter(({ creator }) => creator !== undefined);
         const isOwnOnly = route.method === "DELETE" || all.some(({ creator }) => creator !== undefined);
-        const candidates = isTarget ? (isOwnOnly ? own : live).slice(0, CONTENDED) : live;
+        const candidates = isTarget
+          ? (isOwnOnly ? own : live).slice(0, CONTENDED)
+          : live.slice(-CANDIDATES_MAX);
         // The choice stays the same when shrinking removes other resources.
         const rank = (each: Resource): number =>
           draw.at(label).uniform(each.creator ?? String(idOf(each, name)));
         const resource =
           own.findLast(({ creator }) => creator === operation) ??
-          candidates.toSorted((a, b) => rank(a) - rank(b))[0];
+          candidates.map((each) => ({ each, rank: rank(each) })).sort((a, b) => a.rank - b.rank)[0]?.each;
         if (resource === undefined) {
           const isSpecific = !isTarget && plainName(name) !== "id";
           return isSpecific
-            ? resources
-                .findLast((each) => !each.isDeleted && each.fields.has(plainName(name)))
+            ? byField
+                .get(plainName(name))
+                ?.findLast(({ isDeleted }) => !isDeleted)
                 ?.fields.get(plainName(name))
             : undefined;
         }
@@ -195,8 +211,15 @@ function isRequired(parts: ReturnType<typeof partsOf>, name: string): boolean {
   );
 }
 
+const keyOf = (kind: string, id: unknown): string => JSON.stringify([kind, id]);
+
+function idOf(resource: Resource, parameter: string): Id | undefined {
+  if (!resource.ids.has(parameter)) resource.ids.set(parameter, findId(resource, parameter));
+  return resource.ids.get(parameter);
+}
+
 /** For the parameter `noteSlug`, that field, or else `slug`, or else what looks like the id. */
-function idOf({ kind, fields }: Resource, parameter: string): Id | undefined {
+function findId({ kind, fields }: Resource, parameter: string): Id | undefined {
   const lastWord = parameter.split(/[_-]|(?<=[a-z])(?=[A-Z])/).at(-1) ?? "";
   const named = [parameter, lastWord, "id", "uuid"].map(plainName).find((name) => fields.has(name));
   const name =

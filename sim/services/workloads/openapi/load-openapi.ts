@@ -7,7 +7,7 @@ import { didYouMean } from "../../../engine/text/suggest.ts";
 import { OPENAPI_CHECKS, type OpenapiCheck } from "../declarations.ts";
 import {
   type GeneratedWorkload,
-  listed,
+  noteOf,
   notesOf,
   settingsOf,
   withFinalOperation,
@@ -21,7 +21,8 @@ import { drawInput, shrinkInput } from "./inputs.ts";
 import { fieldsOf, listOf } from "./json.ts";
 import { readDescription } from "./read-description.ts";
 import { FINAL_CHECK, type Route, routesOf, withCreations } from "./routes.ts";
-import { createSchemaCheck } from "./schema-check.ts";
+import { createSchemaCheck, responseSchemas } from "./schema-check.ts";
+import { uncheckedKeywords } from "./schema-keywords.ts";
 import { type Api, createSession } from "./session.ts";
 
 const settingsSchema = z.strictObject({
@@ -48,19 +49,24 @@ const SUMMARIES: Readonly<Record<OpenapiCheck, string>> = {
 };
 
 const CREATION_WEIGHT = 4;
+/** Each thread makes about 12 requests for each operation before its first run, and each run makes one. */
+const OPERATIONS_MAX = 2000;
 
 /** @throws WorkloadError */
 export async function loadOpenapi(given: unknown, context: WorkloadContext): Promise<GeneratedWorkload> {
   const { description, basePath, exclude, skip, ...settings } = settingsOf(settingsSchema, given);
   const { file, machines, port, variants } = context;
   const isServed = typeof description === "string" && description.startsWith("GET /");
-  const { document, unfollowed } = await readDescription(
+  const { document, unfollowed, ignored } = readDescription(
     isServed ? await askService(description, context) : description,
     file,
   );
-  const routes = withCreations(
-    without(routesOf(document), exclude).map((route) => ({ ...route, basePath: basePath ?? route.basePath })),
-  );
+  const chosen = without(routesOf(document), exclude);
+  if (chosen.length > OPERATIONS_MAX)
+    throw new WorkloadError(
+      `${chosen.length} operations are more than the limit of ${OPERATIONS_MAX}: leave some out, as with exclude: ["* /admin/*"], and test them with another machine file`,
+    );
+  const routes = withCreations(chosen.map((route) => ({ ...route, basePath: basePath ?? route.basePath })));
   if (routes.length === 0)
     throw new WorkloadError("there is no operation to call: check the description's paths, and exclude");
   const values = new Map(Object.entries(settings.values));
@@ -73,6 +79,7 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
       await context.withoutFaults(variant, (client) => measureBaseline(createSession(api, client))),
     );
 
+  const checkedSchemas = skip.includes("responses-fit-schema") ? [] : routes.flatMap(responseSchemas);
   const operationOf = (route: Route) => ({
     weight: route.creates === undefined ? 1 : CREATION_WEIGHT,
     input: (draw: Draw) => drawInput(route, values, draw.int("seed", 0, 1e9)) as Data,
@@ -84,7 +91,9 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
     },
     invariants: OPENAPI_CHECKS.filter((name) => !skip.includes(name)).map(invariantOf),
     notes: [
-      ...(unfollowed.length === 0 ? [] : [`not fetched, so any value fits: ${listed(unfollowed)}`]),
+      ...noteOf("not fetched, so any value fits", unfollowed),
+      ...noteOf("ignored beside a $ref, as OpenAPI 3.0 demands (use allOf)", ignored),
+      ...noteOf("keywords that are not checked in responses", uncheckedKeywords(checkedSchemas)),
       ...notesOf(baselines),
     ],
     planning: {

@@ -1,26 +1,19 @@
 /** Reads a description and resolves its references. Only files are read: a reference to a URL stands for any value. */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
-import { $RefParser } from "@apidevtools/json-schema-ref-parser";
+import { unescape } from "node:querystring";
+import { pathToFileURL } from "node:url";
 import { decodeText, TextError } from "@phyxius/text";
 import { parse } from "yaml";
 import { WorkloadError } from "../generated-workload.ts";
-import { type Fields, fieldsOf, isObject, mapFields } from "./json.ts";
-
-export interface Description {
-  /** Recursive schemas are cycles in it. */
-  readonly document: Fields;
-  readonly unfollowed: readonly string[];
-}
-
-/** With a scheme or a host. One letter is a drive. */
-const REMOTE = /^\s*(?:[a-z][a-z\d+.-]+:|[/\\]{2})/i;
+import { type Fields, fieldsOf } from "./json.ts";
+import { type Description, REMOTE, resolveReferences } from "./references.ts";
 
 /**
  * @param source a path, the description itself, or the bytes that a service has sent
  * @throws WorkloadError
  */
-export async function readDescription(source: string | object, machineFile: string): Promise<Description> {
+export function readDescription(source: string | object, machineFile: string): Description {
   const folder = dirname(machineFile);
   const isFile = typeof source === "string";
   const isServed = source instanceof Uint8Array;
@@ -29,46 +22,16 @@ export async function readDescription(source: string | object, machineFile: stri
     throw new WorkloadError(
       'a description is never downloaded: save it as a file, or write "GET /its/path" to ask the simulated service',
     );
-  const unfollowed = new Set<string>();
-
-  function localized(value: unknown, field = ""): unknown {
-    if (Array.isArray(value)) return value.map((each) => localized(each));
-    if (!isObject(value)) return value;
-    const { $ref } = value;
-    // In an example, `$ref` is data.
-    if (field === "example" && JSON.stringify(value).includes('"$ref"')) return {};
-    if (typeof $ref !== "string" || !(isServed ? !$ref.startsWith("#") : REMOTE.test($ref)))
-      return mapFields(value, localized);
-    unfollowed.add($ref);
-    return {};
-  }
-
   const path = isFile ? resolve(folder, source) : machineFile;
-  const root = isFile ? readFile(path, name) : isServed ? parseBytes(source, name) : source;
-  requireVersion(fieldsOf(root), name);
-  let unread: unknown;
-  function read({ url }: { readonly url: string }): string {
-    const file = decodeURIComponent(url);
-    try {
-      return JSON.stringify(localized(readFile(file, relative(folder, file))));
-    } catch (error) {
-      unread ??= error;
-      throw error;
-    }
+  const root = fieldsOf(
+    isFile ? readFile(path, name) : isServed ? parseBytes(source, name) : JSON.parse(JSON.stringify(source)),
+  );
+  requireVersion(root, name);
+  function read(url: string, isOptional: boolean): unknown {
+    const file = unescape(new URL(url).pathname);
+    return isServed || (isOptional && !existsSync(file)) ? undefined : readFile(file, relative(folder, file));
   }
-  try {
-    const document = await new $RefParser().dereference(
-      path,
-      localized(JSON.parse(JSON.stringify(root))) as object,
-      {
-        resolve: { http: false, file: { canRead: ({ url }: { url: string }) => !REMOTE.test(url), read } },
-        parse: { json: { canParse: true } },
-      },
-    );
-    return { document: fieldsOf(document), unfollowed: [...unfollowed].sort() };
-  } catch (error) {
-    throw unread ?? new WorkloadError(`${name}: ${firstLine(error)}`);
-  }
+  return resolveReferences(root, { root: pathToFileURL(path).href, read }, name);
 }
 
 function requireVersion({ openapi, swagger }: Fields, name: string): void {

@@ -61,13 +61,19 @@ export function textArbitrary(schema: Fields, name: string): Arbitrary<string> {
 /** One of the 100 allowed values that are nearest above `from`. */
 export function numberArbitrary(schema: Fields, from: number): Arbitrary<number> {
   const { minimum, maximum, exclusiveMinimum, exclusiveMaximum, multipleOf, type } = schema;
-  const low = numberOr(exclusiveMinimum, numberOr(minimum, -Infinity));
-  const high = numberOr(exclusiveMaximum, numberOr(maximum, Infinity));
+  const low = Math.max(numberOr(exclusiveMinimum, -Infinity), numberOr(minimum, -Infinity));
+  const high = Math.min(numberOr(exclusiveMaximum, Infinity), numberOr(maximum, Infinity));
   const isFine = high - low <= 1 && ![type].flat().includes("integer");
   const step = numberOr(multipleOf, isFine ? (high - low) / 100 : 1);
   if (step <= 0) return fc.constant(Number.isFinite(low) ? low : from);
-  const first = (exclusiveMinimum ?? false) === false ? Math.ceil(low / step) : Math.floor(low / step) + 1;
-  const last = (exclusiveMaximum ?? false) === false ? Math.floor(high / step) : Math.ceil(high / step) - 1;
+  const first =
+    exclusiveMinimum === true || exclusiveMinimum === low
+      ? Math.floor(low / step) + 1
+      : Math.ceil(low / step);
+  const last =
+    exclusiveMaximum === true || exclusiveMaximum === high
+      ? Math.ceil(high / step) - 1
+      : Math.floor(high / step);
   const start = Math.max(first, last >= from ? from : last - 99);
   return fc
     .nat(Math.max(0, Math.min(99, last - start)))

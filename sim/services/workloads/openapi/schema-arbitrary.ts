@@ -1,7 +1,9 @@
 /** Turns a schema into an arbitrary of fast-check. */
+import { isDeepStrictEqual } from "node:util";
 import fc, { type Arbitrary } from "fast-check";
 import { type Fields, fieldsOf, isObject, listOf, mapFields } from "./json.ts";
 import { numberArbitrary, numberOr, textArbitrary } from "./scalar-arbitraries.ts";
+import { isMarked, partsOf } from "./schema-keywords.ts";
 
 export interface Generation {
   /** The user's, by the name of a field. */
@@ -32,7 +34,7 @@ export function schemaArbitrary(
         (list) =>
           list.length > 0 && !decided.includes(list) && !list.some((each) => parts.includes(each as Fields)),
       );
-    if (open === undefined) return plainArbitrary(parts.reduce(merge, {}), name, how, depth);
+    if (open === undefined) return plainArbitrary(merged(parts), name, how, depth);
     const useful = open.filter((each) => fieldsOf(each)["type"] !== "null");
     return fc
       .nat(Math.max(0, useful.length - 1))
@@ -41,25 +43,48 @@ export function schemaArbitrary(
   return choose(partsOf(given), []);
 }
 
-/** The schema and all that its `allOf` includes. */
-export function partsOf(schema: unknown, parts: Fields[] = []): Fields[] {
-  if (!isObject(schema) || parts.includes(schema)) return parts;
-  parts.push(schema);
-  for (const each of listOf(schema["allOf"])) partsOf(each, parts);
-  return parts;
+/** The keywords that all parts demand together. The examples of the outermost part come first. */
+function merged(parts: readonly Fields[]): Fields {
+  const result = new Map<string, unknown>();
+  for (const [keyword, value] of parts.flatMap((part) => Object.entries(part))) {
+    const isOutermost = /^(?:examples?|default)$/.test(keyword) && keyword in fieldsOf(parts[0]);
+    if (!result.has(keyword)) result.set(keyword, value);
+    else if (!isOutermost) result.set(keyword, both(keyword, result.get(keyword), value));
+  }
+  result.delete("allOf");
+  return Object.fromEntries(result);
 }
 
-function merge(a: Fields, b: Fields): Fields {
-  const earlier = fieldsOf(a["properties"]);
-  const later = mapFields(b["properties"], (each, name) =>
-    Object.hasOwn(earlier, name) ? { allOf: [earlier[name], each] } : each,
+function both(keyword: string, a: unknown, b: unknown): unknown {
+  if (typeof a === "number" && typeof b === "number") {
+    if (keyword === "multipleOf") return b % a === 0 ? b : a % b === 0 ? a : a * b;
+    return /min/i.test(keyword) ? Math.max(a, b) : /max/i.test(keyword) ? Math.min(a, b) : b;
+  }
+  if (keyword === "required") return [...listOf(a), ...listOf(b)];
+  if (keyword === "items" && isObject(a) && isObject(b)) return { allOf: [a, b] };
+  if (keyword === "properties") {
+    const earlier = fieldsOf(a);
+    const later = mapFields(b, (each, name) =>
+      Object.hasOwn(earlier, name) ? { allOf: [earlier[name], each] } : each,
+    );
+    return { ...earlier, ...later };
+  }
+  if (keyword !== "enum" && keyword !== "type") return b;
+  const [these, those] = [[a].flat(), [b].flat()];
+  const common = those.filter((each) => these.some((other) => isDeepStrictEqual(each, other)));
+  // The only different types that agree are `number` and `integer`.
+  return common.length > 0 ? common : keyword === "type" && these.includes("integer") ? a : b;
+}
+
+/** An example of a schema that requests and responses share has the fields of both. */
+export function withoutReadOnly(example: unknown, schema: unknown): unknown {
+  const { properties, items } = merged(partsOf(schema));
+  if (Array.isArray(example)) return example.map((each) => withoutReadOnly(each, items));
+  if (!isObject(example)) return example;
+  const sent = Object.entries(example).filter(([name]) => !isMarked(fieldsOf(properties)[name], "readOnly"));
+  return mapFields(Object.fromEntries(sent), (each, name) =>
+    withoutReadOnly(each, fieldsOf(properties)[name]),
   );
-  return {
-    ...a,
-    ...b,
-    properties: { ...earlier, ...later },
-    required: [...listOf(a["required"]), ...listOf(b["required"])],
-  };
 }
 
 function plainArbitrary(schema: Fields, name: string, how: Generation, depth: number): Arbitrary<unknown> {
@@ -70,7 +95,7 @@ function plainArbitrary(schema: Fields, name: string, how: Generation, depth: nu
   const type = typeOf(schema, depth);
   const exampleType = Array.isArray(example) ? "array" : typeof example;
   if (how.usesExamples && example !== null && (schema["type"] === undefined || exampleType === type))
-    return fc.constant(example);
+    return fc.constant(withoutReadOnly(example, schema));
   if (type === "object") return objectArbitrary(schema, how, depth);
   if (type === "array") return arrayArbitrary(schema, name, how, depth);
   if (type === "number") return numberArbitrary(schema, how.numbersFrom);
@@ -94,7 +119,7 @@ function objectArbitrary(schema: Fields, how: Generation, depth: number): Arbitr
     ...fieldsOf(schema["properties"]),
   };
   const names = Object.keys(properties).filter(
-    (name) => !partsOf(properties[name]).some(({ readOnly }) => readOnly === true),
+    (name) => fieldsOf(schema["properties"])[name] !== false && !isMarked(properties[name], "readOnly"),
   );
   const needed = new Set(required);
   for (const name of names) if (needed.size < numberOr(schema["minProperties"], 0)) needed.add(name);

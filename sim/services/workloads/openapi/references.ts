@@ -1,0 +1,208 @@
+/**
+ * Replaces each `$ref` of a description by its target. What a `$ref` means depends on where it stands: in an example it is data,
+ * and the keywords beside it apply in addition to its target in a schema of OpenAPI 3.1, and are ignored in one of 3.0.
+ */
+import { unescape } from "node:querystring";
+import { WorkloadError } from "../generated-workload.ts";
+import { type Fields, fieldsOf, isObject, listOf, textOf } from "./json.ts";
+import { isAssertion, SUBSCHEMA_MAPS, SUBSCHEMAS } from "./schema-keywords.ts";
+
+export interface Description {
+  /** Recursive schemas are cycles in it. A `$ref` remains only where it was not followed. */
+  readonly document: Fields;
+  readonly unfollowed: readonly string[];
+  /** The keywords that have no effect, since they stand beside a `$ref` in OpenAPI 3.0. */
+  readonly ignored: readonly string[];
+}
+
+export interface Files {
+  /** The URL of the description's own file. */
+  readonly root: string;
+  /** Undefined for a file that may not be read, or that is optional and missing. */
+  read(url: string, isOptional: boolean): unknown;
+}
+
+/** With a scheme or a host. One letter is a drive. */
+export const REMOTE = /^\s*(?:[a-z][a-z\d+.-]+:|[/\\]{2})/i;
+
+/** `schemas` is a map of schemas, and `object` any other part of a description. */
+type Kind = "schema" | "schemas" | "object" | "data";
+
+/** The URL of the file that has an object, and the URL that the nearest `$id` gives it. */
+interface Place {
+  readonly file: string;
+  readonly base: string;
+}
+
+/** The outermost `$dynamicAnchor` of each name on the way to a schema. A schema is copied once for each scope that reaches it. */
+interface Scope {
+  readonly anchors: ReadonlyMap<string, Fields>;
+  readonly copies: Readonly<Record<Exclude<Kind, "data">, Map<Fields, Fields>>>;
+  readonly inner: Map<string, Scope>;
+}
+
+const scopeWith = (anchors: Scope["anchors"]): Scope => ({
+  anchors,
+  copies: { schema: new Map(), schemas: new Map(), object: new Map() },
+  inner: new Map(),
+});
+
+const isReference = (value: unknown): value is Fields & { readonly $ref: string } =>
+  typeof fieldsOf(value)["$ref"] === "string";
+const isBare = (value: unknown): boolean => isReference(value) && Object.keys(value).length === 1;
+
+function kindOf(parent: Kind, key: string, value: unknown): Kind {
+  if (parent === "schemas") return "schema";
+  // No specification allows a reference for these, but tools do.
+  if (isBare(value) && /^(?:enum|required|value)$/.test(key)) return "object";
+  if (parent === "schema")
+    return SUBSCHEMAS.has(key) ? "schema" : SUBSCHEMA_MAPS.has(key) ? "schemas" : "data";
+  if (key === "schema") return "schema";
+  return /^(?:components|description|example|value|x-.*)$/.test(key) ? "data" : "object";
+}
+
+/** @throws WorkloadError */
+export function resolveReferences(root: Fields, files: Files, name: string): Description {
+  const isOld = /^3(?:\.0|$)/.test(String(root["openapi"]));
+  const places = new Map<unknown, Place>();
+  /** Files, and schemas with an `$id` or an anchor. */
+  const byUrl = new Map<string, unknown>();
+  const dynamicAnchors = new Map<string, Map<string, Fields>>();
+  const [unfollowed, ignored] = [new Set<string>(), new Set<string>()];
+  /** Chains of schemas are too long for recursion. */
+  const pending: (() => void)[] = [];
+
+  function register(url: string, value: unknown): void {
+    if (!byUrl.has(url)) byUrl.set(url, value);
+  }
+
+  function index(value: unknown, outer: Place): void {
+    if (typeof value !== "object" || value === null || places.has(value)) return;
+    const { id, $id, $anchor, $dynamicAnchor } = value as Fields;
+    const own = textOf(isOld ? !isReference(value) && id : $id);
+    const [base, fragment] = (own !== "" && splitUrl(own, outer.base)) || [outer.base, ""];
+    const place = base === outer.base ? outer : { file: outer.file, base };
+    places.set(value, place);
+    register(base, value);
+    for (const anchor of [fragment, $anchor, $dynamicAnchor])
+      if (textOf(anchor) !== "") register(`${base}#${textOf(anchor)}`, value);
+    if (typeof $dynamicAnchor === "string")
+      dynamicAnchors.set(base, new Map(dynamicAnchors.get(base)).set($dynamicAnchor, value as Fields));
+    for (const each of Object.values(value)) index(each, place);
+  }
+
+  function addFile(file: string, content: unknown): void {
+    register(file, content);
+    index(content, { file, base: file });
+  }
+
+  function lookUp([url, fragment]: readonly [string, string]): unknown {
+    const resource = byUrl.get(url);
+    if (!/^(?:\/|$)/.test(fragment)) return byUrl.get(`${places.get(resource)?.base}#${fragment}`);
+    return fragment
+      .split("/")
+      .slice(1)
+      .reduce((parent: unknown, step) => {
+        const key = step.replaceAll("~1", "/").replaceAll("~0", "~");
+        const owner = Object(isReference(parent) && !(key in parent) ? endOf(parent) : parent) as Fields;
+        return Object.hasOwn(owner, key) ? owner[key] : undefined;
+      }, resource);
+  }
+
+  /** Undefined if it is not followed. */
+  function targetOf(holder: Fields, keyword = "$ref"): unknown {
+    const reference = textOf(holder[keyword]);
+    const { file, base } = places.get(holder) as Place;
+    const [byId, byFile] = [splitUrl(reference, base), splitUrl(reference, file)];
+    const known = byId && lookUp(byId);
+    if (known !== undefined) return known;
+    // Generators write an `$id`, and still mean `#/components` of the file.
+    if (byFile !== undefined && !byUrl.has(byFile[0]) && !REMOTE.test(reference)) {
+      const content = files.read(byFile[0], !base.startsWith("file:"));
+      if (content !== undefined) addFile(byFile[0], content);
+    }
+    if (byFile === undefined || !byUrl.has(byFile[0])) return void unfollowed.add(reference);
+    const found = lookUp(byFile);
+    if (found === undefined)
+      throw new WorkloadError(`${name}: the ${keyword} "${reference}" leads to nothing`);
+    return found;
+  }
+
+  const following = new Set<Fields>();
+  /** Follows a chain of references. */
+  function endOf(value: unknown): unknown {
+    if (!isReference(value)) return value;
+    if (following.has(value))
+      throw new WorkloadError(`${name}: the $ref "${value.$ref}" leads back to itself`);
+    following.add(value);
+    const end = endOf(targetOf(value));
+    following.delete(value);
+    return end;
+  }
+
+  function scopeOf(value: Fields, outer: Scope): Scope {
+    const { base } = places.get(value) as Place;
+    const own = [...(dynamicAnchors.get(base) ?? [])];
+    if (own.every(([anchor]) => outer.anchors.has(anchor))) return outer;
+    if (!outer.inner.has(base)) outer.inner.set(base, scopeWith(new Map([...own, ...outer.anchors])));
+    return outer.inner.get(base) as Scope;
+  }
+
+  function copy(value: unknown, kind: Kind, outer: Scope): unknown {
+    if (kind === "data") return value;
+    if (Array.isArray(value)) return value.map((each) => copy(each, kind, outer));
+    if (!isObject(value)) return value;
+    const scope = scopeOf(value, outer);
+    // One step at a time, since each may have keywords of its own.
+    if (isBare(value) && endOf(value) !== undefined) return copy(targetOf(value), kind, scope);
+    const known = scope.copies[kind].get(value);
+    if (known !== undefined) return known;
+    const result = {};
+    scope.copies[kind].set(value, result);
+    pending.push(() => {
+      const fields = kind === "schema" ? schemaFields(value, scope) : objectFields(value);
+      for (const [key, field] of fields)
+        Object.defineProperty(result, key, {
+          value: copy(field, kindOf(kind, key, field), scope),
+          enumerable: true,
+          configurable: true,
+        });
+    });
+    return result;
+  }
+
+  /** The fields beside a reference only add to its target, as for a path. */
+  function objectFields(value: Fields): [string, unknown][] {
+    if (!isReference(value)) return Object.entries(value);
+    return Object.entries({ ...value, ...fieldsOf(endOf(value)) }).filter(([key]) => key !== "$ref");
+  }
+
+  /** A reference becomes a part of `allOf`. */
+  function schemaFields(schema: Fields, { anchors }: Scope): [string, unknown][] {
+    const fields = new Map(Object.entries(schema));
+    // Those that assert nothing stay: authors write `nullable` and `readOnly` there, and mean them.
+    for (const keyword of isOld && isReference(schema) ? fields.keys() : [])
+      if (keyword !== "$ref" && isAssertion(keyword) && fields.delete(keyword)) ignored.add(keyword);
+    for (const keyword of ["$ref", "$dynamicRef"]) {
+      const target = typeof schema[keyword] === "string" ? targetOf(schema, keyword) : undefined;
+      if (target === undefined) continue;
+      const [, anchor = ""] = textOf(schema[keyword]).split("#");
+      const isDynamic = keyword === "$dynamicRef" && fieldsOf(target)["$dynamicAnchor"] === anchor;
+      fields.delete(keyword);
+      fields.set("allOf", [...listOf(fields.get("allOf")), (isDynamic && anchors.get(anchor)) || target]);
+    }
+    return [...fields];
+  }
+
+  addFile(files.root, root);
+  const document = fieldsOf(copy(root, "object", scopeWith(new Map())));
+  for (const fill of pending) fill();
+  return { document, unfollowed: [...unfollowed].sort(), ignored: [...ignored].sort() };
+}
+
+/** The absolute URL, and its decoded fragment. */
+function splitUrl(reference: string, base: string): readonly [url: string, fragment: string] | undefined {
+  const [path = "", ...rest] = reference.split("#");
+  if (path !== "" && !URL.canParse(path, base)) return undefined;
+  return [path === "" ? base : new URL(path, base).href, unescape(rest.join("#"))];
+}

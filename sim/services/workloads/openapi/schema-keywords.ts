@@ -1,0 +1,177 @@
+/** The keywords of JSON Schema (drafts 4 and 2020-12) and of OpenAPI: which have schemas in them, and which can be checked. */
+import { type Fields, fieldsOf, isObject, listOf } from "./json.ts";
+
+const setOf = (words: string): ReadonlySet<string> => new Set(words.split(/\s+/));
+
+/** Their value is a schema, or a list of schemas. */
+export const SUBSCHEMAS =
+  setOf(`allOf anyOf oneOf not if then else items prefixItems additionalItems unevaluatedItems
+  contains additionalProperties unevaluatedProperties propertyNames`);
+/** Their value has a schema for each name. */
+export const SUBSCHEMA_MAPS = setOf("properties patternProperties dependentSchemas dependencies");
+
+const TYPES: ReadonlySet<unknown> = setOf("null boolean integer number string array object");
+const isSchema = (value: unknown): boolean => isObject(value) || typeof value === "boolean";
+const areSchemas = (value: unknown): boolean => listOf(value).length > 0 && listOf(value).every(isSchema);
+const areNames = (value: unknown): boolean =>
+  Array.isArray(value) && value.every((each) => typeof each === "string");
+const hasFields = (value: unknown, test: (field: unknown, name: string) => boolean): boolean =>
+  isObject(value) && Object.entries(value).every(([name, field]) => test(field, name));
+
+/** For each keyword that limits a value, whether it can be checked as it is written. */
+const RULES: readonly (readonly [RegExp, (value: unknown) => boolean])[] = [
+  [/^type$/, (value) => [value].flat().every((each) => TYPES.has(each))],
+  [/^const$/, () => true],
+  [/^enum$/, Array.isArray],
+  [/^required$/, areNames],
+  [/^uniqueItems$/, (value) => typeof value === "boolean"],
+  [/^pattern$/, (value) => typeof value === "string" && patternOf(value) !== undefined],
+  [/^multipleOf$/, (value) => typeof value === "number" && value > 0],
+  [/^(?:min|max)(?:imum|Length|Items|Properties|Contains)$/, (value) => typeof value === "number"],
+  [/^exclusiveM(?:in|ax)imum$/, (value) => typeof value === "number" || typeof value === "boolean"],
+  [/^(?:allOf|anyOf|oneOf|prefixItems)$/, areSchemas],
+  [/^items$/, (value) => [value].flat().every(isSchema)],
+  [/^(?:not|if|then|else|contains|propertyNames|(?:additional|unevaluated)(?:Items|Properties))$/, isSchema],
+  [/^(?:properties|dependentSchemas|dependencies)$/, isObject],
+  [/^patternProperties$/, (value) => hasFields(value, (_, name) => patternOf(name) !== undefined)],
+  [/^dependentRequired$/, (value) => hasFields(value, areNames)],
+  // JSON Schema makes these annotations, and tools disagree about them.
+  [/^(?:format|contentEncoding|contentMediaType|contentSchema|discriminator)$/, () => false],
+  // References that are left were not followed.
+  [/^\$(?:ref|dynamicRef|recursiveRef)$/, () => false],
+];
+
+const ruleOf = (keyword: string) => RULES.find(([name]) => name.test(keyword))?.[1];
+export const isAssertion = (keyword: string): boolean => ruleOf(keyword) !== undefined;
+
+/** The pattern for the flag `u`, which refuses needless escapes such as `\_`, and `[\w-.]`. Undefined if it is none of JavaScript. */
+export function patternOf(written: string): string | undefined {
+  const escaped = (sign: string): string => `\\x${sign.codePointAt(0)?.toString(16)}`;
+  const source = written.replaceAll(/\\(?:([ -/:-@[-`{-~])|([dsw])-)/gi, (_, sign?: string, set?: string) =>
+    sign === undefined ? `\\${set}${escaped("-")}` : escaped(sign),
+  );
+  try {
+    return new RegExp(source, "u").source;
+  } catch {
+    return undefined;
+  }
+}
+
+/** In a dialect of its own, any keyword may mean something else. */
+const hasOwnDialect = ({ $schema }: Fields): boolean =>
+  typeof $schema === "string" && !/^https?:\/\/(?:json-schema|spec\.openapis)\.org\//.test($schema);
+
+const unreadable = (schema: Fields): string[] =>
+  hasOwnDialect(schema)
+    ? ["$schema", ...Object.keys(schema).filter(isAssertion)]
+    : Object.keys(schema).filter((keyword) => ruleOf(keyword)?.(schema[keyword]) === false);
+
+function subschemasOf(schema: Fields): Fields[] {
+  return Object.entries(schema)
+    .flatMap(([keyword, value]) =>
+      SUBSCHEMAS.has(keyword)
+        ? [value].flat()
+        : SUBSCHEMA_MAPS.has(keyword)
+          ? Object.values(fieldsOf(value))
+          : [],
+    )
+    .filter(isObject);
+}
+
+const exact = new WeakSet<Fields>();
+
+/** Whether all of these schemas is checked, so that a value that passes does fit. */
+function isExact(schemas: unknown): boolean {
+  const reached = new Set([schemas].flat().filter(isObject));
+  for (const schema of reached) {
+    if (exact.has(schema)) continue;
+    if (unreadable(schema).length > 0) return false;
+    for (const each of subschemasOf(schema)) reached.add(each);
+  }
+  for (const schema of reached) exact.add(schema);
+  return true;
+}
+
+const skipped = new WeakMap<Fields, readonly string[]>();
+
+/**
+ * The keywords of a schema that are not checked. A subschema that is checked only in part passes too many values, and under `not`
+ * it would refuse correct ones. So keywords that depend on such a subschema are not checked either.
+ */
+export function skippedKeywords(schema: Fields): readonly string[] {
+  const known = skipped.get(schema);
+  if (known !== undefined) return known;
+  const own = unreadable(schema);
+  const hidesFields = (part: Fields): boolean =>
+    !isExact(part["if"]) || unreadable(part).some((keyword) => /^\$|properties|items|Of$/i.test(keyword));
+  const dependents: Readonly<Record<string, () => boolean>> = {
+    not: () => !isExact(schema["not"]),
+    if: () => !isExact(schema["if"]),
+    // With a discriminator, the alternatives often differ only by it.
+    oneOf: () => own.includes("discriminator") || !isExact(schema["oneOf"]),
+    maxContains: () => !isExact(schema["contains"]),
+    items: () => own.includes("prefixItems"),
+    additionalProperties: () => own.includes("patternProperties") || own.includes("properties"),
+    unevaluatedItems: () => applicable([schema]).some(hidesFields),
+    unevaluatedProperties: () => applicable([schema]).some(hidesFields),
+  };
+  const others = Object.entries(dependents).filter(([keyword, test]) => keyword in schema && test());
+  const all = [...own, ...others.map(([keyword]) => keyword)];
+  skipped.set(schema, all);
+  return all;
+}
+
+/** For the user: the keywords that are not checked, in these schemas or below. */
+export function uncheckedKeywords(schemas: readonly unknown[]): string[] {
+  const reached = new Set(schemas.filter(isObject));
+  const found = new Set<string>();
+  for (const schema of reached) {
+    for (const keyword of hasOwnDialect(schema) ? ["$schema"] : skippedKeywords(schema)) {
+      const showsValue = /^(?:type|required|pattern|\$.*)$/.test(keyword);
+      const addition =
+        keyword === "oneOf" ? " (counts as anyOf)" : showsValue ? `: ${JSON.stringify(schema[keyword])}` : "";
+      // The description lists the references that were not followed.
+      if (keyword !== "$ref") found.add(keyword + addition);
+    }
+    for (const each of subschemasOf(schema)) reached.add(each);
+  }
+  return [...found].sort((a, b) => a.length - b.length);
+}
+
+/** The schema and all that its `allOf` includes. */
+export function partsOf(schema: unknown, parts: Fields[] = []): Fields[] {
+  if (!isObject(schema) || parts.includes(schema)) return parts;
+  parts.push(schema);
+  for (const each of listOf(schema["allOf"])) partsOf(each, parts);
+  return parts;
+}
+
+/** The schemas that may apply to a value to which these apply. Of alternatives, one that is among them excludes the others. */
+export function applicable(schemas: readonly unknown[]): Fields[] {
+  const found = new Set(schemas.filter(isObject));
+  for (const schema of found) {
+    const { allOf, anyOf, oneOf, dependentSchemas } = schema;
+    const open = [listOf(anyOf), listOf(oneOf), [schema["then"], schema["else"]].filter(isObject)].filter(
+      (alternatives) => !alternatives.some((each) => schemas.includes(each)),
+    );
+    for (const each of [listOf(allOf), Object.values(fieldsOf(dependentSchemas)), ...open].flat())
+      if (isObject(each)) found.add(each);
+  }
+  return [...found];
+}
+
+/** Whether a part of the schema has the mark, or each of its alternatives other than `null`. */
+export function isMarked(
+  schema: unknown,
+  mark: "readOnly" | "writeOnly",
+  outer: readonly unknown[] = [],
+): boolean {
+  const haveMark = (alternatives: unknown): boolean => {
+    const others = listOf(alternatives).filter((each) => fieldsOf(each)["type"] !== "null");
+    return others.length > 0 && others.every((each) => isMarked(each, mark, [...outer, schema]));
+  };
+  return (
+    !outer.includes(schema) &&
+    partsOf(schema).some((part) => part[mark] === true || haveMark(part["anyOf"]) || haveMark(part["oneOf"]))
+  );
+}
