@@ -1,5 +1,6 @@
 /** What a program hears that follows changes as long as its node lives. */
 import { ms } from "@phyxius/clock";
+import { policyNames } from "../../../../src/policies/index.ts";
 import { type ApiCall, API_NAMESPACE, FOREVER_MS, must } from "./api-call.ts";
 import { copiesOf } from "./judged-by-invariants.ts";
 import type { Heard } from "./outside-copies.ts";
@@ -9,6 +10,13 @@ const KEYS = ["a", "b", "c", "d"];
 const LOOK_MS = 10;
 /** Where nothing is wrong, whoever has more to tell does so within that time. */
 const QUIET_MS = 500;
+/** These repeat a write under a new version: `paxos` when it was outbid, `raft` at a new leader. */
+const REPEATING = ["paxos", "raft"];
+
+/** A user's policy may repeat writes too, and on real processes the policy is not known. */
+function mayRepeatWrites(policy: string | null): boolean {
+  return policy === null || REPEATING.includes(policy) || !policyNames.includes(policy);
+}
 
 /** Each node that holds a key tells of what happens to it, unless it says that everything may have changed. */
 export async function listen(apiCall: ApiCall): Promise<void> {
@@ -43,8 +51,9 @@ export async function listen(apiCall: ApiCall): Promise<void> {
     const what = `from all ${count} nodes that hold it that "${key}" was written`;
     if (!(await hears(heard, what, () => told(key).length >= count))) return;
     const { version } = await part.read(key, left());
-    // A write that is repeated, as to a new leader, may leave an earlier attempt at some node.
-    const isAttempt = (other: string): boolean => parseInt(other) < parseInt(version ?? "");
+    // A repeated write may leave an earlier attempt at some node.
+    const isAttempt = (other: string): boolean =>
+      mayRepeatWrites(apiCall.policy) && parseInt(other) < parseInt(version ?? "");
     const others = told(key).filter(
       (change) => (change.version !== version && !isAttempt(change.version)) || !change.hasValue,
     );
@@ -52,6 +61,9 @@ export async function listen(apiCall: ApiCall): Promise<void> {
       others.length === 0,
       `"${key}" has the version ${version}, and ${JSON.stringify(others[0])} was told`,
     );
+    const hasLast = () => told(key).some((change) => change.version === version);
+    if (count > 0 && !hasLast() && !(await hears(heard, `of the version ${version} of "${key}"`, hasLast)))
+      return;
   }
   const [first = ""] = KEYS;
   await part.delete(first, left());

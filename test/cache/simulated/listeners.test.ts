@@ -1,0 +1,38 @@
+import { expect, test } from "vitest";
+import { soundPolicies } from "../../../sim/cli/known.ts";
+import type { KeyChange } from "../../../src/index.ts";
+import { outcomeOf, repeatedly } from "../../support/api-runs.ts";
+
+const REPEATING = ["paxos", "raft"];
+
+const older = (change: KeyChange): KeyChange => ({
+  ...change,
+  version: change.version.replace(/^\d+/, (counter) => String(Number(counter) - 1)),
+});
+
+/** What a run finds wrong if listeners get these in place of each change. */
+async function problemsOf(policy: string, heard: (change: KeyChange) => KeyChange[]): Promise<string[]> {
+  // The second operation listens.
+  const { violations } = await outcomeOf({ ...repeatedly("follow", 2), policy }, (cache) => ({
+    followChanges: (listener) =>
+      cache.followChanges((change) =>
+        (change === null ? [null] : heard(change)).forEach((each) => listener(each)),
+      ),
+  }));
+  return violations.map(({ summary }) => summary);
+}
+
+test.each(soundPolicies)(
+  "under %s, an older version is accepted only if the policy repeats writes",
+  async (policy) => {
+    expect(await problemsOf(policy, (change) => [older(change), change])).toEqual(
+      REPEATING.includes(policy) ? [] : [expect.stringContaining('"a" has the version')],
+    );
+  },
+);
+
+test.each(REPEATING)("under %s, a listener must hear the last attempt of a write too", async (policy) => {
+  expect(await problemsOf(policy, (change) => [older(change)])).toEqual([
+    expect.stringContaining("has not heard of the version"),
+  ]);
+});
