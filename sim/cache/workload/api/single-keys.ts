@@ -150,7 +150,8 @@ export async function deleteTag({ cache, key, id, left }: ApiCall): Promise<void
   must(kept === id, `"${lasting}" was gone after a tag had been deleted that it did not have`);
 }
 
-const PAGES_MIN = 10;
+/** A listing has at least so many small pages, if there are enough keys. */
+const SMALL_PAGES_MIN = 10;
 
 /** Writes a key that nobody deletes, and looks for it on all pages. */
 export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Promise<void> {
@@ -160,9 +161,9 @@ export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Pr
   let from: number | null = 0;
   const halfMs = left().deadlineMs / 2;
   for (let pages = 0; from !== null; pages++) {
-    // The namespace grows with the run, and each page takes round trips.
-    if (pages >= PAGES_MIN && left().deadlineMs < halfMs) return;
-    const page: ListOptions = { namespace: API_NAMESPACE, from, count: 2 };
+    // The namespace grows with the run, and each page takes round trips. So large pages finish a slow listing.
+    const isLate = pages >= SMALL_PAGES_MIN && left().deadlineMs < halfMs;
+    const page: ListOptions = { namespace: API_NAMESPACE, from, count: isLate ? undefined : 2 };
     const { keys, next }: KeyPage = await repeated(left, (limit) =>
       cache.listKeys({ ...page, ...(isUndisturbed ? left() : limit) }),
     );
