@@ -73,7 +73,9 @@ export function createRequests(kit: PolicyKit): Requests {
         });
         const end = await unlessMoved(call, ended);
         if (end === "full") throw fullError(operation, call);
-        if (end === "commit") return kit.hooks.crashpoint("before-acknowledge");
+        if (end === null) continue;
+        kit.hooks.witness?.confirmed(record);
+        return kit.hooks.crashpoint("before-acknowledge");
       }
     },
     onEnd: (request, end) => open.get(request)?.(end),
