@@ -95,6 +95,19 @@ test("the page on tests quotes the example, which is run", () => {
   for (const quote of quotes) expect(example).toContain(quote.replaceAll(/^import .*\n/gm, "").trim());
 });
 
+test("the page on compatibility promises every entry point, and no other", () => {
+  const { name, exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+  const [, promise = ""] = proseOf("docs/compatibility.md").split(/^## .*$/m);
+  const promised = [...promise.matchAll(/`(cache-sim[^`{]*)(?:\{(.+?)\})?`/g)].flatMap(
+    ([, start, ends = ""]) => ends.split(",").map((end) => `${start}${end}`),
+  );
+  expect(promised.toSorted()).toEqual(
+    Object.keys(exports)
+      .map((path) => join(name, path))
+      .toSorted(),
+  );
+});
+
 describe("ARCHITECTURE.md", () => {
   const text = readFileSync(join(root, "ARCHITECTURE.md"), "utf8");
 
