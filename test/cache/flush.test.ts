@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test } from "vitest";
+import { soundPolicies } from "../../sim/cli/known.ts";
 import { NO_HOOKS } from "../../src/base/hooks.ts";
 import { type Cache, UnavailableError } from "../../src/index.ts";
 import { type Flusher, flusherOf } from "../../src/node/flush.ts";
@@ -32,69 +33,66 @@ async function filled(options: ManualOptions, { keys = 20, hasDisks = false } = 
   return { cluster, first, third, work, sizes, openAll };
 }
 
-describe.each(["paxos", "raft", "chain", "abd", "quorum", "async-primary"] as const)(
-  "a flush under %s",
-  (policy) => {
-    test("touches no record, and fails no write that is under way", async () => {
-      const { cluster, first, third, work, sizes } = await filled({ policy, latencyMs: 10 }, { keys: 100 });
+describe.each(soundPolicies)("a flush under %s", (policy) => {
+  test("touches no record, and fails no write that is under way", async () => {
+    const { cluster, first, third, work, sizes } = await filled({ policy, latencyMs: 10 }, { keys: 100 });
+    expect(await cluster.await(flush(first))).toBe(true);
+    await cluster.pass(500);
+    expect([work.records, ...sizes()]).toEqual([0, 0, 0, 0]);
+    async function write(): Promise<void> {
+      for (let value = 1; value <= 20; value++) await third.set("a", value);
+    }
+    await cluster.await(Promise.all([write(), flush(first)]));
+  });
+
+  // A chain takes no writes while a replica is cut off.
+  test.skipIf(policy === "chain")(
+    "is not undone by a node that was cut off, its near copies, or what others kept for it",
+    async () => {
+      const { cluster, first, third, sizes } = await filled({ policy, nearCopies: { staleMsMax: 500 } });
+      await cluster.await(Promise.all([first.get("key:1"), third.get("key:1")]));
+      expect([first.peek("key:1")?.value, third.peek("key:1")?.value]).toEqual([1, 1]);
+      cluster.network.cut(["n3"], ["n1", "n2"]);
+      await cluster.pass(1000);
+      await cluster.await(first.set("hinted", 1));
+      await cluster.pass(2100);
+      await cluster.await(first.set("hinted later", 1));
       expect(await cluster.await(flush(first))).toBe(true);
-      await cluster.pass(500);
-      expect([work.records, ...sizes()]).toEqual([0, 0, 0, 0]);
-      async function write(): Promise<void> {
-        for (let value = 1; value <= 20; value++) await third.set("a", value);
-      }
-      await cluster.await(Promise.all([write(), flush(first)]));
-    });
+      expect([first.peek("key:1"), third.peek("key:1")]).toEqual([undefined, undefined]);
+      await cluster.await(first.set("key:2", 2));
+      await cluster.pass(2100);
+      cluster.network.heal();
+      await cluster.pass(1000);
+      expect(await cluster.await(Promise.all([third.get("key:1"), third.get("key:2")]))).toEqual([
+        undefined,
+        2,
+      ]);
+      expect(sizes()).toEqual([1, 1, 1]);
+    },
+  );
 
-    // A chain takes no writes while a replica is cut off.
-    test.skipIf(policy === "chain")(
-      "is not undone by a node that was cut off, its near copies, or what others kept for it",
-      async () => {
-        const { cluster, first, third, sizes } = await filled({ policy, nearCopies: { staleMsMax: 500 } });
-        await cluster.await(Promise.all([first.get("key:1"), third.get("key:1")]));
-        expect([first.peek("key:1")?.value, third.peek("key:1")?.value]).toEqual([1, 1]);
-        cluster.network.cut(["n3"], ["n1", "n2"]);
-        await cluster.pass(1000);
-        await cluster.await(first.set("hinted", 1));
-        await cluster.pass(2100);
-        await cluster.await(first.set("hinted later", 1));
-        expect(await cluster.await(flush(first))).toBe(true);
-        expect([first.peek("key:1"), third.peek("key:1")]).toEqual([undefined, undefined]);
-        await cluster.await(first.set("key:2", 2));
-        await cluster.pass(2100);
-        cluster.network.heal();
-        await cluster.pass(1000);
-        expect(await cluster.await(Promise.all([third.get("key:1"), third.get("key:2")]))).toEqual([
-          undefined,
-          2,
-        ]);
-        expect(sizes()).toEqual([1, 1, 1]);
-      },
-    );
+  test.each([2, 30])("outlives a restart of all, as do %i keys of a namespace", async (kept) => {
+    const { cluster, first, sizes, openAll } = await filled({ policy }, { hasDisks: true });
+    await cluster.await(first.namespace("kept").setMany(entriesOf(kept)));
+    const { version } = await cluster.await(first.read("key:0"));
+    cluster.crash("n3");
+    expect(await cluster.await(flush(first))).toBe(true);
+    for (const name of ["n1", "n2"]) cluster.crash(name);
+    const [next] = await openAll();
+    await cluster.pass(1500);
+    expect(sizes()).toEqual([kept, kept, kept]);
+    await cluster.await(next.set("key:0", 1));
+    const again = await cluster.await(next.read("key:0"));
+    expect(Number.parseInt(again.version ?? "", 10)).toBeGreaterThan(Number.parseInt(version ?? "", 10));
+  });
 
-    test.each([2, 30])("outlives a restart of all, as do %i keys of a namespace", async (kept) => {
-      const { cluster, first, sizes, openAll } = await filled({ policy }, { hasDisks: true });
-      await cluster.await(first.namespace("kept").setMany(entriesOf(kept)));
-      const { version } = await cluster.await(first.read("key:0"));
-      cluster.crash("n3");
-      expect(await cluster.await(flush(first))).toBe(true);
-      for (const name of ["n1", "n2"]) cluster.crash(name);
-      const [next] = await openAll();
-      await cluster.pass(1500);
-      expect(sizes()).toEqual([kept, kept, kept]);
-      await cluster.await(next.set("key:0", 1));
-      const again = await cluster.await(next.read("key:0"));
-      expect(Number.parseInt(again.version ?? "", 10)).toBeGreaterThan(Number.parseInt(version ?? "", 10));
-    });
-
-    test("keeps out what a loader had read before", async () => {
-      const { cluster, first, third, sizes } = await filled({ policy });
-      const loading = third.lookupOrLoad("new", () => flush(first));
-      expect(await cluster.await(loading)).toMatchObject({ value: true, isStored: false });
-      expect(sizes()).toEqual([0, 0, 0]);
-    });
-  },
-);
+  test("keeps out what a loader had read before", async () => {
+    const { cluster, first, third, sizes } = await filled({ policy });
+    const loading = third.lookupOrLoad("new", () => flush(first));
+    expect(await cluster.await(loading)).toMatchObject({ value: true, isStored: false });
+    expect(sizes()).toEqual([0, 0, 0]);
+  });
+});
 
 test("nothing is flushed while a member does not support it, there or away", async () => {
   const { cluster, first, sizes } = await filled({ policy: "abd" });

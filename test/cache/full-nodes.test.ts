@@ -1,9 +1,8 @@
 /** What clients can do while all nodes are full and refuse new keys. */
 import { afterEach, describe, expect, test } from "vitest";
+import { soundPolicies } from "../../sim/cli/known.ts";
 import { type Cache, type CacheOptions, createPlacement, policyNamed } from "../../src/index.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
-
-const POLICIES = ["abd", "quorum", "paxos", "raft", "chain", "async-primary"];
 
 let cluster: Cluster;
 afterEach(() => cluster.stop());
@@ -21,7 +20,7 @@ async function fill(policy: string, options: Partial<CacheOptions>): Promise<Cac
   return cache;
 }
 
-describe.each(POLICIES)("full nodes under %s", (policy) => {
+describe.each(soundPolicies)("full nodes under %s", (policy) => {
   test.each([FEW, SMALL])("delete a key that is not there, with %j", async (limits) => {
     const cache = await fill(policy, limits);
     await cluster.await(cache.delete("c"));
@@ -73,7 +72,7 @@ describe.each(POLICIES)("full nodes under %s", (policy) => {
   });
 });
 
-test.each(POLICIES)(
+test.each(soundPolicies)(
   "what one owner has kept can be read, though the others are full, under %s",
   async (policy) => {
     cluster = createCluster(3, { limits: { recordsMax: 2 }, policy: policyNamed(policy), latencyMs: 1 });
@@ -92,7 +91,7 @@ test.each(POLICIES)(
   },
 );
 
-test.each(POLICIES)(
+test.each(soundPolicies)(
   "an evicted key can be written again, however many keys were deleted that are not there, under %s",
   async (policy) => {
     const limits = { recordsMax: 2, stubsMax: 2 };

@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from "vitest";
+import { soundPolicies } from "../../sim/cli/known.ts";
 import { type Cache, createCache, policyNamed } from "../../src/index.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
 
@@ -39,7 +40,7 @@ test("with eviction the values used longest ago make way", async () => {
   expect(await cluster.await(cache.get("d"))).toBe(megabyte("d"));
 });
 
-test.each(["abd", "quorum", "paxos", "async-primary"])(
+test.each(soundPolicies)(
   "with eviction a value larger than all the room is refused, and the others stay, under %s",
   async (policy) => {
     const cache = start({ eviction: "lru", policy: policyNamed(policy) });

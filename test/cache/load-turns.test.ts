@@ -8,6 +8,7 @@ import {
   policyNamed,
   type Transport,
 } from "../../src/index.ts";
+import { soundPolicies } from "../../sim/cli/known.ts";
 import { tagKeyOf } from "../../src/base/key-names.ts";
 import { createCodec } from "../../src/wire/codec.ts";
 import { createCluster, type Cluster } from "./cluster.ts";
@@ -36,25 +37,20 @@ function start(given: Partial<CacheOptions> & { create?: (setup: CacheSetup) => 
 }
 
 describe("a load that others are waited for", () => {
-  test.each(["abd", "quorum", "async-primary", "paxos", "raft"])(
-    "is one in the whole cluster, with %s",
-    async (name) => {
-      const { loads, load } = start({ policy: policyNamed(name) });
-      // The time of the load does not include the first election.
-      if (name === "raft")
-        await cluster.await(Promise.all(cluster.names.map((node) => cluster.node(node).get("k"))));
-      const startedMs = cluster.clock.now().monoMs;
-      const found = await cluster.await(
-        Promise.all(cluster.names.flatMap((node) => [load(node), load(node)])),
-      );
-      expect(loads).toHaveLength(1);
-      expect(new Set(found.map((each) => ("value" in each ? each.value : each)))).toEqual(
-        new Set([`from ${loads[0]}`]),
-      );
-      expect(found.filter(({ status }) => status === "hit")).toHaveLength(8);
-      expect(cluster.clock.now().monoMs - startedMs).toBeLessThan(LOAD_MS + 150);
-    },
-  );
+  test.each(soundPolicies)("is one in the whole cluster, with %s", async (name) => {
+    const { loads, load } = start({ policy: policyNamed(name) });
+    // The time of the load does not include the first election.
+    if (name === "raft")
+      await cluster.await(Promise.all(cluster.names.map((node) => cluster.node(node).get("k"))));
+    const startedMs = cluster.clock.now().monoMs;
+    const found = await cluster.await(Promise.all(cluster.names.flatMap((node) => [load(node), load(node)])));
+    expect(loads).toHaveLength(1);
+    expect(new Set(found.map((each) => ("value" in each ? each.value : each)))).toEqual(
+      new Set([`from ${loads[0]}`]),
+    );
+    expect(found.filter(({ status }) => status === "hit")).toHaveLength(8);
+    expect(cluster.clock.now().monoMs - startedMs).toBeLessThan(LOAD_MS + 150);
+  });
 
   test("gives no value that has ended while a caller who shares it waited for its tags", async () => {
     const codec = createCodec({ frameBytesMax: 65_536 });

@@ -11,6 +11,7 @@ import {
   UnavailableError,
 } from "../../src/index.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
+import { soundPolicies } from "../../sim/cli/known.ts";
 
 let cluster: Cluster;
 afterEach(() => cluster.stop());
@@ -19,8 +20,6 @@ function start(policyName = "abd"): Cache {
   cluster = createCluster(3, { latencyMs: 10, policy: policyNamed(policyName) });
   return cluster.node("n1");
 }
-
-const FILLING = ["abd", "quorum", "async-primary", "paxos", "raft", "chain"];
 
 /** A loader that ends when told to. */
 function heldLoader<T>() {
@@ -153,7 +152,7 @@ describe("single flight", () => {
   });
 });
 
-describe.each(FILLING)("a late fill, with %s", (policyName) => {
+describe.each(soundPolicies)("a late fill, with %s", (policyName) => {
   test.each(["set", "delete"] as const)("does not undo a %s of another node", async (kind) => {
     const cache = start(policyName);
     const other = cluster.node("n2");
@@ -185,7 +184,7 @@ describe.each(FILLING)("a late fill, with %s", (policyName) => {
   });
 });
 
-describe.each(FILLING)("what was loaded, with %s", (policyName) => {
+describe.each(soundPolicies)("what was loaded, with %s", (policyName) => {
   test("is stored though the same node has written other keys since the load began", async () => {
     const cache = start(policyName);
     const loader = heldLoader<string>();
@@ -232,7 +231,7 @@ describe.each(FILLING)("what was loaded, with %s", (policyName) => {
   });
 });
 
-describe.each(FILLING)("stale values, with %s", (policyName) => {
+describe.each(soundPolicies)("stale values, with %s", (policyName) => {
   test.each([
     { name: "has no value any more", value: undefined, ttlMs: 1000 },
     { name: "gives one that is not to be kept", value: "new", ttlMs: 0 },

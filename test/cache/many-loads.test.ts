@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from "vitest";
+import { soundPolicies } from "../../sim/cli/known.ts";
 import { type Cache, createCache, policyNamed } from "../../src/index.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
 
@@ -11,27 +12,24 @@ function start(policyName = "abd"): Cache {
 }
 
 describe("what is left of a value's time", () => {
-  test.each(["abd", "quorum", "async-primary", "paxos", "raft", "chain"])(
-    "is told under %s",
-    async (name) => {
-      const cache = start(name);
-      const startMs = cluster.clock.now().monoMs;
-      const left = async (key: string) => {
-        const remainingMs = await cluster.await(cluster.node("n2").remainingMs(key));
-        return remainingMs === undefined ? undefined : remainingMs + cluster.clock.now().monoMs - startMs;
-      };
-      await cluster.await(cache.set("k", 1, 1000));
-      await cluster.await(cache.getOrLoad("loaded", () => 1, { ttlMs: 500, staleMs: 5000 }));
-      await cluster.pass(200);
-      expect(await left("k")).toBeGreaterThanOrEqual(1000);
-      expect(await left("k")).toBeLessThanOrEqual(1040);
-      expect(await left("loaded")).toBeLessThanOrEqual(700);
-      expect(await left("none")).toBeUndefined();
-      await cluster.pass(800);
-      expect(await left("k")).toBeUndefined();
-      expect(await left("loaded")).toBeUndefined();
-    },
-  );
+  test.each(soundPolicies)("is told under %s", async (name) => {
+    const cache = start(name);
+    const startMs = cluster.clock.now().monoMs;
+    const left = async (key: string) => {
+      const remainingMs = await cluster.await(cluster.node("n2").remainingMs(key));
+      return remainingMs === undefined ? undefined : remainingMs + cluster.clock.now().monoMs - startMs;
+    };
+    await cluster.await(cache.set("k", 1, 1000));
+    await cluster.await(cache.getOrLoad("loaded", () => 1, { ttlMs: 500, staleMs: 5000 }));
+    await cluster.pass(200);
+    expect(await left("k")).toBeGreaterThanOrEqual(1000);
+    expect(await left("k")).toBeLessThanOrEqual(1040);
+    expect(await left("loaded")).toBeLessThanOrEqual(700);
+    expect(await left("none")).toBeUndefined();
+    await cluster.pass(800);
+    expect(await left("k")).toBeUndefined();
+    expect(await left("loaded")).toBeUndefined();
+  });
 
   test("is not known to every policy, nor without the others", async () => {
     await expect(start("naive").remainingMs("k")).rejects.toMatchObject({ code: "not-supported" });

@@ -11,6 +11,7 @@ import {
   policies,
   policyNamed,
 } from "../../src/index.ts";
+import { soundPolicies } from "../../sim/cli/known.ts";
 import { createInMemoryNetwork, type InMemoryNetwork } from "../../src/wire/transport/in-memory-transport.ts";
 import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
 
@@ -350,7 +351,7 @@ test("a node with a journal knows its configuration after a crash", async () => 
   await expectAllFrom("n3");
 });
 
-describe.each(["quorum", "async-primary", "paxos", "raft", "chain"])(
+describe.each(soundPolicies.filter((name) => name !== "abd"))(
   "with %s, a change of members",
   (policyName) => {
     beforeEach(() => {

@@ -1,5 +1,6 @@
 import { createControlledClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
+import { soundPolicies } from "../../sim/cli/known.ts";
 import { NO_HOOKS } from "../../src/base/hooks.ts";
 import { type Cache, createInMemoryNetwork, openCache } from "../../src/index.ts";
 import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
@@ -7,7 +8,6 @@ import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
 /** Nodes with journals, each of which is the only owner of its keys. */
 
 const MINUTE_MS = 60_000;
-const POLICIES = ["abd", "quorum", "async-primary", "paxos", "raft", "chain"];
 
 function createMachines(policy: string, nodes: readonly string[]) {
   const clock = createControlledClock({ initialTime: 1_700_000_000_000 });
@@ -33,7 +33,7 @@ function createMachines(policy: string, nodes: readonly string[]) {
   return { clock, open, pass };
 }
 
-test.each(POLICIES)(
+test.each(soundPolicies)(
   "under %s, a write survives a restart after a deletion of its key was forgotten",
   async (policy) => {
     const { open, pass } = createMachines(policy, ["n1"]);
@@ -57,7 +57,7 @@ test.each(POLICIES)(
   },
 );
 
-test.each(POLICIES)(
+test.each(soundPolicies)(
   "under %s, what is loaded in place of a value that has ended is stored",
   async (policy) => {
     const { clock, open } = createMachines(policy, ["n1"]);
@@ -73,7 +73,7 @@ test.each(POLICIES)(
   },
 );
 
-test.each(POLICIES)(
+test.each(soundPolicies)(
   "under %s, new keys get their full time after all clocks were set back",
   async (policy) => {
     const { clock, open, pass } = createMachines(policy, ["n1", "n2"]);

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from "vitest";
+import { soundPolicies } from "../../sim/cli/known.ts";
 import { type Cache, type CacheOptions, policyNamed } from "../../src/index.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
 
@@ -36,22 +37,19 @@ const OUTAGES: readonly [string, (cluster: Cluster) => Promise<void>][] = [
   ],
 ];
 
-describe.each(["abd", "quorum", "async-primary", "paxos", "raft", "chain"])(
-  "%s: while the peers of a node",
-  (name) => {
-    test.each(OUTAGES)("%s, a loader is asked at once", async (_outage, happen) => {
-      const cache = start({ policy: policyNamed(name) });
-      await cluster.await(cache.set("k", "old"));
-      await happen(cluster);
-      for (const key of ["k", "a", "b", "c"]) {
-        const { end, tookMs } = await timed(cache.getOrLoad(key, () => "new"));
-        // A primary may know what it has acknowledged.
-        expect(end).toBe(key === "k" && end === "old" ? "old" : "new");
-        expect(tookMs).toBeLessThanOrEqual(20);
-      }
-    });
-  },
-);
+describe.each(soundPolicies)("%s: while the peers of a node", (name) => {
+  test.each(OUTAGES)("%s, a loader is asked at once", async (_outage, happen) => {
+    const cache = start({ policy: policyNamed(name) });
+    await cluster.await(cache.set("k", "old"));
+    await happen(cluster);
+    for (const key of ["k", "a", "b", "c"]) {
+      const { end, tookMs } = await timed(cache.getOrLoad(key, () => "new"));
+      // A primary may know what it has acknowledged.
+      expect(end).toBe(key === "k" && end === "old" ? "old" : "new");
+      expect(tookMs).toBeLessThanOrEqual(20);
+    }
+  });
+});
 
 test("who wants to hear of an outage waits for the replicas to come back, as a plain read does", async () => {
   const cache = start();

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from "vitest";
+import { soundPolicies } from "../../sim/cli/known.ts";
 import { type CacheOptions, policyNamed } from "../../src/index.ts";
 import { createCluster, type Cluster } from "./cluster.ts";
 
@@ -23,7 +24,7 @@ async function writeMany(write: (key: string, index: number) => Promise<unknown>
 
 describe("a node that has room for a quarter of the keys takes them all", () => {
   const full = { limits: { recordsMax: ROOM }, timing: TIMING };
-  test.each(["abd", "quorum", "paxos", "async-primary"])("when they expire, under %s", async (policy) => {
+  test.each(soundPolicies)("when they expire, under %s", async (policy) => {
     cluster = createCluster(3, { ...full, policy: policyNamed(policy) });
     await writeMany((key) => cluster.node("n1").set(key, "v", 1000));
     for (const size of sizes()) expect(size).toBeLessThan(ROOM);

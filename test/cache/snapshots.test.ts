@@ -11,6 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { soundPolicies } from "../../sim/cli/known.ts";
 import { type CacheOptions, policyNamed } from "../../src/index.ts";
 import { COMPUTER_FILES } from "../../src/storage/wal/snapshot-file.ts";
 import { NO_HOOKS } from "../../src/base/hooks.ts";
@@ -37,7 +38,7 @@ function start(options: Partial<CacheOptions> = {}): Cluster {
 }
 
 describe("a snapshot", () => {
-  test.each(["abd", "quorum", "async-primary", "paxos", "raft", "chain"])(
+  test.each(soundPolicies)(
     "takes the values of one cluster to the next, with the time that they have left, with %s",
     async (name) => {
       const old = start({ policy: policyNamed(name) });

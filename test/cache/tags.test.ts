@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from "vitest";
+import { soundPolicies } from "../../sim/cli/known.ts";
 import { type CacheOptions, NotSupportedError, policyNamed } from "../../src/index.ts";
 import { createCluster, type Cluster } from "./cluster.ts";
 
@@ -13,29 +14,26 @@ function start(options: Partial<CacheOptions> = {}) {
 const ada = { tags: ["user:ada", "all"] };
 
 describe("deleting a tag", () => {
-  test.each(["abd", "quorum", "async-primary", "paxos", "raft", "chain"])(
-    "deletes the values that have it, in all namespaces, with %s",
-    async (name) => {
-      const [here, there] = start({ policy: policyNamed(name) });
-      await cluster.await(here.set("page", 1, 60_000, ada));
-      await cluster.await(here.namespace("pages").set("page", 2, 60_000, ada));
-      await cluster.await(here.set("other", 3, 60_000, { tags: ["all"] }));
-      await cluster.await(here.set("plain", 4));
-      expect(await cluster.await(there.get("page"))).toBe(1);
-      await cluster.await(there.deleteTag("user:ada"));
-      expect(await cluster.await(here.lookup("page"))).toEqual({ status: "miss" });
-      expect(await cluster.await(here.namespace("pages").get("page"))).toBeUndefined();
-      expect(await cluster.await(here.get("other"))).toBe(3);
-      expect(await cluster.await(here.get("plain"))).toBe(4);
-      await cluster.await(here.set("page", 5, 60_000, ada));
-      expect(await cluster.await(there.get("page"))).toBe(5);
-      await cluster.await(here.deleteTag("all"));
-      expect([...(await cluster.await(there.getMany(["page", "other"]))).values()]).toEqual([
-        { status: "miss" },
-        { status: "miss" },
-      ]);
-    },
-  );
+  test.each(soundPolicies)("deletes the values that have it, in all namespaces, with %s", async (name) => {
+    const [here, there] = start({ policy: policyNamed(name) });
+    await cluster.await(here.set("page", 1, 60_000, ada));
+    await cluster.await(here.namespace("pages").set("page", 2, 60_000, ada));
+    await cluster.await(here.set("other", 3, 60_000, { tags: ["all"] }));
+    await cluster.await(here.set("plain", 4));
+    expect(await cluster.await(there.get("page"))).toBe(1);
+    await cluster.await(there.deleteTag("user:ada"));
+    expect(await cluster.await(here.lookup("page"))).toEqual({ status: "miss" });
+    expect(await cluster.await(here.namespace("pages").get("page"))).toBeUndefined();
+    expect(await cluster.await(here.get("other"))).toBe(3);
+    expect(await cluster.await(here.get("plain"))).toBe(4);
+    await cluster.await(here.set("page", 5, 60_000, ada));
+    expect(await cluster.await(there.get("page"))).toBe(5);
+    await cluster.await(here.deleteTag("all"));
+    expect([...(await cluster.await(there.getMany(["page", "other"]))).values()]).toEqual([
+      { status: "miss" },
+      { status: "miss" },
+    ]);
+  });
 
   test("deletes what began to be loaded before it was over", async () => {
     const [here, there] = start();

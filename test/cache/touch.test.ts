@@ -1,11 +1,12 @@
 import { afterEach, describe, expect, test } from "vitest";
+import { soundPolicies } from "../../sim/cli/known.ts";
 import { type Cache, createPlacement, NotSupportedError, policyNamed } from "../../src/index.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
 
 let cluster: Cluster;
 afterEach(() => cluster.stop());
 
-describe.each(["abd", "quorum", "async-primary", "paxos", "raft", "chain"])("touch, with %s", (name) => {
+describe.each(soundPolicies)("touch, with %s", (name) => {
   function start(): Cache {
     cluster = createCluster(3, { latencyMs: 10, policy: policyNamed(name) });
     return cluster.node("n1");

@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { bugs, invariants as bugInvariants } from "../../scenarios/bugs/index.ts";
 import { invariants, systems } from "../../sim/cache/index.ts";
 import type { Bug } from "../../sim/cache/bugs/bug.ts";
+import { policyNames } from "../../src/policies/index.ts";
 import { cli, emptyFolder } from "../support/cli.ts";
 import { searchRow } from "../support/orders.ts";
 
@@ -25,7 +26,8 @@ test.each([
   expect([...row.broken.keys()]).toContain("linearizable");
 });
 
-test.each(["abd", "quorum", "async-primary", "paxos", "naive"])(
+// Under `raft` and `chain` this row does not finish within minutes.
+test.each(policyNames.filter((name) => name !== "raft" && name !== "chain"))(
   "Under %s, nodes with the same memory act alike, and keep their promises",
   async (policy) => {
     const row = await searchRow({ systems, invariants }, policy, "set, get; n1 crashes");

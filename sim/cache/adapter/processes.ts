@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
+import { policyNamed, policyNames } from "../../../src/policies/index.ts";
 import { membersAtFirst } from "../../engine/contract/members.ts";
 import { policyName } from "../../engine/contract/policy-text.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
@@ -98,8 +99,8 @@ export const cachePrograms: Programs = {
   },
 };
 
-/** All policies but `naive`, whose members cannot change. */
-const SERVED: readonly string[] = ["abd", "quorum", "async-primary", "paxos", "raft", "chain"];
+/** The server needs members that can change, and so fixed replicas. */
+const SERVED = policyNames.filter((name) => policyNamed(name)?.hasFixedOwners === true);
 
 /** The settings of a server that the user runs are not for these. */
 function withoutSettings(): Record<string, undefined> {

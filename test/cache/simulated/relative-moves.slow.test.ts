@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { soundPolicies } from "../../../sim/cli/known.ts";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { run } from "../../../sim/engine/run/run.ts";
@@ -26,7 +27,7 @@ function relative(name: string): Scenario {
   };
 }
 
-describe.each(["abd", "quorum", "async-primary", "paxos"])("%s", (policy) => {
+describe.each(soundPolicies)("%s", (policy) => {
   const card = cacheSystem.policies.find(({ name }) => name === policy);
   const promised = invariants.filter(({ name }) => card?.promises.includes(name));
 

@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from "vitest";
+import { soundPolicies } from "../../../sim/cli/known.ts";
 import { createPlacement, policyNamed } from "../../../src/index.ts";
 import { createDurableCluster, type DurableCluster } from "./durable-cluster.ts";
 
@@ -10,7 +11,7 @@ const [LOADED, DELETED] = Array.from({ length: 20 }, (_, index) => `k${index}`).
   (key) => placement.ownersOf(key)[0] === "n2",
 ) as [string, string];
 
-test.each(["abd", "quorum", "async-primary", "paxos", "raft", "chain"] as const)(
+test.each(soundPolicies)(
   "under %s, a load does not replace a later write when the owner restarts, who had forgotten a deletion",
   async (name) => {
     cluster = createDurableCluster(2, {

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { policyNames } from "../../../../src/policies/index.ts";
 import { invariants } from "../../../../sim/cache/invariants/index.ts";
 import { campaignWarnings } from "../../../../sim/campaign/report/campaign/warnings.ts";
 import { renderCoverage } from "../../../../sim/campaign/report/campaign/coverage.ts";
@@ -34,18 +35,15 @@ function reachableOf(file: string, policy: string): string[] {
 }
 
 /** Names that a policy was not declared to come to would be missing from what a campaign should have seen. */
-test.each(["naive", "abd", "quorum", "async-primary", "paxos", "raft", "chain"])(
-  "all that %s comes to is declared",
-  async (policy) => {
-    for (const file of ["worst-moment.yaml", "ttl-expiry.yaml", "replace-dead-node.yaml"]) {
-      const job = jobOf(file, policy);
-      const plan = planOf(registry, job, 3);
-      const { behaviour } = await run(plan, { system: cacheSystem, invariants: [] });
-      const hooks = behaviour.features.filter((feature) => /^(probe|detour|crash point)\//.test(feature));
-      expect(reachableOf(file, policy)).toEqual(expect.arrayContaining(hooks));
-    }
-  },
-);
+test.each(policyNames)("all that %s comes to is declared", async (policy) => {
+  for (const file of ["worst-moment.yaml", "ttl-expiry.yaml", "replace-dead-node.yaml"]) {
+    const job = jobOf(file, policy);
+    const plan = planOf(registry, job, 3);
+    const { behaviour } = await run(plan, { system: cacheSystem, invariants: [] });
+    const hooks = behaviour.features.filter((feature) => /^(probe|detour|crash point)\//.test(feature));
+    expect(reachableOf(file, policy)).toEqual(expect.arrayContaining(hooks));
+  }
+});
 
 test("probes of other policies, and those for which the scenario has nothing, are not missed", () => {
   const abd = reachableOf("partition-heal.yaml", "abd");
