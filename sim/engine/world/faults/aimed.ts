@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { wholeMicros } from "../quantities/quantity-text.ts";
-import { type FaultKind, faultWindow, timeSpan } from "./fault-kind.ts";
+import { type FaultKind, faultWindow, millis } from "./fault-kind.ts";
 
 export const EFFECTS = [
   "lose",
@@ -44,7 +44,7 @@ const faultSchema = z.strictObject({
   /** It also hits each later occurrence, until `endMs`. */
   persists: z.boolean().optional(),
   /** How long the effect lasts, until `endMs` at most. */
-  lastsMs: timeSpan.endMs,
+  lastsMs: millis,
 });
 
 export type AimedFault = z.infer<typeof faultSchema>;

@@ -1,9 +1,8 @@
 import { z } from "zod";
-import { amongShape } from "./fault-places.ts";
 import { countRangeBetween } from "../quantities/quantity.ts";
-import type { Range } from "../quantities/quantity-text.ts";
 import { checkSkewBudget, clockEffect, type Direction, drawSigned, upTo } from "./clock-fault.ts";
-import { faultWindow, machineName, type FaultKind } from "./fault-kind.ts";
+import { amongShape } from "./fault-places.ts";
+import { machineFault, type MachineFault } from "./machine-fault.ts";
 
 /**
  * A fifth. That is far more than the error of any quartz, but possible in a virtual machine that loses clock
@@ -15,22 +14,7 @@ const ROUNDING_MS = 0.005;
 
 const DRIFT: Direction = ["fast", "slow", "either"];
 
-const faultSchema = z.strictObject({
-  kind: z.literal("clock-drift"),
-  ...faultWindow,
-  machine: machineName,
-  /** By how many millionths the clock runs too fast. Negative if it runs too slow. */
-  ppm: z.number().min(-PPM_MAX).max(PPM_MAX),
-});
-
-type ClockDrift = z.infer<typeof faultSchema>;
-
-interface ClockDriftSpec {
-  readonly ppm: Range;
-  readonly direction: string;
-}
-
-export const clockDrift = {
+export const clockDrift = machineFault({
   kind: "clock-drift",
   summary:
     "A machine's clock and timers run too fast or too slow. At the end its wall clock is corrected. Causes: a bad or hot oscillator, a busy host that loses clock ticks, a time service that is down.",
@@ -44,7 +28,10 @@ export const clockDrift = {
       ),
     direction: z.enum(DRIFT).prefault("either").describe("Which way the rate is wrong."),
   },
-  faultSchema,
+  fields: {
+    /** By how many millionths the clock runs too fast. Negative if it runs too slow. */
+    ppm: z.number().min(-PPM_MAX).max(PPM_MAX),
+  },
   checkSpec(_spec, setting) {
     if (setting.clockDriftPpm === 0) {
       const message =
@@ -55,16 +42,12 @@ export const clockDrift = {
     return checkSkewBudget("clock-drift", setting);
   },
   draw(spec, occasion) {
-    const { draw, targets, startMs, endMs, clockSkewMs, clockDriftPpm = PPM_MAX } = occasion;
+    const { draw, startMs, endMs, clockSkewMs, clockDriftPpm = PPM_MAX } = occasion;
     const mostInBand = (Math.max(0, clockSkewMs - ROUNDING_MS) * 1_000_000) / Math.max(1, endMs - startMs);
     const { min, max } = upTo(Math.min(mostInBand, clockDriftPpm), spec.ppm);
     return {
-      kind: "clock-drift",
-      startMs,
-      endMs,
-      machine: draw.pick("machine", targets),
       ppm: drawSigned(Math.floor(draw.between("ppm", min, max) * 10) / 10, spec.direction, DRIFT, occasion),
     };
   },
-  ...clockEffect<ClockDrift>(({ machine, ppm }) => ({ machine, ppm, staysWrong: false })),
-} satisfies FaultKind<ClockDriftSpec, ClockDrift>;
+  ...clockEffect<MachineFault & { ppm: number }>(({ machine, ppm }) => ({ machine, ppm, staysWrong: false })),
+});

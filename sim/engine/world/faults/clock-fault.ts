@@ -1,16 +1,15 @@
 import type { Range } from "../quantities/quantity-text.ts";
 import type { World } from "../world.ts";
-import type { ClockFault, FaultWindow, FieldProblem, Occasion, Setting } from "./fault-kind.ts";
+import type { ClockFault, FieldProblem, Occasion, Setting } from "./fault-kind.ts";
+import type { MachineFault } from "./machine-fault.ts";
 
 /** The parts that all faults of clocks share, given what each does to a clock. */
-export function clockEffect<Fault extends FaultWindow>(clockFault: (fault: Fault) => ClockFault) {
+export function clockEffect<Fault extends MachineFault>(clockFault: (fault: Fault) => ClockFault) {
   return {
     machinesMin: 1,
     impairsNetwork: false,
     isTimed: true,
     clockFault,
-    machines: (fault: Fault) => [clockFault(fault).machine],
-    forgets: () => [],
     start(world: World, fault: Fault) {
       const error = clockFault(fault);
       world.machine(error.machine).hardware.impose(fault, error);

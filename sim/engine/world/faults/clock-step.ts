@@ -1,9 +1,10 @@
 import { z } from "zod";
-import { amongShape } from "./fault-places.ts";
+import { DURATION_MS_MAX, durationText, type Range, wholeMicros } from "../quantities/quantity-text.ts";
 import { durationRange } from "../quantities/quantity.ts";
-import { durationText, type Range, wholeMicros } from "../quantities/quantity-text.ts";
 import { checkSkewBudget, clockEffect, type Direction, drawSigned, upTo } from "./clock-fault.ts";
-import { faultWindow, type FieldProblem, machineName, type FaultKind, type Setting } from "./fault-kind.ts";
+import type { FieldProblem, Setting } from "./fault-kind.ts";
+import { amongShape } from "./fault-places.ts";
+import { machineFault, type MachineFault } from "./machine-fault.ts";
 
 /**
  * Two faults that make a wall clock wrong by a constant: it is wrong from the start, or it is set while
@@ -19,7 +20,7 @@ interface JumpSpec extends StepSpec {
   readonly corrected: boolean;
 }
 
-const signedMs = z.number().min(-2_592_000_000).max(2_592_000_000);
+const signedMs = z.number().min(-DURATION_MS_MAX).max(DURATION_MS_MAX);
 const by = durationRange
   .optional()
   .describe("By how much the wall clock is wrong. Default: from a tenth of budget.clockSkew to all of it.");
@@ -41,17 +42,7 @@ function sizeOf({ by: range }: StepSpec, { clockSkewMs }: Setting): Range {
 
 const OFFSET: Direction = ["ahead", "behind", "either"];
 
-const offsetSchema = z.strictObject({
-  kind: z.literal("clock-offset"),
-  ...faultWindow,
-  machine: machineName,
-  /** How far the wall clock is ahead. Negative if it is behind. */
-  offsetMs: signedMs,
-});
-
-type ClockOffset = z.infer<typeof offsetSchema>;
-
-export const clockOffset = {
+export const clockOffset = machineFault({
   kind: "clock-offset",
   summary:
     "A machine's wall clock is ahead or behind by a constant, by default from the start of the run until all faults end. Causes: a clock that was set by hand, a time server that is wrong.",
@@ -60,26 +51,25 @@ export const clockOffset = {
     by,
     direction: z.enum(OFFSET).prefault("either").describe("Which way the clock is wrong."),
   },
-  faultSchema: offsetSchema,
+  fields: {
+    /** How far the wall clock is ahead. Negative if it is behind. */
+    offsetMs: signedMs,
+  },
   usualShare: { min: 1, max: 1 },
   checkSpec: (spec, setting) => checkStep("clock-offset", spec, setting),
   draw(spec, occasion) {
-    const { draw, targets, startMs, endMs } = occasion;
+    const { draw } = occasion;
     const { min, max } = sizeOf(spec, occasion);
     return {
-      kind: "clock-offset",
-      startMs,
-      endMs,
-      machine: draw.pick("machine", targets),
       offsetMs: drawSigned(wholeMicros(draw.between("by", min, max)), spec.direction, OFFSET, occasion),
     };
   },
-  ...clockEffect<ClockOffset>(({ machine, offsetMs }) => ({
+  ...clockEffect<MachineFault & { offsetMs: number }>(({ machine, offsetMs }) => ({
     machine,
     aheadUs: Math.round(offsetMs * 1000),
     staysWrong: false,
   })),
-} satisfies FaultKind<StepSpec, ClockOffset>;
+});
 
 const JUMP: Direction = ["forward", "backward", "either"];
 
@@ -96,19 +86,7 @@ function jumpSizeOf(spec: JumpSpec, setting: Setting): Range {
   return spec.by ?? (setting.clockSkewMs === 0 ? NEW_TIME_BY : sizeOf(spec, setting));
 }
 
-const jumpSchema = z.strictObject({
-  kind: z.literal("clock-jump"),
-  ...faultWindow,
-  machine: machineName,
-  /** How far the wall clock jumps at the start. Negative for a jump back. */
-  jumpMs: signedMs,
-  /** Whether the clock jumps back to the right time at the end. Otherwise it stays wrong. */
-  isCorrected: z.boolean(),
-});
-
-type ClockJump = z.infer<typeof jumpSchema>;
-
-export const clockJump = {
+export const clockJump = machineFault({
   kind: "clock-jump",
   summary:
     "A machine's wall clock jumps forward or backward while programs run, and is corrected at the end. Causes: an NTP step, an administrator's typo, a virtual machine that is resumed.",
@@ -121,23 +99,26 @@ export const clockJump = {
       .default(true)
       .describe("Whether it jumps back at the end; otherwise it stays wrong for the rest of the run."),
   },
-  faultSchema: jumpSchema,
+  fields: {
+    /** How far the wall clock jumps at the start. Negative for a jump back. */
+    jumpMs: signedMs,
+    /** Whether the clock jumps back to the right time at the end. Otherwise it stays wrong. */
+    isCorrected: z.boolean(),
+  },
   checkSpec: (spec, setting) => (isNewTime(spec, setting) ? [] : checkStep("clock-jump", spec, setting)),
   draw(spec, occasion) {
-    const { draw, targets, startMs, endMs } = occasion;
+    const { draw } = occasion;
     const { min, max } = jumpSizeOf(spec, occasion);
     return {
-      kind: "clock-jump",
-      startMs,
-      endMs,
-      machine: draw.pick("machine", targets),
       jumpMs: drawSigned(wholeMicros(draw.between("by", min, max)), spec.direction, JUMP, occasion),
       isCorrected: spec.corrected,
     };
   },
-  ...clockEffect<ClockJump>(({ machine, jumpMs, isCorrected }) => ({
-    machine,
-    aheadUs: Math.round(jumpMs * 1000),
-    staysWrong: !isCorrected,
-  })),
-} satisfies FaultKind<JumpSpec, ClockJump>;
+  ...clockEffect<MachineFault & { jumpMs: number; isCorrected: boolean }>(
+    ({ machine, jumpMs, isCorrected }) => ({
+      machine,
+      aheadUs: Math.round(jumpMs * 1000),
+      staysWrong: !isCorrected,
+    }),
+  ),
+});

@@ -1,59 +1,40 @@
 import { z } from "zod";
-import { durationRange, shareRange } from "../quantities/quantity.ts";
 import { type Range, wholeMicros } from "../quantities/quantity-text.ts";
+import { durationRange, shareRange } from "../quantities/quantity.ts";
 import { drawShare } from "./draw-amount.ts";
-import { faultWindow, machineName, type FaultKind, type FaultWindow } from "./fault-kind.ts";
+import { type FaultKind, faultWindow, type FaultWindow, probability } from "./fault-kind.ts";
 import { amongShape } from "./fault-places.ts";
-import {
-  type DiskSpec,
-  isForgetting,
-  keepsDiskField,
-  keepsDiskOf,
-  keptOrLost,
-  wantsDisk,
-} from "./kept-disk.ts";
-import { keepsKernelField, keepsKernelOf, stopsShape, type StopsSpec } from "./kept-kernel.ts";
-
-const staleSchema = z.strictObject({
-  kind: z.literal("stale-dns"),
-  ...faultWindow,
-  machine: machineName,
-  ...keepsDiskField,
-  ...keepsKernelField,
-  /** Somebody else has the old address, and refuses connections. Otherwise nobody has it, and nothing comes back. */
-  isTaken: z.boolean().optional(),
-});
-
-type StaleDns = z.infer<typeof staleSchema>;
+import { crashEffect, keepsDiskField, keepsDiskOf, keptOrLost } from "./kept-disk.ts";
+import { keepsKernelField, keepsKernelOf, stopsShape } from "./kept-kernel.ts";
+import { machineFault } from "./machine-fault.ts";
 
 /** The machine is down for the first quarter of the fault. */
 function backMs({ startMs, endMs }: FaultWindow): number {
   return wholeMicros(startMs + (endMs - startMs) / 4);
 }
 
-export const staleDns = {
+export const staleDns = machineFault({
   kind: "stale-dns",
   summary:
     "A machine crashes and returns at another address, while DNS still names the old one. Causes: a pod that moved to another node, a virtual machine that was replaced, a record that is cached for too long.",
   specShape: { disk: keptOrLost, ...stopsShape, ...amongShape },
-  faultSchema: staleSchema,
+  fields: {
+    ...keepsDiskField,
+    ...keepsKernelField,
+    /** Somebody else has the old address, and refuses connections. Otherwise nobody has it, and nothing comes back. */
+    isTaken: z.boolean().optional(),
+  },
   machinesMin: 2,
   impairsNetwork: true,
   isTimed: true,
   needsConnections: true,
-  draw: (spec, { targets, draw, startMs, endMs }) => ({
-    kind: "stale-dns",
-    startMs,
-    endMs,
-    machine: draw.pick("machine", targets),
+  draw: (spec, { draw }) => ({
     ...keepsDiskOf(spec),
     ...keepsKernelOf(spec),
     ...(draw.between("taken", 0, 1) < 0.5 && { isTaken: true }),
   }),
-  machines: (fault) => [fault.machine],
-  forgets: (fault, cluster) => (isForgetting(fault, cluster) ? [fault.machine] : []),
+  ...crashEffect,
   outages: (fault) => [{ machine: fault.machine, startMs: fault.startMs, endMs: backMs(fault) }],
-  needsJournal: wantsDisk,
   steps: (fault) => [
     {
       atMs: backMs(fault),
@@ -69,12 +50,12 @@ export const staleDns = {
     world.sockets.names.impose(fault, { outdated: fault.machine });
   },
   stop: (world, fault) => world.sockets.names.lift(fault),
-} satisfies FaultKind<DiskSpec & StopsSpec, StaleDns>;
+});
 
 const failureSchema = z.strictObject({
   kind: z.literal("dns-failure"),
   ...faultWindow,
-  share: z.number().min(0).max(1),
+  share: probability,
 });
 
 type DnsFailure = z.infer<typeof failureSchema>;

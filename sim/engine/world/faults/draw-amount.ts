@@ -1,5 +1,5 @@
 import type { Draw } from "../../kernel/draw.ts";
-import type { Range } from "../quantities/quantity-text.ts";
+import { type Range, wholeMicros } from "../quantities/quantity-text.ts";
 
 /** Draws the probability that a fault has an effect, in steps of a thousandth unless the range needs finer ones. */
 export function drawShare(draw: Draw, { min, max }: Range): number {
@@ -18,4 +18,14 @@ function fine(share: number): number {
  */
 export function drawRest(draw: Draw, label: string, { min, max }: Range): number {
   return Math.round(max - draw.between(label, 0, 1) * (max - min));
+}
+
+/** Draws a factor in steps of a tenth. */
+export function drawFactor(draw: Draw, { min, max }: Range): number {
+  return Math.round(draw.between("factor", min, max) * 10) / 10;
+}
+
+/** Draws a duration of at least a microsecond. */
+export function drawPositiveMs(draw: Draw, label: string, { min, max }: Range): number {
+  return Math.max(0.001, wholeMicros(draw.between(label, min, max)));
 }

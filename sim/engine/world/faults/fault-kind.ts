@@ -1,16 +1,20 @@
 import { z } from "zod";
 import type { Draw } from "../../kernel/draw.ts";
 import type { ClockError } from "../clocks/hardware-clock.ts";
-import type { Range } from "../quantities/quantity-text.ts";
 import type { Places } from "../network/places.ts";
+import { DURATION_MS_MAX, type Range } from "../quantities/quantity-text.ts";
 import type { World } from "../world.ts";
 import { type When, whenSchema, type WhenSpec } from "./when.ts";
 
+/** Types of fields that several kinds have in a plan. */
+export const millis = z.number().min(0).max(DURATION_MS_MAX);
+export const positiveMillis = z.number().min(0.001).max(DURATION_MS_MAX);
+export const periodMillis = z.number().min(1).max(DURATION_MS_MAX);
+export const probability = z.number().min(0).max(1);
+export const delayFactor = z.number().min(1).max(1000);
+
 /** A part of the run, in milliseconds of virtual time. */
-export const timeSpan = {
-  startMs: z.number().min(0).max(2_592_000_000),
-  endMs: z.number().min(0).max(2_592_000_000),
-};
+export const timeSpan = { startMs: millis, endMs: millis };
 
 /** The fields of every fault in a plan: when it starts and ends, and the step for which it waits in between. */
 export const faultWindow = { ...timeSpan, when: whenSchema.optional() };
@@ -143,3 +147,16 @@ export interface FaultKind<Spec, Fault extends FaultWindow> {
   start(world: World, fault: Fault): void;
   stop(world: World, fault: Fault): void;
 }
+
+/** A kind of fault whose own types are unknown outside its file. */
+export type AnyFaultKind = FaultKind<unknown, FaultWindow>;
+
+/** A kind of fault with these fields in a plan, besides those of all kinds. */
+export interface KindWith<Kind extends string, Fields extends z.ZodRawShape> extends AnyFaultKind {
+  readonly faultSchema: z.ZodObject<
+    { kind: z.ZodLiteral<Kind> } & typeof faultWindow & Fields,
+    z.core.$strict
+  >;
+}
+
+export type ValuesOf<Shape extends z.ZodRawShape> = z.infer<z.ZodObject<Shape>>;

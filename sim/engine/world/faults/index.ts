@@ -11,7 +11,7 @@ import { crashLoop } from "./crash-loop.ts";
 import { crashPoint } from "./crash-point.ts";
 import { crash } from "./crash.ts";
 import { dnsFailure, slowDns, staleDns } from "./dns.ts";
-import type { FaultKind, FaultWindow, FaultyCluster, Outage } from "./fault-kind.ts";
+import type { AnyFaultKind, FaultWindow, FaultyCluster, Outage } from "./fault-kind.ts";
 import { fullDisk } from "./full-disk.ts";
 import { halfOpen } from "./half-open.ts";
 import { idleTimeout } from "./idle-timeout.ts";
@@ -34,55 +34,8 @@ import { swizzleClog } from "./swizzle-clog.ts";
 import { syncFailure } from "./sync-failure.ts";
 import { tornWrite } from "./torn-write.ts";
 
-/** Every kind of fault. To add one, write its file and name it in the two lists of this file. */
-export const faultSchema = z.discriminatedUnion("kind", [
-  partition.faultSchema,
-  rollingPartition.faultSchema,
-  crash.faultSchema,
-  crashPoint.faultSchema,
-  crashAt.faultSchema,
-  crashLoop.faultSchema,
-  rollingRestart.faultSchema,
-  pause.faultSchema,
-  slowCpu.faultSchema,
-  killProcess.faultSchema,
-  slow.faultSchema,
-  slowLink.faultSchema,
-  loss.faultSchema,
-  duplicate.faultSchema,
-  reorder.faultSchema,
-  clockOffset.faultSchema,
-  clockDrift.faultSchema,
-  clockJump.faultSchema,
-  powerLoss.faultSchema,
-  tornWrite.faultSchema,
-  bitRot.faultSchema,
-  fullDisk.faultSchema,
-  slowDisk.faultSchema,
-  syncFailure.faultSchema,
-  corrupt.faultSchema,
-  congestion.faultSchema,
-  clog.faultSchema,
-  swizzleClog.faultSchema,
-  halfOpen.faultSchema,
-  reset.faultSchema,
-  acceptOnly.faultSchema,
-  slowReader.faultSchema,
-  staleDns.faultSchema,
-  dnsFailure.faultSchema,
-  slowDns.faultSchema,
-  idleTimeout.faultSchema,
-  portProbe.faultSchema,
-  jitter.faultSchema,
-  aimed.faultSchema,
-]);
-
-export type Fault = z.infer<typeof faultSchema>;
-
-/** A kind of fault whose own types are unknown outside its file. */
-export type AnyFaultKind = FaultKind<unknown, FaultWindow>;
-
-export const faultKinds: readonly AnyFaultKind[] = [
+/** Every kind of fault. To add one, write its file and name it here. */
+const KINDS = [
   partition,
   rollingPartition,
   crash,
@@ -122,7 +75,19 @@ export const faultKinds: readonly AnyFaultKind[] = [
   portProbe,
   jitter,
   aimed,
-] as never;
+] as const;
+
+type SchemasOf<Kinds extends readonly AnyFaultKind[]> = { [At in keyof Kinds]: Kinds[At]["faultSchema"] };
+
+export const faultKinds: readonly AnyFaultKind[] = KINDS;
+
+export const faultSchema = z.discriminatedUnion(
+  "kind",
+  faultKinds.map((kind) => kind.faultSchema) as unknown as SchemasOf<typeof KINDS>,
+);
+
+export type Fault = z.infer<typeof faultSchema>;
+export type { AnyFaultKind };
 
 export function faultKind(kind: string): AnyFaultKind | undefined {
   return faultKinds.find((candidate) => candidate.kind === kind);

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import type { FaultyCluster } from "./fault-kind.ts";
+import type { MachineFault } from "./machine-fault.ts";
 
 /** The parts that all crashes share after which a machine may keep its disk. */
 
@@ -35,3 +36,11 @@ export function isForgetting({ keepsDisk }: Crash, { durability }: FaultyCluster
 export function wantsDisk(fields: DiskSpec | Crash): boolean {
   return "disk" in fields ? fields.disk === "kept" : fields.keepsDisk === true;
 }
+
+/** The parts of a kind of fault that keeps one machine down. */
+export const crashEffect = {
+  forgets: (fault: MachineFault & Crash, cluster: FaultyCluster) =>
+    isForgetting(fault, cluster) ? [fault.machine] : [],
+  outages: ({ machine, startMs, endMs }: MachineFault) => [{ machine, startMs, endMs }],
+  needsJournal: wantsDisk,
+};

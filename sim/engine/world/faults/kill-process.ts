@@ -1,25 +1,11 @@
 import { z } from "zod";
 import { amongShape } from "./fault-places.ts";
-import { faultWindow, machineName, type FaultKind } from "./fault-kind.ts";
+import { machineFault } from "./machine-fault.ts";
 
 const ANY = "any";
 const processName = z.string().min(1).max(64);
 
-const faultSchema = z.strictObject({
-  kind: z.literal("kill-process"),
-  ...faultWindow,
-  machine: machineName,
-  /** The name of one of the system's background processes. With "any", the run chooses one. */
-  process: processName,
-});
-
-type KillProcess = z.infer<typeof faultSchema>;
-
-interface KillProcessSpec {
-  readonly process: string;
-}
-
-export const killProcess = {
+export const killProcess = machineFault({
   kind: "kill-process",
   summary:
     "One of the system's background processes fails with an error at the start, and must be running again by the end. Cause: an unexpected exception in a thread that nothing supervises.",
@@ -31,20 +17,15 @@ export const killProcess = {
         'The name of a background process, such as "repair". Default: any, a different one each time.',
       ),
   },
-  faultSchema,
+  fields: {
+    /** The name of one of the system's background processes. With "any", the run chooses one. */
+    process: processName,
+  },
   machinesMin: 1,
   // The machine may need this very process to catch up.
   impairsNetwork: true,
-  draw: (spec, { targets, draw, startMs, endMs }) => ({
-    kind: "kill-process",
-    startMs,
-    endMs,
-    machine: draw.pick("machine", targets),
-    process: spec.process,
-  }),
-  machines: (fault) => [fault.machine],
-  forgets: () => [],
+  draw: (spec) => ({ process: spec.process }),
   start: (world, fault) =>
     world.machine(fault.machine).killProcess(fault.process === ANY ? null : fault.process),
   stop: () => {},
-} satisfies FaultKind<KillProcessSpec, KillProcess>;
+});

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { LinkCondition } from "../network/link-conditions.ts";
-import { durationRange } from "../quantities/quantity.ts";
 import { type Range, wholeMicros } from "../quantities/quantity-text.ts";
+import { durationRange } from "../quantities/quantity.ts";
 import {
   type FaultKind,
   type FaultStep,
@@ -9,6 +9,7 @@ import {
   type FaultWindow,
   type FieldProblem,
   machineName,
+  periodMillis,
 } from "./fault-kind.ts";
 import { amongShape, type AmongSpec } from "./fault-places.ts";
 
@@ -54,7 +55,7 @@ const faultSchema = z.strictObject({
   /** The machine that both sides of a `bridge` reach. */
   bridge: machineName.optional(),
   /** The partition comes and goes: it is there in the first half of each period, and healed in the second. */
-  periodMs: z.number().min(1).max(2_592_000_000).optional(),
+  periodMs: periodMillis.optional(),
 });
 
 type Partition = z.infer<typeof faultSchema>;

@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { durationRange } from "../quantities/quantity.ts";
 import { type Range, wholeMicros } from "../quantities/quantity-text.ts";
-import { type FaultKind, faultWindow, machineName } from "./fault-kind.ts";
+import { durationRange } from "../quantities/quantity.ts";
+import { type FaultKind, faultWindow, machineName, periodMillis } from "./fault-kind.ts";
 
 const PERIOD_MS_MIN = 10;
 const PERIODS_MAX = 1000;
@@ -14,7 +14,7 @@ const faultSchema = z.strictObject({
   /** A machine that reaches all others throughout. */
   bridge: machineName.optional(),
   /** For how long each is. */
-  periodMs: z.number().min(1).max(2_592_000_000),
+  periodMs: periodMillis,
 });
 
 export type RollingPartition = z.infer<typeof faultSchema>;

@@ -1,6 +1,19 @@
 import { z } from "zod";
-import { duration, durationRange } from "../quantities/quantity.ts";
+import { releaseName, releaseOf } from "../machines/release.ts";
+import { machinesAt } from "../network/places.ts";
 import { durationText, type Range, wholeMicros } from "../quantities/quantity-text.ts";
+import { duration, durationRange } from "../quantities/quantity.ts";
+import type { World } from "../world.ts";
+import { drawPositiveMs } from "./draw-amount.ts";
+import {
+  type FaultKind,
+  type FaultStep,
+  faultWindow,
+  machineName,
+  type Outage,
+  positiveMillis,
+} from "./fault-kind.ts";
+import { amongShape, type AmongSpec } from "./fault-places.ts";
 import {
   type DiskSpec,
   isForgetting,
@@ -10,11 +23,6 @@ import {
   wantsDisk,
 } from "./kept-disk.ts";
 import { keepsKernelField, keepsKernelOf, stopsShape, type StopsSpec } from "./kept-kernel.ts";
-import { faultWindow, machineName, type FaultKind, type FaultStep, type Outage } from "./fault-kind.ts";
-import { amongShape, type AmongSpec } from "./fault-places.ts";
-import { machinesAt } from "../network/places.ts";
-import { releaseName, releaseOf } from "../machines/release.ts";
-import type { World } from "../world.ts";
 
 const faultSchema = z.strictObject({
   kind: z.literal("rolling-restart"),
@@ -22,12 +30,12 @@ const faultSchema = z.strictObject({
   /** In the order in which they restart. Each has an equal share of the time. */
   machines: z.array(machineName).min(1).max(1000),
   /** How long each is down at the beginning of its share. */
-  downMs: z.number().min(0.001).max(2_592_000_000),
+  downMs: positiveMillis,
   /**
    * Programs get SIGTERM, and are killed if they still run after this time. Without this field, or if the
    * system cannot be told to end, the machine crashes at once.
    */
-  graceMs: z.number().min(0.001).max(2_592_000_000).optional(),
+  graceMs: positiveMillis.optional(),
   /** The release that the machines run from then on. Default: the one before. */
   release: releaseName.optional(),
   ...keepsDiskField,
@@ -107,7 +115,7 @@ export const rollingRestart = {
     startMs,
     endMs,
     machines: draw.shuffle("order", targets),
-    downMs: Math.max(0.001, wholeMicros(draw.between("down", spec.down.min, spec.down.max))),
+    downMs: drawPositiveMs(draw, "down", spec.down),
     ...(spec.grace !== undefined && { graceMs: Math.max(0.001, spec.grace) }),
     ...releaseOf(spec, releases),
     ...keepsDiskOf(spec),

@@ -1,24 +1,10 @@
-import { z } from "zod";
-import { amongShape } from "./fault-places.ts";
 import { factorRange } from "../quantities/quantity.ts";
-import type { Range } from "../quantities/quantity-text.ts";
-import { faultWindow, machineName, type FaultKind } from "./fault-kind.ts";
+import { drawFactor } from "./draw-amount.ts";
+import { delayFactor } from "./fault-kind.ts";
+import { amongShape } from "./fault-places.ts";
+import { machineFault } from "./machine-fault.ts";
 
-const faultSchema = z.strictObject({
-  kind: z.literal("slow-disk"),
-  ...faultWindow,
-  machine: machineName,
-  /** Everything that the machine's disk does takes this many times as long. */
-  factor: z.number().min(1).max(1000),
-});
-
-type SlowDisk = z.infer<typeof faultSchema>;
-
-interface SlowDiskSpec {
-  readonly factor: Range;
-}
-
-export const slowDisk = {
+export const slowDisk = machineFault({
   kind: "slow-disk",
   summary:
     "Syncs of a machine's disk take many times as long. Causes: a failing disk that retries, a RAID that is rebuilt, a neighbour that uses up the quota of the volume.",
@@ -26,22 +12,19 @@ export const slowDisk = {
     ...amongShape,
     factor: factorRange.prefault("10..1000").describe("How many times as long a sync takes."),
   },
-  faultSchema,
+  fields: {
+    /** Everything that the machine's disk does takes this many times as long. */
+    factor: delayFactor,
+  },
   machinesMin: 1,
   impairsNetwork: true,
-  draw: (spec, { targets, draw, startMs, endMs }) => ({
-    kind: "slow-disk",
-    startMs,
-    endMs,
-    machine: draw.pick("machine", targets),
-    factor: Math.round(draw.between("factor", spec.factor.min, spec.factor.max) * 10) / 10,
+  draw: (spec, { draw }) => ({
+    factor: drawFactor(draw, spec.factor),
   }),
-  machines: (fault) => [fault.machine],
-  forgets: () => [],
   needsJournal: () => true,
   start: (world, fault) =>
     world
       .disk(fault.machine)
       .impose(fault, { delayFactor: fault.factor, untilUs: Math.round(fault.endMs * 1000) }),
   stop: (world, fault) => world.disk(fault.machine).lift(fault),
-} satisfies FaultKind<SlowDiskSpec, SlowDisk>;
+});

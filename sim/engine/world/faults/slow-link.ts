@@ -1,7 +1,8 @@
 import { z } from "zod";
-import { factorRange } from "../quantities/quantity.ts";
 import type { Range } from "../quantities/quantity-text.ts";
-import { faultWindow, machineName, type FaultKind } from "./fault-kind.ts";
+import { factorRange } from "../quantities/quantity.ts";
+import { drawFactor } from "./draw-amount.ts";
+import { delayFactor, type FaultKind, faultWindow, machineName } from "./fault-kind.ts";
 import { checkLinks, linksShape, type LinksSpec, matchesLinks } from "./fault-places.ts";
 
 const faultSchema = z.strictObject({
@@ -10,7 +11,7 @@ const faultSchema = z.strictObject({
   from: machineName,
   to: machineName,
   /** Every message on the link takes this many times as long. */
-  factor: z.number().min(1).max(1000),
+  factor: delayFactor,
 });
 
 type SlowLink = z.infer<typeof faultSchema>;
@@ -30,7 +31,7 @@ export const slowLink = {
   checkSpec: (spec, { places }) => checkLinks(spec, places),
   draw(spec, { machines, places, draw, startMs, endMs }) {
     const { from, to } = firstLink(draw.shuffle("link", machines), matchesLinks(places, spec));
-    const factor = Math.round(draw.between("factor", spec.factor.min, spec.factor.max) * 10) / 10;
+    const factor = drawFactor(draw, spec.factor);
     return { kind: "slow-link", startMs, endMs, from, to, factor };
   },
   machines: (fault) => [fault.from, fault.to],

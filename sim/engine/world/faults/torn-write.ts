@@ -1,30 +1,13 @@
-import { z } from "zod";
 import { amongShape } from "./fault-places.ts";
-import { faultWindow, machineName, type FaultKind } from "./fault-kind.ts";
+import { machineFault } from "./machine-fault.ts";
 
-const faultSchema = z.strictObject({
-  kind: z.literal("torn-write"),
-  ...faultWindow,
-  machine: machineName,
-});
-
-type TornWrite = z.infer<typeof faultSchema>;
-
-export const tornWrite = {
+export const tornWrite = machineFault({
   kind: "torn-write",
   summary:
     "A machine crashes in the middle of its next write to disk, and a part of the write stays. It restarts when the fault ends. Cause: a power failure at that moment.",
   specShape: amongShape,
-  faultSchema,
   machinesMin: 1,
   impairsNetwork: false,
-  draw: (_spec, { targets, draw, startMs, endMs }) => ({
-    kind: "torn-write",
-    startMs,
-    endMs,
-    machine: draw.pick("machine", targets),
-  }),
-  machines: (fault) => [fault.machine],
   forgets: (fault, { durability }) => (durability === "journal" ? [] : [fault.machine]),
   outages: ({ machine, startMs, endMs }) => [{ machine, startMs, endMs }],
   needsJournal: () => true,
@@ -36,4 +19,4 @@ export const tornWrite = {
     world.disk(fault.machine).disarmPowerCut(fault);
     world.restart(fault.machine);
   },
-} satisfies FaultKind<unknown, TornWrite>;
+});
