@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { parseSeed, parseSeeds } from "../../sim/cli/parse/parse-seeds.ts";
-import { parseWorkers } from "../../sim/cli/parse/parse-workers.ts";
+import { workers } from "../../sim/cli/routes/campaign-parameters.ts";
 
 describe("--seeds", () => {
   test("is one seed or a range with both its ends", () => {
@@ -34,9 +34,9 @@ describe("--seed", () => {
 
 describe("--workers", () => {
   test("is a sensible number of threads", () => {
-    expect(parseWorkers("2")).toBe(2);
+    expect(workers.parse("2")).toBe(2);
     for (const input of ["0", "-1", "1.5", "x", "", "257", "1e9"]) {
-      expect(() => parseWorkers(input)).toThrow("from 1 to 256");
+      expect(() => workers.parse(input)).toThrow("from 1 to 256");
     }
   });
 });

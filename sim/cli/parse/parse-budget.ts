@@ -1,6 +1,5 @@
 import { parseDuration } from "../../engine/world/quantities/quantity-text.ts";
-
-const RUNS_MAX = 10_000_000;
+import { wholeNumber } from "./whole-number.ts";
 
 /** "10s" in milliseconds. Throws an Error with one line that says what is wrong. */
 export function parseTimeBudget(input: string): number {
@@ -11,8 +10,4 @@ export function parseTimeBudget(input: string): number {
 }
 
 /** A number of runs: of candidates, or of one candidate. */
-export function parseRuns(input: string): number {
-  const runs = /^\d{1,9}$/.test(input.trim()) ? Number(input) : 0;
-  if (runs < 1 || runs > RUNS_MAX) throw new Error(`expected a whole number from 1 to ${RUNS_MAX}`);
-  return runs;
-}
+export const parseRuns = wholeNumber(1, 10_000_000);

@@ -22,9 +22,3 @@ export function parseOutput(input: string): ReportOutput {
     throw new Error(`expected the file as well: ${name}=FILE, or ${name}=- to print it`);
   return { format, file };
 }
-
-/** How many failures are enough. */
-export function parseFailures(input: string): number {
-  if (!/^[1-9]\d{0,8}$/.test(input.trim())) throw new Error("expected a whole number from 1 on");
-  return Number(input);
-}

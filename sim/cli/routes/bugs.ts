@@ -1,8 +1,9 @@
 import { buildCommand } from "@stricli/core";
+import { RANGE_SEEDS_MAX } from "../../cache/bugs/hunt-all.ts";
 import type { BugsFlags } from "../commands/bugs-command.ts";
 import type { CliContext } from "../context.ts";
 import { type HelpText, EXIT_CODES } from "../help-text.ts";
-import { parseMaxSeeds, parseRanges } from "../parse/parse-ranges.ts";
+import { wholeNumber } from "../parse/whole-number.ts";
 import { strategy } from "./parameters.ts";
 import { workers } from "./campaign-parameters.ts";
 
@@ -40,14 +41,14 @@ export const bugs = buildCommand<BugsFlags, [], CliContext>({
       },
       ranges: {
         kind: "parsed",
-        parse: parseRanges,
+        parse: wholeNumber(1, 1000),
         brief: "Number of seed ranges",
         placeholder: "N",
         default: "20",
       },
       maxSeeds: {
         kind: "parsed",
-        parse: parseMaxSeeds,
+        parse: wholeNumber(1, RANGE_SEEDS_MAX),
         brief: "Maximum seeds per range",
         placeholder: "N",
         default: "2000",

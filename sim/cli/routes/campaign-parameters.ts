@@ -1,5 +1,5 @@
 import { parseTimeBudget } from "../parse/parse-budget.ts";
-import { parseWorkers } from "../parse/parse-workers.ts";
+import { wholeNumber } from "../parse/whole-number.ts";
 import { parseOutput } from "../parse/parse-campaign-flags.ts";
 
 /** Format and file of a campaign's report. */
@@ -23,7 +23,7 @@ export const tag = {
 
 export const workers = {
   kind: "parsed",
-  parse: parseWorkers,
+  parse: wholeNumber(1, 256),
   brief: "Worker threads (one per core)",
   placeholder: "N",
   optional: true,

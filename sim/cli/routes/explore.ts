@@ -2,9 +2,8 @@ import { buildCommand } from "@stricli/core";
 import type { ExploreFlags } from "../commands/explore-command.ts";
 import type { CliContext } from "../context.ts";
 import { type HelpText } from "../help-text.ts";
-import { parsePages } from "../parse/parse-pages.ts";
 import { parsePrecision } from "../parse/parse-precision.ts";
-import { parseSeedCount } from "../parse/parse-seed-count.ts";
+import { wholeNumber } from "../parse/whole-number.ts";
 import { workers } from "./campaign-parameters.ts";
 
 export const exploreHelp: HelpText = {
@@ -36,7 +35,8 @@ export const explore = buildCommand<ExploreFlags, string[], CliContext>({
     flags: {
       seeds: {
         kind: "parsed",
-        parse: parseSeedCount,
+        // One seed gives no confidence interval.
+        parse: wholeNumber(2, 100_000),
         brief: "Maximum seeds; overrides the study",
         placeholder: "N",
         optional: true,
@@ -58,7 +58,8 @@ export const explore = buildCommand<ExploreFlags, string[], CliContext>({
       },
       pages: {
         kind: "parsed",
-        parse: parsePages,
+        // Each takes some hundred kilobytes and a run with everything recorded.
+        parse: wholeNumber(0, 1000),
         brief: "Maximum HTML reports of single runs",
         placeholder: "N",
         default: "8",

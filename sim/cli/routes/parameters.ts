@@ -1,7 +1,7 @@
 import { parseRelease } from "../parse/parse-release.ts";
 import { parseStrategy } from "../parse/parse-strategy.ts";
 import { parseSeed } from "../parse/parse-seeds.ts";
-import { parseTimes } from "../parse/parse-times.ts";
+import { wholeNumber } from "../parse/whole-number.ts";
 
 /** Arguments that several commands take. */
 export const file = { parse: String, placeholder: "FILE" };
@@ -80,7 +80,7 @@ export const programs = {
 
 export const times = {
   kind: "parsed",
-  parse: parseTimes,
+  parse: wholeNumber(1, 100_000),
   brief: "Repetitions, with --real (1)",
   placeholder: "N",
   optional: true,

@@ -3,9 +3,9 @@ import type { GivenRunFlags } from "../commands/run-command.ts";
 import type { CliContext } from "../context.ts";
 import { type HelpText, EXIT_CODES } from "../help-text.ts";
 import { parseTimeBudget } from "../parse/parse-budget.ts";
-import { parseFailures } from "../parse/parse-campaign-flags.ts";
 import { parseSeeds } from "../parse/parse-seeds.ts";
 import { parseShard } from "../parse/parse-shard.ts";
+import { wholeNumber } from "../parse/whole-number.ts";
 import { output, tag, workers, runLimit } from "./campaign-parameters.ts";
 import {
   invariantFile,
@@ -150,7 +150,7 @@ export const run = buildCommand<GivenRunFlags, string[], CliContext>({
       },
       maxFailures: {
         kind: "parsed",
-        parse: parseFailures,
+        parse: wholeNumber(1, 999_999_999),
         brief: "Stop at the Nth failing seed",
         placeholder: "N",
         optional: true,

@@ -3,7 +3,7 @@ import { validationTables } from "../../cache/validation/tables.ts";
 import type { ValidateFlags } from "../commands/validate-command.ts";
 import type { CliContext } from "../context.ts";
 import { EXIT_CODES, type HelpText } from "../help-text.ts";
-import { parseTrials } from "../parse/parse-trials.ts";
+import { wholeNumber } from "../parse/whole-number.ts";
 import { workers } from "./campaign-parameters.ts";
 
 export const validateHelp: HelpText = {
@@ -34,7 +34,8 @@ export const validate = buildCommand<ValidateFlags, string[], CliContext>({
     flags: {
       trials: {
         kind: "parsed",
-        parse: parseTrials,
+        // Fewer trials cannot measure a share of one in a thousand.
+        parse: wholeNumber(1000, 1_000_000),
         brief: "Writes and reads for each cell of pbs",
         placeholder: "N",
         default: TRIALS_USUAL,
