@@ -1,5 +1,7 @@
 /** A small Redis client. It speaks RESP2 to the server on its own machine and sends one command at a time. */
 import type { Connection, Sockets } from "../../../src/cluster/sockets.ts";
+import { inputOf, withoutWaiting } from "../../services/wire/input.ts";
+import { readResp, respCommand } from "../../services/wire/resp.ts";
 
 /** A line, a number as text, or a value. Null stands for no value. */
 export type RedisReply = { readonly text: string | null } | { readonly error: string };
@@ -21,8 +23,6 @@ interface Asked {
 
 /** @throws ConnectionLost */
 export type AskRedis = (...words: readonly string[]) => Promise<RedisReply>;
-
-const CRLF = "\r\n";
 
 export function createRedisClient(sockets: Sockets, port: number): AskRedis {
   let connecting: Promise<Connection> | null = null;
@@ -50,21 +50,12 @@ export function createRedisClient(sockets: Sockets, port: number): AskRedis {
 
   /** Returns the reply once all of it has arrived. */
   function take(): RedisReply | null {
-    const lineEnd = received.indexOf(CRLF);
-    if (lineEnd < 0) return null;
-    const kind = received.toString("latin1", 0, 1);
-    const line = received.toString("utf8", 1, lineEnd);
-    const begin = lineEnd + CRLF.length;
-    if (kind !== "$") {
-      received = received.subarray(begin);
-      return kind === "-" ? { error: line } : { text: line };
-    }
-    const length = Number(line);
-    const end = length < 0 ? begin : begin + length + CRLF.length;
-    if (received.length < end) return null;
-    const text = length < 0 ? null : received.toString("utf8", begin, begin + length);
-    received = received.subarray(end);
-    return { text };
+    const input = inputOf(received);
+    const value = withoutWaiting(readResp(input));
+    if (value === undefined) return null;
+    const isError = received.toString("latin1", 0, 1) === "-";
+    received = received.subarray(input.position);
+    return isError ? { error: String(value) } : { text: value === null ? null : String(value) };
   }
 
   return async function ask(...words) {
@@ -75,10 +66,9 @@ export function createRedisClient(sockets: Sockets, port: number): AskRedis {
       connecting = null;
       throw new ConnectionLost(false);
     }
-    const parts = words.map((word) => `$${Buffer.byteLength(word)}${CRLF}${word}${CRLF}`);
     return new Promise((resolve, reject) => {
       asked = { resolve, reject };
-      connection.write(Buffer.from(`*${words.length}${CRLF}${parts.join("")}`));
+      connection.write(Buffer.from(respCommand(words)));
     });
   };
 }

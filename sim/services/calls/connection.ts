@@ -13,7 +13,7 @@ import {
   type Side,
   success,
 } from "./decoder.ts";
-import { Input } from "./input.ts";
+import { Input } from "../wire/input.ts";
 import type { Attribution, LiveCall } from "./live-call.ts";
 import { detect } from "./protocols/detect.ts";
 import { type Sender, stepName } from "./steps.ts";

@@ -10,7 +10,7 @@ import { ServerProcess } from "../../../sim/services/backends/installed/server-p
 import { postgresServer } from "../../../sim/services/backends/installed/servers/postgres.ts";
 import { findProgram } from "../../../sim/services/backends/installed/software.ts";
 import { createDatabase, type Database } from "../../../sim/services/backends/postgres/database.ts";
-import { message, messagesOf, rowsOf, STARTUP } from "../../../sim/services/backends/postgres/protocol.ts";
+import { message, messagesOf, rowsOf, STARTUP } from "../../../sim/services/wire/postgres.ts";
 import { readSchema } from "../../../sim/services/backends/schema/read-schema.ts";
 import { folderOf } from "../../support/folder-of.ts";
 import { createServiceFiles, runCalls } from "../../support/service-files.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { serialize } from "pg-protocol";
 import { describe, expect, test } from "vitest";
-import { message, STARTUP } from "../../../sim/services/backends/postgres/protocol.ts";
+import { message, STARTUP } from "../../../sim/services/wire/postgres.ts";
 import { type CallLog, Connection } from "../../../sim/services/calls/connection.ts";
 import type { Side } from "../../../sim/services/calls/decoder.ts";
 import { type Attribution, finishCalls } from "../../../sim/services/calls/live-call.ts";

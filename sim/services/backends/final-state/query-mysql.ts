@@ -1,14 +1,11 @@
 /** One query of an invariant, in MySQL's text protocol. */
+import { Fields } from "../../wire/input.ts";
+import { cellOf, columnOf, EOF, OK } from "../../wire/mysql.ts";
 import type { Connection } from "../installed/server-process.ts";
 import { payloadsOf, quoted, runScripts } from "../installed/servers/mysql-client.ts";
 import { numberIfExact } from "./numbers.ts";
 
 const NUMBER_TYPES = new Set([0, 1, 2, 3, 4, 5, 8, 9, 13, 246]);
-const [OK, NULL, EOF] = [0, 0xfb, 0xfe];
-/** How many bytes of a length follow its first. */
-const LENGTH_BYTES: Readonly<Record<number, number>> = { 0xfc: 2, 0xfd: 3, 0xfe: 8 };
-/** The place of a column's name among the texts of its description, and of its type from the end. */
-const COLUMN = { name: 4, type: -6 };
 
 const isEof = (payload: Buffer): boolean => payload[0] === EOF && payload.length < 9;
 
@@ -19,31 +16,14 @@ export function queryMysql(connection: Connection, database: string, sql: string
   if (error !== null) throw new Error(error);
   const [head, ...payloads] = payloadsOf(answer);
   if (head === undefined || head[0] === OK) throw new Error("expected a query that returns rows");
-  const columns = payloads.slice(0, payloads.findIndex(isEof)).map((payload) => ({
-    name: String(textsOf(payload, COLUMN.name + 1).at(-1)),
-    isNumber: NUMBER_TYPES.has(payload.at(COLUMN.type) as number),
-  }));
+  const columns = payloads.slice(0, payloads.findIndex(isEof)).map((payload) => columnOf(payload));
   const rows = payloads.slice(columns.length + 1);
-  return rows
-    .slice(0, rows.findIndex(isEof))
-    .map((row) =>
-      Object.fromEntries(
-        textsOf(row, columns.length).map((text, at) => [
-          columns[at]?.name,
-          text !== null && columns[at]?.isNumber ? numberIfExact(text) : text,
-        ]),
-      ),
-    );
+  return rows.slice(0, rows.findIndex(isEof)).map((row) => {
+    const fields = new Fields(row);
+    return Object.fromEntries(columns.map(({ name, type }) => [name, valueOf(cellOf(fields), type)]));
+  });
 }
 
-function textsOf(payload: Buffer, count: number): (string | null)[] {
-  let at = 0;
-  return Array.from({ length: count }, () => {
-    const first = payload.readUInt8(at++);
-    if (first === NULL) return null;
-    const size = LENGTH_BYTES[first] ?? 0;
-    const length = size === 0 ? first : payload.readUIntLE(at, Math.min(size, 6));
-    at += size + length;
-    return payload.toString("utf8", at - length, at);
-  });
+function valueOf(cell: Buffer | null, type: number): unknown {
+  return cell && (NUMBER_TYPES.has(type) ? numberIfExact(cell.toString()) : cell.toString());
 }

@@ -1,6 +1,7 @@
 /** What each server that speaks PostgreSQL's protocol does with its connections, whoever answers the questions. */
 import type { Socket } from "node:net";
-import { errorMessage, type MessageReader, type Problem } from "./protocol.ts";
+import { type Input, withoutWaiting } from "../../wire/input.ts";
+import { errorMessage, type Problem, readFirstMessage } from "../../wire/postgres.ts";
 
 export const PORT = 5432;
 /** How long a server reads its log after a crash before it lets anybody in. */
@@ -19,8 +20,10 @@ const LAST_WORDS_MS = 10;
  *
  * @returns the message that begins a session; null until it has arrived
  */
-export function takeStartup(reader: MessageReader, socket: Socket): Buffer | null {
-  for (let first = reader.takeFirst(); first !== null; first = reader.takeFirst()) {
+export function takeStartup(input: Input, socket: Socket): Buffer | null {
+  for (;;) {
+    const first = withoutWaiting(readFirstMessage(input));
+    if (first === undefined) return null;
     const code = first.readInt32BE(0);
     if (code === REQUEST.cancel) {
       socket.end();
@@ -29,7 +32,6 @@ export function takeStartup(reader: MessageReader, socket: Socket): Buffer | nul
     if (code !== REQUEST.ssl && code !== REQUEST.gss) return first;
     socket.write("N");
   }
-  return null;
 }
 
 /** On SIGTERM, tells all clients, and ends the program. */

@@ -7,7 +7,7 @@ import { applySchema, type AppliedSchema } from "../schema/apply-schema.ts";
 import type { Schema } from "../schema/read-schema.ts";
 import { createLibraries, offerExtensions } from "./extensions.ts";
 import { emptyFiles, loadPGlite, type Surroundings } from "./pglite.ts";
-import { message, messagesOf, STARTUP } from "./protocol.ts";
+import { message, messagesOf, STARTUP } from "../../wire/postgres.ts";
 import { offerSleep, SESSION_FUNCTIONS } from "./session-functions.ts";
 import { takeSnapshot } from "./wasm-snapshot.ts";
 

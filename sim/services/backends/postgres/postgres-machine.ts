@@ -4,7 +4,7 @@ import { readSchema } from "../schema/read-schema.ts";
 import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
 import { beginning, createDatabase } from "./database.ts";
 import type { serve } from "./postgres-server.ts";
-import { message, quoted } from "./protocol.ts";
+import { message, quoted } from "../../wire/postgres.ts";
 import { queryPostgres } from "../final-state/query-postgres.ts";
 import { type ProgramInstance, runningInstance } from "../../nodejs/program-instance.ts";
 

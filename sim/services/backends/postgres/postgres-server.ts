@@ -5,17 +5,18 @@
 import { createServer, type Socket } from "node:net";
 import { endOnSigterm, PORT, RECOVERY_MS, STARTING, takeStartup } from "./connections.ts";
 import type { Database } from "./database.ts";
+import { Input, withoutWaiting } from "../../wire/input.ts";
 import {
   errorMessage,
   message,
   type Message,
-  MessageReader,
   messagesOf,
   type Problem,
   quoted,
+  readMessage,
   rowsOf,
   textsOf,
-} from "./protocol.ts";
+} from "../../wire/postgres.ts";
 import { USE_INSTALLED } from "./session-functions.ts";
 import { createSessionObjects } from "./session-objects.ts";
 import { createSessionSettings, type SessionSettings } from "./session-settings.ts";
@@ -307,20 +308,21 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
   }
 
   const server = createServer((socket) => {
-    const reader = new MessageReader();
+    const input = new Input();
+    const takeNext = () => withoutWaiting(readMessage(input));
     let session: Session | null = null;
     let batch: Message[] = [];
     let isCopying = false;
     socket.on("error", () => {});
     socket.on("close", () => session !== null && close(session));
     socket.on("data", (bytes) => {
-      reader.add(bytes);
+      input.add(bytes);
       if (session === null) {
-        const first = takeStartup(reader, socket);
+        const first = takeStartup(input, socket);
         session = first && open(socket, first);
         if (session === null) return;
       }
-      for (let next = reader.takeNext(); next !== null; next = reader.takeNext()) {
+      for (let next = takeNext(); next !== undefined; next = takeNext()) {
         const { type, body } = next;
         if (type === "X") return void socket.end();
         batch.push(next);

@@ -2,7 +2,7 @@
  * The objects that belong to one session, though all clients share that of PGlite. Temporary ones are hidden while it is another
  * client's turn. Held cursors and statements of `PREPARE` cannot be hidden, so other clients may not use their names.
  */
-import { message, quoted, rowsOf } from "./protocol.ts";
+import { message, quoted, rowsOf } from "../../wire/postgres.ts";
 import type { Ask } from "./session-settings.ts";
 import type { Feature } from "./used-features.ts";
 

@@ -1,5 +1,5 @@
 /** What a client of the database has for itself, though all of them share one session: its settings, and the statements that it has prepared. */
-import { message, type Message, quoted, rowsOf, textsOf } from "./protocol.ts";
+import { message, type Message, quoted, rowsOf, textsOf } from "../../wire/postgres.ts";
 
 export type Ask = (...messages: readonly Uint8Array[]) => readonly Message[];
 

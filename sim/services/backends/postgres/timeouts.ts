@@ -1,5 +1,5 @@
 /** The timeouts of a session. PGlite has no signals and cannot tell its clients apart, so the server in front of it enforces them. */
-import { message, type Problem, rowsOf } from "./protocol.ts";
+import { message, type Problem, rowsOf } from "../../wire/postgres.ts";
 import type { Ask } from "./session-settings.ts";
 
 const ending = (code: string, reason: string): Problem => ({

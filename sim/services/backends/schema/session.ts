@@ -1,5 +1,5 @@
 /** The session in which a schema is applied, on either kind of server. */
-import { type Message, message, messagesOf, rowsOf } from "../postgres/protocol.ts";
+import { errorFieldsOf, type Message, message, messagesOf, rowsOf } from "../../wire/postgres.ts";
 
 /** Sends messages of PostgreSQL's protocol, and resolves with all that the server answers. */
 export type Exchange = (messages: Buffer) => Uint8Array | Promise<Uint8Array>;
@@ -89,12 +89,7 @@ export class Session {
 function errorIn(answer: readonly Message[]): SqlError | null {
   const error = answer.find(({ type }) => type === "E");
   if (error === undefined) return null;
-  const fields = new Map(
-    error.body
-      .toString()
-      .split("\0")
-      .map((field) => [field[0], field.slice(1)]),
-  );
+  const fields = errorFieldsOf(error.body);
   return {
     code: fields.get("C") ?? "",
     text: fields.get("M") ?? "",

@@ -1,35 +1,20 @@
 /** Values in MySQL's text and binary encodings. */
-import { Fields } from "../input.ts";
+import { Fields } from "../../wire/input.ts";
+import { bytesOf, cellOf, type Column } from "../../wire/mysql.ts";
 import { bytesText } from "../values.ts";
 import { numberOrText, type SqlValue } from "./sql.ts";
 
-export interface ValueType {
-  readonly type: number;
-  readonly isUnsigned: boolean;
-}
+export type ValueType = Omit<Column, "name">;
 
 const INTEGER_BYTES: Readonly<Record<number, number>> = { 1: 1, 2: 2, 3: 4, 8: 8, 9: 4, 13: 2 };
 const TYPE = { float: 4, double: 5, null: 6, timestamp: 7, date: 10, time: 11, dateTime: 12 };
-const NULL = 0xfb;
-
-/** A length-encoded integer. */
-export function countOf(fields: Fields): number {
-  const first = fields.byte();
-  if (first === 0xfc) return fields.take(2).readUInt16LE();
-  if (first === 0xfd) return fields.take(3).readUIntLE(0, 3);
-  return first === 0xfe ? Number(fields.take(8).readBigUInt64LE()) : first;
-}
-
-export const stringOf = (fields: Fields): string => bytesText(fields.take(countOf(fields)));
 
 export const hasBit = (bits: Buffer, at: number): boolean => (((bits[at >> 3] ?? 0) >> (at & 7)) & 1) === 1;
 
 export function textRow(fields: Fields, columns: readonly ValueType[]): SqlValue[] {
   return columns.map(({ type }) => {
-    if (fields.rest[0] !== NULL)
-      return type in INTEGER_BYTES ? numberOrText(stringOf(fields)) : stringOf(fields);
-    fields.take(1);
-    return null;
+    const cell = cellOf(fields);
+    return cell && (type in INTEGER_BYTES ? numberOrText(bytesText(cell)) : bytesText(cell));
   });
 }
 
@@ -48,7 +33,8 @@ export function binaryValue(fields: Fields, { type, isUnsigned }: ValueType): Sq
   if (type === TYPE.float) return fields.take(4).readFloatLE();
   if (type === TYPE.double) return fields.take(8).readDoubleLE();
   if (type === TYPE.null) return null;
-  if (![TYPE.timestamp, TYPE.date, TYPE.time, TYPE.dateTime].includes(type)) return stringOf(fields);
+  if (![TYPE.timestamp, TYPE.date, TYPE.time, TYPE.dateTime].includes(type))
+    return bytesText(bytesOf(fields));
   // Trailing parts that are zero are left out.
   const parts = new Fields(Buffer.concat([fields.take(fields.byte())], 12));
   const two = (more = 0): string => String(more + parts.byte()).padStart(2, "0");

@@ -9,16 +9,19 @@ import {
   type Request,
   success,
 } from "../decoder.ts";
-import { Fields, type Input, type Reading } from "../input.ts";
+import { Fields, type Reading } from "../../wire/input.ts";
 import {
-  binaryRow,
-  binaryValue,
+  bytesOf,
+  type Column,
+  columnOf,
   countOf,
-  hasBit,
-  stringOf,
-  textRow,
-  type ValueType,
-} from "./mysql-values.ts";
+  EOF,
+  ERROR,
+  OK,
+  PAYLOAD_BYTES_MAX,
+  readPayload,
+} from "../../wire/mysql.ts";
+import { binaryRow, binaryValue, hasBit, textRow, type ValueType } from "./mysql-values.ts";
 import { Rows, sqlRequest, type SqlValue } from "./sql.ts";
 
 const COMMAND = {
@@ -40,19 +43,14 @@ const OTHER_COMMANDS: Readonly<Record<number, string>> = {
 };
 const CAN = { compress: 1 << 5, omitEof: 1 << 24, sendAttributes: 1 << 27 };
 const MARIADB_CAN = { extendTypes: 1 << 3, omitColumns: 1 << 4 };
-const [OK, LOCAL_FILE, EOF, ERROR] = [0, 0xfb, 0xfe, 0xff];
+const LOCAL_FILE = 0xfb;
 const MORE_RESULTS = 8;
-const PACKET_BYTES_MAX = 0xffffff;
 const TLS_REQUEST_BYTES = 32;
 /** With this id, MariaDB executes the statement that is still being prepared. */
 const LATEST = 0xffffffff;
 
 export const isMysqlGreeting = (first: Buffer): boolean =>
   first.length > 36 && first.readUInt32LE() === first.length - 4 && first[4] === 10;
-
-interface Column extends ValueType {
-  readonly name: string;
-}
 
 /** Types and columns are sent once, and hold for later executions. */
 interface Statement {
@@ -77,11 +75,6 @@ export const decodeMysql: Decoder = (conversation) => {
   return { client: session.commands(), server: session.answers() };
 };
 
-function* readPacket(input: Input): Reading<Buffer> {
-  const payload = yield* input.take((yield* input.take(4)).readUIntLE(0, 3));
-  return payload.length < PACKET_BYTES_MAX ? payload : Buffer.concat([payload, yield* readPacket(input)]);
-}
-
 function errorOf(packet: Buffer): CallAnswer {
   return failure(String(packet.readUInt16LE(1)), packet.toString("utf8", 3).replace(/^#.{5}/, ""));
 }
@@ -104,8 +97,8 @@ class Session {
 
   *commands(): Reading {
     const { client } = this.conversation;
-    let login = yield* readPacket(client);
-    if (login.length === TLS_REQUEST_BYTES) login = yield* readPacket(client);
+    let login = yield* readPayload(client);
+    if (login.length === TLS_REQUEST_BYTES) login = yield* readPayload(client);
     this.flags &= login.readInt32LE();
     this.mariadbFlags &= login.readInt32LE(28);
     this.ask(COMMAND.logIn, housekeeping("mysql", "log in"));
@@ -113,7 +106,7 @@ class Session {
       // Later packets of a sequence belong to a login or to a file.
       const isFirst = (yield* client.peek(4))[3] === 0;
       if (isFirst && this.flags & CAN.compress) throw new RangeError("the connection is compressed");
-      const fields = new Fields(yield* readPacket(client));
+      const fields = new Fields(yield* readPayload(client));
       if (isFirst) this.command(fields.byte(), fields);
     }
   }
@@ -173,7 +166,7 @@ class Session {
     if (fields.byte() === 1) {
       statement.types = Array.from({ length: count }, () => {
         const type = { type: fields.byte(), isUnsigned: fields.byte() !== 0 };
-        if (this.flags & CAN.sendAttributes) stringOf(fields);
+        if (this.flags & CAN.sendAttributes) bytesOf(fields);
         return type;
       });
     }
@@ -202,7 +195,7 @@ class Session {
   }
 
   private next(): Reading<Buffer> {
-    return readPacket(this.conversation.server);
+    return readPayload(this.conversation.server);
   }
 
   private *prepared(first: Buffer, statement: Statement): Reading {
@@ -214,14 +207,8 @@ class Session {
 
   private *columns(count: number): Reading<Column[]> {
     const columns: Column[] = [];
-    while (columns.length < count) {
-      const fields = new Fields(yield* this.next());
-      const names = Array.from({ length: this.mariadbFlags & MARIADB_CAN.extendTypes ? 7 : 6 }, () =>
-        stringOf(fields),
-      );
-      fields.take(7);
-      columns.push({ name: names[4] ?? "", type: fields.byte(), isUnsigned: (fields.byte() & 32) !== 0 });
-    }
+    const hasExtendedTypes = (this.mariadbFlags & MARIADB_CAN.extendTypes) !== 0;
+    while (columns.length < count) columns.push(columnOf(yield* this.next(), hasExtendedTypes));
     if ((this.flags & CAN.omitEof) === 0) yield* this.next();
     return columns;
   }
@@ -242,7 +229,7 @@ class Session {
       const names = statement.columns.map(({ name }) => name);
       for (
         last = yield* this.next();
-        last.readUInt8() < EOF || last.length >= PACKET_BYTES_MAX;
+        last.readUInt8() < EOF || last.length >= PAYLOAD_BYTES_MAX;
         last = yield* this.next()
       ) {
         rows.add(names, rowOf(new Fields(last), statement.columns));

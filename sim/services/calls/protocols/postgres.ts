@@ -1,14 +1,4 @@
 /** PostgreSQL's protocol, version 3. A call is a simple query, or one `Execute` of the extended protocol. */
-import type {
-  BackendMessage,
-  CommandCompleteMessage,
-  DatabaseError,
-  DataRowMessage,
-  Field,
-  NotificationResponseMessage,
-  RowDescriptionMessage,
-} from "pg-protocol/dist/messages.js";
-import { Parser } from "pg-protocol/dist/parser.js";
 import type { CallAnswer } from "../../../engine/contract/call.ts";
 import {
   type Conversation,
@@ -19,11 +9,32 @@ import {
   type Request,
   success,
 } from "../decoder.ts";
-import { Fields, type Input, type Reading } from "../input.ts";
+import { Fields, type Reading } from "../../wire/input.ts";
+import {
+  type Column,
+  columnsOf,
+  errorFieldsOf,
+  type Message,
+  readFirstMessage,
+  readMessage,
+  valuesOf,
+} from "../../wire/postgres.ts";
 import { bytesText } from "../values.ts";
 import { numberOrText, Rows, sqlRequest, type SqlValue } from "./sql.ts";
 
 const [CANCEL, SSL, GSS] = [80_877_102, 80_877_103, 80_877_104];
+/** Those that matter here, by their letters. */
+const SERVER_MESSAGES: Readonly<Record<string, string>> = {
+  T: "rowDescription",
+  n: "noData",
+  D: "dataRow",
+  C: "commandComplete",
+  s: "portalSuspended",
+  I: "emptyQuery",
+  E: "error",
+  Z: "readyForQuery",
+  A: "notification",
+};
 const BOOLEAN_TYPE = 16;
 const NUMBER_TYPES: ReadonlySet<number> = new Set([20, 21, 23]);
 
@@ -35,7 +46,7 @@ export const isPostgres = (first: Buffer): boolean =>
 interface Statement {
   readonly sql: string;
   /** Clients ask for them once, and remember them. */
-  columns: readonly Field[];
+  columns: readonly Column[];
 }
 
 /** What the server has yet to answer, in order. */
@@ -52,16 +63,12 @@ export const decodePostgres: Decoder = (conversation) => {
   return { client: readClient(conversation, expected), server: readServer(conversation, expected) };
 };
 
-function* readMessage(input: Input): Reading<Buffer> {
-  return yield* input.take(1 + (yield* input.peek(5)).readInt32BE(1));
-}
-
 function* readClient(conversation: Conversation, expected: Expected[]): Reading {
   const { client, secrets } = conversation;
   const ask = (type: Expected["type"], request: Request, statement = statementOf()): void =>
     void expected.push({ type, statement, exchange: conversation.ask(request) });
   for (let code = SSL; code === SSL || code === GSS;) {
-    code = (yield* client.take((yield* client.peek(4)).readInt32BE())).readInt32BE(4);
+    code = (yield* readFirstMessage(client)).readInt32BE();
     if (code === CANCEL)
       conversation.tell("client", { protocol: "postgres", kind: "cancel", summary: "cancel" });
     else if (code === SSL || code === GSS) ask("encryption", housekeeping("postgres", "start TLS"));
@@ -70,8 +77,8 @@ function* readClient(conversation: Conversation, expected: Expected[]): Reading 
   const statements = new Map<string, Statement>();
   const portals = new Map<string, { readonly statement: Statement; readonly values: SqlValue[] }>();
   for (;;) {
-    const message = yield* readMessage(client);
-    const [type, fields] = [message.toString("latin1", 0, 1), new Fields(message.subarray(5))];
+    const { type, body } = yield* readMessage(client);
+    const fields = new Fields(body);
     if (type === "Q") ask("query", sqlRequest("postgres", fields.text(), [], secrets));
     else if (type === "P") statements.set(fields.text(), statementOf(fields.text()));
     else if (type === "B")
@@ -101,15 +108,11 @@ function* readClient(conversation: Conversation, expected: Expected[]): Reading 
 
 function parameters(fields: Fields): SqlValue[] {
   fields.take(2 * fields.take(2).readUInt16BE());
-  return Array.from({ length: fields.take(2).readUInt16BE() }, () => {
-    const length = fields.take(4).readInt32BE();
-    return length < 0 ? null : bytesText(fields.take(length));
-  });
+  return valuesOf(fields, bytesText);
 }
 
 function* readServer(conversation: Conversation, expected: Expected[]): Reading {
   const { server } = conversation;
-  const parser = new Parser();
   let rows = new Rows();
   let result: CallAnswer | null = null;
 
@@ -126,8 +129,8 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
   }
 
   /** After an error the server skips everything up to the next `Sync`. */
-  function failed({ code = "", message }: DatabaseError): void {
-    let answer = failure(code, message);
+  function failed(error: ReadonlyMap<string, string>): void {
+    let answer = failure(error.get("C") ?? "", error.get("M") ?? "");
     rows = new Rows();
     for (const each of expected) {
       each.exchange?.answer(answer);
@@ -137,26 +140,28 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
     }
   }
 
-  function handle(message: BackendMessage): void {
-    const { name } = message;
+  function handle({ type: letter, body }: Message): void {
+    const name = SERVER_MESSAGES[letter];
+    const fields = new Fields(body);
     const { type, statement = statementOf() } = expected[0] ?? {};
     if (name === "rowDescription" || name === "noData") {
-      statement.columns = (message as Partial<RowDescriptionMessage>).fields ?? [];
+      statement.columns = name === "noData" ? [] : columnsOf(body);
       if (type === "describe") answerFirst(success("OK"));
     } else if (name === "dataRow") {
       const { columns } = statement;
       rows.add(
         columns.map((column) => column.name),
-        (message as DataRowMessage).fields.map((text: string | null, at) => valueOf(text, columns[at])),
+        valuesOf(fields).map((text, at) => valueOf(text, columns[at])),
       );
-    } else if (name === "commandComplete") completed((message as CommandCompleteMessage).text);
+    } else if (name === "commandComplete") completed(fields.text());
     else if (name === "portalSuspended" || name === "emptyQuery") completed("SELECT");
-    else if (name === "error") failed(message as DatabaseError);
+    else if (name === "error") failed(errorFieldsOf(body));
     else if (name === "readyForQuery") {
       const last = expected.findIndex((each) => each.type === "sync" || each.type === "query");
       for (let at = 0; at <= last; at++) answerFirst(result ?? success("OK"));
     } else if (name === "notification") {
-      const { channel, payload } = message as NotificationResponseMessage;
+      fields.take(4);
+      const [channel, payload] = [fields.text(), fields.text()];
       conversation.tell("server", {
         protocol: "postgres",
         kind: "NOTIFY",
@@ -166,13 +171,13 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
   }
 
   while (yield* server.hasMore()) {
-    if (expected[0]?.type !== "encryption") parser.parse(yield* readMessage(server), handle);
+    if (expected[0]?.type !== "encryption") handle(yield* readMessage(server));
     else answerFirst(success((yield* server.take(1)).toString() === "N" ? "no" : "yes"));
   }
 }
 
-function valueOf(text: string | null, column: Field | undefined): SqlValue | boolean {
-  if (text === null || column?.format !== "text") return text;
-  if (column.dataTypeID === BOOLEAN_TYPE) return text === "t";
-  return NUMBER_TYPES.has(column.dataTypeID) ? numberOrText(text) : text;
+function valueOf(text: string | null, column: Column | undefined): SqlValue | boolean {
+  if (text === null || column === undefined || column.isBinary) return text;
+  if (column.type === BOOLEAN_TYPE) return text === "t";
+  return NUMBER_TYPES.has(column.type) ? numberOrText(text) : text;
 }

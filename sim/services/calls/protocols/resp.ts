@@ -3,10 +3,9 @@ import { exists, getKeyIndexes, hasFlag } from "@ioredis/commands";
 import type { CallAnswer } from "../../../engine/contract/call.ts";
 import { isSecretName, type Secrets } from "../../../engine/text/secrets.ts";
 import { type Decoder, type Exchange, type Request, success } from "../decoder.ts";
-import type { Input, Reading } from "../input.ts";
+import type { Reading } from "../../wire/input.ts";
+import { readResp, type RespValue as Value } from "../../wire/resp.ts";
 import { bytesText, isWord } from "../values.ts";
-
-type Value = string | number | null | Value[];
 
 const HOUSEKEEPING = /^(?:AUTH|HELLO|CLIENT|SELECT|PING|INFO|QUIT|COMMAND|READONLY|CLUSTER|SCRIPT)$/;
 const EDGES: Readonly<Record<string, Request["edge"]>> = { MULTI: "begin", EXEC: "end", DISCARD: "end" };
@@ -20,7 +19,7 @@ export const decodeResp: Decoder = (conversation) => {
 
   function* commands(): Reading {
     for (;;) {
-      const value = yield* readValue(client);
+      const value = yield* readResp(client, { textOf: bytesText });
       if (!Array.isArray(value)) throw new RangeError("a command is a list");
       const [name = "", ...args] = value.map(String);
       const exchange = conversation.ask(commandOf(name.toLowerCase(), args, secrets));
@@ -32,7 +31,7 @@ export const decodeResp: Decoder = (conversation) => {
     let isSubscribed = false;
     for (;;) {
       const type = (yield* server.peek()).toString("latin1", 0, 1);
-      const value = yield* readValue(server);
+      const value = yield* readResp(server, { textOf: bytesText });
       const [next] = waiting;
       const list = Array.isArray(value) ? value : [];
       const event = String(list[0] ?? "push");
@@ -50,22 +49,6 @@ export const decodeResp: Decoder = (conversation) => {
 
   return { client: commands(), server: replies() };
 };
-
-function* readValue(input: Input): Reading<Value> {
-  const line = yield* input.line();
-  const [type = "?", text] = [line[0], line.slice(1)];
-  if ("+-,(#".includes(type)) return text;
-  const number = Number(text);
-  if (type === ":") return Number.isSafeInteger(number) ? number : text;
-  if (type === "_" || number === -1) return null;
-  // A verbatim string begins with its format, such as `txt:`.
-  if ("$=!".includes(type))
-    return bytesText((yield* input.take(number + 2)).subarray(type === "=" ? 4 : 0, -2));
-  if (!"*~>%|".includes(type) || !Number.isInteger(number)) throw new RangeError("this is not RESP");
-  const items: Value[] = [];
-  while (items.length < ("%|".includes(type) ? 2 * number : number)) items.push(yield* readValue(input));
-  return type === "|" ? yield* readValue(input) : items;
-}
 
 function commandOf(command: string, args: string[], secrets: Secrets): Request {
   const name = command.toUpperCase();

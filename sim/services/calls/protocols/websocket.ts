@@ -1,7 +1,7 @@
 /** WebSocket (RFC 6455) with permessage-deflate (RFC 7692). Each message is a call that needs no answer. */
 import { constants, inflateRawSync } from "node:zlib";
 import { type Conversation, housekeeping, type Side } from "../decoder.ts";
-import type { Input, Reading } from "../input.ts";
+import type { Input, Reading } from "../../wire/input.ts";
 import { bytesText } from "../values.ts";
 import { UNPACKED_BYTES_MAX } from "./http-messages.ts";
 

@@ -1,8 +1,8 @@
 /** As much of MySQL's protocol as it takes to run statements and to see where a client logs in. */
+import { readAll } from "../../../wire/input.ts";
+import { ERROR, HEADER_BYTES, PAYLOAD_BYTES_MAX, readPayload } from "../../../wire/mysql.ts";
 import type { Connection } from "../server-process.ts";
 
-const HEADER_BYTES = 4;
-const PAYLOAD_BYTES_MAX = 0xff_ffff;
 const CAPABILITY = {
   database: 0x8,
   compression: 0x400_0020,
@@ -14,7 +14,7 @@ const CAPABILITY = {
 const UTF8MB4 = 45;
 /** Where the user's name begins in a login. */
 const USER_AT = 32;
-const [QUERY, ERROR] = ["\x03", 0xff];
+const QUERY = "\x03";
 /** Selected after a script, to tell where its results end. */
 const END = "cache-sim: end of script";
 
@@ -22,15 +22,7 @@ export const quoted = (name: string): string => `\`${name.replaceAll("`", "``")}
 export const createDatabase = (name: string): string => `create database if not exists ${quoted(name)}`;
 
 /** The payloads of all complete packets. */
-export function payloadsOf(bytes: Buffer): Buffer[] {
-  const payloads: Buffer[] = [];
-  for (let at = 0; at + HEADER_BYTES <= bytes.length;) {
-    const end = at + HEADER_BYTES + bytes.readUIntLE(at, 3);
-    if (end <= bytes.length) payloads.push(bytes.subarray(at + HEADER_BYTES, end));
-    at = end;
-  }
-  return payloads;
-}
+export const payloadsOf = (bytes: Buffer): Buffer[] => readAll(bytes, readPayload);
 
 export function packetsOf(payload: Buffer, sequence = 0): Buffer {
   const part = payload.subarray(0, PAYLOAD_BYTES_MAX);

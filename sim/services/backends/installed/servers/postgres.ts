@@ -3,7 +3,7 @@ import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { PORT, RECOVERY_MS, STARTING } from "../../postgres/connections.ts";
 import type { PostgresSettings } from "../../postgres/postgres-machine.ts";
-import { errorMessage, message, messagesOf, STARTUP, textsOf } from "../../postgres/protocol.ts";
+import { errorMessage, message, messagesOf, STARTUP, textsOf } from "../../../wire/postgres.ts";
 import { applySchema } from "../../schema/apply-schema.ts";
 import { readSchema } from "../../schema/read-schema.ts";
 import { BackendError } from "../../backend-error.ts";

@@ -1,11 +1,12 @@
 /** The Redis or Valkey of this computer. */
 import { relative } from "node:path";
+import { inputOf, withoutWaiting } from "../../../wire/input.ts";
+import { readResp, respCommand } from "../../../wire/resp.ts";
 import { BackendError } from "../../backend-error.ts";
 import type { InstalledServer, Replication } from "../installed-server.ts";
 import type { Connection } from "../server-process.ts";
 import { hideComputer } from "./redis-info.ts";
 import type { RedisSettings } from "./redis-machine.ts";
-import { queryRedis } from "../../final-state/query-redis.ts";
 
 const PORT = 6379;
 const SNAPSHOTS = "3600 1 300 100 60 10000";
@@ -66,9 +67,14 @@ export function redisServer(settings: RedisSettings): InstalledServer {
   };
 }
 
+/** Runs one command of an invariant. */
+function queryRedis(connection: Connection, words: readonly unknown[]): unknown {
+  const replyIn = (bytes: Buffer) => withoutWaiting(readResp(inputOf(bytes), { throwsErrors: true }));
+  return replyIn(connection.ask(respCommand(words.map(String)), (bytes) => replyIn(bytes) !== undefined));
+}
+
 function replicationOf(failoverMs: number, password: string | undefined): Replication {
-  const login =
-    password === undefined ? "" : `*2\r\n$4\r\nAUTH\r\n$${Buffer.byteLength(password)}\r\n${password}\r\n`;
+  const login = password === undefined ? "" : respCommand(["AUTH", password]);
   const ask = (connection: Connection, ...commands: string[]): string =>
     connection.ask(`${login}${commands.join("\r\n")}\r\n`).toString();
   return {

@@ -1,4 +1,5 @@
 /** PostgreSQL's protocol, version 3: messages with a letter, their length and their content. */
+import { Fields, type Input, readAll, type Reading } from "./input.ts";
 
 export interface Message {
   readonly type: string;
@@ -11,44 +12,19 @@ export const STARTUP = Buffer.from("\0\0\0\x17\0\x03\0\0user\0postgres\0\0", "la
 const LENGTH_BYTES = 4;
 const HEAD_BYTES = 5;
 
-/** Splits what arrives into messages. */
-export class MessageReader {
-  private left: Buffer = Buffer.alloc(0);
-
-  add(bytes: Uint8Array): void {
-    this.left = Buffer.concat([this.left, bytes]);
-  }
-
-  /** What a connection begins with, which has no letter; null while it is not there as a whole. */
-  takeFirst(): Buffer | null {
-    if (this.left.length < LENGTH_BYTES) return null;
-    const length = this.left.readInt32BE(0);
-    return this.left.length < length ? null : this.take(length).subarray(LENGTH_BYTES);
-  }
-
-  /** The next one; null while it is not there as a whole. */
-  takeNext(): Message | null {
-    if (this.left.length < HEAD_BYTES) return null;
-    const length = this.left.readInt32BE(1) + 1;
-    if (this.left.length < length) return null;
-    const whole = this.take(length);
-    return { type: String.fromCharCode(whole[0] as number), body: whole.subarray(HEAD_BYTES) };
-  }
-
-  private take(length: number): Buffer {
-    const taken = this.left.subarray(0, length);
-    this.left = this.left.subarray(length);
-    return taken;
-  }
+/** The body of a message that begins a connection, which has no letter. It takes nothing until all of it is there. */
+export function* readFirstMessage(input: Input): Reading<Buffer> {
+  return (yield* input.take((yield* input.peek(LENGTH_BYTES)).readInt32BE())).subarray(LENGTH_BYTES);
 }
 
-export function messagesOf(bytes: Uint8Array): Message[] {
-  const reader = new MessageReader();
-  reader.add(bytes);
-  const messages: Message[] = [];
-  for (let next = reader.takeNext(); next !== null; next = reader.takeNext()) messages.push(next);
-  return messages;
+/** It takes nothing until all of the message is there. */
+export function* readMessage(input: Input): Reading<Message> {
+  const whole = yield* input.take(1 + (yield* input.peek(HEAD_BYTES)).readInt32BE(1));
+  return { type: String.fromCharCode(whole[0] as number), body: whole.subarray(HEAD_BYTES) };
 }
+
+/** The complete messages. They are copies, since PGlite reuses its memory. */
+export const messagesOf = (bytes: Uint8Array): Message[] => readAll(Buffer.from(bytes), readMessage);
 
 /** @param parts texts end with a zero, and numbers have four bytes */
 export function message(type: string, ...parts: readonly (string | number | Uint8Array)[]): Buffer {
@@ -97,19 +73,37 @@ export function quoted(text: string): string {
   return `'${text.replaceAll("'", "''")}'`;
 }
 
+/** The fields of an `ErrorResponse` by their letters: `C` is the SQLSTATE, `M` the message. */
+export function errorFieldsOf(body: Buffer): ReadonlyMap<string, string> {
+  const fields = body.toString().split("\0");
+  return new Map(fields.map((field) => [field.charAt(0), field.slice(1)]));
+}
+
+export interface Column {
+  readonly name: string;
+  /** The OID of its type. */
+  readonly type: number;
+  readonly isBinary: boolean;
+}
+
+/** Reads a `RowDescription`. */
+export function columnsOf(body: Buffer): Column[] {
+  const fields = new Fields(body);
+  return Array.from({ length: fields.take(2).readUInt16BE() }, () => {
+    const [name, rest] = [fields.text(), fields.take(18)];
+    return { name, type: rest.readUInt32BE(6), isBinary: rest.readInt16BE(16) !== 0 };
+  });
+}
+
+/** Reads the values of a `DataRow`, or the parameters of a `Bind`. */
+export function valuesOf(fields: Fields, textOf: (bytes: Buffer) => string = String): (string | null)[] {
+  return Array.from({ length: fields.take(2).readUInt16BE() }, () => {
+    const length = fields.take(LENGTH_BYTES).readInt32BE();
+    return length < 0 ? null : textOf(fields.take(length));
+  });
+}
+
 /** The rows of an answer, as texts. */
 export function rowsOf(answer: readonly Message[]): (string | null)[][] {
-  return answer.flatMap(({ type, body }) => {
-    if (type !== "D") return [];
-    let at = 2;
-    return [
-      Array.from({ length: body.readInt16BE(0) }, () => {
-        const length = body.readInt32BE(at);
-        at += LENGTH_BYTES;
-        if (length < 0) return null;
-        at += length;
-        return body.toString("utf8", at - length, at);
-      }),
-    ];
-  });
+  return answer.filter(({ type }) => type === "D").map(({ body }) => valuesOf(new Fields(body)));
 }

@@ -44,6 +44,29 @@ export class Input {
   }
 }
 
+export function inputOf(bytes: Buffer): Input {
+  const input = new Input();
+  input.add(bytes);
+  return input;
+}
+
+/** The result, or undefined if bytes are missing. What was taken until then stays taken. */
+export function withoutWaiting<T>(reading: Reading<T>): T | undefined {
+  const step = reading.next();
+  return step.done === true ? step.value : undefined;
+}
+
+/** All complete messages in the bytes. */
+export function readAll<T>(bytes: Buffer, read: (input: Input) => Reading<T>): T[] {
+  const input = inputOf(bytes);
+  const messages: T[] = [];
+  for (;;) {
+    const next = withoutWaiting(read(input));
+    if (next === undefined) return messages;
+    messages.push(next);
+  }
+}
+
 /** Reads the fields of a complete message. Throws a RangeError past its end. */
 export class Fields {
   rest: Buffer;
