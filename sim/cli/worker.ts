@@ -14,7 +14,7 @@ import { openControl } from "../engine/threads/control.ts";
 import type { CompareTask } from "../experiments/compare/compare-all.ts";
 import type { CellTask } from "../experiments/study/cell.ts";
 import type { ValidationTask } from "./commands/validate-command.ts";
-import type { PageTask } from "./commands/write-pages.ts";
+import type { PageTask } from "./commands/page-thread.ts";
 
 type Task =
   (BatchTask & { readonly kind: "batch" }) | TrialTask | PageTask | CellTask | CompareTask | ValidationTask;

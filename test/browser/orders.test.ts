@@ -7,7 +7,8 @@ import { htmlPage } from "../../sim/campaign/report/html/index.ts";
 import type { Operation } from "../../sim/engine/contract/history.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { planOf } from "../../sim/engine/registry/registry.ts";
-import { readRegression, regressionFiles } from "../../sim/engine/regressions/regressions.ts";
+import { readRegression } from "../../sim/engine/regressions/regressions.ts";
+import { regressionStore } from "../../sim/campaign/search/plan-store.ts";
 import { systems } from "../../sim/cache/index.ts";
 import { type Replay, replay } from "../../sim/engine/trace/replay.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
@@ -18,14 +19,16 @@ const [system] = systems;
 
 /** Every plan that is kept, and failures of some scenarios. */
 const plans: readonly (readonly [string, () => Plan])[] = [
-  ...regressionFiles("scenarios/regressions").map((file) => {
-    const load = (): Plan => {
-      const loaded = readRegression(file, registry);
-      if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
-      return loaded.value;
-    };
-    return [basename(file, ".json"), load] as const;
-  }),
+  ...regressionStore("scenarios/regressions")
+    .files()
+    .map((file) => {
+      const load = (): Plan => {
+        const loaded = readRegression(file, registry);
+        if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
+        return loaded.value;
+      };
+      return [basename(file, ".json"), load] as const;
+    }),
   ...["calm", "asymmetric", "majority-ring", "pause-primary"].map((name) => {
     const draw = () => planOf(registry, { scenario: loadedScenario(name), policy: "naive" }, 1);
     return [`${name}, policy naive`, draw] as const;

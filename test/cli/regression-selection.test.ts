@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { regressionsFor } from "../../sim/cli/commands/run-regressions.ts";
-import { regressionFiles } from "../../sim/engine/regressions/regressions.ts";
+import { regressionsFor } from "../../sim/cli/commands/kept-plans.ts";
+import { regressionStore } from "../../sim/campaign/search/plan-store.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
 
 const cwd = process.cwd();
-const allCount = regressionFiles(join(cwd, "scenarios/regressions")).length;
+const allCount = regressionStore(join(cwd, "scenarios/regressions")).files().length;
 
 async function selected(policy: string, words: string[], flags = {}) {
   const jobs = [{ scenario: loadedScenario("pause-primary"), policy }];

@@ -1,15 +1,12 @@
 import { basename } from "node:path";
 import { describe, expect, test } from "vitest";
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import {
-  readRegression,
-  regressionFiles,
-  replayRegression,
-} from "../../sim/engine/regressions/regressions.ts";
+import { readRegression, replayRegression } from "../../sim/engine/regressions/regressions.ts";
+import { regressionStore } from "../../sim/campaign/search/plan-store.ts";
 import { systems } from "../../sim/cache/index.ts";
 
 const registry = { systems, invariants };
-const files = regressionFiles("scenarios/regressions");
+const files = regressionStore("scenarios/regressions").files();
 
 test("there are regressions, of failures that must stay and of mistakes that must not come back", () => {
   const kinds = files.map((file) => {

@@ -1,7 +1,7 @@
 // This comes first, because mutants may loop while the others load.
 import { beginRun } from "./limited.ts";
 import { basename } from "node:path";
-import { loadRegressions } from "../../sim/cli/commands/run-regressions.ts";
+import { loadRegressions } from "../../sim/cli/commands/kept-plans.ts";
 import { registry } from "../../sim/cli/known.ts";
 import { expectedViolations, rowFindings } from "../../sim/campaign/search/findings.ts";
 import { type JobTally, tallyError, tallyOutcome } from "../../sim/campaign/search/tally.ts";

@@ -1,3 +1,8 @@
+import { basename, join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { warningsOf } from "../../engine/contract/built-in-checks.ts";
+import { packageVersion } from "../../engine/files/package-files.ts";
+import { replay } from "../../engine/trace/replay.ts";
 import { type Untested, untestedIn } from "../../engine/check/untested.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
 import { shown, valueOf } from "../../engine/plan/load/load-problem.ts";
@@ -10,12 +15,14 @@ import { type Registry, namesOf, optionsFor, planOf } from "../../engine/registr
 import { withFilesOf, withSubjectFiles, withReleases } from "../../engine/registry/with-files.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 import { withReleasesGiven } from "../../engine/registry/releases.ts";
-import { keepPage } from "./kept-page.ts";
-import { forgetPlan, keepPlan, keptPlans, replayLineOf } from "./kept-plans.ts";
+import { htmlPage } from "../report/html/index.ts";
+import { renderWarning } from "../report/run/certificate.ts";
+import { plainPage } from "../report/text/page.ts";
+import { reasonOf } from "../search/findings.ts";
+import { keepPage, type PlanStore, testStore } from "../search/plan-store.ts";
 import { completeScenarioOf, type ScenarioGiven } from "./scenario-of.ts";
 import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
-import { errorText, failureText, unexpectedIn } from "./verdict.ts";
-import { createWarner } from "./warnings.ts";
+import { errorText, failureText, replayLineOf, unexpectedIn } from "./verdict.ts";
 
 export interface CheckScenarioOptions {
   /** As for `cache-sim run --policy`. Default: `abd`. */
@@ -38,6 +45,9 @@ export interface CheckScenarioOptions {
 }
 
 const KEEPING: readonly string[] = ["keep", "until-passed", "never"];
+
+/** Where the plans of warnings go. A test that passes leaves nothing to commit. */
+const WARNINGS = "node_modules/.cache/cache-sim-warnings";
 
 function policyOf({ policy, system, variant }: CheckScenarioOptions): string {
   if (system === undefined) {
@@ -75,7 +85,8 @@ export async function checkScenario(
   const registry = await withFilesOf(withSystem, job);
 
   const untested: (Untested | null)[] = [];
-  const warn = createWarner(folder, failingPlans !== "never");
+  const store = failingPlans === "never" ? null : testStore(folder);
+  const warn = createWarner(store && testStore(join(WARNINGS, basename(folder))));
 
   async function failureOf(plan: Plan, keep: () => string | null): Promise<string | null> {
     const runOptions = optionsFor(await withReleases(registry, plan.releases), plan);
@@ -92,24 +103,59 @@ export async function checkScenario(
     if (unexpected.length === 0) return null;
     const file = keep();
     if (file === null) return failureText(outcome, unexpected, null);
-    const page = await keepPage(file, plan, registry, isStrict);
+    const page = await pageAddress(file, plan, registry, isStrict);
     return failureText(outcome, unexpected, replayLineOf(file), page);
   }
 
-  for (const file of failingPlans === "never" ? [] : keptPlans(folder)) {
+  for (const file of store?.files() ?? []) {
     const failure = await failureOf(valueOf(readPlan(file, namesOf(registry))), () => file);
     if (failure !== null) return failure;
-    if (failingPlans === "until-passed") forgetPlan(file);
+    if (failingPlans === "until-passed") store?.remove(file);
   }
   for (let seed = first; seed <= last; seed++) {
     const plan = planOf(registry, job, seed);
-    const keep = (): string | null =>
-      failingPlans === "never" ? null : keepPlan(folder, `seed-${seed}`, plan);
-    const failure = await failureOf(plan, keep);
+    const failure = await failureOf(plan, () => store?.keep(`seed-${seed}.plan.json`, plan) ?? null);
     if (failure !== null) return failure;
   }
   const isTested = untested.some((each) => each === null || each.reason === "policy-unused");
   return isTested
     ? null
     : `${job.scenario.name} tested nothing under ${job.policy}:\n  ${untested[0]?.summary}`;
+}
+
+/** Writes the page of a run beside its plan. @returns null when the run cannot be recorded, as when it is too large */
+async function pageAddress(
+  file: string,
+  plan: Plan,
+  registry: Registry,
+  isStrict: boolean,
+): Promise<string | null> {
+  try {
+    const page = htmlPage(await replay(plan, optionsFor(registry, plan)), {
+      command: replayLineOf(file),
+      whyExpected: reasonOf(registry, plan, isStrict),
+      writer: { code: packageVersion(), node: process.version },
+    });
+    return pathToFileURL(keepPage(file, page)).href;
+  } catch {
+    keepPage(file, null);
+    return null;
+  }
+}
+
+/** Prints what the built-in checks of programs warn of during a test, each once. */
+function createWarner(store: PlanStore | null): (outcome: Outcome) => void {
+  const printed = new Set<string>();
+  return ({ plan, record, digest }) => {
+    for (const warning of warningsOf(record).filter(({ summary }) => !printed.has(summary))) {
+      printed.add(warning.summary);
+      const command = store === null ? "" : `: ${replayLineOf(store.keep(`${digest}.plan.json`, plan))}`;
+      const lines = [
+        ...renderWarning(warning, plainPage),
+        `  ${plan.scenario} with seed ${plan.seed}${command}`,
+      ];
+      // oxlint-disable-next-line no-console -- Test runners show it under the name of the test.
+      console.warn(lines.join("\n"));
+    }
+  };
 }

@@ -7,10 +7,10 @@ import { run } from "../../engine/run/run.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import { readyPlan } from "../../engine/registry/ready-plan.ts";
 import { checkScenario } from "./check-scenario.ts";
-import { keepPlan, keptFolder, replayLineOf } from "./kept-plans.ts";
+import { keptFolder, testStore } from "../search/plan-store.ts";
 import type { ScenarioGiven } from "./scenario-of.ts";
 import { readTestOptions, type SimTestOptions } from "./test-options.ts";
-import { failureText, unexpectedIn } from "./verdict.ts";
+import { failureText, replayLineOf, unexpectedIn } from "./verdict.ts";
 
 export interface SimTesting {
   /**
@@ -45,7 +45,7 @@ export interface MatcherResult {
 }
 
 /** While a property shrinks, each smaller plan that fails replaces the one before it. */
-const LATEST = "latest";
+const LATEST = "latest.plan.json";
 
 /** Creates the helpers for a registry. `cache-sim/vitest` exports those with the default one. */
 export function createSimTesting(registry: Registry): SimTesting {
@@ -81,7 +81,7 @@ export function createSimTesting(registry: Registry): SimTesting {
       const replayLine =
         pass || !isKept || testPath === undefined
           ? null
-          : replayLineOf(keepPlan(keptFolder(testPath, currentTestName), LATEST, plan));
+          : replayLineOf(testStore(keptFolder(testPath, currentTestName)).keep(LATEST, plan));
       return {
         pass,
         message: () =>

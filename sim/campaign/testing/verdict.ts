@@ -1,3 +1,5 @@
+import { relative } from "node:path";
+import { commandLine } from "../report/text/command-line.ts";
 import { renderViolation } from "../report/run/certificate.ts";
 import { shownViolation } from "../report/run/without-keys.ts";
 import { plainPage } from "../report/text/page.ts";
@@ -50,4 +52,9 @@ export function errorText(
     `  ${String(error)}`,
     ...(replayLine === null ? [] : ["", "See it again:", `  ${replayLine}`]),
   ].join("\n");
+}
+
+/** The command that replays a plan. Paths are relative to the folder in which the tests were started. */
+export function replayLineOf(file: string): string {
+  return commandLine(["npx", "cache-sim", "replay", relative(process.cwd(), file)]);
 }

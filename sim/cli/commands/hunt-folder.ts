@@ -60,10 +60,10 @@ export function usualPolicies(earlier: CampaignDocument | null): readonly string
 }
 
 /** Throws a UsageError if the folder has another hunt, or if one is running there. */
-export async function openHunt(options: HuntFolderOptions): Promise<HuntFolder> {
+export function openHunt(options: HuntFolderOptions): HuntFolder {
   const { folder, shard, jobs, isStrict, earlier } = options;
   try {
-    await makeFolder(folder);
+    makeFolder(folder);
   } catch (error) {
     throw new UsageError([writeProblem(folder, error)]);
   }

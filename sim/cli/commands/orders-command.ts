@@ -1,13 +1,11 @@
-import { join } from "node:path";
 import { casesOf, type OrderCase, TooManyRows } from "../../experiments/orders/cases.ts";
 import { createRow, type Found, type Row } from "../../experiments/orders/row.ts";
 import { MACHINES, OPERATIONS_MAX } from "../../experiments/orders/scope.ts";
 import { createTransitions } from "../../experiments/orders/transitions.ts";
 import { planFileName } from "../../campaign/search/plan-files.ts";
-import { writeFileWhole } from "../../engine/files/write-file.ts";
+import { reportStore } from "../../campaign/search/plan-store.ts";
 import { RunawayError } from "../../engine/kernel/kernel.ts";
 import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
-import { planText } from "../../engine/plan/plan-text.ts";
 import type { Shard } from "../../engine/registry/job.ts";
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
@@ -76,7 +74,7 @@ async function runOrders({ process, takeOver }: CliContext, flags: OrdersFlags):
   }
   printLines(stdout, [...open].map(lineOf));
   const found = new Map(rows.toReversed().flatMap(({ broken }) => [...broken]));
-  for (const one of found.values()) printLines(stdout, await foundLines(one, flags.reports));
+  for (const one of found.values()) printLines(stdout, foundLines(one, flags.reports));
   const asked = { isExact: flags.exact, atOnce: flags.atOnce, isInterrupted: interrupt.signal.aborted };
   printLines(stdout, ["", ...limitsOf(rows, asked), summaryOf(rows, asked)]);
   const isBroken = [...found.values()].some(({ reason }) => reason === null);
@@ -143,15 +141,15 @@ async function subjectOf(
   return { registry, policy };
 }
 
-async function foundLines({ violation, plan, reason }: Found, folder: string): Promise<string[]> {
-  const file = join(folder, planFileName({ ...plan, scenario: `orders-${violation.invariant}` }));
+function foundLines({ violation, plan, reason }: Found, folder: string): string[] {
+  const name = planFileName({ ...plan, scenario: `orders-${violation.invariant}` });
   const title = `${violation.invariant}${reason === null ? " is BROKEN" : ` (expected: ${reason})`}`;
   try {
-    await writeFileWhole(file, planText(plan));
+    const file = reportStore(folder).keep(name, plan);
+    return ["", title, visible(violation.summary), `  ${commandLine(["npx", "cache-sim", "replay", file])}`];
   } catch (error) {
     return ["", title, violation.summary, writeProblem(folder, error)];
   }
-  return ["", title, visible(violation.summary), `  ${commandLine(["npx", "cache-sim", "replay", file])}`];
 }
 
 export default toAction(runOrders);

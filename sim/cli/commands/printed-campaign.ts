@@ -10,16 +10,14 @@ import { catchInterrupt } from "../interrupt.ts";
 import { progressText, shortProgressText, slowRunText } from "../progress.ts";
 import { createStatusLine } from "../status-line.ts";
 import type { FileJob } from "./campaign-jobs.ts";
-import { type CorpusFailure, runCorpus } from "./corpus.ts";
-import { withProgress } from "./kept-progress.ts";
+import { type CorpusFailure, type LoadedPlan, runCorpus, runRegressions } from "./kept-plans.ts";
 import type { RunFlags } from "./run-command.ts";
-import { type LoadedRegression, runRegressions } from "./run-regressions.ts";
 
 export interface CampaignParts {
   readonly jobs: readonly FileJob[];
   /** Null if there are more shards than seeds, and this shard has none. */
   readonly slice: SeedRange | null;
-  readonly regressions: readonly LoadedRegression[];
+  readonly regressions: readonly LoadedPlan[];
   /** The identities of the failures of the baseline. */
   readonly known: ReadonlySet<string>;
   readonly executor: WorkerPool;
@@ -55,15 +53,11 @@ export async function printedCampaign(
   const progress = createStatusLine(process.stderr, "when slow");
   const textOf = isShort ? shortProgressText : progressText;
   const interrupt = catchInterrupt(process, takeOver);
-  const runKept = withProgress(process.stderr, {
-    workers: executor,
-    limitMs: flags.runLimit,
-    signal: interrupt.signal,
-  });
+  const replay = { workers: executor, limitMs: flags.runLimit, signal: interrupt.signal };
   let rowsDone = 0;
   try {
-    const wrong = await runRegressions(context, regressions, runKept, isShort);
-    const failing = corpus === undefined ? [] : await runCorpus(context, corpus, flags.strict, runKept);
+    const wrong = await runRegressions(context, regressions, replay, isShort);
+    const failing = corpus === undefined ? [] : await runCorpus(context, corpus, replay, flags.strict);
     const report =
       slice === null
         ? nothingRun(seeds)

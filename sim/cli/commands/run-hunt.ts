@@ -32,9 +32,8 @@ import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import type { HuntFlags } from "./hunt-command.ts";
 import { earlierHunt, type HuntFolder, openHunt, usualPolicies } from "./hunt-folder.ts";
-import { keepCauses } from "./keep-causes.ts";
 import { prepareCampaign, type PreparedCampaign } from "./prepare-campaign.ts";
-import { findingPlans } from "./save-findings.ts";
+import { findingPlans, keepCauses } from "./save-findings.ts";
 import { createCheckpoints, writeOutputs } from "./write-outputs.ts";
 
 /** Between rounds, the hunt shrinks what it has found, and starts new threads, which have leaked no memory yet. */
@@ -66,7 +65,7 @@ export async function runHunt(
       `a hunt cannot have the strategy guided, which needs seeds in their order: ${advice}`,
     ]);
   }
-  const files = await openHunt({ folder, shard, jobs, isStrict, earlier });
+  const files = openHunt({ folder, shard, jobs, isStrict, earlier });
   const hunt = createHunt({
     jobs,
     isStrict,

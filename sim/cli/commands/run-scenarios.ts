@@ -14,13 +14,12 @@ import { type CliContext, pageFor, printLines } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { RANDOM_SEEDS } from "../parse/parse-seeds.ts";
 import { earlyFailure, shortText, tableText } from "./campaign-text.ts";
-import { addToCorpus, isInCorpus } from "./corpus.ts";
 import { documentIn } from "./document-file.ts";
 import { prepareCampaign, requireFolder } from "./prepare-campaign.ts";
 import { printedCampaign, type Ran } from "./printed-campaign.ts";
 import type { RunFlags } from "./run-command.ts";
-import { regressionsFor } from "./run-regressions.ts";
-import { findingPlans, plansOfFailures, saveFindings } from "./save-findings.ts";
+import { regressionsFor } from "./kept-plans.ts";
+import { addToCorpus, findingPlans, saveFindings } from "./save-findings.ts";
 import { createCheckpoints, writeOutputs } from "./write-outputs.ts";
 
 /** Runs scenarios under policies with many seeds, and prints what broke. */
@@ -88,14 +87,7 @@ export async function runScenarios(
   const comparison = compareWith(document, baseline);
   const findings = documentFindings(document);
   const plans = findingPlans(registry, jobs, findings);
-  if (flags.corpus !== undefined) {
-    const problem = await addToCorpus(
-      flags.corpus,
-      plansOfFailures(plans, isInCorpus(ran.corpus)),
-      flags.strict,
-    );
-    if (problem !== null) printLines(stderr, [problem]);
-  }
+  if (flags.corpus !== undefined) addToCorpus(context, plans, ran.corpus, flags.corpus, flags.strict);
   // Pages and shrinking may take minutes, in which a build server may end the process.
   if (flags.html || flags.shrink) {
     checkpoints.write(ran);

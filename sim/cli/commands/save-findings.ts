@@ -1,17 +1,35 @@
+/** Puts the plans of findings into a store, with their pages and shrunk plans: for a campaign, its corpus, and a hunt. */
+import { join } from "node:path";
+import { findingCommand } from "../../campaign/report/campaign/cases.ts";
+import { renderFailures } from "../../campaign/report/campaign/findings.ts";
+import {
+  commandLine,
+  releaseFlags,
+  replayCommand,
+  strategyFlag,
+} from "../../campaign/report/text/command-line.ts";
+import { plainPage } from "../../campaign/report/text/page.ts";
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
-import { groupFindings, groupFingerprints } from "../../campaign/search/finding-groups.ts";
+import {
+  type FindingGroup,
+  findingIdentity,
+  groupFindings,
+  groupFingerprints,
+} from "../../campaign/search/finding-groups.ts";
 import type { Finding } from "../../campaign/search/findings.ts";
+import { pageFileName, planFileName, shrunkFileName } from "../../campaign/search/plan-files.ts";
+import { corpusStore, keepPage, type PlanStore, reportStore } from "../../campaign/search/plan-store.ts";
+import { shrinkWatched } from "../../campaign/search/watched-trials.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import { type Registry, planOf } from "../../engine/registry/registry.ts";
-import { pageFileName, writePlans } from "../../campaign/search/plan-files.ts";
-import { type CliContext, printLines } from "../context.ts";
+import { type CliContext, pageFor, printLines } from "../context.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import { writeProblem } from "../write-problem.ts";
 import type { FileJob } from "./campaign-jobs.ts";
+import type { CorpusFailure } from "./kept-plans.ts";
+import { pagesOf } from "./page-thread.ts";
 import type { RunFlags } from "./run-command.ts";
-import { shrinkFindings } from "./shrink-findings.ts";
-import { type FoundPlan, writePages } from "./write-pages.ts";
 
 /** The findings of a campaign, and how to get their plans. */
 export interface FindingPlans {
@@ -46,97 +64,211 @@ export function findingPlans(
   };
 }
 
-/** Writes plans, pages and shrunk plans, and prints where they are. */
+/** The functions below print what they cannot write. The files are then missing, and the report is complete. */
+interface Saving {
+  readonly stderr: NodeJS.WriteStream;
+  readonly store: PlanStore;
+  readonly plans: FindingPlans;
+}
+
+/** Writes plans, pages and shrunk plans of a campaign. @returns lines that say where they are */
 export async function saveFindings(
-  context: CliContext,
-  plans: FindingPlans,
-  flags: RunFlags,
-): Promise<string[]> {
-  return [
-    ...(await savePlans(context, flags.plans || flags.html ? plans : unexpected(plans), flags.reports)),
-    ...(flags.html ? await savePages(context, plans, flags) : []),
-    ...(flags.shrink ? await saveShrunk(context, plans, flags.reports) : []),
-  ];
-}
-
-function unexpected(plans: FindingPlans): FindingPlans {
-  return { ...plans, findings: plans.findings.filter(({ isExpected }) => !isExpected) };
-}
-
-/**
- * One plan for each defect that broke a promise.
- *
- * @param isKept leaves out what is known already: then one that shows the defect in another way takes its place, if any
- * does
- */
-export function plansOfFailures(
-  { findings, planOf: plan }: FindingPlans,
-  isKept: (finding: Finding) => boolean = () => false,
-): FoundPlan[] {
-  const failures = findings.filter(({ isExpected, kind }) => !isExpected && kind === "violation");
-  const chosen = groupFindings(failures).flatMap((group) => {
-    const ways = [group, ...groupFingerprints(group.findings)].map(({ finding }) => finding);
-    return ways.find((finding) => !isKept(finding)) ?? [];
-  });
-  return withPlans(chosen, plan);
-}
-
-function withPlans(findings: readonly Finding[], planOfFinding: FindingPlans["planOf"]): FoundPlan[] {
-  return findings.flatMap((finding) => {
-    const plan = planOfFinding(finding);
-    return plan === null ? [] : [{ finding, plan }];
-  });
-}
-
-/** If the disk cannot be written to, the files are missing, and the report is complete. */
-async function savePlans(
-  { process: { stderr } }: CliContext,
-  { findings, planOf: plan }: FindingPlans,
-  folder: string,
-): Promise<string[]> {
-  const { files, problem } = await writePlans(findings, folder, plan);
-  if (problem !== null) {
-    const advice = "the commands above work without them; --reports DIR writes them elsewhere";
-    printLines(stderr, [writeProblem(folder, problem, advice)]);
-  }
-  return files.length === 0
-    ? []
-    : [visible(`${counted(files.length, "plan")} in ${folder}/ to edit and replay`)];
-}
-
-async function savePages(
-  { process }: CliContext,
-  { findings, planOf: plan, fileOf }: FindingPlans,
-  { reports, strict }: RunFlags,
-): Promise<string[]> {
-  const found = withPlans(findings, plan);
-  try {
-    const count = await writePages(found, reports, { isStrict: strict, fileOf });
-    const lacking = new Set(found.map(({ finding }) => pageFileName(finding))).size - count;
-    if (lacking > 0) {
-      const why = "such a run does not end, or needs more memory than Node.js may take";
-      const advice = "NODE_OPTIONS=--max-old-space-size=8000 allows 8 GB";
-      printLines(process.stderr, [`${counted(lacking, "HTML report")} could not be made: ${why}; ${advice}`]);
-    }
-    return count === 0
-      ? []
-      : [visible(`${counted(count, "HTML report")} in ${reports}/ to open in a browser`)];
-  } catch (error) {
-    printLines(process.stderr, [writeProblem(reports, error)]);
-    return [];
-  }
-}
-
-/** Shrinks unexpected failures only. */
-async function saveShrunk(
   { process, takeOver }: CliContext,
   plans: FindingPlans,
-  folder: string,
+  { reports, html, shrink, strict, plans: wantsAll }: RunFlags,
 ): Promise<string[]> {
-  const interrupt = catchInterrupt(process, takeOver);
-  try {
-    return await shrinkFindings(plansOfFailures(plans), folder, plans.registry, interrupt.signal);
-  } finally {
-    interrupt.release();
+  const saving = { stderr: process.stderr, store: reportStore(reports), plans };
+  const { findings } = plans;
+  const lines: string[] = [];
+  const advice = "the commands above work without them; --reports DIR writes them elsewhere";
+  const { count } = keepPlans(
+    saving,
+    findings.filter(({ isExpected }) => wantsAll || html || !isExpected),
+    advice,
+  );
+  if (count > 0) lines.push(visible(`${counted(count, "plan")} in ${reports}/ to edit and replay`));
+  const { madeCount = 0, lackingCount = 0 } = (html ? await keepPages(saving, findings, strict) : null) ?? {};
+  if (madeCount > 0)
+    lines.push(visible(`${counted(madeCount, "HTML report")} in ${reports}/ to open in a browser`));
+  if (lackingCount > 0) {
+    const why = "such a run does not end, or needs more memory than Node.js may take";
+    const more = "NODE_OPTIONS=--max-old-space-size=8000 allows 8 GB";
+    printLines(process.stderr, [
+      `${counted(lackingCount, "HTML report")} could not be made: ${why}; ${more}`,
+    ]);
   }
+  if (!shrink) return lines;
+  const interrupt = catchInterrupt(process, takeOver);
+  const shrunk = keepShrunk(saving, failuresIn(findings), interrupt.signal);
+  return [...lines, ...(await shrunk.finally(() => interrupt.release()))];
+}
+
+/** Adds a plan for each bug that the failing plans of the corpus do not show, or show in another way. */
+export function addToCorpus(
+  { process: { stderr } }: CliContext,
+  plans: FindingPlans,
+  failing: readonly CorpusFailure[],
+  folder: string,
+  isStrict: boolean,
+): void {
+  const kept = new Set(failing.flatMap(({ identities }) => identities));
+  keepPlans({ stderr, store: corpusStore(folder, isStrict), plans }, failuresIn(plans.findings, kept));
+}
+
+/** One finding for each bug that broke a promise. @param kept identities to leave out: another way to show the bug takes their place */
+function failuresIn(findings: readonly Finding[], kept: ReadonlySet<string> = new Set()): Finding[] {
+  const failures = findings.filter(({ isExpected, kind }) => !isExpected && kind === "violation");
+  return groupFindings(failures).flatMap((group) => {
+    const ways = [group, ...groupFingerprints(group.findings)].map(({ finding }) => finding);
+    return ways.find((finding) => !kept.has(findingIdentity(finding))) ?? [];
+  });
+}
+
+export interface CauseOptions {
+  readonly folder: string;
+  readonly isStrict: boolean;
+  readonly invariantFiles: readonly string[];
+  readonly signal: AbortSignal;
+  /** Causes that were printed, and names of files that were tried, so that none is twice. `keepCauses` adds to them. */
+  readonly done: Set<string>;
+}
+
+/** A hunt shrinks no more than this at a time, because no seeds run meanwhile. The others have their turn next time. */
+const SHRUNK_AT_ONCE = 3;
+
+/**
+ * Keeps a plan, a page and a shrunk plan for each cause of a hunt's failures, and prints the causes that are new. What the
+ * folder already has stays as it is, so an interrupted hunt goes on where it was.
+ */
+export async function keepCauses(
+  { process: { stdout, stderr, env } }: CliContext,
+  plans: FindingPlans,
+  { folder, isStrict, invariantFiles, signal, done }: CauseOptions,
+): Promise<void> {
+  const store = reportStore(folder);
+  const saving = { stderr, store, plans };
+  const groups = groupFindings(plans.findings.filter(({ isExpected }) => !isExpected));
+  const keptOf = ({ finding, findings }: FindingGroup): Finding | undefined =>
+    [finding, ...findings].find((each) => store.has(planFileName(each)));
+  /** Each file is tried once, since some runs cannot have one. */
+  const isLacking = (name: string): boolean => !store.has(name) && !done.has(name);
+
+  const fresh = groups.filter((group) => keptOf(group) === undefined && !done.has(group.id));
+  const commandOf = (finding: Finding): string =>
+    findingCommand(finding, plans.fileOf(finding), invariantFiles);
+  printLines(stdout, renderFailures(fresh, commandOf, pageFor(stdout, env)));
+  const examples = fresh.map(({ finding }) => finding);
+  if (!keepPlans(saving, examples, "the hunt goes on and tries again later").isComplete) return;
+  for (const { id } of fresh) done.add(id);
+
+  const withoutPage = groups
+    .flatMap((group) => keptOf(group) ?? [])
+    .filter((each) => isLacking(pageFileName(each)));
+  const hasPages = (await keepPages(saving, withoutPage, isStrict)) !== null;
+  if (hasPages) for (const finding of withoutPage) done.add(pageFileName(finding));
+
+  const shrunkName = (finding: Finding): string => shrunkFileName(finding, finding.name);
+  const next = groups
+    .filter(({ findings }) => !findings.some((finding) => store.has(shrunkName(finding))))
+    .flatMap((group) => keptOf(group) ?? [])
+    .filter((finding) => finding.kind === "violation" && isLacking(shrunkName(finding)))
+    .slice(0, SHRUNK_AT_ONCE);
+  printLines(stdout, await keepShrunk(saving, next, signal));
+  if (!signal.aborted) for (const finding of next) done.add(shrunkName(finding));
+}
+
+/** Each plan once, by its file name, even if it shows several findings. Those that cannot be drawn are left out. */
+function* plansOf(
+  plans: FindingPlans,
+  findings: readonly Finding[],
+): Iterable<[name: string, Plan, Finding]> {
+  for (const [name, finding] of new Map(findings.map((each) => [planFileName(each), each]))) {
+    const plan = plans.planOf(finding);
+    if (plan !== null) yield [name, plan, finding];
+  }
+}
+
+/** Writes the plan of each finding's seed. @param advice for a user whose disk refuses them */
+export function keepPlans(
+  { stderr, store, plans }: Saving,
+  findings: readonly Finding[],
+  advice?: string,
+): { count: number; isComplete: boolean } {
+  let count = 0;
+  try {
+    for (const [name, plan] of plansOf(plans, findings)) {
+      store.keep(name, plan);
+      count++;
+    }
+    return { count, isComplete: true };
+  } catch (error) {
+    printLines(stderr, [writeProblem(store.folder, error, advice)]);
+    return { count, isComplete: false };
+  }
+}
+
+/** Replays each plan and writes a page beside it. @returns null if a page could not be written */
+async function keepPages(
+  { stderr, store, plans }: Saving,
+  findings: readonly Finding[],
+  isStrict: boolean,
+): Promise<{ madeCount: number; lackingCount: number } | null> {
+  const tasks = [...plansOf(plans, findings)].map(([name, plan, finding]) => {
+    const flags = [...strategyFlag(finding.strategy), ...releaseFlags(finding.releases)];
+    return [
+      name,
+      { plan, command: replayCommand(plans.fileOf(finding), finding, plan.seed, flags), isStrict },
+    ] as const;
+  });
+  let madeCount = 0;
+  try {
+    for await (const [name, page] of pagesOf(new Map(tasks))) {
+      keepPage(join(store.folder, name), page);
+      if (page !== null) madeCount++;
+    }
+    return { madeCount, lackingCount: tasks.length - madeCount };
+  } catch (error) {
+    printLines(stderr, [writeProblem(store.folder, error)]);
+    return null;
+  }
+}
+
+/** Shrinks no more findings than this: after the first fix, users run the campaign again. */
+const SHRUNK_MAX = 10;
+/** Runs for each finding, less than `cache-sim shrink` takes: seconds rather than minutes. */
+const CANDIDATES_MAX = 1000;
+
+/** Shrinks the plans of findings and writes them. @returns lines about each */
+async function keepShrunk(
+  { store, plans }: Saving,
+  findings: readonly Finding[],
+  signal: AbortSignal,
+): Promise<string[]> {
+  const { registry } = plans;
+  const lines: string[] = [];
+  for (const finding of findings.slice(0, SHRUNK_MAX)) {
+    if (signal.aborted) return [...lines, "interrupted: shrink did not reach the other plans"];
+    const plan = plans.planOf(finding);
+    if (plan === null) continue;
+    const isMeant = ({ invariant }: { readonly invariant: string }): boolean => invariant === finding.name;
+    const shrinking = await shrinkWatched(plan, { registry, isMeant, candidatesMax: CANDIDATES_MAX, signal });
+    if (shrinking.kind !== "shrunk") continue;
+    const { operations, faults } = shrinking.plan;
+    const name = shrunkFileName(plan, finding.name);
+    const text = `${finding.name} shrunk to ${counted(operations.length, "operation")} and ${counted(faults.length, "fault")}`;
+    try {
+      lines.push(
+        visible(text),
+        `  ${commandLine(["npx", "cache-sim", "explain", store.keep(name, shrinking.plan)])}`,
+      );
+    } catch (error) {
+      return [...lines, writeProblem(join(store.folder, name), error)];
+    }
+    const { shrunkStory } = await import("./shrunk-story.ts");
+    const story = await shrunkStory(shrinking, registry, plainPage);
+    if (story.length > 0) lines.push(...story, "");
+  }
+  const others = findings.length - SHRUNK_MAX;
+  if (others > 0) lines.push(`${counted(others, "more plan")} not shrunk: use \`cache-sim shrink\` for each`);
+  return lines;
 }

@@ -11,7 +11,7 @@ import { counted } from "../../campaign/report/text/units.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
-import { regressionFile, toRegression } from "../../engine/regressions/regressions.ts";
+import { toRegression } from "../../engine/regressions/regressions.ts";
 import { explainWatched, shrinkWatched } from "../../campaign/search/watched-trials.ts";
 import type { Shrinking, ShrinkOptions, Shrunk } from "../../engine/shrink/shrink.ts";
 import { writeFileWhole } from "../../engine/files/write-file.ts";
@@ -22,7 +22,7 @@ import { loadReplayable, type SeedFlags } from "../load-replayable.ts";
 import { requireInvariant } from "../require-invariant.ts";
 import { regressionFolder } from "../scenario-files.ts";
 import { writeExplainedPage } from "./explained-page.ts";
-import { shrunkFileName } from "./shrink-findings.ts";
+import { shrunkFileName } from "../../campaign/search/plan-files.ts";
 import { shrunkStory } from "./shrunk-story.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
@@ -177,7 +177,7 @@ function targetFile({ save, out, force, story, expect }: ShrinkFlags, plan: Plan
     return out ?? join("reports", shrunkFileName(plan));
   }
   if (out !== undefined) throw new UsageError(["--save says where the plan goes: leave out --out"]);
-  const file = regressionFile(regressionFolder(), save);
+  const file = join(regressionFolder(), `${save}.json`);
   if (!existsSync(file) || force) return file;
   throw new UsageError([visible(`${file} exists: choose another name, or replace it with --force`)]);
 }

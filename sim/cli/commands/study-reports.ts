@@ -12,7 +12,7 @@ import { makeFolder, writeFileWhole } from "../../engine/files/write-file.ts";
 import type { StudyReport } from "../../experiments/study/explore.ts";
 import { scenariosOf, type Study } from "../../experiments/study/study.ts";
 import { writeProblem } from "../write-problem.ts";
-import { pagesOf } from "./write-pages.ts";
+import { pagesOf } from "./page-thread.ts";
 
 export interface StudyReportsOptions {
   readonly folder: string;
@@ -43,7 +43,7 @@ export async function writeStudyReports(
   const { folder, studyFile, pagesMax } = options;
   const htmlFile = `${study.name}.html`;
   try {
-    await makeFolder(folder);
+    makeFolder(folder);
     // The dot makes this fail if the path exists and is not a folder.
     await access(`${folder}/.`, constants.W_OK);
   } catch (error) {

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { registry } from "../library/registry.ts";
 import type { ScenarioGiven } from "../../campaign/testing/scenario-of.ts";
 import { checkScenario } from "../../campaign/testing/check-scenario.ts";
-import { keptFolder } from "../../campaign/testing/kept-plans.ts";
+import { keptFolder } from "../../campaign/search/plan-store.ts";
 import { readTestOptions, type SimTestOptions } from "../../campaign/testing/test-options.ts";
 
 export type { SimTestOptions } from "../../campaign/testing/test-options.ts";

@@ -1,6 +1,6 @@
 /** The process that runs one `simTest` of Jest. */
 import { checkScenario, type CheckScenarioOptions } from "../../campaign/testing/check-scenario.ts";
-import { keptFolder } from "../../campaign/testing/kept-plans.ts";
+import { keptFolder } from "../../campaign/search/plan-store.ts";
 import type { ScenarioGiven } from "../../campaign/testing/scenario-of.ts";
 import { registry } from "./registry.ts";
 

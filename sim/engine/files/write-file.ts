@@ -1,4 +1,5 @@
-import { mkdir, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
+import { existsSync, mkdirSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 
 /** A text, or the pieces of a long one. */
@@ -10,43 +11,60 @@ export type Content = string | AsyncIterable<Uint8Array>;
  * `/dev/null`, this writes to it instead of replacing it.
  */
 export async function writeFileWhole(path: string, content: Content): Promise<void> {
-  await makeFolder(dirname(path));
-  if (await isOtherThanFile(path)) {
-    await writeFile(path, content);
-    return;
-  }
-  // For a link, this is the file to which it points.
-  const target = await realpath(path).catch(() => path);
-  const draft = join(dirname(target), `.${basename(target)}.${process.pid}.tmp`);
+  const draft = draftOf(path);
   try {
-    await writeFile(draft, content);
-    await rename(draft, target);
-  } catch (error) {
-    await rm(draft, { force: true }).catch(() => undefined);
-    throw error;
+    await writeFile(draft?.path ?? path, content);
+    draft?.publish();
+  } finally {
+    draft?.discard();
   }
 }
 
-async function isOtherThanFile(path: string): Promise<boolean> {
-  const found = await stat(path).catch(() => null);
-  return found !== null && !found.isFile();
+/** As {@link writeFileWhole}, for callers that cannot wait, such as a matcher of a test runner. */
+export function writeFileWholeSync(path: string, text: string): void {
+  const draft = draftOf(path);
+  try {
+    writeFileSync(draft?.path ?? path, text);
+    draft?.publish();
+  } finally {
+    draft?.discard();
+  }
+}
+
+/** A temporary file beside the path. Null if the path is not a regular file. */
+function draftOf(path: string): { path: string; publish(): void; discard(): void } | null {
+  makeFolder(dirname(path));
+  const exists = existsSync(path);
+  if (exists && !statSync(path).isFile()) return null;
+  // For a link, this is the file to which it points.
+  const target = exists ? realpathSync.native(path) : path;
+  const draft = join(dirname(target), `.${basename(target)}.${process.pid}.tmp`);
+  return {
+    path: draft,
+    publish: () => renameSync(draft, target),
+    discard() {
+      if (existsSync(draft)) rmSync(draft);
+    },
+  };
 }
 
 /**
  * Creates a folder and its parents. `recursive` is not used, because it never ends if the system answers "not
  * found" for a folder that it does not allow.
  */
-export async function makeFolder(path: string): Promise<void> {
+export function makeFolder(path: string): void {
   try {
-    await mkdir(path);
+    mkdirSync(path);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "EEXIST") return;
     if (code !== "ENOENT" || dirname(path) === path) throw error;
-    await makeFolder(dirname(path));
-    // Another report or another shard may have made it meanwhile.
-    await mkdir(path).catch((again: NodeJS.ErrnoException) => {
-      if (again.code !== "EEXIST") throw again;
-    });
+    makeFolder(dirname(path));
+    try {
+      mkdirSync(path);
+    } catch (again) {
+      // Another shard may have made it meanwhile.
+      if ((again as NodeJS.ErrnoException).code !== "EEXIST") throw again;
+    }
   }
 }

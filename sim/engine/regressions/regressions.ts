@@ -1,5 +1,4 @@
-import { readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
+/** Plans that are kept, each with its expected result. */
 import type { HandSetChoices } from "../kernel/choices.ts";
 import { readPlan } from "../plan/load/load-file.ts";
 import type { Loaded } from "../plan/load/load-problem.ts";
@@ -9,24 +8,6 @@ import { run, type RunOptions } from "../run/run.ts";
 import type { Shrunk } from "../shrink/shrink.ts";
 import { type Fingerprint, isSameFingerprint, fingerprintOf } from "../shrink/signature.ts";
 import { type Registry, namesOf, optionsFor } from "../registry/registry.ts";
-
-/** Plans that are kept, each with its expected result. */
-
-const EXTENSION = ".json";
-
-/** The files in a folder of regressions, sorted by name. Empty if the folder does not exist. */
-export function regressionFiles(folder: string): string[] {
-  if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return [];
-  return readdirSync(folder)
-    .filter((name) => name.toLowerCase().endsWith(EXTENSION))
-    .sort()
-    .map((name) => join(folder, name));
-}
-
-/** The path of a regression. */
-export function regressionFile(folder: string, name: string): string {
-  return join(folder, `${name}${EXTENSION}`);
-}
 
 /** A plan with an expected result. */
 export type RegressionPlan = Plan & { readonly regression: PlanRegression };

@@ -1,10 +1,13 @@
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { PassThrough } from "node:stream";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { planSchema } from "../../../sim/engine/contract/plan.ts";
 import type { Finding } from "../../../sim/campaign/search/findings.ts";
-import { planFileName, writePlans } from "../../../sim/campaign/search/plan-files.ts";
+import { planFileName } from "../../../sim/campaign/search/plan-files.ts";
+import { reportStore } from "../../../sim/campaign/search/plan-store.ts";
+import { type FindingPlans, keepPlans } from "../../../sim/cli/commands/save-findings.ts";
 import { planText } from "../../../sim/engine/plan/plan-text.ts";
 import { toyPlan } from "../../support/toy-plan.ts";
 
@@ -59,40 +62,42 @@ describe("the text of a plan", () => {
   });
 });
 
+function write(
+  findings: readonly Finding[],
+  target: string,
+  planOf: FindingPlans["planOf"] = () => toyPlan(),
+) {
+  const stderr = new PassThrough();
+  const plans = { registry: { systems: [], invariants: [] }, findings, planOf, fileOf: () => "" };
+  const saving = { stderr: stderr as unknown as NodeJS.WriteStream, store: reportStore(target), plans };
+  return { ...keepPlans(saving, findings), problem: String(stderr.read() ?? "") };
+}
+
 describe("plans of findings", () => {
   test("are written whole, one file a plan, however many problems it shows", async () => {
     const target = join(folder, "a", "b");
     const findings = [finding("x", 1), finding("y", 1), finding("x", 2)];
-    const { files, problem } = await writePlans(findings, target, ({ seed }) => toyPlan({ seed }));
-    expect(problem).toBeNull();
-    expect(files).toEqual([join(target, "toy-central-1.plan.json"), join(target, "toy-central-2.plan.json")]);
+    const written = write(findings, target, ({ seed }) => toyPlan({ seed }));
+    expect(written).toEqual({ count: 2, isComplete: true, problem: "" });
     expect(await readdir(target)).toEqual(["toy-central-1.plan.json", "toy-central-2.plan.json"]);
-    expect(JSON.parse(await readFile(files[1] as string, "utf8"))).toEqual(toyPlan({ seed: 2 }));
+    const text = await readFile(join(target, "toy-central-2.plan.json"), "utf8");
+    expect(JSON.parse(text)).toEqual(toyPlan({ seed: 2 }));
   });
 
-  test("are all written when several writers make the same folders at once", async () => {
-    const target = join(folder, "a", "b", "c");
-    const seeds = [1, 2, 3, 4, 5, 6, 7, 8];
-    await Promise.all(seeds.map((seed) => writePlans([finding("x", seed)], target, () => toyPlan({ seed }))));
-    expect(await readdir(target)).toHaveLength(seeds.length);
-  });
-
-  test("are left out when not even the plan can be drawn", async () => {
-    expect(await writePlans([finding("x", 1)], folder, () => null)).toEqual({ files: [], problem: null });
+  test("are left out when not even the plan can be drawn", () => {
+    expect(write([finding("x", 1)], folder, () => null)).toEqual({ count: 0, isComplete: true, problem: "" });
   });
 
   test("leave nothing behind where they cannot be written", async () => {
     const file = join(folder, "file");
     await writeFile(file, "");
-    const { files, problem } = await writePlans([finding("x", 1)], file, () => toyPlan());
-    expect(files).toEqual([]);
-    expect(problem).toMatchObject({ code: "ENOTDIR" });
+    const problem = `cannot write ${file}: a part of the path is not a folder\n`;
+    expect(write([finding("x", 1)], file)).toEqual({ count: 0, isComplete: false, problem });
     expect(await readdir(folder)).toEqual(["file"]);
   });
 
-  test("do not try for ever where folders cannot be made", async () => {
-    const { problem } = await writePlans([finding("x", 1)], "/proc/none/such", () => toyPlan());
-    expect(problem).not.toBeNull();
+  test("do not try for ever where folders cannot be made", () => {
+    expect(write([finding("x", 1)], "/proc/none/such").isComplete).toBe(false);
   });
 
   test("never leave their folder, whatever the policy is called", () => {

@@ -9,7 +9,7 @@ import { namesOf, planOf } from "../../../sim/engine/registry/registry.ts";
 import { planText } from "../../../sim/engine/plan/plan-text.ts";
 import { systems } from "../../../sim/cache/index.ts";
 import { checkScenario } from "../../../sim/campaign/testing/check-scenario.ts";
-import { keptFolder } from "../../../sim/campaign/testing/kept-plans.ts";
+import { keptFolder } from "../../../sim/campaign/search/plan-store.ts";
 import { createSimTesting } from "../../../sim/campaign/testing/sim-test.ts";
 import { readTestOptions } from "../../../sim/campaign/testing/test-options.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";

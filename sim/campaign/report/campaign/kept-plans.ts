@@ -13,7 +13,7 @@ export function keptPlanTitle({ from, file }: KeptPlan): string {
 }
 
 /** The command that shows it. */
-export function keptPlanCommand({ file }: KeptPlan): string {
+export function keptPlanCommand({ file }: Pick<KeptPlan, "file">): string {
   return commandLine(["npx", "cache-sim", "replay", file]);
 }
 

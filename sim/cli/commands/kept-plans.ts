@@ -1,0 +1,238 @@
+/** Replays the plans of earlier failures before a campaign: the regressions, then the corpus. */
+import { existsSync } from "node:fs";
+import { basename, resolve } from "node:path";
+import { keptPlanCommand } from "../../campaign/report/campaign/kept-plans.ts";
+import { renderRegressions } from "../../campaign/report/run/regressions-report.ts";
+import { count, counted } from "../../campaign/report/text/units.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import type { KeptPlan } from "../../campaign/search/document/document.ts";
+import { findingIdentity } from "../../campaign/search/finding-groups.ts";
+import { reasonOf } from "../../campaign/search/findings.ts";
+import { type KeptRunOptions, runKeptPlans } from "../../campaign/search/kept-runs.ts";
+import { corpusStore, regressionStore, STRICT_NAME } from "../../campaign/search/plan-store.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { policyName } from "../../engine/contract/policy-text.ts";
+import { isSubjectFile, systemFileOf } from "../../engine/contract/subject-file.ts";
+import { makeFolder } from "../../engine/files/write-file.ts";
+import { readPlan } from "../../engine/plan/load/load-file.ts";
+import type { Job } from "../../engine/registry/job.ts";
+import type { Registry } from "../../engine/registry/registry.ts";
+import {
+  judgeRegression,
+  type KeptRun,
+  readRegression,
+  type RegressionPlan,
+  type RegressionResult,
+} from "../../engine/regressions/regressions.ts";
+import { type CliContext, pageFor, printLines } from "../context.ts";
+import { registry as known, knownNames } from "../known.ts";
+import { regressionFolder, regressionFolders } from "../scenario-files.ts";
+import { createStatusLine } from "../status-line.ts";
+import { loadedOrThrow, UsageError } from "../usage-error.ts";
+import { registryFor, whatOf } from "../user-subjects.ts";
+import { writeProblem } from "../write-problem.ts";
+import type { RunFlags } from "./run-command.ts";
+
+/** A kept plan, ready to run. */
+export interface LoadedPlan<Kept extends Plan = RegressionPlan> {
+  readonly file: string;
+  /** Includes the plan's subject, which may be a file. */
+  readonly registry: Registry;
+  readonly plan: Kept;
+}
+
+/** A plan of the corpus that still fails, perhaps in another way than before. */
+export interface CorpusFailure extends Omit<KeptPlan, "from"> {
+  /** What it breaks, as `findingIdentity` tells findings apart. */
+  readonly identities: readonly string[];
+}
+
+export type ReplayOptions = Omit<KeptRunOptions, "onProgress">;
+
+/** Fewer plans than this are done before anybody wonders. */
+const MANY_PLANS = 10;
+
+/** Shows the progress. @returns the plans that ran, each with its run or the error that ended it */
+async function replayAll<Each extends LoadedPlan<Plan>>(
+  { process }: CliContext,
+  loaded: readonly Each[],
+  noun: string,
+  options: ReplayOptions,
+): Promise<[Each, KeptRun | Error][]> {
+  const status = createStatusLine(process.stderr, loaded.length < MANY_PLANS ? "when slow" : "at once");
+  const onProgress = (doneCount: number): void =>
+    status.show(`replaying ${counted(loaded.length, noun)}: ${count(doneCount)} done`);
+  const plans = loaded.map(({ plan }) => plan);
+  const runs = await runKeptPlans(plans, { ...options, onProgress }).finally(status.clear);
+  return runs.flatMap((ran, index) => (ran === undefined ? [] : [[loaded[index] as Each, ran]]));
+}
+
+/**
+ * Loads the regressions that a campaign replays. Unless the flag says otherwise, these are the ones of the systems under
+ * test and, if the command line selects scenarios, only of these.
+ *
+ * @param words the scenarios that the command line names
+ */
+export async function regressionsFor(
+  jobs: readonly Job[],
+  { regressions: wanted, tag = [] }: Pick<RunFlags, "regressions" | "tag">,
+  words: readonly string[],
+  cwd: string,
+): Promise<LoadedPlan[]> {
+  if (wanted === "none") return [];
+  if (wanted === "all") return loadRegressions(regressionFolders(cwd));
+  const files = new Set(jobs.map(({ policy }) => fileOf(policy)));
+  const isSelective = tag.length > 0 || (words.length > 0 && !words.includes("*"));
+  const scenarios = new Set(jobs.map(({ scenario }) => scenario.name));
+  // Those that come with the package are all of the cache.
+  const folders = files.has(null) ? regressionFolders(cwd) : [regressionFolder()];
+  return loadRegressions(folders, ({ policy, scenario }, path) => {
+    if (isSelective && !scenarios.has(scenario)) return false;
+    const file = fileOf(policy);
+    // No campaign would ever select the regression of a file that has moved, so it is an error.
+    if (file !== null && !existsSync(file)) {
+      const advice = 'correct "system" and "policy" in it, or add --regressions none';
+      throw new UsageError([
+        visible(`${path} is a regression of ${policy}, and there is no such file: ${advice}`),
+      ]);
+    }
+    return files.has(file);
+  });
+}
+
+/** The user's file that a policy comes from. Null for a policy of the cache. */
+function fileOf(policy: string): string | null {
+  const name = policyName(policy);
+  return isSubjectFile(name) ? resolve(systemFileOf(name)) : null;
+}
+
+/** Loads the wanted regressions of these folders. Throws a UsageError for a file that is no regression. */
+export function loadRegressions(
+  folders: readonly string[],
+  isWanted: (plan: RegressionPlan, file: string) => boolean = () => true,
+): Promise<LoadedPlan[]> {
+  const read = folders
+    .flatMap((folder) => regressionStore(folder).files())
+    .map((file) => ({ file, plan: loadedOrThrow(readRegression(file, known)) }));
+  return Promise.all(
+    read
+      .filter(({ file, plan }) => isWanted(plan, file))
+      .map(async ({ file, plan }) => {
+        const named = { file, what: whatOf(plan), invariants: plan.invariants, releases: [plan.releases] };
+        return { file, plan, registry: await registryFor([plan.policy], named) };
+      }),
+  );
+}
+
+/**
+ * Replays regressions and prints those with an unexpected result.
+ *
+ * @param isShort prints nothing if all results are as expected
+ * @returns the regressions with an unexpected result
+ */
+export async function runRegressions(
+  context: CliContext,
+  regressions: readonly LoadedPlan[],
+  options: ReplayOptions,
+  isShort: boolean,
+): Promise<readonly KeptPlan[]> {
+  if (regressions.length === 0) return [];
+  const { process } = context;
+  const rows = (await replayAll(context, regressions, "regression", options)).map(([{ file, plan }, ran]) => {
+    const result = ran instanceof Error ? unfinished(ran) : judgeRegression(plan, ran);
+    return { file, name: basename(file, ".json"), command: keptPlanCommand({ file }), result };
+  });
+  const wrong = rows.filter(({ result }) => !result.isAsExpected);
+  if (!isShort || wrong.length > 0) {
+    const page = pageFor(process.stdout, process.env);
+    printLines(process.stdout, renderRegressions(rows, regressions.length, page));
+  }
+  return wrong.map(({ file, result }) => ({ from: "regressions", file, summary: result.summary }));
+}
+
+function unfinished({ name, message }: Error): RegressionResult {
+  const summary = `the run could not end: ${name}: ${message}`;
+  return { isAsExpected: false, summary, violation: null, notApplied: [], appliedCount: 0 };
+}
+
+/** Replays the corpus, and removes the plans that pass by now. @returns those that still fail */
+export async function runCorpus(
+  context: CliContext,
+  folder: string,
+  options: ReplayOptions,
+  isStrict: boolean,
+): Promise<readonly CorpusFailure[]> {
+  const { stdout, stderr, env } = context.process;
+  try {
+    makeFolder(folder);
+  } catch (error) {
+    throw new UsageError([writeProblem(folder, error)]);
+  }
+  const store = corpusStore(folder, isStrict);
+  const entries: (LoadedPlan<Plan> | CorpusFailure)[] = [];
+  for (const file of store.files()) entries.push(await loadCorpusPlan(file));
+  if (entries.length === 0) return [];
+  const ready = entries.filter((entry) => "plan" in entry);
+  const failing = entries.filter((entry) => "summary" in entry);
+  let fixedCount = 0;
+  for (const [loaded, ran] of await replayAll(context, ready, "corpus plan", options)) {
+    const { file } = loaded;
+    const failure = ran instanceof Error ? couldNotEnd(file, ran) : failureIn(loaded, ran, isStrict);
+    if (failure !== null) failing.push(failure);
+    // It would still fail the strict campaign that added it.
+    const isStrictOnly = STRICT_NAME.test(file) && "broken" in ran && ran.broken.length > 0;
+    if (failure !== null || isStrictOnly) continue;
+    try {
+      store.remove(file);
+      fixedCount++;
+    } catch (error) {
+      printLines(stderr, [writeProblem(file, error)]);
+    }
+  }
+  failing.sort((one, other) => (one.file < other.file ? -1 : 1));
+  const { style } = pageFor(stdout, env);
+  const fixed = fixedCount === 0 ? "" : `; removed ${counted(fixedCount, "plan")} (fixed)`;
+  const summary = visible(
+    `${counted(entries.length, "plan")} of ${folder}/: ${failing.length} still fail${fixed}`,
+  );
+  printLines(stdout, [
+    ...failing.flatMap((failure) => [
+      style.bad(visible(`${basename(failure.file)}: ${failure.summary}`)),
+      `  ${style.command(keptPlanCommand(failure))}`,
+    ]),
+    failing.length === 0 ? style.good(summary) : style.bad(summary),
+    "",
+  ]);
+  return failing;
+}
+
+/** A plan that cannot be loaded has failed. */
+async function loadCorpusPlan(file: string): Promise<LoadedPlan<Plan> | CorpusFailure> {
+  const loaded = readPlan(file, knownNames);
+  if (!loaded.ok) return { file, summary: "cannot be read; replay it to see why", identities: [] };
+  const plan = loaded.value;
+  return registryFor([plan.policy], { invariants: plan.invariants, releases: [plan.releases] }).then(
+    (registry) => ({ file, plan, registry }),
+    (error: unknown) => couldNotEnd(file, error),
+  );
+}
+
+/** Null if the run breaks nothing unexpected. */
+function failureIn(
+  { file, plan, registry }: LoadedPlan<Plan>,
+  { broken }: KeptRun,
+  isStrict: boolean,
+): CorpusFailure | null {
+  const whyExpected = reasonOf(registry, plan, isStrict);
+  const failures = broken.filter(({ violation }) => whyExpected(violation) === null);
+  const { policy, scenario } = plan;
+  const identities = failures.map(({ fingerprint: { invariant: name, shape } }) =>
+    findingIdentity({ kind: "violation", policy, name, shape, scenario }),
+  );
+  return failures[0] === undefined ? null : { file, summary: failures[0].violation.summary, identities };
+}
+
+function couldNotEnd(file: string, error: unknown): CorpusFailure {
+  const message = error instanceof Error ? error.message : String(error);
+  return { file, summary: `the run could not end: ${message}`, identities: [] };
+}
