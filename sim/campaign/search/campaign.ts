@@ -1,14 +1,12 @@
 import { performance } from "node:perf_hooks";
-import { type Batch, batchesOf, without } from "./batches.ts";
-import { guidedSeed } from "./guided/guide.ts";
-import type { Executor } from "./executor.ts";
 import { builtModule } from "../../engine/files/package-files.ts";
 import { countSeeds, type Job, type SeedRange, SEEDS_MAX } from "../../engine/registry/job.ts";
+import { type Batch, batchesOf, without } from "./batches.ts";
+import { guidedSeed } from "./guided/guide.ts";
+import { type Executor, createLocalExecutor } from "./executor.ts";
 import { type CampaignRow, createLedger, type Ledger, type SeedResults, type RowTiming } from "./ledger.ts";
-import { createLocalExecutor } from "./local-executor.ts";
 import { hasFailed } from "./run-batch.ts";
-import type { Schedule } from "./schedule.ts";
-import { shareBudget } from "./share-budget.ts";
+import { type Schedule, shareBudget } from "./schedule.ts";
 import { tallyError } from "./tally.ts";
 import { createQueue, type Queue } from "./queue.ts";
 import { createWatchdog, type SlowRun, type Watchdog } from "./watchdog.ts";

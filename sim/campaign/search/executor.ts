@@ -1,7 +1,9 @@
-import type { Control } from "../../engine/threads/control.ts";
+import { type Control, createControl } from "../../engine/threads/control.ts";
 import type { Job, SeedRange } from "../../engine/registry/job.ts";
+import { loadRegistry } from "../../engine/registry/registry.ts";
+import { withFilesOf } from "../../engine/registry/with-files.ts";
 import type { Generation } from "./guided/guide.ts";
-import type { BatchResult } from "./run-batch.ts";
+import { type BatchResult, runBatch } from "./run-batch.ts";
 
 /** Some seeds of a job, which run in one go. */
 export interface BatchTask {
@@ -35,4 +37,20 @@ export interface Executor {
   execute(task: BatchTask, signal?: AbortSignal): Promise<BatchResult>;
   /** Ends the threads together with their batches. */
   close(): Promise<void>;
+}
+
+/** Runs batches in this thread, one at a time. Use it for tests and with a debugger. */
+export async function createLocalExecutor(systemsModule: URL): Promise<Executor> {
+  let registry = await loadRegistry(systemsModule);
+  const control = createControl(1);
+  return {
+    slotCount: 1,
+    workerCount: 0,
+    control,
+    async execute(task) {
+      registry = await withFilesOf(registry, task.job);
+      return runBatch(task, registry, control);
+    },
+    close: async () => undefined,
+  };
 }

@@ -5,7 +5,8 @@
  * This is stride scheduling (Waldspurger and Weihl, 1995): each job has a clock that runs slower the greater its weight
  * is, and the job whose clock is furthest behind comes next.
  */
-import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
+import { countSeeds, type SeedRange, type Job } from "../../engine/registry/job.ts";
+import { expectationsFor } from "../../engine/check/measures/expectations.ts";
 import type { Batch } from "./batches.ts";
 import { type BehaviourTally, mergeBehaviours, noBehaviour } from "./behaviour-tally.ts";
 import type { SeedResults } from "./ledger.ts";
@@ -154,4 +155,21 @@ function sizeOf({ spentMs, msPerSeed }: Share): number {
 
 function average(before: number | null, latest: number): number {
   return before === null ? latest : before + LATEST * (latest - before);
+}
+
+/**
+ * Shares a time budget among the jobs of a campaign. One after the other, the later jobs would get nothing of it.
+ *
+ * A bound on all runs together is judged only when its job has had all seeds. So such a job goes first, if the time is enough for that.
+ *
+ * @param leftMs the rest of the budget, summed over the workers
+ */
+export function shareBudget(jobs: readonly Job[], seeds: SeedRange, leftMs: () => number): Schedule {
+  const canEnd = (takenCount: number, msPerSeed: number): boolean =>
+    (countSeeds(seeds) - takenCount) * msPerSeed <= leftMs();
+  const claims = jobs.map(({ scenario, policy, weight = scenario.weight }) => {
+    const needsAll = expectationsFor(scenario, policy).some(({ measure }) => measure.isOfRun !== true);
+    return { weight, goesFirst: needsAll ? canEnd : undefined };
+  });
+  return createSchedule(claims, sameSeeds(seeds));
 }

@@ -6,12 +6,13 @@ import { planText } from "../../engine/plan/plan-text.ts";
 import { cut as cutTime, momentsOf, withTimes } from "../../engine/shrink/earlier-times.ts";
 import { isFair } from "../../engine/shrink/fair.ts";
 import { withChanges, withDetours, withFaults } from "../../engine/shrink/remove-faults.ts";
-import { withoutMachine } from "../../engine/shrink/remove-machines.ts";
+import { withoutMachine, faultWithout } from "../../engine/shrink/remove-machines.ts";
 import { withOperations } from "../../engine/shrink/remove-operations.ts";
 import { plainerWorlds } from "../../engine/shrink/simplify-world.ts";
 import { SETTINGS, withSettings } from "../../engine/shrink/usual-settings.ts";
+import { rounderNumbers } from "../../engine/shrink/round-numbers.ts";
+import { type AnyFaultKind, type Fault, faultKind } from "../../engine/world/faults/index.ts";
 import { type Cut, cuts, without } from "./cuts.ts";
-import { weakerFaults } from "./weaker-faults.ts";
 
 /** How a plan was derived from a larger one. If the search continues with this plan, it starts here. */
 export interface SearchPlace {
@@ -158,4 +159,36 @@ function* withLessIdleTime(plan: Plan): Iterable<Plan> {
 
 function* withRoundTimes(plan: Plan): Iterable<Plan> {
   for (const stepMs of [100, 10, 1]) yield withTimes(plan, (ms) => Math.floor(ms / stepMs) * stepMs);
+}
+
+/** Generates plans in which one fault is shorter or weaker, or affects fewer machines. */
+function* weakerFaults(plan: Plan): Iterable<Plan> {
+  for (const [index, fault] of plan.faults.entries()) {
+    for (const weaker of weakerOnes(fault)) {
+      yield { ...plan, faults: plan.faults.with(index, weaker) };
+    }
+  }
+}
+
+function* weakerOnes(fault: Fault): Iterable<Fault> {
+  const kind = faultKind(fault.kind) as AnyFaultKind;
+  for (const machine of kind.machines(fault)) {
+    const smaller = faultWithout(fault, machine);
+    if (smaller !== null) yield smaller;
+  }
+  for (const [field, value] of Object.entries(fault)) {
+    if (typeof value !== "number" || field === "startMs" || field === "endMs") continue;
+    for (const number of rounderNumbers(value)) yield* changed(kind, fault, { [field]: number });
+  }
+  const { when, ...timed } = fault;
+  if (when !== undefined) yield timed;
+  const { startMs, endMs } = fault;
+  const middleMs = Math.round((startMs + endMs) / 2);
+  if (middleMs < endMs) yield* changed(kind, fault, { endMs: middleMs });
+  if (middleMs > startMs && middleMs < endMs) yield* changed(kind, fault, { startMs: middleMs });
+}
+
+function* changed(kind: AnyFaultKind, fault: Fault, fields: object): Iterable<Fault> {
+  const parsed = kind.faultSchema.safeParse({ ...fault, ...fields });
+  if (parsed.success) yield parsed.data as unknown as Fault;
 }

@@ -1,9 +1,8 @@
 import { fileURLToPath } from "node:url";
 import { isFile, policyIn } from "../../experiments/compare/build.ts";
 import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
-import type { Builds } from "../../experiments/compare/both-plans.ts";
-import { compareAll, type CompareTask } from "../../experiments/compare/compare-all.ts";
-import { tallyDifferences } from "../../experiments/compare/compared.ts";
+import { type Builds, bothPlans } from "../../experiments/compare/both-plans.ts";
+import { compareAll, type CompareTask, tallyDifferences } from "../../experiments/compare/compare-all.ts";
 import {
   type Difference,
   DIFFERENCE_KINDS,
@@ -11,7 +10,7 @@ import {
 } from "../../experiments/compare/difference.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { type Release, releaseText } from "../../engine/contract/release.ts";
-import { packageFile } from "../../engine/files/package-files.ts";
+import { packageFile, packageVersion } from "../../engine/files/package-files.ts";
 import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
 import { renderCompared } from "../../experiments/report/compared-table.ts";
 import { commandLine, strategyFlag, subjectFlags } from "../../campaign/report/text/command-line.ts";
@@ -26,8 +25,11 @@ import { SEEDS_USUAL } from "../parse/parse-seeds.ts";
 import { UsageError } from "../usage-error.ts";
 import { pathFrom, registryFor } from "../user-subjects.ts";
 import { buildAt } from "../user-releases.ts";
+import { optionsFor, planOf, type Registry } from "../../engine/registry/registry.ts";
+import { type NamedTrace, renderTraceDifference } from "../../campaign/report/run/trace-difference.ts";
+import type { Page } from "../../campaign/report/text/page.ts";
+import { replayWithinRoom } from "../watch-replay.ts";
 import type { FileJob } from "./campaign-jobs.ts";
-import { comparedEvents } from "./compared-events.ts";
 import { type JobFlags, prepareCampaign } from "./prepare-campaign.ts";
 
 export interface CompareFlags extends Omit<JobFlags, "release" | "invariant"> {
@@ -143,6 +145,29 @@ function presentBuild({ system, policy }: FileJob, before: string): Release {
       `${before}: expected the folder of a built cache-sim; a file takes the place of that of --system or --policy`,
     ),
   ]);
+}
+
+/** Records a seed with both builds, and shows the first event that differs and what followed from it. */
+async function comparedEvents(
+  registry: Registry,
+  job: FileJob,
+  seed: number,
+  builds: Builds,
+  page: Page,
+): Promise<string[]> {
+  const plan = planOf(registry, job, seed);
+  const both = await bothPlans(registry, plan, builds);
+  const traces: NamedTrace[] = [];
+  for (const [index, own] of both.plans.entries()) {
+    const replayed = await replayWithinRoom(own, optionsFor(both.registry, own)).catch(() => null);
+    if (replayed === null)
+      return ["no events to compare: one of the runs cannot end, or is too large to record"];
+    const { events, traceHash } = replayed;
+    const trace = { plan, events, traceHash, code: packageVersion(), node: process.version };
+    traces.push({ name: index === 0 ? "before" : "now", trace });
+  }
+  const [before, now] = traces as [NamedTrace, NamedTrace];
+  return renderTraceDifference(before, now, page);
 }
 
 export default toAction(compareBuilds);

@@ -4,7 +4,7 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 import { planOf, type Registry, systemOf } from "../../engine/registry/registry.ts";
 import { replayCommand } from "../../campaign/report/text/command-line.ts";
-import { renderWorlds } from "../../experiments/report/worlds-table.ts";
+import { renderWorlds, type ComparedWorlds } from "../../experiments/report/worlds-table.ts";
 import { adaptationRemarks } from "../adaptation-remarks.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
@@ -14,10 +14,10 @@ import { requireInvariantFiles } from "../require-invariant.ts";
 import { scenarioFiles } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
 import { namedVariants, registryFor, systemPolicies } from "../user-subjects.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
-import { compareWorlds } from "./compare-worlds.ts";
 import { realWords, refuseWithReal } from "./real-flags.ts";
-import { realPageName, type RealPlan, runReal } from "./real-runs.ts";
+import { realPageName, type RealPlan, runReal, type RealOutcomes } from "./real-runs.ts";
 import type { GivenRunFlags } from "./run-command.ts";
 
 const SEEDS_USUAL: SeedRange = { first: 1, last: 1 };
@@ -111,4 +111,19 @@ function usualJobs(jobs: readonly FileJob[], policies: readonly string[]): reado
 function isPossible(job: FileJob): boolean {
   const plan = planOf(known, job, SEEDS_USUAL.first);
   return (systemOf(known, plan).programs?.problem?.(plan) ?? null) === null;
+}
+
+/** Simulates the plans that have run with processes, and puts the runs of each scenario together. */
+async function compareWorlds(runs: readonly RealOutcomes[]): Promise<ComparedWorlds[]> {
+  const rows = new Map<string, { scenario: string; simulated: Outcome[]; real: Outcome[] }>();
+  for (const { real, outcomes } of runs) {
+    if (outcomes.length === 0) continue;
+    const { scenario, policy } = real.plan;
+    const name = `${scenario} ${policy}`;
+    const row = rows.get(name) ?? { scenario, simulated: [], real: [] };
+    rows.set(name, row);
+    row.real.push(...outcomes);
+    row.simulated.push(await real.simulate());
+  }
+  return [...rows.values()];
 }

@@ -1,11 +1,12 @@
 import { existsSync, statSync } from "node:fs";
+import { dirname, isAbsolute, relative, resolve, sep } from "node:path";
+import { pathToFileURL } from "node:url";
 import { renderOutput } from "../../campaign/report/campaign/outputs.ts";
 import type { BaselineComparison } from "../../campaign/search/document/baseline.ts";
 import type { CampaignDocument } from "../../campaign/search/document/document.ts";
 import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { type CliContext, printLines } from "../context.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
-import { pageLinks } from "./page-links.ts";
 import { writeProblem } from "../write-problem.ts";
 
 export interface OutputsOptions {
@@ -79,5 +80,23 @@ export function createCheckpoints<Known>(
       });
     },
     end: async () => void (await writing),
+  };
+}
+
+/**
+ * Links from a report to the pages of runs.
+ *
+ * @param report the file of the report; "-" is standard output, which may end up anywhere, so its links are absolute
+ * @param folders to search for pages, in this order
+ * @returns null for a page that none of them has
+ */
+export function pageLinks(report: string, folders: readonly string[]): (page: string) => string | null {
+  return (page) => {
+    const path = folders.map((folder) => resolve(folder, page)).find((candidate) => existsSync(candidate));
+    if (path === undefined) return null;
+    const way = relative(dirname(resolve(report)), path);
+    // On Windows no relative path leads to another drive.
+    if (report === "-" || isAbsolute(way)) return pathToFileURL(path).href;
+    return way.split(sep).map(encodeURIComponent).join("/");
   };
 }

@@ -1,6 +1,7 @@
 import { buildCommand, buildRouteMap } from "@stricli/core";
 import { type CiServer, ciServers } from "../ci/servers.ts";
 import type { InitCiFlags } from "../commands/init-ci-command.ts";
+import type { SkeletonKind } from "../commands/write-skeleton.ts";
 import type { CliContext } from "../context.ts";
 import type { HelpText } from "../help-text.ts";
 import { alternatives, didYouMean } from "../../engine/text/suggest.ts";
@@ -109,60 +110,25 @@ function parseServer(input: string): CiServer {
   return server;
 }
 
+function skeletonCommand(kind: SkeletonKind, brief: string, { intro }: HelpText) {
+  return buildCommand<object, [string], CliContext>({
+    docs: { brief, fullDescription: intro, customUsage: ["NAME"] },
+    parameters: {
+      positional: {
+        kind: "tuple",
+        parameters: [{ parse: String, placeholder: "NAME", brief: "Lowercase letters, digits and '-'" }],
+      },
+    },
+    loader: async () => (await import("../commands/write-skeleton.ts")).initSkeleton(kind),
+  });
+}
+
 export const init = buildRouteMap({
   routes: {
-    policy: buildCommand<object, [string], CliContext>({
-      docs: {
-        brief: "Write a policy to start from",
-        fullDescription: policyHelp.intro,
-        customUsage: ["NAME"],
-      },
-      parameters: {
-        positional: {
-          kind: "tuple",
-          parameters: [{ parse: String, placeholder: "NAME", brief: "Lowercase letters, digits and '-'" }],
-        },
-      },
-      loader: () => import("../commands/init-policy-command.ts"),
-    }),
-    study: buildCommand<object, [string], CliContext>({
-      docs: { brief: "Write a study to start from", fullDescription: studyHelp.intro, customUsage: ["NAME"] },
-      parameters: {
-        positional: {
-          kind: "tuple",
-          parameters: [{ parse: String, placeholder: "NAME", brief: "Lowercase letters, digits and '-'" }],
-        },
-      },
-      loader: () => import("../commands/init-study-command.ts"),
-    }),
-    invariant: buildCommand<object, [string], CliContext>({
-      docs: {
-        brief: "Write an invariant to start from",
-        fullDescription: invariantHelp.intro,
-        customUsage: ["NAME"],
-      },
-      parameters: {
-        positional: {
-          kind: "tuple",
-          parameters: [{ parse: String, placeholder: "NAME", brief: "Lowercase letters, digits and '-'" }],
-        },
-      },
-      loader: () => import("../commands/init-invariant-command.ts"),
-    }),
-    system: buildCommand<object, [string], CliContext>({
-      docs: {
-        brief: "Write a system to start from",
-        fullDescription: systemHelp.intro,
-        customUsage: ["NAME"],
-      },
-      parameters: {
-        positional: {
-          kind: "tuple",
-          parameters: [{ parse: String, placeholder: "NAME", brief: "Lowercase letters, digits and '-'" }],
-        },
-      },
-      loader: () => import("../commands/init-system-command.ts"),
-    }),
+    policy: skeletonCommand("policy", "Write a policy to start from", policyHelp),
+    study: skeletonCommand("study", "Write a study to start from", studyHelp),
+    invariant: skeletonCommand("invariant", "Write an invariant to start from", invariantHelp),
+    system: skeletonCommand("system", "Write a system to start from", systemHelp),
     service: buildCommand<object, [string?], CliContext>({
       docs: {
         brief: "Write a system file for your Node.js service",

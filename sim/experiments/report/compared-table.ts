@@ -1,4 +1,4 @@
-import type { ComparedRow } from "../compare/compared.ts";
+import type { ComparedRow } from "../compare/compare-all.ts";
 import { type Difference, DIFFERENCE_KINDS, DIFFERENCES } from "../compare/difference.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import { subjectName, subjectTitle } from "../../engine/contract/subject.ts";

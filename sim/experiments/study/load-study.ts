@@ -21,7 +21,6 @@ import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { isSamePolicy } from "../../engine/contract/policy-names.ts";
 import { policyName, policyProblem } from "../../engine/contract/policy-text.ts";
 import { composeConditions } from "./compose-conditions.ts";
-import { expandPolicies } from "./grid.ts";
 import {
   type Candidate,
   candidateName,
@@ -245,4 +244,25 @@ function checkSize({
   const cells = policyCount * product(axes) * Math.max(1, points.length);
   if (cells <= CELLS_MAX) return [];
   return [problem(["policies"], `${cells} combinations: expected at most ${CELLS_MAX}; take some out`)];
+}
+
+/** Values of the parameters of policies. A study runs every combination. */
+type Grid = Readonly<Record<string, Readonly<Record<string, readonly number[]>>>>;
+
+/** Every policy, and for those in the grid every combination of their parameters. Each occurs once. */
+function expandPolicies(policies: readonly string[], grid: Grid): string[] {
+  return [
+    ...new Set(
+      policies.flatMap((policy) => {
+        const parameters = Object.hasOwn(grid, policy) ? Object.entries(grid[policy] ?? {}) : [];
+        if (parameters.length === 0) return [policy];
+        const combinations = parameters.reduce<string[][]>(
+          (sofar, [name, values]) =>
+            sofar.flatMap((each) => values.map((value) => [...each, `${name}=${value}`])),
+          [[]],
+        );
+        return combinations.map((settings) => `${policy}(${settings.join(",")})`);
+      }),
+    ),
+  ];
 }

@@ -3,7 +3,7 @@ import { type CampaignOptions, runCampaign } from "../../../sim/campaign/search/
 import { createControl } from "../../../sim/engine/threads/control.ts";
 import { seedsOfShard } from "../../../sim/engine/registry/job.ts";
 import { createLedger } from "../../../sim/campaign/search/ledger.ts";
-import { createLocalExecutor } from "../../../sim/campaign/search/local-executor.ts";
+import { createLocalExecutor } from "../../../sim/campaign/search/executor.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
 import { createWatchdog, type SlowRun } from "../../../sim/campaign/search/watchdog.ts";
 import { harnessModule, toyScenario } from "./toy-harness.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { shareBudget } from "../../../sim/campaign/search/share-budget.ts";
+import { shareBudget } from "../../../sim/campaign/search/schedule.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
 import { countSeeds } from "../../../sim/engine/registry/job.ts";
 import { toyScenario } from "./toy-harness.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { tallyDifferences } from "../../../sim/experiments/compare/compared.ts";
+import { tallyDifferences } from "../../../sim/experiments/compare/compare-all.ts";
 import type { Operation } from "../../../sim/engine/contract/history.ts";
 import type { Job } from "../../../sim/engine/registry/job.ts";
 import { renderCompared } from "../../../sim/experiments/report/compared-table.ts";

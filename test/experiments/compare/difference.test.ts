@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { planWith, policyIn } from "../../../sim/experiments/compare/build.ts";
-import { tallyDifferences } from "../../../sim/experiments/compare/compared.ts";
+import { tallyDifferences } from "../../../sim/experiments/compare/compare-all.ts";
 import { differenceBetween } from "../../../sim/experiments/compare/difference.ts";
 import type { Operation } from "../../../sim/engine/contract/history.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";

@@ -1,9 +1,7 @@
-/** Writes a study to start from into `NAME.yaml`. */
-import { type CliContext, printLines, toAction } from "../context.ts";
-import { EXIT, type ExitCode } from "../exit-code.ts";
-import { writeSkeleton } from "./write-skeleton.ts";
-
-const skeleton = (name: string): string => `# Run it with: npx cache-sim explore ${name}.yaml --out reports
+/** The file that `init study` writes: a study that works, with comments on how to change it. */
+export const studySkeleton = (
+  name: string,
+): string => `# Run it with: npx cache-sim explore ${name}.yaml --out reports
 name: "${name}"
 story: Which policy suits our load and our regions, and how long does a crash stop writes?
 # "npx cache-sim list" shows all policies. The path of your own file works too.
@@ -40,14 +38,3 @@ sweeps:
       crash: { faults: [{ kind: crash, count: 1, lasts: 4s, between: 3s..9s }] }
     plots: [failover-gap]
 `;
-
-async function initStudy(context: CliContext, _flags: object, name: string): Promise<ExitCode> {
-  const file = await writeSkeleton(context, name, "my-study", skeleton, "yaml");
-  printLines(context.process.stdout, [
-    `${file} is a study that works: read it, change it, and run`,
-    `  npx cache-sim explore ${file} --seeds 2 --out reports`,
-  ]);
-  return EXIT.ok;
-}
-
-export default toAction(initStudy);
