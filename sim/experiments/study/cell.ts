@@ -2,12 +2,11 @@ import type { Figure } from "../../engine/check/measures/figure.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { type ObservedHit, observedHits } from "../../engine/check/measures/staleness.ts";
 import { isAnswered, workloadOperations } from "../../engine/check/measures/workload-operations.ts";
-import { drawPlan } from "../../engine/plan/draw/draw-plan.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import { parsePolicy } from "../../engine/contract/policy-text.ts";
 import { run } from "../../engine/run/run.ts";
-import type { Registry } from "../../engine/registry/registry.ts";
+import { findSubject, planOf, type Registry } from "../../engine/registry/registry.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { type Promised, promisedBy } from "./promised.ts";
@@ -71,7 +70,8 @@ export const TIME_BINS = 40;
 export async function runCell(task: CellTask, registry: Registry): Promise<CellResult> {
   const judged = judgedBy(task, registry);
   const runs: SeedResult[] = [];
-  for (let seed = task.firstSeed; seed <= task.lastSeed; seed++) runs.push(await runSeed(task, judged, seed));
+  for (let seed = task.firstSeed; seed <= task.lastSeed; seed++)
+    runs.push(await runSeed(task, registry, judged, seed));
   return { promises: judged.promises, runs };
 }
 
@@ -83,13 +83,8 @@ interface Judged {
 }
 
 /** @throws RangeError if no system has the policy */
-export function judgedBy(
-  { scenario, policy }: Pick<CellTask, "scenario" | "policy">,
-  registry: Registry,
-): Judged {
-  const { name } = parsePolicy(policy) ?? {};
-  const system = registry.systems.find(({ policies }) => policies.some((card) => card.name === name));
-  const card = system?.policies.find((each) => each.name === name);
+function judgedBy({ scenario, policy }: Pick<CellTask, "scenario" | "policy">, registry: Registry): Judged {
+  const { system, card } = findSubject(registry.systems, policy) ?? {};
   if (system === undefined || card === undefined) throw new RangeError(`no policy is called "${policy}"`);
   const known = system.invariants ?? registry.invariants;
   const checked = known.filter((invariant) => scenario.invariants?.includes(invariant.name) ?? true);
@@ -100,6 +95,7 @@ export function judgedBy(
 
 async function runSeed(
   { scenario, policy, measures }: CellTask,
+  registry: Registry,
   { system, checked, promises }: Judged,
   seed: number,
 ): Promise<SeedResult> {
@@ -108,12 +104,7 @@ async function runSeed(
     ...checked.filter(({ isUnconditional }) => isUnconditional === true).map(({ name }) => name),
     ...promises.map(({ invariant }) => invariant),
   ]);
-  const plan = drawPlan(scenario, {
-    seed,
-    policy,
-    system,
-    invariants: checked.map(({ name }) => name),
-  });
+  const plan = planOf(registry, { scenario, policy }, seed);
   try {
     const outcome = await run(plan, { system, invariants: checked });
     const broken = [...new Set(outcome.violations.map(({ invariant }) => invariant))];
