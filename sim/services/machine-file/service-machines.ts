@@ -7,6 +7,7 @@ import { readEnvFile } from "../../engine/files/env-file.ts";
 import { type Addressing, createAddressing } from "../nodejs/net/addressing.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import type { LoadSettings } from "../nodejs/program/modules.ts";
+import { adviceOnMissing } from "../nodejs/program/resolve/missing-module.ts";
 import { firstOf, resolveInProject } from "../nodejs/program/resolve/resolve.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import type { Environment, Machine, ServiceProgram, ServiceSystem } from "./service-system.ts";
@@ -71,9 +72,10 @@ export function locateProgram(
     if (isBuiltin(name) || isPath(name))
       throw new SystemFileError(`${where}: expected the name of a package, got ${name}`);
     if (resolveInProject(other, resolve(file)) !== null) continue;
-    throw new SystemFileError(
-      `${where}: there is no module ${other}: install it, or begin the path of a file with ./`,
-    );
+    const advice = isPath(other)
+      ? "paths start at the folder of this file"
+      : `${adviceOnMissing(other, resolve(file))}; the path of a file begins with ./`;
+    throw new SystemFileError(`${where}: there is no module ${other}: ${advice}`);
   }
   return { file: found, folder };
 }

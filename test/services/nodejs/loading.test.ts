@@ -33,6 +33,41 @@ test("a package that is not installed is named, also beside one in sloppy mode",
   await expect(loadProgram(file)).rejects.toThrow(`${file}: there is no module gone`);
 });
 
+test.each([
+  ["main.mjs", "gone/config", "if gone is a package, run npm install gone"],
+  ["main.mjs", "@scope/gone/lib/config.js", "if @scope/gone is a package, run npm install @scope/gone"],
+  ["main.mjs", "#db", 'map it to an existing file in "imports" of package.json'],
+  ["main.mjs", "@/db", 'if it is a path alias, declare it in "paths" of tsconfig.json'],
+  ["main.mjs", "~/db", 'if it is a path alias, declare it in "paths" of tsconfig.json'],
+  ["main.ts", "@app/db", 'the alias "@app/*" in "paths" of tsconfig.json leads to no file'],
+  [
+    "main.mjs",
+    "@app/db",
+    'the alias "@app/*" of tsconfig.json applies to JavaScript files only with "allowJs"',
+  ],
+  [
+    "main.mjs",
+    "lib/db",
+    'to import from your folder lib, write a relative path, or set "baseUrl" in tsconfig.json',
+  ],
+  [
+    "main.mjs",
+    "old/config",
+    'the package old is there, but does not provide it: check its version, its "exports", and whether it is built',
+  ],
+])("the advice for %s, which misses %s, names no more than a package", async (name, specifier, advice) => {
+  const file = writeProgram(name, `import "${specifier}";\n`);
+  for (const folder of ["lib", "node_modules/old"])
+    mkdirSync(join(dirname(file), folder), { recursive: true });
+  writeFileSync(
+    join(dirname(file), "tsconfig.json"),
+    '{ "compilerOptions": { "paths": { "@app/*": ["./lib/*"] } } }',
+  );
+  await expect(loadProgram(file)).rejects.toMatchObject({
+    message: `${file}: there is no module ${specifier}: ${advice}`,
+  });
+});
+
 test("a folder is no program, and a package.json that is not valid JSON is blamed", async () => {
   const file = writeProgram("sound.mjs", "console.log(1);\n");
   const folder = dirname(file);

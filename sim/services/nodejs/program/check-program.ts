@@ -5,6 +5,7 @@ import { isProvided, type LoadSettings } from "./modules.ts";
 import { parseNodeOptions } from "./node-options.ts";
 import { writtenPlace } from "./places.ts";
 import { ProgramError, requireFile } from "./program-error.ts";
+import { adviceOnMissing } from "./resolve/missing-module.ts";
 import { projectFiles } from "./resolve/module-files.ts";
 import { packageAround } from "./resolve/packages.ts";
 import { isPath, resolveInProject } from "./resolve/resolve.ts";
@@ -46,7 +47,7 @@ function checkImports(main: string, settings: LoadSettings): void {
         throw new ProgramError(
           isPath(specifier)
             ? `${writtenPlace(file, position)}: Could not resolve '${specifier}'`
-            : `${file}: there is no module ${specifier}: if it is a package, run npm install ${specifier}`,
+            : `${file}: there is no module ${specifier}: ${adviceOnMissing(specifier, file)}`,
         );
       }
       if (isOwnCode(found)) files.add(found);

@@ -15,6 +15,10 @@ export interface Package {
 
 export const isInstalled = (file: string): boolean => file.includes("/node_modules/");
 
+/** `pg` for `pg/lib/utils`, and `@scope/name` for `@scope/name/config`. */
+export const packageNameOf = (specifier: string): string =>
+  specifier.split("/", specifier.startsWith("@") ? 2 : 1).join("/");
+
 const folderLists = new Map<string, readonly string[]>();
 
 /** The `node_modules` that a module in this folder looks into, nearest first. */

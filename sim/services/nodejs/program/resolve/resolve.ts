@@ -8,7 +8,14 @@ import { resolveExports, resolveImports } from "resolve-pkg-maps";
 import { codedError } from "../../coded-error.ts";
 import { errorCode } from "../../loading-errors.ts";
 import { type ModuleFiles, projectFiles } from "./module-files.ts";
-import { isInstalled, type Package, packageAround, packageFolders, packageIn } from "./packages.ts";
+import {
+  isInstalled,
+  type Package,
+  packageAround,
+  packageFolders,
+  packageIn,
+  packageNameOf,
+} from "./packages.ts";
 import { isTypeScript, tsconfigOf } from "./tsconfig.ts";
 
 export type Way = "require" | "import";
@@ -133,7 +140,7 @@ function findInPackages(specifier: string, search: Search): string | null {
   const { files, from, folders } = search;
   const own = packageAround(files, dirname(from));
   if (specifier.startsWith("#") && own?.imports) return findMapped(own, specifier, search);
-  const name = specifier.split("/", specifier.startsWith("@") ? 2 : 1).join("/");
+  const name = packageNameOf(specifier);
   const subpath = `.${specifier.slice(name.length)}`;
   if (own?.name === name && own.exports !== null) return findMapped(own, subpath, search);
   for (const folder of folders) {
