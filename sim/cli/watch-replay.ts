@@ -35,7 +35,7 @@ export function watchReplay(plan: Plan, say: (line: string) => void): ReplayWatc
       const share = nowUs / 1000 / plan.phases.endMs;
       startedMs ??= performance.now();
       const elapsedMs = performance.now() - startedMs;
-      if (!isTold && elapsedMs > TOLD_AFTER_MS) {
+      if (!isTold && share > 0 && elapsedMs > TOLD_AFTER_MS) {
         isTold = true;
         const neededMs = elapsedMs / share;
         if (neededMs > LONG_MS)

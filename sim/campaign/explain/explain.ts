@@ -67,26 +67,27 @@ const EVENTS_MIN = 10_000;
  * @throws AbortedError if it is stopped
  */
 export async function explain(
-  plan: Plan,
+  given: Plan,
   options: ExplainOptions,
   runner: ExperimentRunner = (experiment, { isAborted }) =>
     runExperiment(options.registry, experiment, isAborted),
 ): Promise<FailureExplanation | null> {
   const { registry, isMeant = () => true, signal } = options;
-  const usual = systemOf(registry, plan).host === undefined ? RUNS : RUNS_OF_PROGRAMS;
+  const usual = systemOf(registry, given).host === undefined ? RUNS : RUNS_OF_PROGRAMS;
   const { runs = usual } = options;
   const isAborted = (): boolean => signal?.aborted === true;
   const taken: TakenChoice[] = [];
   const { events, ...recording } = createRecording();
   const callRecording = new CallRecording(events);
   const startedMs = performance.now();
-  const outcome = await run(plan, {
-    ...optionsFor(registry, plan),
+  const outcome = await run(given, {
+    ...optionsFor(registry, given),
     isAborted,
     trace: recording,
     calls: callRecording,
     chooser: notingChoices(taken, () => events.length),
   });
+  const { plan } = outcome;
   const limitMs = limitMsAfter(performance.now() - startedMs);
   const violation = outcome.violations.find(isMeant);
   if (violation === undefined) return null;

@@ -18,7 +18,7 @@ import { renderTraceCheck, renderTraceDifference } from "../../campaign/report/r
 import { renderTwice } from "../../campaign/report/run/determinism.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { run } from "../../engine/run/run.ts";
+import { planAsRun, run } from "../../engine/run/run.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import { optionsFor } from "../../engine/registry/registry.ts";
 import { pageFileName } from "../../campaign/search/plan-files.ts";
@@ -84,7 +84,9 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
     } else {
       // A handler of Ctrl-C could not run while the thread is paused.
       interrupt.release();
-      replayed = await replay(plan, { ...options, trace: debugging.begin() });
+      // Timing the start runs the user's code too, where no breakpoint is meant.
+      const timed = await planAsRun(plan, options);
+      replayed = await replay(timed, { ...options, trace: debugging.begin() });
       plainDigest = replayed.outcome.digest;
     }
   } catch (error) {

@@ -92,6 +92,8 @@ export const CALLS = "calls";
 const ruleSchema = z.enum([
   // Programs get ANTITHESIS_OUTPUT_DIR.
   "antithesis-output",
+  // If the system starts slowly, clients and faults begin when it is ready: see `afterStartup`.
+  "await-startup",
   // The random numbers of machines come from the seed even if other choices are the mildest. Otherwise all UUIDs would be equal.
   "seeded-randomness",
   // A sync covers only its own file or folder. A blocking one takes time, and meets the faults of the disk.
@@ -178,6 +180,8 @@ export const planSchema = z.strictObject({
   detours: z.record(z.string().min(1).max(128), probability).optional(),
   /** Latency, throughput and availability leave out operations that are called earlier. */
   measuredFromMs: millis.optional(),
+  /** The system needed so long to start, and all times have been moved for that. For information only. */
+  startupMs: millis.optional(),
   phases: z.strictObject({
     /** Faults may be active until this time. Then all of them end. */
     healMs: millis,

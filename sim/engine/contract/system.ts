@@ -231,6 +231,8 @@ export interface System {
    * The outcome must not depend on whether an earlier run has loaded the same.
    */
   prepare?(plan: Plan): Promise<void> | void;
+  /** When a first start without faults is over, for plans with the rule `await-startup`. It may run a plan of its own. */
+  readonly startupMs?: ((policy: string, isAborted?: () => boolean) => Promise<number>) | undefined;
   /** Starts one life of a machine. Called at the start of the run and after each restart. */
   boot(machine: MachineEnv, plan: Plan, options?: BootOptions): SystemNode;
   /**

@@ -39,6 +39,7 @@ export interface RunStatistics {
 
 /** The result of a run. Equal plans and equal code give equal outcomes. */
 export interface Outcome {
+  /** With the times at which it ran: they are later than those given if the system starts slowly. */
   readonly plan: Plan;
   readonly record: RunRecord;
   readonly violations: readonly Violation[];

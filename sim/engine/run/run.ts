@@ -5,7 +5,8 @@ import { NondeterminismError } from "../kernel/tripwire.ts";
 import type { CallSink } from "../contract/call.ts";
 import type { Extras, Host } from "../contract/host.ts";
 import type { Invariant, RunRecord, Violation } from "../contract/invariant.ts";
-import type { Plan } from "../contract/plan.ts";
+import { hasRule, type Plan } from "../contract/plan.ts";
+import { afterStartup } from "../plan/startup.ts";
 import type { Snapshot, System } from "../contract/system.ts";
 import { collectBehaviour, collectRecord, collectStatistics } from "./collect.ts";
 import { judge } from "./judge.ts";
@@ -59,7 +60,8 @@ export type StateOf = (machine: string) => Snapshot | null;
  * @throws NondeterminismError if the system used real time, randomness, input or output
  * @throws RunawayError if the system schedules work without end
  */
-export function run(plan: Plan, options: RunOptions): Promise<Outcome> {
+export async function run(given: Plan, options: RunOptions): Promise<Outcome> {
+  const plan = hasRule(given, "await-startup") ? await planAsRun(given, options) : given;
   return takeTurn(async () => {
     await options.system.prepare?.(plan);
     const letGo = options.system.host === undefined ? holdGuards() : suspendGuards();
@@ -71,6 +73,15 @@ export function run(plan: Plan, options: RunOptions): Promise<Outcome> {
       simulation?.host?.close?.();
     }
   });
+}
+
+/** The plan that the outcome will have. It differs from the given one if the system starts slowly. */
+export async function planAsRun(
+  plan: Plan,
+  { system, isAborted }: Pick<RunOptions, "system" | "isAborted">,
+): Promise<Plan> {
+  if (!hasRule(plan, "await-startup") || system.startupMs === undefined) return plan;
+  return afterStartup(plan, await system.startupMs(plan.policy, isAborted && (() => isAborted(0))));
 }
 
 /** Every report quotes violations. Only a run that has some looks for secrets. */

@@ -34,7 +34,8 @@ export function inProcesses(system: System, programs: Programs): System {
     const card = system.policies.find(({ name }) => name === policyName(policy));
     return Object.keys(card?.promisesUntil ?? {});
   };
-  return { ...system, host: (plan) => createRealHost(plan, programs, probesOf(plan)) };
+  // The host waits for the processes itself.
+  return { ...system, startupMs: undefined, host: (plan) => createRealHost(plan, programs, probesOf(plan)) };
 }
 
 /** @param unseen the probes that may fire in a process without anybody noticing */

@@ -1,15 +1,9 @@
 /** Binds services whose operations are generated. Only such systems load this module. */
 import { resolve } from "node:path";
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
-import { CLIENTS } from "../../engine/contract/program-steps.ts";
-import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
-import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../engine/contract/plan.ts";
 import { policyName } from "../../engine/contract/policy-text.ts";
 import type { System } from "../../engine/contract/system.ts";
-import { globalObjectOf } from "../nodejs/global-object.ts";
-import type { StartedInstance } from "../nodejs/start-instance.ts";
 import { plainClientSide } from "../../engine/run/plain-client-side.ts";
-import { run } from "../../engine/run/run.ts";
 import {
   type Client,
   FINAL_ID,
@@ -18,13 +12,12 @@ import {
   type WorkloadContext,
   WorkloadError,
 } from "../workloads/generated-workload.ts";
-import { STARTUP_MS, waitUntilListening } from "../workloads/listening.ts";
+import { isUnavailable, STARTUP_MS, waitUntil, waitUntilListening } from "../workloads/listening.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import type { Deployment } from "./service-host.ts";
 import { loadSettingsOf, textsOf } from "./service-machines.ts";
 import type { ServiceSystem } from "./service-system.ts";
-
-type Assemble = (services: ServiceSystem, deployment: Deployment, builtIn?: readonly Invariant[]) => System;
+import { type Assemble, clientOf, runWithoutFaults } from "./without-faults.ts";
 
 /** @throws SystemFileError */
 export async function bindGenerated(
@@ -35,10 +28,11 @@ export async function bindGenerated(
   const { file } = deployment;
   const { $openapi, $tests, ...own } = services.operations;
   let workload: GeneratedWorkload;
+  const startups = new Map<string, number>();
   try {
     if ($openapi && $tests)
       throw new WorkloadError("expected openapi() or tests(), not both: use two machine files");
-    const context = contextOf(services, deployment, assemble, $openapi ?? $tests ?? {});
+    const context = contextOf(services, deployment, assemble, $openapi ?? $tests ?? {}, startups);
     workload = $tests
       ? await (await import("../workloads/tests/load-tests.ts")).loadTests($tests, context)
       : await (await import("../workloads/openapi/load-openapi.ts")).loadOpenapi($openapi, context);
@@ -50,6 +44,7 @@ export async function bindGenerated(
       ? new SystemFileError(`${file}: system.operations: ${error.message}`)
       : error;
   }
+  const variantOf = (policy: string): string => policyName(policy).slice(file.length + 1);
   const generated: Deployment["generated"] = (instance, plan, memory) => {
     let perform: ReturnType<GeneratedWorkload["start"]> | undefined;
     return (call, declared) => {
@@ -59,12 +54,7 @@ export async function bindGenerated(
       const isFinal = id === FINAL_ID;
       if (isFinal !== atMs >= plan.phases.settleMs && call.f !== services.audit)
         return Promise.resolve({ skipped: isFinal ? "too early" : "too late" });
-      perform ??= workload.start(
-        clientOf(instance, declared),
-        policyName(plan.policy).slice(file.length + 1),
-        plan,
-        memory,
-      );
+      perform ??= workload.start(clientOf(instance, declared), variantOf(plan.policy), plan, memory);
       return perform(call as WorkloadCall);
     };
   };
@@ -72,6 +62,7 @@ export async function bindGenerated(
   const system = assemble({ ...services, operations }, { ...deployment, generated }, workload.invariants);
   return {
     ...system,
+    startupMs: (policy) => Promise.resolve(startups.get(variantOf(policy)) ?? 0),
     notes: [...(system.notes ?? []), ...workload.notes.map((note) => `${file}: ${note}`)],
     workload: {
       ...system.workload,
@@ -91,25 +82,15 @@ export async function bindGenerated(
   };
 }
 
-function clientOf(instance: StartedInstance, declared: object): Client {
-  const own = globalObjectOf(instance) as typeof globalThis;
-  return {
-    instance,
-    declared,
-    fetch: (...request) => own.fetch(...request),
-    sleep: (ms) => new Promise((done) => void own.setTimeout(done, ms)),
-    timeout: (ms) => own.AbortSignal.timeout(Math.ceil(ms)),
-    nowMs: () => instance.machine.timers.now().monoMs,
-  };
-}
+const TIMEOUT_MS = 5000;
 
-const BASELINE_MS_MAX = 3_600_000;
-
+/** @param startups gets the time at which each variant is ready */
 function contextOf(
   services: ServiceSystem,
   deployment: Deployment,
   assemble: Assemble,
   settings: object,
+  startups: Map<string, number>,
 ): WorkloadContext {
   const { file, machines } = deployment;
   const [first = "", ...others] = machines
@@ -120,14 +101,19 @@ function contextOf(
     textsOf({ ...machines[0]?.settings.env, ...deployment.variants[name]?.env });
   const { port = Number(envOf(variant)["PORT"] ?? 80) } = settings as { readonly port?: number };
 
-  async function withoutFaults<T>(name: string, work: (client: Client) => Promise<T>): Promise<T> {
+  async function whenReady<T>(name: string, work: (client: Client) => Promise<T>): Promise<T> {
     let result: { readonly value: T } | undefined;
     let problem = "the run without faults did not end within an hour of virtual time";
     const record = await runWithoutFaults(services, deployment, assemble, name, async (client) => {
       try {
-        if (await waitUntilListening(client, first, port)) result = { value: await work(client) };
-        else
-          problem = `${first} did not listen on port ${port} within ${STARTUP_MS / 1000} s (the option "port" sets another)`;
+        if (!(await waitUntilListening(client, first, port, STARTUP_MS)))
+          throw new Error(
+            `${first} did not listen on port ${port} within ${Math.round(client.nowMs() / 1000)} s (the option "port" sets another)`,
+          );
+        const leftMs = (startups.get(name) ?? 0) - client.nowMs();
+        if (leftMs > 0) await client.sleep(leftMs);
+        else startups.set(name, Math.floor(client.nowMs()));
+        result = { value: await work(client) };
       } catch (error) {
         problem = error instanceof Error ? error.message : String(error);
       }
@@ -135,6 +121,42 @@ function contextOf(
     if (result !== undefined) return result.value;
     throw new WorkloadError(problem + programTroubles(record, { callUs: 0, returnUs: Infinity }));
   }
+
+  /** A service may listen at once, and answer 503 until it is ready. Then that is timed, and the work is done again. */
+  async function withoutFaults<T>(name: string, work: (client: Client) => Promise<T>): Promise<T> {
+    let refused: Parameters<typeof fetch> | undefined;
+    const attempt = whenReady(name, (client) =>
+      work({
+        ...client,
+        async fetch(...request) {
+          const response = await client.fetch(...request);
+          if (isUnavailable(response.status)) refused ??= request;
+          return response;
+        },
+      }),
+    );
+    await attempt.catch((error: unknown) => {
+      // Tests send their own requests, and only their errors are known.
+      if (/\b50[23]\b/.test(String(error))) refused ??= [`http://${first}:${port}/`];
+    });
+    if (refused === undefined) return attempt;
+    const [url, init] = refused;
+    const readyMs = await whenReady(name, async (client) => {
+      let attempts = 0;
+      const isAnswered = (): Promise<boolean> => {
+        attempts++;
+        return client.fetch(url, { ...init, signal: client.timeout(TIMEOUT_MS) }).then(
+          ({ status }) => !isUnavailable(status),
+          () => false,
+        );
+      };
+      return (await waitUntil(client, isAnswered)) && attempts > 1 ? Math.ceil(client.nowMs()) : null;
+    });
+    if (readyMs === null) return attempt;
+    startups.set(name, readyMs);
+    return whenReady(name, work);
+  }
+
   return {
     file: resolve(file),
     machines: [first, ...others],
@@ -143,50 +165,5 @@ function contextOf(
     port,
     variants: [variant, ...variants],
     withoutFaults,
-  };
-}
-
-/** Starts the system, and does `work` on the machine of the clients, for at most an hour of virtual time. */
-export async function runWithoutFaults(
-  { machines }: ServiceSystem,
-  deployment: Deployment,
-  assemble: Assemble,
-  variant: string,
-  work: (client: Client) => Promise<void>,
-): Promise<RunRecord> {
-  const system = assemble(
-    { machines, operations: { baseline: { run() {} } } },
-    { ...deployment, generated: (instance) => (_call, declared) => work(clientOf(instance, declared)) },
-  );
-  const { record } = await run(baselinePlan(deployment, variant), {
-    system: { ...system, workload: { ...system.workload, endsWith: FINAL_ID } },
-    invariants: [],
-  });
-  return record;
-}
-
-function baselinePlan({ file, machines }: Deployment, variant: string): Plan {
-  const machine = machines[0]?.name ?? "";
-  return {
-    format: PLAN_FORMAT,
-    version: PLAN_VERSION,
-    scenario: "baseline",
-    seed: 1,
-    system: file,
-    policy: variant === "" ? file : `${file}#${variant}`,
-    cluster: {
-      machines: [...machines.map(({ name }) => name), CLIENTS],
-      replication: 1,
-      durability: "journal",
-      transport: "connections",
-    },
-    network: { latency: { kind: "constant", ms: 2 }, loss: 0, duplicate: 0, reorder: 0 },
-    clients: [{ id: "final", machine }],
-    deadlineMs: BASELINE_MS_MAX,
-    operations: [{ id: FINAL_ID, client: "final", atMs: 0, f: "baseline", key: "k1" }],
-    faults: [],
-    phases: { healMs: 0, settleMs: 0, endMs: BASELINE_MS_MAX },
-    invariants: [],
-    rules: ["antithesis-output", "strict-syncs"],
   };
 }

@@ -25,6 +25,7 @@ import { createServicePrograms } from "./service-programs.ts";
 import { addressingOf, loadSettingsOf, machinesOf, type ServiceMachine } from "./service-machines.ts";
 import { ownSystemFrom, servicesOf } from "./service-shape.ts";
 import type { Machine, ServiceSystem } from "./service-system.ts";
+import { createStartupTimer } from "./startup.ts";
 import { failingChecks } from "../../engine/contract/built-in-checks.ts";
 
 /** Loading programs takes as long as hundreds of runs, and several commands and tests of a process may want the same. */
@@ -63,7 +64,10 @@ async function bindServices(file: string): Promise<System> {
     variants: services.variants ?? {},
   };
   if (!["$openapi", "$tests"].some((key) => key in services.operations))
-    return assemble(services, deployment);
+    return {
+      ...assemble(services, deployment),
+      startupMs: createStartupTimer(services, deployment, assemble),
+    };
   return (await import("./bind-generated.ts")).bindGenerated(services, deployment, assemble);
 }
 
@@ -120,6 +124,7 @@ export function assemble(
       [...backends.values()].flatMap(({ divergence }) => divergence?.() ?? [])[0] ?? null,
     rulesOf: () => [
       "antithesis-output",
+      "await-startup",
       "seeded-randomness",
       "strict-syncs",
       ...(services.clientsWait === false ? [] : ["waiting-clients" as const]),

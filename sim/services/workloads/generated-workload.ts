@@ -22,6 +22,8 @@ export interface Client {
   readonly sleep: (ms: number) => Promise<void>;
   readonly timeout: (ms: number) => AbortSignal;
   readonly nowMs: () => number;
+  /** How often programs have started. Only a run without faults counts that. */
+  readonly startCount: () => number;
 }
 
 export interface WorkloadCall extends OperationRequest {
@@ -45,7 +47,7 @@ export interface WorkloadContext {
   /** `[""]` for a system without variants. */
   readonly variants: readonly [string, ...string[]];
   /**
-   * Starts the system, and calls `work` once the first service listens. Nothing goes wrong, not even at providers.
+   * Starts the system, and calls `work` once the first service is ready. Nothing goes wrong, not even at providers.
    *
    * @throws WorkloadError
    */

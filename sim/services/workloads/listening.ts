@@ -1,20 +1,46 @@
-/** Waits for a service to accept connections, without sending it a request. */
+/** Waits for a service that is starting. */
 import type * as net from "node:net";
 import type { Client } from "./generated-workload.ts";
 
-export const STARTUP_MS = 30_000;
-const AGAIN_MS = 100;
+/** A first start may migrate a database. */
+export const STARTUP_MS = 300_000;
+export const RESTART_MS = 30_000;
+/** Each start loads all modules again. Programs that end at once have so many starts within a minute. */
+const STARTS_MAX = 40;
 
-/** False if it has not within `STARTUP_MS`. */
-export async function waitUntilListening(client: Client, machine: string, port: number): Promise<boolean> {
+/** Asks less and less often. False if the time is up, or programs keep crashing. */
+export async function waitUntil(
+  client: Client,
+  isReady: (waitedMs: number) => Promise<boolean>,
+  { limitMs = STARTUP_MS, pauseMs = 100 } = {},
+): Promise<boolean> {
+  const [fromMs, starts] = [client.nowMs(), client.startCount()];
+  for (;;) {
+    if (await isReady(client.nowMs() - fromMs)) return true;
+    const waitedMs = client.nowMs() - fromMs;
+    if (waitedMs >= limitMs || client.startCount() - starts > STARTS_MAX) return false;
+    await client.sleep(Math.ceil(Math.min(limitMs - waitedMs, Math.max(pauseMs, waitedMs / 4))));
+  }
+}
+
+/** Sends no request. */
+export function waitUntilListening(
+  client: Client,
+  machine: string,
+  port: number,
+  limitMs = RESTART_MS,
+): Promise<boolean> {
   const { connect } = client.instance.builtIn("net") as typeof net;
-  for (const untilMs = client.nowMs() + STARTUP_MS; client.nowMs() < untilMs; await client.sleep(AGAIN_MS)) {
+  async function isListening(): Promise<boolean> {
     const socket = connect(port, machine);
-    const isOpen = await new Promise((resolve) => {
+    const isOpen = await new Promise<boolean>((resolve) => {
       socket.on("connect", () => resolve(true)).on("error", () => resolve(false));
     });
     socket.destroy();
-    if (isOpen === true) return true;
+    return isOpen;
   }
-  return false;
+  return waitUntil(client, isListening, { limitMs });
 }
+
+/** What a service answers that listens before it is ready, or whose own backend is not. */
+export const isUnavailable = (status: number): boolean => status === 502 || status === 503;

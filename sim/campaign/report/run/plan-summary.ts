@@ -38,6 +38,7 @@ export function renderPlan(plan: Plan, page: Page): string[] {
     [
       "phases",
       [
+        ...(plan.startupMs === undefined ? [] : [`a start takes up to ${exactSpan(plan.startupMs)},`]),
         `faults until ${exactSpan(phases.healMs)},`,
         `recovered by ${exactSpan(phases.settleMs)},`,
         `end at ${exactSpan(phases.endMs)}`,

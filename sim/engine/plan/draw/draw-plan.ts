@@ -67,7 +67,9 @@ export function drawPlan(scenario: Scenario, choice: PlanChoice): Plan {
     choice.system,
   );
   const plan = choice.system.workload.complete?.(drawn) ?? drawn;
-  const rules = choice.system.rulesOf?.(plan);
+  const rules = choice.system
+    .rulesOf?.(plan)
+    ?.filter((rule) => rule !== "await-startup" || scenario.phases.begin !== "at-boot");
   return rules === undefined ? plan : { ...plan, rules };
 }
 

@@ -69,6 +69,12 @@ const detours = z
 
 const phases = z
   .strictObject({
+    begin: z
+      .enum(["when-ready", "at-boot"])
+      .optional()
+      .describe(
+        "For Node.js programs. when-ready (the default): the phases wait for a service that starts slowly. at-boot: they do not.",
+      ),
     safety: duration.prefault("10s").describe("Faults happen here; at its end everything heals."),
     settle: duration.prefault("5s").describe("Time to recover, while clients still act."),
     audit: duration.prefault("3s").describe("Every key is read once through every machine."),
@@ -200,6 +206,7 @@ export const scenarioSchema = z
       clockDriftPpm: input.budget.clockDrift,
     },
     phases: {
+      ...(input.phases.begin !== undefined && { begin: input.phases.begin }),
       safetyMs: input.phases.safety,
       settleMs: input.phases.settle,
       auditMs: input.phases.audit,

@@ -8,7 +8,7 @@ import { isLoopback } from "../../nodejs/net/addressing.ts";
 import type { Program } from "../../nodejs/program/program.ts";
 import { ProgramError } from "../../nodejs/program/program-error.ts";
 import { SystemFileError } from "../../../engine/registry/custom/own-system.ts";
-import { runWithoutFaults } from "../../machine-file/bind-generated.ts";
+import { runWithoutFaults } from "../../machine-file/without-faults.ts";
 import { assemble, loadPrograms, loadBackends } from "../../machine-file/bind-services.ts";
 import { machinesOf } from "../../machine-file/service-machines.ts";
 import type { Machine } from "../../machine-file/service-system.ts";

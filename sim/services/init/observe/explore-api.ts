@@ -1,4 +1,5 @@
 /** Finds out what clients can ask of a running program, and calls each route once, so that the program shows whom it calls. */
+import { isUnavailable, waitUntil } from "../../workloads/listening.ts";
 import { fieldsOf } from "../../workloads/openapi/json.ts";
 import { type Route, routesOf, SLOT, withCreations } from "../../workloads/openapi/routes.ts";
 import { descriptionOf, type Shape } from "../../workloads/route-table.ts";
@@ -29,16 +30,11 @@ export interface Leads {
   readonly notes: Set<string>;
 }
 
-const HEALTH_ATTEMPTS = 20;
-
 export async function exploreApi(
   caller: Caller,
   { file, descriptions, paths, healthPath, notes, ...leads }: Leads,
 ): Promise<Api> {
-  for (let count = 0; count < HEALTH_ATTEMPTS; count++) {
-    if ((await caller.get(healthPath ?? "/")).status !== 503 || healthPath === undefined) break;
-    await caller.client.sleep(1000);
-  }
+  await waitUntil(caller.client, async () => !isUnavailable((await caller.get(healthPath ?? "/")).status));
   const all = leads.routes();
   const served = await servedDescription(caller, all, file, notes);
   // `/docs` may also be a collection.

@@ -1,0 +1,82 @@
+/** Times the first start of a system whose operations are written by hand. Only they know its ports and protocols, so it calls them. */
+import { policyName } from "../../engine/contract/policy-text.ts";
+import type { System } from "../../engine/contract/system.ts";
+import { createDraw } from "../../engine/kernel/draw.ts";
+import { AbortedError } from "../../engine/kernel/kernel.ts";
+import type { Client } from "../workloads/generated-workload.ts";
+import { RESTART_MS, waitUntil } from "../workloads/listening.ts";
+import { answerOf, answerOfError, unknownOutcome } from "./service-answer.ts";
+import type { Deployment } from "./service-host.ts";
+import type { ServiceOperation, ServiceSystem } from "./service-system.ts";
+import { type Assemble, runWithoutFaults } from "./without-faults.ts";
+
+/** Most systems answer this first attempt, which ends the run. */
+const FIRST_ATTEMPT_MS = 500;
+const PAUSE_MS = 1000;
+const TIMEOUT_MS = 5000;
+/** Bounds the cost of a busy system that never answers. */
+const EVENTS_MAX = 200_000;
+const STILL_STARTING = /\bECONNREFUSED\b|\b50[23]\b/;
+
+/** One run for each variant, when it is first needed. */
+export function createStartupTimer(
+  services: ServiceSystem,
+  deployment: Deployment,
+  assemble: Assemble,
+): NonNullable<System["startupMs"]> {
+  const known = new Map<string, number>();
+  return async (policy, isAborted) => {
+    const variant = policyName(policy).slice(deployment.file.length + 1);
+    let readyMs = known.get(variant);
+    if (readyMs !== undefined) return readyMs;
+    readyMs = 0;
+    const work = (client: Client) =>
+      callUntilAnswered(client, services, deployment, (atMs) => (readyMs = Math.max(readyMs ?? 0, atMs)));
+    await runWithoutFaults(services, deployment, assemble, variant, work, {
+      isAborted,
+      eventsMax: EVENTS_MAX,
+    }).catch((error: unknown) => {
+      // Any other error is for the plan's own run to report.
+      if (error instanceof AbortedError) throw error;
+    });
+    known.set(variant, readyMs);
+    return readyMs;
+  };
+}
+
+/** A health check may answer long before the rest. But an operation that still fails when others have long worked is just broken. */
+async function callUntilAnswered(
+  client: Client,
+  { audit }: ServiceSystem,
+  { machines }: Deployment,
+  onAnswer: (calledAtMs: number) => void,
+): Promise<void> {
+  const asked = machines.filter(({ service }) => service === machines[0]?.service);
+  let [count, hasAnswer] = [0, false];
+
+  async function errorOf(operation: ServiceOperation, machine: string): Promise<string | null> {
+    const id = `startup#${++count}`;
+    const call = async () => {
+      const input = operation.input?.(createDraw(id), id) ?? null;
+      return answerOf(await operation.run({ input, key: "k1", machine, signal: client.timeout(TIMEOUT_MS) }));
+    };
+    const late = client.sleep(TIMEOUT_MS).then(() => unknownOutcome("no answer"));
+    return (await Promise.race([call().catch(answerOfError), late])).error;
+  }
+
+  async function isSettled(operation: ServiceOperation, waitedMs: number): Promise<boolean> {
+    const atMs = Math.ceil(client.nowMs());
+    const errors = await Promise.all(asked.map(({ name }) => errorOf(operation, name)));
+    if (!errors.includes(null))
+      return hasAnswer && waitedMs >= RESTART_MS && !errors.some((error) => STILL_STARTING.test(error ?? ""));
+    onAnswer(atMs);
+    return (hasAnswer = true);
+  }
+
+  await client.sleep(FIRST_ATTEMPT_MS);
+  await Promise.all(
+    Object.entries(client.declared as ServiceSystem["operations"])
+      .filter(([f, { weight }]) => weight !== 0 || f === audit)
+      .map(([, operation]) => waitUntil(client, (ms) => isSettled(operation, ms), { pauseMs: PAUSE_MS })),
+  );
+}

@@ -1,0 +1,92 @@
+/** Runs a system once without faults, to learn how it behaves before any plan runs. */
+import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
+import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../engine/contract/plan.ts";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import type { System } from "../../engine/contract/system.ts";
+import { run, type RunOptions } from "../../engine/run/run.ts";
+import { globalObjectOf } from "../nodejs/global-object.ts";
+import type { Program } from "../nodejs/program/program.ts";
+import type { StartedInstance } from "../nodejs/start-instance.ts";
+import { type Client, FINAL_ID } from "../workloads/generated-workload.ts";
+import type { Deployment } from "./service-host.ts";
+import type { ServiceSystem } from "./service-system.ts";
+
+export type Assemble = (
+  services: ServiceSystem,
+  deployment: Deployment,
+  builtIn?: readonly Invariant[],
+) => System;
+
+const BASELINE_MS_MAX = 3_600_000;
+
+/** Starts the system, and does `work` on the machine of the clients, for at most an hour of virtual time. */
+export async function runWithoutFaults(
+  { machines }: ServiceSystem,
+  deployment: Deployment,
+  assemble: Assemble,
+  variant: string,
+  work: (client: Client) => Promise<void>,
+  options: Pick<RunOptions, "isAborted" | "eventsMax" | "warns"> = {},
+): Promise<RunRecord> {
+  let startCount = 0;
+  const counted = (program: Program): Program => ({
+    ...program,
+    start(modules) {
+      startCount++;
+      return program.start(modules);
+    },
+  });
+  const system = assemble(
+    { machines, operations: { baseline: { run() {} } } },
+    {
+      ...deployment,
+      programs: new Map([...deployment.programs].map(([service, program]) => [service, counted(program)])),
+      generated: (instance) => (_call, declared) => work(clientOf(instance, declared, () => startCount)),
+    },
+  );
+  const { record } = await run(baselinePlan(deployment, variant), {
+    ...options,
+    system: { ...system, workload: { ...system.workload, endsWith: FINAL_ID } },
+    invariants: [],
+  });
+  return record;
+}
+
+export function clientOf(instance: StartedInstance, declared: object, startCount = (): number => 0): Client {
+  const own = globalObjectOf(instance) as typeof globalThis;
+  return {
+    instance,
+    declared,
+    fetch: (...request) => own.fetch(...request),
+    sleep: (ms) => new Promise((done) => void own.setTimeout(done, ms)),
+    timeout: (ms) => own.AbortSignal.timeout(Math.ceil(ms)),
+    startCount,
+    nowMs: () => instance.machine.timers.now().monoMs,
+  };
+}
+
+function baselinePlan({ file, machines }: Deployment, variant: string): Plan {
+  const machine = machines[0]?.name ?? "";
+  return {
+    format: PLAN_FORMAT,
+    version: PLAN_VERSION,
+    scenario: "baseline",
+    seed: 1,
+    system: file,
+    policy: variant === "" ? file : `${file}#${variant}`,
+    cluster: {
+      machines: [...machines.map(({ name }) => name), CLIENTS],
+      replication: 1,
+      durability: "journal",
+      transport: "connections",
+    },
+    network: { latency: { kind: "constant", ms: 2 }, loss: 0, duplicate: 0, reorder: 0 },
+    clients: [{ id: "final", machine }],
+    deadlineMs: BASELINE_MS_MAX,
+    operations: [{ id: FINAL_ID, client: "final", atMs: 0, f: "baseline", key: "k1" }],
+    faults: [],
+    phases: { healMs: 0, settleMs: 0, endMs: BASELINE_MS_MAX },
+    invariants: [],
+    rules: ["antithesis-output", "strict-syncs"],
+  };
+}
