@@ -1,6 +1,7 @@
 import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
 import { isBroken } from "../../engine/check/untested.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
+import { isBlocked, mergeTested } from "../../engine/contract/tested.ts";
 import { LOSSY_NETWORK, steadyLoss } from "../../engine/run/loss-budget.ts";
 import { REAL_TIME } from "../../engine/run/real-time.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -111,9 +112,12 @@ export function untestedReasons({
   untested = [],
   errors,
   seedCount,
+  tested,
 }: JobTally): readonly ProblemKind<string>[] {
   const count = [...untested, ...errors].reduce((sum, problem) => sum + problem.seedCount, 0);
-  return count < seedCount ? [] : untested.toSorted((a, b) => b.seedCount - a.seedCount);
+  // A long campaign decodes the requests of only some runs, and these speak for all.
+  const reasons = count < seedCount ? untested.filter(({ name }) => isBlocked(name, tested)) : untested;
+  return reasons.toSorted((a, b) => b.seedCount - a.seedCount);
 }
 
 /**
@@ -125,6 +129,12 @@ export function untestedFindings(rows: readonly CampaignRow[]): Finding[] {
   const tested = new Set(
     ran.filter(({ tally }) => untestedReasons(tally).length === 0).map(({ policy }) => policy),
   );
+  // A scenario in which no write happened to be drawn does not make up for those in which all failed.
+  for (const policy of tested) {
+    const own = ran.filter((row) => row.policy === policy).map(({ tally }) => tally);
+    const all = own.map((tally) => tally.tested).reduce(mergeTested);
+    if (own.flatMap(untestedReasons).some(({ name }) => isBlocked(name, all))) tested.delete(policy);
+  }
   const isAllSkipped =
     tested.size === 0 &&
     ran.every(({ tally }) => untestedReasons(tally).every(({ name }) => name === "skipped"));

@@ -19,6 +19,7 @@ import { mergeRecoveries, type RecoveryTally, tallyRecovery } from "./recovery-t
 import { fingerprintOf, namelessText } from "../../engine/shrink/signature.ts";
 import type { Mismatch } from "../../engine/trace/determinism.ts";
 import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
+import { mergeTested, type Tested } from "../../engine/contract/tested.ts";
 import { warningsOf } from "../../engine/contract/built-in-checks.ts";
 import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-coverage.ts";
 
@@ -65,6 +66,10 @@ export interface JobTally {
   readonly untested?: readonly ProblemKind<string>[] | undefined;
   /** What the built-in checks of programs warn of. Left out if there is nothing. */
   readonly warnings?: readonly ProblemKind<string>[] | undefined;
+  /** Of services, from the runs with the built-in checks. */
+  readonly tested?: Tested | undefined;
+  /** How long the system takes to start, if its plans were moved for that. */
+  readonly startupMs?: number | undefined;
   /** Only if the job asks for it. */
   readonly code?: readonly FileCoverage[] | undefined;
 }
@@ -164,6 +169,8 @@ export function tallyOutcome(
       untested: [{ name: untested.reason, seedCount: 1, seed, example: untested.summary }],
     }),
     ...(warnings.length > 0 && { warnings: warnings.sort(byIdentity) }),
+    ...(record.tested !== undefined && { tested: record.tested }),
+    ...(plan.startupMs !== undefined && { startupMs: plan.startupMs }),
   };
 }
 
@@ -209,6 +216,8 @@ export function tallyRerun(seed: number, mismatch: Mismatch | null): JobTally {
 export function mergeTallies(a: JobTally, b: JobTally): JobTally {
   const untested = mergeProblems(a.untested ?? [], b.untested ?? []);
   const warnings = mergeProblems(a.warnings ?? [], b.warnings ?? []);
+  const tested = mergeTested(a.tested, b.tested);
+  const startupMs = a.startupMs ?? b.startupMs;
   return {
     seedCount: a.seedCount + b.seedCount,
     violatingSeedCount: a.violatingSeedCount + b.violatingSeedCount,
@@ -227,6 +236,8 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
     mismatches: mergeProblems(a.mismatches, b.mismatches),
     ...(untested.length > 0 && { untested }),
     ...(warnings.length > 0 && { warnings }),
+    ...(tested !== undefined && { tested }),
+    ...(startupMs !== undefined && { startupMs }),
     ...((a.code ?? b.code) !== undefined && { code: mergeCoverage([...(a.code ?? []), ...(b.code ?? [])]) }),
   };
 }

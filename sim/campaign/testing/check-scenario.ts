@@ -8,6 +8,7 @@ import { readPlan } from "../../engine/plan/load/load-file.ts";
 import { shown, valueOf } from "../../engine/plan/load/load-problem.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { ReleasePaths } from "../../engine/contract/release.ts";
+import { isBlocked, mergeTested, type Tested } from "../../engine/contract/tested.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import { alternatives } from "../../engine/text/suggest.ts";
@@ -87,6 +88,7 @@ export async function checkScenario(
   const untested: (Untested | null)[] = [];
   const store = failingPlans === "never" ? null : testStore(folder);
   const warn = createWarner(store && testStore(join(WARNINGS, basename(folder))));
+  let tested: Tested | undefined;
 
   async function failureOf(plan: Plan, keep: () => string | null): Promise<string | null> {
     const runOptions = optionsFor(await withReleases(registry, plan.releases), plan);
@@ -99,6 +101,7 @@ export async function checkScenario(
     }
     warn(outcome);
     untested.push(untestedIn(outcome.record));
+    tested = mergeTested(tested, outcome.record.tested);
     const unexpected = unexpectedIn(outcome, registry, isStrict);
     if (unexpected.length === 0) return null;
     const file = keep();
@@ -118,9 +121,10 @@ export async function checkScenario(
     if (failure !== null) return failure;
   }
   const isTested = untested.some((each) => each === null || each.reason === "policy-unused");
-  return isTested
+  const blocked = untested.find((each) => each !== null && isBlocked(each.reason, tested));
+  return isTested && blocked === undefined
     ? null
-    : `${job.scenario.name} tested nothing under ${job.policy}:\n  ${untested[0]?.summary}`;
+    : `${job.scenario.name} tested nothing under ${job.policy}:\n  ${(blocked ?? untested[0])?.summary}`;
 }
 
 /** Writes the page of a run beside its plan. @returns null when the run cannot be recorded, as when it is too large */

@@ -1,10 +1,12 @@
 /** Tells when a run proves nothing: invariants hold trivially if no operation did any work. */
 import { type Operation, REFUSED } from "../contract/history.ts";
 import type { RunRecord } from "../contract/invariant.ts";
+import type { Blocked } from "../contract/tested.ts";
 import { programTroubles } from "./invariants/program-troubles.ts";
 import { counted } from "./wording.ts";
 
-export type UntestedReason = "never-listened" | "only-4xx" | "no-success" | "skipped" | "policy-unused";
+export type UntestedReason =
+  "never-listened" | "only-4xx" | "no-success" | "skipped" | "policy-unused" | Blocked["reason"];
 
 export interface Untested {
   readonly reason: UntestedReason;
@@ -22,7 +24,7 @@ const MANY_OPERATIONS = 20;
 
 /** Null if the run has tested its system. */
 export function untestedIn(run: RunRecord): Untested | null {
-  const { history, plan, standalone = [], unreachable = [], endUs } = run;
+  const { history, plan, standalone = [], unreachable = [], endUs, blocked } = run;
   const troubles = (): string => programTroubles(run, { callUs: endUs, returnUs: endUs });
   if (unreachable.some(({ kind }) => kind === "never-listened")) {
     return { reason: "never-listened", summary: `A service never came up${troubles()}` };
@@ -43,20 +45,25 @@ export function untestedIn(run: RunRecord): Untested | null {
     };
   }
   const judged = (early.length >= MANY_OPERATIONS ? early : history).filter((each) => !isSkipped(each));
-  if (judged.some(hasSucceeded)) return null;
+  if (judged.some(hasSucceeded))
+    return blocked === undefined ? null : { reason: blocked.reason, summary: blockedText(run, blocked) };
   const answers = judged.filter(({ result }) => result === "ok");
   const which = history.some(hasSucceeded) ? " before the final reads" : "";
   if (answers.length === 0) {
     return {
       reason: "no-success",
-      summary: `No operation ever succeeded${which}: ${usualEnds(judged)}${troubles()}`,
+      summary: `No operation ever succeeded${which}: ${usualEnds(judged)}${troubles()}${blocked === undefined ? "" : `; ${blocked.cause}`}`,
     };
   }
-  const advice = "check the paths, bodies and credentials of the operations";
+  const advice = blocked?.cause ?? "check the paths, bodies and credentials of the operations";
   return {
     reason: "only-4xx",
     summary: `Every answer${which} was 4xx, so no operation ever succeeded: ${usualEnds(answers)}${troubles()}; ${advice}`,
   };
+}
+
+export function blockedText(run: RunRecord, { title, cause }: Blocked): string {
+  return `${title}: ${cause}${programTroubles(run, { callUs: run.endUs, returnUs: run.endUs })}`;
 }
 
 /** An HTTP answer of 4xx is a definite result, so it counts as `ok`. But the service has refused to do the work. */

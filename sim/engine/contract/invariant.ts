@@ -8,6 +8,7 @@ import type { KnownMembers } from "./members.ts";
 import type { Plan } from "./plan.ts";
 import type { ProgramReports } from "./program-reports.ts";
 import type { Hit } from "./program-steps.ts";
+import type { Blocked, Tested } from "./tested.ts";
 
 /** A key as one machine stored it when the run ended. */
 export interface ReplicaEntry {
@@ -149,6 +150,9 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly calls?: readonly Call[] | undefined;
   /** What the built-in checks of programs have found, if they ran. */
   readonly checkFindings?: readonly Violation[];
+  /** What a run of services has tested, and what kept it from more. Only runs with the built-in checks know that. */
+  readonly tested?: Tested;
+  readonly blocked?: Blocked;
   /** Where aimed faults have hit. Left out if none has. */
   readonly hits?: readonly Hit[];
   /** What machines contradicted each other about. Left out if nobody has compared them. */

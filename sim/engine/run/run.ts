@@ -108,7 +108,8 @@ async function runAlone(simulation: Simulation, options: RunOptions): Promise<Ou
   const { plan, host } = simulation;
   const collected = collectRecord(simulation, quietPhases);
   const checkFindings = withoutSecrets(host?.check?.(collected) ?? [], collected, host);
-  const record = checkFindings.length === 0 ? collected : { ...collected, checkFindings };
+  const checked = checkFindings.length === 0 ? collected : { ...collected, checkFindings };
+  const record = host?.tested === undefined ? checked : { ...checked, ...host.tested(checked) };
   const coverage = host?.coverage?.();
   const judged = host?.databases === undefined ? record : { ...record, databases: host.databases() };
   return {

@@ -2,7 +2,7 @@
 import { isAbsolute } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
-import { textsIn } from "../nodejs/program/sources.ts";
+import { textsIn, usesGraphql } from "../nodejs/program/sources.ts";
 import { lastWordsOf } from "../machine-file/last-words.ts";
 import { shortened } from "../../engine/text/shortened.ts";
 import { amend } from "./amend.ts";
@@ -45,6 +45,7 @@ export async function discover(
   for (const path of descriptionFiles(folder).map((each) => pathFrom(draft.root, each)))
     descriptions.push(...tryDescription(path, path, file, draft.notes));
   const texts = isAbsolute(launch.program) ? textsIn(launch.program) : [];
+  const hasGraphql = isAbsolute(launch.program) && usesGraphql(launch.program);
   const paths = [healthPath ?? "", ...texts]
     .flatMap((text) => /^(?:[A-Z]+ )?(\/[\w:/-]+)$/.exec(text)?.[1] ?? [])
     .slice(0, PATHS_MAX);
@@ -55,7 +56,15 @@ export async function discover(
       onBoot(count);
       const notes = new Set<string>();
       const booted = await boot(draft, file, cache, async (client, seen, port) => {
-        const leads = { file, descriptions, paths, healthPath, notes, routes: () => seen.routes() };
+        const leads = {
+          file,
+          descriptions,
+          paths,
+          healthPath,
+          usesGraphql: hasGraphql,
+          notes,
+          routes: () => seen.routes(),
+        };
         return { ...(await exploreApi(createCaller(client, name, port, reads), leads)), port };
       });
       const before = structuredClone(draft);

@@ -1,6 +1,7 @@
 /** Binds services whose operations are generated. Only such systems load this module. */
 import { resolve } from "node:path";
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { policyName } from "../../engine/contract/policy-text.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { plainClientSide } from "../../engine/run/plain-client-side.ts";
@@ -24,6 +25,7 @@ export async function bindGenerated(
   services: ServiceSystem,
   deployment: Deployment,
   assemble: Assemble,
+  onBaseline?: (record: RunRecord) => void,
 ): Promise<System> {
   const { file } = deployment;
   const { $openapi, $tests, ...own } = services.operations;
@@ -32,7 +34,10 @@ export async function bindGenerated(
   try {
     if ($openapi && $tests)
       throw new WorkloadError("expected openapi() or tests(), not both: use two machine files");
-    const context = contextOf(services, deployment, assemble, $openapi ?? $tests ?? {}, startups);
+    const context = contextOf(services, deployment, assemble, $openapi ?? $tests ?? {}, {
+      startups,
+      onBaseline,
+    });
     workload = $tests
       ? await (await import("../workloads/tests/load-tests.ts")).loadTests($tests, context)
       : await (await import("../workloads/openapi/load-openapi.ts")).loadOpenapi($openapi, context);
@@ -59,7 +64,12 @@ export async function bindGenerated(
     };
   };
   const operations = { ...workload.operations, ...own } as ServiceSystem["operations"];
-  const system = assemble({ ...services, operations }, { ...deployment, generated }, workload.invariants);
+  const generatedIntent = { idleChecks: workload.idleChecks, ...($tests && { operations: null }) };
+  const system = assemble(
+    { ...services, operations },
+    { ...deployment, generated, generatedIntent },
+    workload.invariants,
+  );
   return {
     ...system,
     startupMs: (policy) => Promise.resolve(startups.get(variantOf(policy)) ?? 0),
@@ -84,13 +94,18 @@ export async function bindGenerated(
 
 const TIMEOUT_MS = 5000;
 
-/** @param startups gets the time at which each variant is ready */
+interface Learned {
+  /** Gets the time at which each variant is ready. */
+  readonly startups: Map<string, number>;
+  readonly onBaseline: ((record: RunRecord) => void) | undefined;
+}
+
 function contextOf(
   services: ServiceSystem,
   deployment: Deployment,
   assemble: Assemble,
   settings: object,
-  startups: Map<string, number>,
+  { startups, onBaseline }: Learned,
 ): WorkloadContext {
   const { file, machines } = deployment;
   const [first = "", ...others] = machines
@@ -101,23 +116,35 @@ function contextOf(
     textsOf({ ...machines[0]?.settings.env, ...deployment.variants[name]?.env });
   const { port = Number(envOf(variant)["PORT"] ?? 80) } = settings as { readonly port?: number };
 
-  async function whenReady<T>(name: string, work: (client: Client) => Promise<T>): Promise<T> {
+  async function whenReady<T>(
+    name: string,
+    work: (client: Client) => Promise<T>,
+    onRecord?: Learned["onBaseline"],
+  ): Promise<T> {
     let result: { readonly value: T } | undefined;
     let problem = "the run without faults did not end within an hour of virtual time";
-    const record = await runWithoutFaults(services, deployment, assemble, name, async (client) => {
-      try {
-        if (!(await waitUntilListening(client, first, port, STARTUP_MS)))
-          throw new Error(
-            `${first} did not listen on port ${port} within ${Math.round(client.nowMs() / 1000)} s (the option "port" sets another)`,
-          );
-        const leftMs = (startups.get(name) ?? 0) - client.nowMs();
-        if (leftMs > 0) await client.sleep(leftMs);
-        else startups.set(name, Math.floor(client.nowMs()));
-        result = { value: await work(client) };
-      } catch (error) {
-        problem = error instanceof Error ? error.message : String(error);
-      }
-    });
+    const record = await runWithoutFaults(
+      services,
+      deployment,
+      assemble,
+      name,
+      async (client) => {
+        try {
+          if (!(await waitUntilListening(client, first, port, STARTUP_MS)))
+            throw new Error(
+              `${first} did not listen on port ${port} within ${Math.round(client.nowMs() / 1000)} s (the option "port" sets another)`,
+            );
+          const leftMs = (startups.get(name) ?? 0) - client.nowMs();
+          if (leftMs > 0) await client.sleep(leftMs);
+          else startups.set(name, Math.floor(client.nowMs()));
+          result = { value: await work(client) };
+        } catch (error) {
+          problem = error instanceof Error ? error.message : String(error);
+        }
+      },
+      { warns: onRecord !== undefined },
+    );
+    onRecord?.(record);
     if (result !== undefined) return result.value;
     throw new WorkloadError(problem + programTroubles(record, { callUs: 0, returnUs: Infinity }));
   }
@@ -125,15 +152,18 @@ function contextOf(
   /** A service may listen at once, and answer 503 until it is ready. Then that is timed, and the work is done again. */
   async function withoutFaults<T>(name: string, work: (client: Client) => Promise<T>): Promise<T> {
     let refused: Parameters<typeof fetch> | undefined;
-    const attempt = whenReady(name, (client) =>
-      work({
-        ...client,
-        async fetch(...request) {
-          const response = await client.fetch(...request);
-          if (isUnavailable(response.status)) refused ??= request;
-          return response;
-        },
-      }),
+    const attempt = whenReady(
+      name,
+      (client) =>
+        work({
+          ...client,
+          async fetch(...request) {
+            const response = await client.fetch(...request);
+            if (isUnavailable(response.status)) refused ??= request;
+            return response;
+          },
+        }),
+      onBaseline,
     );
     await attempt.catch((error: unknown) => {
       // Tests send their own requests, and only their errors are known.
@@ -154,7 +184,7 @@ function contextOf(
     });
     if (readyMs === null) return attempt;
     startups.set(name, readyMs);
-    return whenReady(name, work);
+    return whenReady(name, work, onBaseline);
   }
 
   return {

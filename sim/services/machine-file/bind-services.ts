@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { assertionsHold } from "../../engine/check/invariants/assertions-hold.ts";
-import type { Invariant } from "../../engine/contract/invariant.ts";
+import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
 import type { Assertion, Fact } from "../../engine/contract/program-reports.ts";
 import type { System, Told } from "../../engine/contract/system.ts";
 import { describePacket } from "../nodejs/datagrams/packet.ts";
@@ -25,6 +25,7 @@ import { createServicePrograms } from "./service-programs.ts";
 import { addressingOf, loadSettingsOf, machinesOf, type ServiceMachine } from "./service-machines.ts";
 import { ownSystemFrom, servicesOf } from "./service-shape.ts";
 import type { Machine, ServiceSystem } from "./service-system.ts";
+import type { Intent } from "./tested/tested.ts";
 import { createStartupTimer } from "./startup.ts";
 import { failingChecks } from "../../engine/contract/built-in-checks.ts";
 
@@ -47,7 +48,9 @@ export function loadServices(file: string): Promise<System> {
   return system;
 }
 
-async function bindServices(file: string): Promise<System> {
+/** @param onBaseline gets the runs without faults of a generated workload, with what they have tested
+ * @throws SystemFileError, ProgramError */
+export async function bindServices(file: string, onBaseline?: (record: RunRecord) => void): Promise<System> {
   const { module, program } = await readDefinition(file);
   const services = servicesOf(file, module);
   const machines = machinesOf(file, services);
@@ -68,7 +71,7 @@ async function bindServices(file: string): Promise<System> {
       ...assemble(services, deployment),
       startupMs: createStartupTimer(services, deployment, assemble),
     };
-  return (await import("./bind-generated.ts")).bindGenerated(services, deployment, assemble);
+  return (await import("./bind-generated.ts")).bindGenerated(services, deployment, assemble, onBaseline);
 }
 
 /** By the name of their service. @throws ProgramError */
@@ -102,6 +105,16 @@ export function assemble(
     ["http", "s3", "smtp"].some((kind) => kind in (services.machines[service] as Machine));
   const namesOf = (list: readonly ServiceMachine[]): string[] => list.map(({ name }) => name);
   const [first] = machines;
+  const intent: Intent = {
+    declared: Object.keys(services.operations),
+    operations: Object.entries(services.operations).flatMap(([f, { weight }]) =>
+      weight !== 0 || f === services.audit ? f : [],
+    ),
+    invariants: Object.keys(services.invariants ?? {}),
+    isReadOnly: services.isReadOnly === true,
+    idleChecks: () => [],
+    ...deployment.generatedIntent,
+  };
   const programMachines = namesOf(machines.filter((machine) => machine.file !== null));
   return {
     ...bound,
@@ -129,7 +142,7 @@ export function assemble(
       "strict-syncs",
       ...(services.clientsWait === false ? [] : ["waiting-clients" as const]),
     ],
-    host: (plan, calls, extras) => createServiceHost(deployment, plan, calls, extras),
+    host: (plan, calls, extras) => createServiceHost(deployment, intent, plan, calls, extras),
     programs: createServicePrograms(
       deployment,
       Object.entries(services.machines).flatMap((entry) => installedServerOf(file, entry, true) ?? []),

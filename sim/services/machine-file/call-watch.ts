@@ -5,7 +5,11 @@ import { recordCalls, type Traffic } from "../calls/record-calls.ts";
 import type { CheckName } from "../../engine/contract/built-in-checks.ts";
 import type { RunRecord, Violation } from "../../engine/contract/invariant.ts";
 import { isOfSimulator } from "../../engine/files/package-files.ts";
-import type { ServiceMachine } from "./service-machines.ts";
+import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
+import { usesGraphql } from "../nodejs/program/sources.ts";
+import type { Deployment } from "./service-host.ts";
+import { unknownOperations } from "./tested/operation-names.ts";
+import { type Intent, testedIn } from "./tested/tested.ts";
 
 export interface CallWatch {
   /** Null without checks. */
@@ -13,16 +17,33 @@ export interface CallWatch {
   /** Call it before the programs are ended. */
   stop(): void;
   check(record: RunRecord): readonly Violation[];
+  tested(record: RunRecord, variant: string): Pick<RunRecord, "tested" | "blocked">;
   /** See `RunCoverage.calls`. */
   kinds(): string[];
 }
 
+/** What the sources of a system say is the same in all of its runs. */
+const read = new WeakMap<Intent, Map<string, unknown>>();
+
+function readOnce<T>(intent: Intent, key: string, reader: () => T, unreadable: T): T {
+  const known = read.get(intent) ?? new Map<string, unknown>();
+  read.set(intent, known);
+  try {
+    if (!known.has(key)) known.set(key, reader());
+  } catch {
+    // The loader accepts more than the parser, and has reported what it does not accept.
+    known.set(key, unreadable);
+  }
+  return known.get(key) as T;
+}
+
 export function watchCalls(
-  machines: readonly ServiceMachine[],
+  { file, machines }: Deployment,
+  intent: Intent,
   checks: readonly CheckName[],
   ...recording: Parameters<typeof recordCalls>
 ): CallWatch {
-  const [kernel, , , sink] = recording;
+  const [kernel, , secrets, sink] = recording;
   const programs = new Set(
     machines.filter(({ file }) => file !== null && !isOfSimulator(file)).map(({ name }) => name),
   );
@@ -30,6 +51,7 @@ export function watchCalls(
   const serviceOf = (machine: string): string => services.get(machine) ?? machine;
   const endCalls = recordCalls(...recording);
   const observer = checks.length === 0 ? null : new Observer(kernel, programs, sink !== undefined);
+  const main = machines.find(({ name }) => programs.has(name))?.file ?? undefined;
   let traffic: Traffic;
   return {
     observer,
@@ -45,7 +67,28 @@ export function watchCalls(
         ),
       ),
     ],
-    check: (record) =>
-      observer === null ? [] : runChecks(checks, { ...traffic, record, observer, programs, serviceOf }),
+    check: (record) => [
+      ...(observer === null ? [] : runChecks(checks, { ...traffic, record, observer, programs, serviceOf })),
+      ...[
+        ...(intent.invariants.length > 0 ? [file] : []),
+        ...record.plan.invariants.filter(isInvariantFile),
+      ].flatMap((each) => readOnce(intent, each, () => unknownOperations(each, intent.declared), [])),
+    ],
+    tested: (record, variant) =>
+      testedIn(
+        {
+          ...traffic,
+          record,
+          programs,
+          serviceOf,
+          variant,
+          checks,
+          hasShutdown: observer !== null && observer.shutdowns.length > 0,
+          usesGraphql: () =>
+            readOnce(intent, "graphql", () => main !== undefined && usesGraphql(main), false),
+          hide: (text) => secrets.hide(text),
+        },
+        intent,
+      ),
   };
 }

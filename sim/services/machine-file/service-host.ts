@@ -29,6 +29,7 @@ import { createEndings } from "./endings.ts";
 import { notedStep } from "./noted-steps.ts";
 import { unreachableIn } from "./unreachable.ts";
 import { createSupervisor, type Supervisor } from "./supervisor.ts";
+import type { Intent } from "./tested/tested.ts";
 import type { CallWatch } from "./call-watch.ts";
 import { CHECK_NAMES, type CheckLevels } from "../../engine/contract/built-in-checks.ts";
 import type { FileCoverage } from "../../engine/contract/code-coverage.ts";
@@ -45,6 +46,8 @@ export interface Deployment {
   readonly generated?: (clients: StartedInstance, plan: Plan, memory: object) => Generated;
   /** The backends, by the name of their service. */
   readonly backends: ReadonlyMap<string, BackendMachine>;
+  /** What only a generated workload knows. */
+  readonly generatedIntent?: Partial<Intent>;
   readonly recordsCalls: boolean;
   readonly checks: CheckLevels;
   readonly audit: string | undefined;
@@ -53,13 +56,15 @@ export interface Deployment {
 
 export function createServiceHost(
   deployment: Deployment,
+  intent: Intent,
   plan: Plan,
   traced?: CallSink,
   extras: Extras = {},
 ): Host {
   requireMachines(deployment, plan);
   const { file, machines, programs, clients: clientProgram, backends, audit, variants } = deployment;
-  const variant = variants[policyName(plan.policy).slice(file.length + 1)];
+  const variantName = policyName(plan.policy).slice(file.length + 1);
+  const variant = variants[variantName];
   const antithesis = hasRule(plan, "antithesis-output") && { [OUTPUT_VARIABLE]: OUTPUT_FOLDER };
   const byName = new Map(machines.map((machine) => [machine.name, machine]));
   const instances = new Map<string, StartedInstance>();
@@ -160,10 +165,12 @@ export function createServiceHost(
       }
       if (extras.covers === true)
         endCounting = (await import("./code-counter.ts")).countCode(clientProgram.file);
-      if (calls === undefined && !needsSteps(plan) && checks.length === 0 && extras.covers !== true) return;
+      const isAsked = extras.warns === true || extras.covers === true;
+      if (calls === undefined && !needsSteps(plan) && checks.length === 0 && !isAsked) return;
       const step = needsSteps(plan) ? world.moments.note.bind(world.moments) : undefined;
       watch = (await import("./call-watch.ts")).watchCalls(
-        machines,
+        deployment,
+        intent,
         checks,
         kernel,
         plan,
@@ -205,6 +212,7 @@ export function createServiceHost(
     secrets,
     calls: () => recorded,
     check: (record) => watch?.check(record) ?? [],
+    tested: (record) => (extras.warns === true ? watch?.tested(record, variantName) : undefined),
     coverage: () => code && { code, calls: watch?.kinds() ?? [] },
     stepOf: (noted) => notedStep(noted, (stepSecrets ??= secrets())),
     end() {

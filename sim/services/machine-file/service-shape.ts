@@ -200,6 +200,7 @@ const systemSchema = z.looseObject({
     .optional(),
   recordsCalls: z.boolean().optional(),
   clientsWait: z.boolean().optional(),
+  isReadOnly: z.boolean().optional(),
   survives: z.array(z.literal("disk-loss")).optional(),
   variants: z.record(z.string(), z.looseObject({ env: environment.optional() })).optional(),
   invariants: z

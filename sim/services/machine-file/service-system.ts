@@ -141,6 +141,8 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
   readonly survives?: readonly "disk-loss"[];
   /** Whether clients wait while no machine of the first service is up. Otherwise their operations are refused. Default: true. */
   readonly clientsWait?: boolean;
+  /** True if no write is meant to succeed. Otherwise a campaign in which clients write, and always in vain, fails. */
+  readonly isReadOnly?: boolean;
   /** Makes built-in checks failures or turns them off, as `{ "no-leaks": "fail" }`. By default they warn. */
   readonly checks?: CheckLevels;
   /** Whether invariants get `calls`. It makes every run slower. */

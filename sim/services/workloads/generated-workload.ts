@@ -59,6 +59,8 @@ export interface GeneratedWorkload {
     Record<string, { readonly weight: number; readonly input?: (draw: Draw) => Data }>
   >;
   readonly invariants: readonly Invariant[];
+  /** Those of them that have nothing to judge, as the run without faults has shown. */
+  readonly idleChecks: (variant: string) => readonly string[];
   /** What the run without faults has shown, one line each. */
   readonly notes: readonly string[];
   readonly planning: Pick<Workload, "complete" | "shrinkInput">;

@@ -10,6 +10,7 @@ import { count, counted, rate, span } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
 import { indented, wrap } from "../text/wrap.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
+import { testedLines } from "./tested.ts";
 
 const INDENT = "  ";
 
@@ -121,7 +122,7 @@ export interface SummarizedProblems extends Pick<BaselineComparison, "news" | "k
   readonly missing?: string | null;
 }
 
-/** One line that says how the campaign ended. */
+/** The last line says how the campaign ended. For services, those before it say what was tested. */
 export function campaignSummary(
   report: CampaignReport,
   { news, known, keptPlans, missing = null }: SummarizedProblems,
@@ -152,5 +153,6 @@ export function campaignSummary(
       : style.good(`OK: no unexpected violation${old}`);
   const why = missing ?? (report.stoppedBy === null ? null : STOPPED[report.stoppedBy]);
   const partial = why === null ? "" : style.notable(`PARTIAL, ${why}; `);
-  return `${partial}${verdict}; ${figures}`;
+  const tested = testedLines(rows).flatMap((line) => wrap(visible(line), page.width));
+  return [...tested, `${partial}${verdict}; ${figures}`].join("\n");
 }

@@ -11,6 +11,7 @@ import { coverageSection } from "./coverage-html.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { gatesSection, recoveriesSection, rowsTable } from "./index-tables.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
+import { testedLines } from "./tested.ts";
 import { isFailure, verdictText } from "./verdict.ts";
 
 export interface IndexPageOptions {
@@ -53,6 +54,7 @@ ${listed.map((group) => article(group, document, options)).join("\n")}</details>
       list("New problems", news, true),
       list("Known problems", known, true),
       list("Gone since the baseline", vanished, true),
+      testedSection(document),
       `<section class="card"><h2>Scenarios and policies</h2>${rowsTable(document, findings)}</section>`,
       gatesSection(document),
       coverageSection(document),
@@ -66,6 +68,13 @@ ${listed.map((group) => article(group, document, options)).join("\n")}</details>
 function withoutPages(findings: readonly Finding[], { linkOf }: IndexPageOptions): string {
   if (findings.length === 0 || findings.some((finding) => linkOf(pageFileName(finding)) !== null)) return "";
   return `<p class="quiet">There are no HTML reports of single runs: <code>cache-sim run --html</code> writes them, and the lines below show the runs in a terminal.</p>`;
+}
+
+function testedSection({ rows }: CampaignDocument): string {
+  const lines = testedLines(rows).map((line) => `<p>${text(line)}</p>`);
+  return lines.length === 0
+    ? ""
+    : `<section class="card"><h2>What was tested</h2>${lines.join("\n")}</section>`;
 }
 
 function keptPlans({ keptPlans: plans }: CampaignDocument): string {

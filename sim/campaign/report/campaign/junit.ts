@@ -3,6 +3,7 @@ import type { Finding } from "../../search/findings.ts";
 import type { CampaignDocument, KeptPlan } from "../../search/document/document.ts";
 import { type Case, casesOf, caseText, SKIPPED } from "./cases.ts";
 import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
+import { testedLines } from "./tested.ts";
 
 /**
  * JUnit XML as Jenkins, GitHub actions and GitLab read it: a suite for each scenario, a case for each policy and
@@ -11,11 +12,13 @@ import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 export function junitXml(document: CampaignDocument, comparison: BaselineComparison): string {
   const cases = casesOf(document, comparison);
   const suites = [...new Set(cases.map(({ scenario }) => scenario))];
+  const tested = testedLines(document.rows);
   const lines = suites.flatMap((scenario) => {
     const own = cases.filter((each) => each.scenario === scenario);
     return [
       `  <testsuite name="${attribute(scenario)}" ${counts(own)} time="${secondsOf(document, scenario)}">`,
       ...own.flatMap((each) => testcase(each)),
+      ...(tested.length === 0 ? [] : [`    <system-out>${content(tested.join("\n"))}</system-out>`]),
       "  </testsuite>",
     ];
   });

@@ -11,6 +11,7 @@ import { expectationRows, verdictWord } from "./expectations.ts";
 import { fit } from "./fit.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
+import { testedLines } from "./tested.ts";
 import { verdictText } from "./verdict.ts";
 import { campaignWarnings } from "./warnings.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
@@ -100,6 +101,9 @@ function summaryOf(document: CampaignDocument, comparison: BaselineComparison, s
     "",
     ...gateTable(document, rowsMax),
     ...coverageTable(document, listedMax),
+    ...testedLines(document.rows)
+      .slice(0, listedMax)
+      .flatMap((line) => [cell(line), ""]),
   ].join("\n");
 }
 

@@ -7,6 +7,7 @@ import { listedFindings } from "./listed-findings.ts";
 import { junitXml } from "./junit.ts";
 import { markdownSummary } from "./markdown.ts";
 import type { OutputFormat } from "./output-formats.ts";
+import { listedTested } from "./tested.ts";
 import { tapText } from "./tap.ts";
 import { listedWarnings } from "./check-warnings.ts";
 import { lcovText } from "./code-coverage.ts";
@@ -25,10 +26,12 @@ export function renderOutput(
   switch (format) {
     case "json": {
       const warnings = listedWarnings(document.rows);
+      const tested = listedTested(document.rows);
       return documentText({
         ...document,
         findings: listedFindings(document, comparison),
         ...(warnings.length > 0 && { warnings }),
+        ...(tested.length > 0 && { tested }),
       });
     }
     case "junit":

@@ -4,6 +4,7 @@ import { visible } from "../text/visible.ts";
 import { casesOf, caseText, findingCommand, SKIPPED } from "./cases.ts";
 import { groupSeeds } from "./group-text.ts";
 import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
+import { testedLines } from "./tested.ts";
 
 /** The Test Anything Protocol, version 14 (testanything.org): a point for each policy and promise. */
 export function tapText(document: CampaignDocument, comparison: BaselineComparison): string {
@@ -44,6 +45,7 @@ export function tapText(document: CampaignDocument, comparison: BaselineComparis
     ...lines,
     ...kept,
     ...stopped,
+    ...testedLines(document.rows).map((line) => `# ${visible(line)}`),
     "",
   ].join("\n");
 }

@@ -3,6 +3,7 @@ import { FEATURES_KEPT } from "../../search/behaviour-tally.ts";
 import { untestedFindings } from "../../search/findings.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
+import { mergeTested } from "../../../engine/contract/tested.ts";
 import type { Page } from "../text/page.ts";
 import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
@@ -20,9 +21,19 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
   const unanswered = [...new Set(rows.map(({ policy }) => policy))].flatMap((policy) => {
     const own = rows.filter((row) => row.policy === policy);
     const answered = namesOf("answered", own);
-    const names = [...namesOf("asked", own)].filter((name) => !answered.has(name));
-    if (names.length === 0) return [];
-    return `Never succeeded under ${subjectName(policy)}: ${names.join(", ")}; replay a seed with --log all to see why`;
+    const {
+      refused = [],
+      worked = [],
+      backendWrites = [],
+      backendAccepted = [],
+    } = own.map(({ tally }) => tally.tested).reduce(mergeTested) ?? {};
+    const names = new Set([
+      ...[...namesOf("asked", own)].filter((name) => !answered.has(name)),
+      ...refused.filter((name) => !worked.includes(name)),
+      ...backendWrites.filter((name) => !backendAccepted.includes(name)),
+    ]);
+    if (names.size === 0) return [];
+    return `Never succeeded under ${subjectName(policy)}: ${[...names].join(", ")}; replay a seed with --log all to see why`;
   });
   const unreachable = [...namesOf("unreachable", rows)].slice(0, UNREACHABLE_MAX);
   return [

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { parseBound } from "../../../engine/check/measures/bounds.ts";
+import { TESTED_LISTS } from "../../../engine/contract/tested.ts";
 import { FINDING_KINDS } from "../findings.ts";
 import { DOCUMENT_KIND, DOCUMENT_VERSION } from "./document.ts";
 
@@ -127,6 +128,15 @@ const tally = z.strictObject({
   ),
   untested: problems(text).optional().describe("Runs that tested nothing, by the reason."),
   warnings: problems(text).optional().describe("What the built-in checks of programs warn of."),
+  tested: z
+    .strictObject(
+      Object.fromEntries(
+        Object.entries(TESTED_LISTS).map(([list, what]) => [list, z.array(name).describe(what)]),
+      ),
+    )
+    .optional()
+    .describe("Of services: what the runs with the built-in checks have tested."),
+  startupMs: z.number().optional().describe("How long the system takes to start, if plans waited for that."),
   code: z
     .array(
       z.strictObject({
@@ -231,6 +241,21 @@ export const documentSchema = z
       )
       .optional()
       .describe("The warnings of built-in checks, each once; made from the rows."),
+    tested: z
+      .array(
+        z.strictObject({
+          policy: name,
+          operationCount: count,
+          workedCount: count.describe("Operations that succeeded at least once."),
+          writeCount: count.describe("Operations that were seen to write."),
+          workedWriteCount: count,
+          lookedFor: z.array(name).describe("Kinds of bugs."),
+          notLookedFor: z.array(name),
+          invariants: z.array(name).describe("The user's own, which may look for any kind."),
+        }),
+      )
+      .optional()
+      .describe("Of services: what was tested of each variant; made from the rows."),
     timings: z
       .strictObject({ workers: count, elapsedMs: z.number(), busyMs: z.array(z.number()) })
       .describe("All that depends on the machine."),

@@ -38,6 +38,7 @@ export interface CampaignDocument {
   /** For programs that read the report. They are computed from the rows whenever a document is written. */
   readonly findings?: readonly ListedFinding[];
   readonly warnings?: readonly ListedWarning[];
+  readonly tested?: readonly ListedTested[];
   /** Everything that depends on the machine and its load. */
   readonly timings: {
     readonly workers: number;
@@ -82,6 +83,22 @@ export type ListedWarning = Pick<
   ListedFinding,
   "name" | "policy" | "summary" | "seedCount" | "scenario" | "seed" | "replay"
 >;
+
+/** What a campaign has tested of a system of services, or of one of its variants. */
+export interface ListedTested {
+  readonly policy: string;
+  /** How many operations there are, and how many of them succeeded at least once. */
+  readonly operationCount: number;
+  readonly workedCount: number;
+  /** The same of those that were seen to write. */
+  readonly writeCount: number;
+  readonly workedWriteCount: number;
+  /** Kinds of bugs. */
+  readonly lookedFor: readonly string[];
+  readonly notLookedFor: readonly string[];
+  /** The user's own, which may look for any kind. */
+  readonly invariants: readonly string[];
+}
 
 /** One way in which a defect shows, with the seed whose certificate has the fewest operations. */
 export interface ListedFingerprint extends Pick<

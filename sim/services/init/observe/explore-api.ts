@@ -26,6 +26,7 @@ export interface Leads {
   /** Paths to try if no framework tells its routes. */
   readonly paths: readonly string[];
   readonly healthPath: string | undefined;
+  readonly usesGraphql: boolean;
   readonly routes: () => Registered[];
   readonly notes: Set<string>;
 }
@@ -80,14 +81,46 @@ export async function exploreApi(
   for (const route of called)
     if (route.creates !== undefined && !isAccepted(await visit(route))) again.push(route);
   for (const route of called) if (route.creates === undefined || again.includes(route)) await visit(route);
+  const endpoints = leads.usesGraphql ? await graphqlEndpoints(caller, paths) : [];
+  const added = endpoints.filter((path) => description === undefined && !(`POST ${path}` in table));
+  for (const path of endpoints) {
+    table[`POST ${path}`] = { query: "mutation { TODO }" };
+    notes.add(
+      `POST ${path} is a GraphQL API, for which no operations are generated: write its queries and mutations`,
+    );
+  }
   return {
     description,
     table,
     login,
     exclude: excluded.map(({ label }) => label),
-    count: called.length,
+    count: called.length + added.length,
     refusals: caller.refusals,
   };
+}
+
+const GRAPHQL_PATHS = [
+  "/graphql",
+  "/api/graphql",
+  "/v1/graphql",
+  "/api",
+  "/query",
+  "/shop-api",
+  "/admin-api",
+];
+
+/** Servers of GraphQL are mounted as middleware, so no framework knows them as routes. */
+async function graphqlEndpoints(caller: Caller, paths: readonly string[]): Promise<string[]> {
+  const named = paths.filter((path) => /graphql|gql/i.test(path));
+  const found: string[] = [];
+  for (const path of new Set([...named, ...GRAPHQL_PATHS])) {
+    const [route] = routesOf(descriptionOf({ [`POST ${path}`]: null }));
+    const { status, text } = await caller.call(route as Route, { query: "{ __typename }" });
+    const isThere = status !== 0 && status !== 404 && status !== 405;
+    const hasErrors = /^\{\s*"(?:errors|data)"/.test(text) && /graphql/.test(path);
+    if (isThere && (named.includes(path) || hasErrors || /"__typename"\s*:/.test(text))) found.push(path);
+  }
+  return found;
 }
 
 function requestOf({ method, path, schema }: Registered): string {

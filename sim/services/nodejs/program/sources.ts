@@ -1,4 +1,5 @@
 import { isAbsolute } from "node:path";
+import { isOfSimulator } from "../../../engine/files/package-files.ts";
 import { explainLoading } from "./check-program.ts";
 import { requireFile } from "./program-error.ts";
 import { projectFiles } from "./resolve/module-files.ts";
@@ -6,27 +7,31 @@ import { isInstalled } from "./resolve/packages.ts";
 import { resolveInProject } from "./resolve/resolve.ts";
 import { type Node, oxc, parse, walk } from "./transform/syntax.ts";
 
+export interface OwnSource {
+  readonly path: string;
+  readonly text: string;
+  readonly program: Node;
+}
+
 /**
- * The string literals in a program's own files, and not in the packages that it uses.
+ * A program's own files, parsed, without the packages that it uses.
  *
  * @param file where it begins, absolute
  * @throws ProgramError
  */
-export function textsIn(file: string): readonly string[] {
+export function ownSources(file: string): readonly OwnSource[] {
   requireFile(file);
-  const sources = new Set<string>();
-  const texts = new Set<string>();
+  const sources = new Map<string, OwnSource>();
   function add(path: string): void {
     const text = projectFiles.read(path);
-    sources.add(path);
-    if (path.endsWith(".json")) return;
     const isModule = oxc().parseSync(path, text, { sourceType: "unambiguous" }).module.hasModuleSyntax;
-    walk(parse(path, text, { sourceType: isModule ? "module" : "commonjs" }).program, (node) => {
-      if (node.type === "Literal" && typeof node.value === "string") texts.add(node.value);
+    const { program } = parse(path, text, { sourceType: isModule ? "module" : "commonjs" });
+    sources.set(path, { path, text, program });
+    walk(program, (node) => {
       const specifier = specifierIn(node);
       const found = specifier?.type === "Literal" ? resolveInProject(String(specifier.value), path) : null;
-      if (found === null || !isAbsolute(found) || found.endsWith(".node")) return;
-      if (!isInstalled(found) && !sources.has(found)) add(found);
+      if (found === null || !isAbsolute(found) || /\.(?:node|json)$/.test(found)) return;
+      if (!isInstalled(found) && !isOfSimulator(found) && !sources.has(found)) add(found);
     });
   }
   try {
@@ -34,8 +39,22 @@ export function textsIn(file: string): readonly string[] {
   } catch (error) {
     throw explainLoading(file, error);
   }
+  return [...sources.values()];
+}
+
+/** The string literals in a program's own files. @throws ProgramError */
+export function textsIn(file: string): readonly string[] {
+  const texts = new Set<string>();
+  for (const { program } of ownSources(file))
+    walk(program, (node) => {
+      if (node.type === "Literal" && typeof node.value === "string") texts.add(node.value);
+    });
   return [...texts];
 }
+
+/** Whether a program depends on GraphQL's package, or names GraphQL in a path or an import. @throws ProgramError */
+export const usesGraphql = (file: string): boolean =>
+  resolveInProject("graphql", file) !== null || textsIn(file).some((text) => /^\S*graphql\S*$/i.test(text));
 
 function specifierIn(node: Node): Node | null | undefined {
   if ("importKind" in node && node.importKind === "type") return null;

@@ -1,4 +1,5 @@
 /** A request and its response, as the client has seen them. */
+import { isErrorBody } from "../../calls/error-body.ts";
 import type { Input } from "./inputs.ts";
 import type { Route } from "./routes.ts";
 
@@ -28,7 +29,8 @@ export type Created = Exchange & { readonly created: NonNullable<Exchange["creat
 /** Whether it may alter what exists. */
 export const isChange = ({ route }: Pick<Exchange, "route">): boolean =>
   route.method !== "GET" && (route.creates === undefined || route.isItem);
-export const isSuccess = ({ status }: Exchange): boolean => status >= 200 && status < 300;
+export const isSuccess = ({ status, route, body }: Exchange): boolean =>
+  status >= 200 && status < 300 && (route.method === "GET" || !isErrorBody(body));
 export const isFailure = ({ status }: Exchange): boolean => status === 0 || status >= 500;
 export const isNotFound = ({ status }: Exchange): boolean => status === 404 || status === 410;
 

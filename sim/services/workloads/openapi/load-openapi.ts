@@ -90,6 +90,16 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
       [FINAL_CHECK]: { weight: 0 },
     },
     invariants: OPENAPI_CHECKS.filter((name) => !skip.includes(name)).map(invariantOf),
+    idleChecks(variant) {
+      const { durable, inLists, deletable, healthy } = baselines.get(variant) as Baseline;
+      const judged: Record<OpenapiCheck, number> = {
+        "created-stays-readable": durable.size + inLists.size,
+        "deleted-stays-deleted": deletable.size,
+        "no-lasting-5xx": healthy.size,
+        "responses-fit-schema": checkedSchemas.length,
+      };
+      return OPENAPI_CHECKS.filter((name) => judged[name] === 0);
+    },
     notes: [
       ...noteOf("not fetched, so any value fits", unfollowed),
       ...noteOf("ignored beside a $ref, as OpenAPI 3.0 demands (use allOf)", ignored),

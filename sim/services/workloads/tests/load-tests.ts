@@ -67,6 +67,10 @@ export async function loadTests(given: unknown, context: WorkloadContext): Promi
       [FINAL_TESTS]: { weight: 0 },
     },
     invariants: [testsPassAgain],
+    idleChecks: (variant) =>
+      [...(baselines.get(variant) as Baseline).judges.values()].some(({ size }) => size > 0)
+        ? []
+        : [testsPassAgain.name],
     notes: notesOf(baselines),
     planning: {
       complete: (plan) =>

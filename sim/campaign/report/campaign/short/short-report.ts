@@ -1,4 +1,5 @@
 import type { Plan } from "../../../../engine/contract/plan.ts";
+import { afterStartup } from "../../../../engine/plan/startup.ts";
 import { type BaselineComparison, groupCompared } from "../../../search/document/baseline.ts";
 import {
   type CampaignDocument,
@@ -41,8 +42,15 @@ export interface ShortReportOptions {
  * under the same faults, a few figures, and what to do next.
  */
 export function renderShortReport(options: ShortReportOptions, page: Page): string[] {
-  const { document, comparison, planOf, next } = options;
+  const { document, comparison, next } = options;
   const { rows, campaign } = document;
+  const planOf = (finding: Finding): Plan | null => {
+    const drawn = options.planOf(finding);
+    const row = rows.find(
+      ({ scenario, policy }) => scenario === finding.scenario && policy === finding.policy,
+    );
+    return drawn && afterStartup(drawn, row?.tally.startupMs ?? 0);
+  };
   const findings = documentFindings(document);
   const failures = groupCompared(comparison).news;
   const worst = failures.find(({ finding }) => finding.kind === "violation");

@@ -1,0 +1,64 @@
+/** What a campaign of services has tested, and what not. Every format has it beside its verdict. */
+import { subjectName } from "../../../engine/contract/subject.ts";
+import { mergeTested } from "../../../engine/contract/tested.ts";
+import { BUG_KINDS } from "../../../services/machine-file/tested/bug-kinds.ts";
+import type { ListedTested } from "../../search/document/document.ts";
+import type { CampaignRow } from "../../search/ledger.ts";
+import { count } from "../text/units.ts";
+
+const NAMES_MAX = 8;
+
+/** For each variant, over all scenarios. Nothing for other systems than services. */
+export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
+  return [...new Set(rows.map(({ policy }) => policy))].flatMap((policy) => {
+    const own = rows.filter((row) => row.policy === policy);
+    const tested = own.map(({ tally }) => tally.tested).reduce(mergeTested);
+    if (tested === undefined) return [];
+    const { operations, writes, bugKinds, invariants } = tested;
+    const worked = new Set(tested.worked);
+    const workedOf = (names: readonly string[]): number => names.filter((name) => worked.has(name)).length;
+    const kinds = BUG_KINDS.map(({ name }) => name);
+    return {
+      policy,
+      operationCount: operations.length,
+      workedCount: workedOf(operations),
+      writeCount: writes.length,
+      workedWriteCount: workedOf(writes),
+      lookedFor: kinds.filter((name) => bugKinds.includes(name)),
+      notLookedFor: kinds.filter((name) => !bugKinds.includes(name)),
+      invariants,
+    };
+  });
+}
+
+/** Plain text. A line that is not true of all variants names its own. */
+export function testedLines(rows: readonly CampaignRow[]): string[] {
+  const all = listedTested(rows);
+  return PARTS.flatMap((part) => {
+    const subjects = new Map<string, string[]>();
+    for (const each of all) {
+      const line = part(each);
+      if (line !== null) subjects.set(line, [...(subjects.get(line) ?? []), subjectName(each.policy)]);
+    }
+    return [...subjects].map(([line, names]) =>
+      names.length === all.length ? line : `${line} (${some(names)})`,
+    );
+  });
+}
+
+const PARTS: readonly ((tested: ListedTested) => string | null)[] = [
+  ({ operationCount, workedCount, writeCount, workedWriteCount }) =>
+    `Operations that worked: ${count(workedCount)} of ${count(operationCount)}; ` +
+    (writeCount === 0 ? "no write was seen" : `writes: ${count(workedWriteCount)} of ${count(writeCount)}`),
+  ({ lookedFor, invariants }) =>
+    `Looked for: ${[...lookedFor, ...(invariants.length === 0 ? [] : [`violations of ${some(invariants)}`])].join(", ") || "nothing"}`,
+  ({ notLookedFor, invariants }) =>
+    notLookedFor.length === 0
+      ? null
+      : `Not looked for${invariants.length === 0 ? "" : ", unless your invariants do"}: ${notLookedFor.join(", ")}`,
+];
+
+function some(names: readonly string[]): string {
+  const rest = names.length - NAMES_MAX;
+  return names.slice(0, NAMES_MAX).join(", ") + (rest > 0 ? ` and ${count(rest)} more` : "");
+}

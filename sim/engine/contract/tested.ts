@@ -1,0 +1,46 @@
+/** What runs of services have really tested. Verdicts say it, and fail if it is nothing. */
+
+export const TESTED_LISTS = {
+  operations: "All that clients may call. For existing tests, the kinds of their requests.",
+  worked: "The operations that succeeded at least once.",
+  writes: "The operations that sent a request which should change something.",
+  refused: "The operations that returned a result although the service had refused their request.",
+  successes: "read, write, or both: what succeeded, apart from health checks and signing in.",
+  backendWrites: "The kinds of writes that external services answered.",
+  backendAccepted: "Those that they accepted at least once.",
+  bugKinds: "The kinds of bugs that checks looked for.",
+  invariants: "The user's own invariants that were checked.",
+} as const;
+
+/** Sorted lists of names. That of several runs is their union. */
+export type Tested = Readonly<Record<keyof typeof TESTED_LISTS, readonly string[]>>;
+
+/** Why a run has done no work, although some requests may have succeeded. */
+export interface Blocked {
+  readonly reason: "no-write" | "only-health";
+  readonly title: string;
+  /** The answers, and what to do. */
+  readonly cause: string;
+}
+
+/** Requests may have values in their names. */
+const NAMES_MAX = 2000;
+
+export const sortedNames = (names: Iterable<string>): string[] =>
+  [...new Set(names)].sort().slice(0, NAMES_MAX);
+
+export function mergeTested(a: Tested | undefined, b: Tested | undefined): Tested | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  const lists = Object.keys(TESTED_LISTS) as (keyof Tested)[];
+  return Object.fromEntries(lists.map((list) => [list, sortedNames([...a[list], ...b[list]])])) as Record<
+    keyof Tested,
+    string[]
+  >;
+}
+
+/** Whether what blocked one run is true of all those that `tested` stands for. */
+export function isBlocked(reason: string, tested: Tested | undefined): boolean {
+  if (tested === undefined) return false;
+  if (reason === "no-write") return !tested.successes.includes("write");
+  return reason === "only-health" && tested.successes.length === 0;
+}

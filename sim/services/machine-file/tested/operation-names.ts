@@ -1,0 +1,136 @@
+/** Finds invariants that look for an operation by a name that none has. They match nothing, and so can never fail. */
+import { relative, resolve } from "node:path";
+import type { Violation } from "../../../engine/contract/invariant.ts";
+import { alternatives, editDistance } from "../../../engine/text/suggest.ts";
+import { commandFolder } from "../../nodejs/process/process-replacements.ts";
+import { type OwnSource, ownSources } from "../../nodejs/program/sources.ts";
+import { createLocator, type Node, walk } from "../../nodejs/program/transform/syntax.ts";
+
+const NEAR_MAX = 3;
+
+/** @param file a machine file or an invariant file. Those that it imports are read too */
+export function unknownOperations(file: string, operations: readonly string[]): Violation[] {
+  const sources = ownSources(resolve(file));
+  const unknown = new Map<string, string>();
+  for (const { name, test, source, start } of comparedNames(sources)) {
+    if (
+      unknown.has(name) ||
+      operations.some((each) => (test === "equals" ? each === name : each.includes(name)))
+    )
+      continue;
+    unknown.set(name, `${relative(commandFolder(), source.path)}:${createLocator(source.text)(start)[0]}`);
+  }
+  if (unknown.size === 0) return [];
+  const texts = [...unknown].map(
+    ([name, place]) =>
+      `${place} looks for the operation "${name}", which does not exist; did you mean ${nearNames(name, operations)}?`,
+  );
+  const notes = ["An invariant that finds no operation has nothing to check."];
+  return [{ invariant: "unknown-operation", key: null, summary: texts.join(" "), operations: [], notes }];
+}
+
+/** Generated names are long, such as `post-coupons-id-redeem`, so shared words count before spelling. */
+function nearNames(name: string, operations: readonly string[]): string {
+  const wordsOf = (text: string): string[] => text.toLowerCase().match(/[a-z]{3,}/g) ?? [];
+  const words = wordsOf(name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, " "));
+  const ranked = operations
+    .map((each) => ({
+      each,
+      shared: words.filter((word) => each.toLowerCase().includes(word)).length,
+      distance: editDistance(name.toLowerCase(), each.toLowerCase()),
+    }))
+    .sort((a, b) => b.shared - a.shared || a.distance - b.distance);
+  const near = ranked.filter(({ shared }) => shared === ranked[0]?.shared).slice(0, NEAR_MAX);
+  return alternatives(near.map(({ each }) => `"${each}"`));
+}
+
+interface Compared {
+  readonly name: string;
+  readonly test: "equals" | "contains";
+  readonly source: OwnSource;
+  readonly start: number;
+}
+
+/** The texts that code compares with the field `f`: directly, through a constant, or as the argument of a helper that does. */
+function comparedNames(sources: readonly OwnSource[]): Compared[] {
+  const nodes = sources.flatMap((source) => {
+    const all: { node: Node; source: OwnSource }[] = [];
+    walk(source.program, (node) => all.push({ node, source }));
+    return all;
+  });
+  const found: Compared[] = [];
+  const followed = new Set<Node>();
+  const isNamed = (node: Node | null | undefined, name: string): boolean =>
+    node?.type === "Identifier" && node.name === name;
+
+  /** The innermost function around a use that has a parameter of this name. */
+  function ownerOf(use: Node, name: string, source: OwnSource) {
+    return nodes
+      .flatMap(({ node, source: own }) =>
+        own === source && "params" in node && node.start <= use.start && use.end <= node.end
+          ? (node.params as readonly Node[]).map((parameter, index) => ({ node, parameter, index }))
+          : [],
+      )
+      .findLast(
+        ({ parameter }) =>
+          isNamed(parameter, name) ||
+          (parameter.type === "ObjectPattern" &&
+            parameter.properties.some((each) => isNamed(each.value, name))),
+      );
+  }
+
+  function isField(node: Node, source: OwnSource): boolean {
+    if (node.type === "ChainExpression" || node.type === "TSNonNullExpression")
+      return isField(node.expression, source);
+    if (node.type === "MemberExpression") return !node.computed && isNamed(node.property, "f");
+    // A parameter of that name is more often a file. Any other `f` was taken out of an object.
+    return isNamed(node, "f") && ownerOf(node, "f", source)?.parameter.type !== "Identifier";
+  }
+
+  function follow(node: Node | null | undefined, test: Compared["test"], source: OwnSource): void {
+    if (node === null || node === undefined || followed.has(node)) return;
+    followed.add(node);
+    if (node.type === "Literal" && typeof node.value === "string")
+      found.push({ name: node.value, test, source, start: node.start });
+    else if (node.type === "ArrayExpression") for (const each of node.elements) follow(each, test, source);
+    else if (node.type === "NewExpression" && isNamed(node.callee, "Set"))
+      follow(node.arguments[0], test, source);
+    else if (node.type === "TSAsExpression") follow(node.expression, test, source);
+    if (node.type !== "Identifier") return;
+    const owner = ownerOf(node, node.name, source);
+    if (owner === undefined) {
+      const constants = nodes.filter(
+        (each) => each.node.type === "VariableDeclarator" && isNamed(each.node.id, node.name),
+      );
+      const [only] = constants;
+      if (constants.length === 1 && only?.node.type === "VariableDeclarator")
+        follow(only.node.init, test, only.source);
+      return;
+    }
+    const declaration =
+      nodes.find((each) => each.node.type === "VariableDeclarator" && each.node.init === owner.node)?.node ??
+      owner.node;
+    const helper = "id" in declaration && declaration.id?.type === "Identifier" ? declaration.id.name : "";
+    for (const each of nodes)
+      if (each.node.type === "CallExpression" && isNamed(each.node.callee, helper))
+        follow(each.node.arguments[owner.index], test, each.source);
+  }
+
+  for (const { node, source } of nodes) {
+    if (node.type === "BinaryExpression" && /^[!=]==?$/.test(node.operator)) {
+      if (isField(node.left, source)) follow(node.right, "equals", source);
+      if (isField(node.right, source)) follow(node.left, "equals", source);
+    } else if (node.type === "SwitchStatement" && isField(node.discriminant, source)) {
+      for (const { test } of node.cases) follow(test, "equals", source);
+    } else if (node.type === "CallExpression" && node.callee.type === "MemberExpression") {
+      const { object, property } = node.callee;
+      const [argument] = node.arguments;
+      const calls = (...methods: string[]): boolean => methods.some((method) => isNamed(property, method));
+      if (calls("startsWith", "endsWith", "includes") && isField(object, source))
+        follow(argument, "contains", source);
+      else if (calls("includes", "has") && argument !== undefined && isField(argument, source))
+        follow(object, "equals", source);
+    }
+  }
+  return found;
+}

@@ -1,0 +1,72 @@
+/** What a request of a client is for, and whether the service did it. Read from the wire, so it holds for any client library. */
+import { isErrorBody } from "../../calls/error-body.ts";
+import type { LiveCall } from "../../calls/live-call.ts";
+
+/** `unknown` is a protocol that does not tell. */
+export type Purpose = "health" | "sign-in" | "read" | "write" | "unknown";
+
+export interface ClientRequest {
+  readonly call: LiveCall;
+  readonly purpose: Purpose;
+  readonly isGraphql: boolean;
+  readonly hasSucceeded: boolean;
+}
+
+const HEALTH =
+  /^(?:GET|HEAD) (?:\/[\w.-]+){0,2}?\/(?:_?health[\w-]*|read(?:yz?|iness)|live(?:z|ness)?|alive|ping|status|up|version|metrics|info)(?:\/[\w-]+)?\/?$|^(?:GET|HEAD) \/$/i;
+const SIGN_IN =
+  /\/(?:(?:log|sign)[-_]?(?:in|out|up)|register|authenticate|auth|token|refresh(?:[-_]?token)?)\/?$/i;
+/** These are posted only because they have a body. */
+const POSTED_READ = /^POST .*[/:]_?(?:search|query|find|lookup|validate|preview|ping|echo|health)\/?$/i;
+
+export function clientRequestOf(call: LiveCall): ClientRequest {
+  const graphql = graphqlOf(call);
+  return {
+    call,
+    purpose: graphql ?? purposeOf(call),
+    isGraphql: graphql !== undefined,
+    hasSucceeded: isAccepted(call),
+  };
+}
+
+function purposeOf({ request: { protocol, kind, body = "", access } }: LiveCall): Purpose {
+  if (access === undefined) return protocol === "tcp" || protocol === "websocket" ? "unknown" : "read";
+  const isWrite = access.writes.length > 0;
+  if (protocol !== "http" && protocol !== "http2") return isWrite ? "write" : "read";
+  if (!isWrite) return HEALTH.test(kind) ? "health" : "read";
+  if (!kind.startsWith("POST ")) return "write";
+  if (SIGN_IN.test(kind) || /"password":|(?:^|&)password=/.test(body)) return "sign-in";
+  return POSTED_READ.test(kind) ? "read" : "write";
+}
+
+/** Undefined for what is no GraphQL document. */
+export function graphqlOf({ request: { body } }: LiveCall): Purpose | undefined {
+  if (body?.includes('"query"') !== true) return undefined;
+  const texts = [jsonOf(body)].flat().map((each) => (Object(each) as { readonly query?: unknown }).query);
+  const document = texts.join("\n").replaceAll(/"(?:[^"\\]|\\.)*"|#.*/g, "");
+  if (!/^\s*(?:\{|(?:query|mutation|subscription|fragment)\b)/.test(document)) return undefined;
+  return /(?:^|\})\s*mutation\b/.test(document) ? "write" : "read";
+}
+
+/** An answer counts even if it was lost, since the work was done. */
+export function isAccepted(call: LiveCall): boolean {
+  const { answer, receivedAt, request } = call;
+  if (answer === null) return request.access === undefined && receivedAt !== null;
+  if (answer.isError || isSentToLogin(call)) return false;
+  return !request.protocol.startsWith("http") || !isErrorBody(jsonOf(answer.body));
+}
+
+export function isSentToLogin({ answer }: LiveCall): boolean {
+  return (
+    answer?.status.startsWith("3") === true &&
+    /\b(?:log|sign)[-_]?in\b/i.test(answer.headers?.["location"] ?? "")
+  );
+}
+
+function jsonOf(text = ""): unknown {
+  try {
+    return /^\s*[[{]/.test(text) ? JSON.parse(text) : undefined;
+  } catch {
+    return undefined;
+  }
+}

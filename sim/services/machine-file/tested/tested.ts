@@ -1,0 +1,131 @@
+/** Finds out from the calls of a run what it has tested. */
+import { hasSucceeded } from "../../../engine/check/untested.ts";
+import type { Operation } from "../../../engine/contract/history.ts";
+import type { RunRecord } from "../../../engine/contract/invariant.ts";
+import { isInvariantFile } from "../../../engine/contract/invariant-file.ts";
+import { CLIENTS } from "../../../engine/contract/program-steps.ts";
+import { sortedNames } from "../../../engine/contract/tested.ts";
+import { type CheckedRun, groupBy, isHttp } from "../../calls/checks/checked-run.ts";
+import type { LiveCall } from "../../calls/live-call.ts";
+import { FINAL_ID } from "../../workloads/generated-workload.ts";
+import { blockedIn, type Requests } from "./blocked.ts";
+import { AUDIT, bugKindsOf } from "./bug-kinds.ts";
+import { type ClientRequest, clientRequestOf, isAccepted } from "./requests.ts";
+
+/** What the machine file means to test. */
+export interface Intent {
+  /** The names of all operations, also of those that clients never choose. */
+  readonly declared: readonly string[];
+  /** Null if one operation sends all kinds of requests, as a test file does. These count in its place. */
+  readonly operations: readonly string[] | null;
+  readonly invariants: readonly string[];
+  readonly isReadOnly: boolean;
+  /** The checks of a generated workload that have nothing to judge. */
+  readonly idleChecks: (variant: string) => readonly string[];
+}
+
+interface Seen
+  extends
+    Pick<CheckedRun, "record" | "calls" | "lost" | "programs" | "serviceOf">,
+    Pick<Requests, "usesGraphql" | "hide"> {
+  readonly variant: string;
+  /** The built-in ones that ran. */
+  readonly checks: readonly string[];
+  readonly hasShutdown: boolean;
+}
+
+export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" | "blocked"> {
+  const { record, programs, serviceOf, hide } = seen;
+  const { plan, history, assertions = [] } = record;
+  const calls = seen.calls.filter(
+    (call) => call.request.isHousekeeping !== true && call.end?.fate !== "refused",
+  );
+  const ofClients = calls.filter(({ from }) => from === CLIENTS).map(clientRequestOf);
+  const ofPrograms = calls.filter(({ from, to }) => programs.has(from) && to !== CLIENTS);
+  const succeeded = new Set(ofClients.flatMap(({ purpose, hasSucceeded }) => (hasSucceeded ? purpose : [])));
+  const attempts =
+    intent.operations === null ? attemptsByKind(ofClients, hide) : attemptsByOperation(history, ofClients);
+  const namesOf = (test: (attempt: Attempt) => boolean): string[] =>
+    sortedNames(attempts.filter(test).map(({ name }) => name));
+
+  const external = ofPrograms.filter(
+    (call) =>
+      isHttp(call) &&
+      !programs.has(call.to) &&
+      call.answer !== null &&
+      clientRequestOf(call).purpose === "write",
+  );
+  const kindsOf = (list: readonly LiveCall[]): string[] =>
+    sortedNames(list.map(({ request, to }) => hide(`${request.kind} to ${serviceOf(to)}`)));
+
+  const late = history.filter(({ callUs }) => callUs >= plan.phases.settleMs * 1000);
+  const hasAudit = plan.invariants.includes("operations-end") && late.some(({ id }) => id !== FINAL_ID);
+  const idle = intent.idleChecks(seen.variant);
+  const ran = [
+    ...plan.invariants.filter((name) => !idle.includes(name)),
+    ...seen.checks,
+    ...(hasAudit ? [AUDIT] : []),
+  ];
+  const blocked = intent.isReadOnly ? null : blockedIn({ ...seen, ofClients, ofPrograms });
+  return {
+    tested: {
+      operations: sortedNames([...(intent.operations ?? []), ...attempts.map(({ name }) => name)]),
+      worked: namesOf(({ hasWorked }) => hasWorked),
+      writes: namesOf(({ isWrite }) => isWrite),
+      refused: namesOf(({ hasResult, hasWorked }) => hasResult && !hasWorked),
+      successes: [
+        ...((["read", "sign-in"] as const).some((purpose) => succeeded.has(purpose)) ? ["read"] : []),
+        ...((["write", "unknown"] as const).some((purpose) => succeeded.has(purpose)) ? ["write"] : []),
+      ],
+      backendWrites: kindsOf(external),
+      backendAccepted: kindsOf(external.filter(isAccepted)),
+      bugKinds: sortedNames(
+        bugKindsOf(ran, {
+          write: succeeded.has("write"),
+          "final-check": late.some(({ id, result }) => id === FINAL_ID && result === "ok"),
+          "call-after-faults": plan.faults.length > 0 && late.length > 0,
+          assertion: assertions.some(({ status }) => status !== "declared"),
+          "backend-call": ofPrograms.length > 0,
+          "lost-connection": ofPrograms.some((call) => !isHttp(call) && seen.lost.has(call.connection)),
+          shutdown: seen.hasShutdown,
+        }),
+      ),
+      invariants: sortedNames(
+        plan.invariants.filter((name) => intent.invariants.includes(name) || isInvariantFile(name)),
+      ),
+    },
+    ...(blocked !== null && { blocked: { ...blocked, cause: hide(blocked.cause) } }),
+  };
+}
+
+interface Attempt {
+  readonly name: string;
+  readonly isWrite: boolean;
+  /** Whether the history calls it a success. */
+  readonly hasResult: boolean;
+  readonly hasWorked: boolean;
+}
+
+function attemptsByKind(requests: readonly ClientRequest[], hide: Requests["hide"]): Attempt[] {
+  return [...groupBy(requests, ({ call }) => call.request.kind)].map(([kind, all]) => ({
+    name: hide(kind),
+    isWrite: all.some(({ purpose }) => purpose === "write"),
+    hasResult: false,
+    hasWorked: all.some(({ hasSucceeded }) => hasSucceeded),
+  }));
+}
+
+/** An operation may return a result without looking at the status, so the answer to its main request decides too. */
+function attemptsByOperation(history: readonly Operation[], requests: readonly ClientRequest[]): Attempt[] {
+  const byOperation = groupBy(requests, ({ call }) => call.activity);
+  return history
+    .filter(({ id, output }) => id !== FINAL_ID && !("skipped" in Object(output) && !byOperation.has(id)))
+    .map((operation) => {
+      const own = byOperation.get(operation.id) ?? [];
+      const writes = own.filter(({ purpose }) => purpose === "write");
+      const main = writes.length > 0 ? writes : own.slice(-1);
+      const hasResult = hasSucceeded(operation);
+      const hasWorked = hasResult && (main.length === 0 || main.some((each) => each.hasSucceeded));
+      return { name: operation.f ?? operation.kind, isWrite: writes.length > 0, hasResult, hasWorked };
+    });
+}

@@ -1,0 +1,191 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import type { CampaignDocument } from "../../../sim/campaign/search/document/document.ts";
+import { checkScenario } from "../../../sim/campaign/testing/check-scenario.ts";
+import { isErrorBody } from "../../../sim/services/calls/error-body.ts";
+import { machineFileLoader } from "../../../sim/services/machine-file/service-file.ts";
+import { unknownOperations } from "../../../sim/services/machine-file/tested/operation-names.ts";
+import { cli, emptyFolder, linesOf } from "../../support/cli.ts";
+
+const SERVER = `import { createServer } from "node:http";
+const { MODE } = process.env;
+createServer(async (request, response) => {
+  const send = (status, body, headers) => response.writeHead(status, { "content-type": "application/json", ...headers }).end(JSON.stringify(body));
+  if (request.url === "/health" || request.url === "/login") return send(200, {});
+  if (request.url === "/graphql") return send(200, { errors: [{ message: "Not authorized" }], data: null });
+  if (request.url !== "/notes") return send(404, {});
+  if (request.method === "GET") return send(200, []);
+  if (MODE === "forbidden") return send(403, { error: "no application id" });
+  if (MODE === "redirected") return send(302, {}, { location: "/login" });
+  if (MODE !== "standIn" && MODE !== "swallowed") return send(201, {});
+  const { ok } = await fetch("http://payments/charges", { method: "POST" });
+  send(ok || MODE === "swallowed" ? 201 : 502, {});
+}).listen(80);
+`;
+
+const SCENARIO = `name: brief
+story: A few requests.
+workload: { clients: 3, operations: 6 }
+phases: { safety: 2s, settle: 1s, audit: 3s }
+`;
+
+const MODES = ["forbidden", "redirected", "standIn", "swallowed", "mutation", "uncalled", "reading", "sound"];
+
+/** No operation looks at the status. */
+const BY_HAND = `import { defineSystem, http, program } from "cache-sim/node";
+const ask = async (path, init) => void (await fetch("http://api" + path, init));
+const post = (path, body) => ask(path, { method: "POST", body: JSON.stringify(body) });
+const { MODE } = process.env;
+export const system = defineSystem({
+  machines: {
+    api: program("./server.mjs"),
+    payments: http({ routes: { "POST /charges": () => new Response("unknown key", { status: 401 }) }, trouble: {} }),
+  },
+  operations: {
+    health: { run: () => ask("/health") },
+    addNote: {
+      async run() {
+        if (MODE === "uncalled") return ask("/health");
+        if (MODE === "reading") return ask("/notes");
+        await post("/login", {});
+        return MODE === "mutation" ? post("/graphql", { query: "mutation { add }" }) : post("/notes", {});
+      },
+    },
+  },
+  invariants: { "no-doubles": ({ history }) => history.filter(({ f }) => f === "add").map(({ id }) => id) },
+  variants: Object.fromEntries(${JSON.stringify(MODES)}.map((MODE) => [MODE, { summary: MODE, env: { MODE } }])),
+});`;
+
+function project(files: Record<string, string>): string {
+  const cwd = emptyFolder();
+  for (const [name, text] of Object.entries({ "server.mjs": SERVER, "brief.yaml": SCENARIO, ...files }))
+    writeFileSync(join(cwd, name), text);
+  return cwd;
+}
+
+const RUN = ["run", "brief.yaml", "--system", "./api.sim.ts", "--workers", "1"];
+
+test("a service of which no write succeeds is untested, and every format says what was tested", async () => {
+  const cwd = project({ "api.sim.ts": BY_HAND });
+  const ran = await cli([...RUN, "--seed", "1", "--shard", "1/1", "--output", "json=part.json"], { cwd });
+  expect(ran.code, ran.stderr).toBe(1);
+  const formats = ["json", "markdown", "junit", "html", "tap"];
+  const outputs = formats.flatMap((format) => ["--output", `${format}=all.${format}`]);
+  const merged = await cli(["merge", "part.json", ...outputs], { cwd });
+  expect(merged.code, merged.stderr).toBe(1);
+
+  const read = (format: string): string => readFileSync(join(cwd, `all.${format}`), "utf8");
+  const { findings = [], tested = [], warnings = [] } = JSON.parse(read("json")) as CampaignDocument;
+  expect(
+    Object.fromEntries(
+      findings.map(({ policy, name, summary }) => [policy.split("#")[1], `${name}: ${summary}`]),
+    ),
+  ).toEqual({
+    forbidden: expect.stringMatching(
+      /^no-write: No write succeeded, apart from signing in: POST \/notes got HTTP 403 \{"error":"no application id"\}\. Give the clients the credentials/,
+    ),
+    redirected: expect.stringMatching(/^no-write: .*POST \/notes got HTTP 302.*credentials/),
+    standIn: expect.stringMatching(
+      /^no-write: .*got HTTP 502 \{\}; api sent POST \/charges to payments, and got HTTP 401 unknown key\. Make payments answer/,
+    ),
+    mutation: expect.stringMatching(
+      /^no-write: .*POST \/graphql got HTTP 200 \{"errors":.*Not authorized.*GraphQL documents/,
+    ),
+    uncalled: expect.stringMatching(
+      /^only-health: Only health checks succeeded: the service has a GraphQL API, which was never called/,
+    ),
+  });
+  expect(tested.find(({ policy }) => policy.endsWith("#forbidden"))).toMatchObject({
+    operationCount: 2,
+    workedCount: 1,
+    writeCount: 1,
+    workedWriteCount: 0,
+    lookedFor: ["uncaught errors", "leaks"],
+    notLookedFor: expect.arrayContaining(["lost writes", "races", "failure to recover", "duplicate effects"]),
+    invariants: ["no-doubles"],
+  });
+  expect(tested.find(({ policy }) => policy.endsWith("#swallowed"))).toMatchObject({
+    lookedFor: expect.arrayContaining(["duplicate effects"]),
+  });
+  expect(warnings[0]).toMatchObject({
+    name: "unknown-operation",
+    summary: 'api.sim.ts:21 looks for the operation "add", which does not exist; did you mean "addNote"?',
+  });
+  expect(ran.stdout).toContain("Never succeeded under swallowed: POST /charges to payments;");
+  for (const text of [ran.stdout, merged.stdout]
+    .map((each) => linesOf(each).slice(-14).join("\n"))
+    .concat(formats.slice(1).map(read))) {
+    expect(text).toContain("Operations that worked: 2 of 2; writes: 1 of 1 (swallowed, sound)");
+    expect(text).toContain("Not looked for, unless your invariants do: lost writes");
+  }
+  expect(linesOf(ran.stdout).at(-1)).toMatch(/^FAILED: 5 unexpected problems;/);
+});
+
+test("init fails on a GraphQL API that it cannot call, and so does a run of its file", async () => {
+  const cwd = project({ "package.json": '{ "name": "api", "scripts": { "start": "node server.mjs" } }' });
+  writeFileSync(
+    join(cwd, "server.mjs"),
+    SERVER.replace('request.method === "GET") return send(200, [])', "true) return send(404, {})"),
+  );
+  const { code, stdout } = await cli(["init"], { cwd });
+  expect(stdout).toMatch(
+    /It does not work yet:\n.*No write succeeded.*POST \/graphql got HTTP 200 .*Not authorized/,
+  );
+  expect(code).toBe(1);
+  const ran = await cli([...RUN, "--seed", "1"], { cwd });
+  expect(ran.stdout).toMatch(/nothing was tested.*\n +No write succeeded/);
+  expect(ran.code).toBe(1);
+});
+
+test("a test of the user's fails too, unless the service is meant to refuse writes", async () => {
+  const fileOf = (more: string): string => `import { defineSystem, program, routes } from "cache-sim/node";
+export const system = defineSystem({
+  machines: { api: program("./server.mjs", { env: { MODE: "forbidden" } }) },
+  operations: routes({ "GET /notes": null, "POST /notes": { text: "string" } }), ${more}
+});`;
+  const cwd = project({ "api.sim.ts": fileOf(""), "replica.sim.ts": fileOf("isReadOnly: true") });
+  const registry = { systems: [], invariants: [], loaders: [machineFileLoader] };
+  const check = (file: string) =>
+    checkScenario(registry, cwd, join(cwd, "brief.yaml"), {
+      system: join(cwd, file),
+      seeds: 1,
+      failingPlans: "never",
+    });
+  expect(await check("api.sim.ts")).toMatch(
+    /tested nothing.*\n +No write succeeded: POST \/notes got HTTP 403/,
+  );
+  expect(await check("replica.sim.ts")).toBeNull();
+});
+
+test.each([
+  [{ errors: [{ message: "no" }] }, true],
+  [{ data: { add: null }, errors: [{ message: "no" }] }, true],
+  [{ jsonrpc: "2.0", id: 1, error: { code: -32601 } }, true],
+  [{ success: false, message: "no" }, true],
+  [{ data: { add: { id: 1 }, other: null }, errors: [{ message: "partly" }] }, false],
+  [{ id: 7, error: "the job failed" }, false],
+  [{ errors: [] }, false],
+  [{ error: null }, false],
+  [[], false],
+])("%j with status 200 is an error: %s", (body, isError) => {
+  expect(isErrorBody(body)).toBe(isError);
+});
+
+test.each([
+  ['history.filter((op) => op.f === "redeem")', true],
+  ['history.filter(({ f }) => "redeem" !== f)', true],
+  ['for (const { f } of history) switch (f) { case "redeem": }', true],
+  ['history.filter((op) => ["redeem", "get-coupons"].includes(op.f))', true],
+  ['const NAME = "redeem"; history.filter((op) => op?.f == NAME)', true],
+  ['const all = (list, name) => list.filter(({ f }) => f === name); all(history, "redeem")', true],
+  ['history.filter((op) => op.f.endsWith("redeem"))', false],
+  ['history.filter((op) => op.f === "get-coupons")', false],
+  ['files.filter((f) => f === "redeem")', false],
+])("%s names an operation that does not exist: %s", (code, isUnknown) => {
+  const file = join(project({ "invariant.ts": code }), "invariant.ts");
+  const found = unknownOperations(file, ["get-coupons", "post-coupons", "post-coupons-id-redeem"]);
+  const warning =
+    /:1 looks for the operation "redeem", which does not exist; did you mean "post-coupons-id-redeem"\?$/;
+  expect(found.map(({ summary }) => summary)).toEqual(isUnknown ? [expect.stringMatching(warning)] : []);
+});
