@@ -18,7 +18,7 @@ createServer(async (request, response) => {
   if (request.method === "GET") return send(200, []);
   if (MODE === "forbidden") return send(403, { error: "no application id" });
   if (MODE === "redirected") return send(302, {}, { location: "/login" });
-  if (MODE !== "standIn" && MODE !== "swallowed") return send(201, {});
+  if (MODE !== "stand-in" && MODE !== "swallowed") return send(201, {});
   const { ok } = await fetch("http://payments/charges", { method: "POST" });
   send(ok || MODE === "swallowed" ? 201 : 502, {});
 }).listen(80);
@@ -30,7 +30,7 @@ workload: { clients: 3, operations: 6 }
 phases: { safety: 2s, settle: 1s, audit: 3s }
 `;
 
-const MODES = ["forbidden", "redirected", "standIn", "swallowed", "mutation", "uncalled", "reading", "sound"];
+const MODES = ["forbidden", "redirected", "stand-in", "swallowed", "mutation", "uncalled", "reading", "sound"];
 
 /** No operation looks at the status. */
 const BY_HAND = `import { defineSystem, http, program } from "cache-sim/node";
@@ -86,7 +86,7 @@ test("a service of which no write succeeds is untested, and every format says wh
       /^no-write: No write succeeded, apart from signing in: POST \/notes got HTTP 403 \{"error":"no application id"\}\. Give the clients the credentials/,
     ),
     redirected: expect.stringMatching(/^no-write: .*POST \/notes got HTTP 302.*credentials/),
-    standIn: expect.stringMatching(
+    "stand-in": expect.stringMatching(
       /^no-write: .*got HTTP 502 \{\}; api sent POST \/charges to payments, and got HTTP 401 unknown key\. Make payments answer/,
     ),
     mutation: expect.stringMatching(
