@@ -85,8 +85,8 @@ VERDICTS
   untested  the runs did not use the policy, or skipped all operations
   FAILED    a broken promise, a run that could not end, a run that differed when
             it was repeated (the campaign repeats some seeds), or a campaign
-            that tested nothing: no operation succeeded, every answer was 4xx,
-            or a service never listened`,
+            that tested nothing: no operation or no write succeeded, or a
+            service never listened`,
   outro: `EXAMPLES
   cache-sim run
   cache-sim run --full

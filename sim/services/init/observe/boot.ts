@@ -50,7 +50,7 @@ const definitionOf = (file: string, machines: object): Program => ({
 
 function machineOf(draft: Draft, backend: Backend, cache: CacheMaker): Machine {
   const { maker, settings } = backendCall(draft, backend);
-  return maker === "cache" ? cache(settings as object) : ({ [maker]: settings } as unknown as Machine);
+  return maker === "cache" ? cache(settings) : ({ [maker]: settings } as unknown as Machine);
 }
 
 /** Gives up seeds, then one way to migrate after another, then the backend itself. */
