@@ -2,7 +2,10 @@ import { buildCommand } from "@stricli/core";
 import type { CheckFlags } from "../commands/check-command.ts";
 import type { CliContext } from "../context.ts";
 import type { HelpText } from "../help-text.ts";
-import { parseMemory, parseMillis, parseSteps } from "../parse/parse-check-flags.ts";
+import { wholeNumber } from "../parse/whole-number.ts";
+
+const parseSteps = limit(1_000_000_000, "steps");
+const parseMemory = limit(1_048_576, "MiB");
 
 export const checkHelp: HelpText = {
   intro: `Checks whether recorded histories of any system are linearizable. Each key is an
@@ -201,3 +204,14 @@ export const check = buildCommand<CheckFlags, string[], CliContext>({
   },
   loader: () => import("../commands/check-command.ts"),
 });
+
+function parseMillis(text: string): number {
+  const ms = Number(text);
+  if (text.trim() === "" || !Number.isFinite(ms) || ms < 0) throw new Error("expected milliseconds, as in 5");
+  return ms;
+}
+
+/** Large limits may be written as `1,000,000`, `1_000_000` or `1e6`. */
+function limit(max: number, unit: string): (text: string) => number {
+  return (text) => wholeNumber(1, max, unit)(String(Number(text.replaceAll(/[_,]/g, ""))));
+}

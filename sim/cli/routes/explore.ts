@@ -2,7 +2,6 @@ import { buildCommand } from "@stricli/core";
 import type { ExploreFlags } from "../commands/explore-command.ts";
 import type { CliContext } from "../context.ts";
 import { type HelpText } from "../help-text.ts";
-import { parsePrecision } from "../parse/parse-precision.ts";
 import { wholeNumber } from "../parse/whole-number.ts";
 import { workers } from "./campaign-parameters.ts";
 
@@ -73,3 +72,11 @@ export const explore = buildCommand<ExploreFlags, string[], CliContext>({
   },
   loader: () => import("../commands/explore-command.ts"),
 });
+
+/** A share such as 5% or 0.05. */
+function parsePrecision(input: string): number {
+  const groups = /^\s*(?<number>\d+(?:\.\d+)?)\s*(?<percent>%?)\s*$/.exec(input)?.groups;
+  const share = Number(groups?.["number"]) / (groups?.["percent"] === "%" ? 100 : 1);
+  if (!(share > 0 && share <= 1)) throw new Error("expected a share above 0, such as 5%");
+  return share;
+}

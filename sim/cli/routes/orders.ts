@@ -3,7 +3,7 @@ import type { OrdersFlags } from "../commands/orders-command.ts";
 import type { CliContext } from "../context.ts";
 import { EXIT_CODES, type HelpText } from "../help-text.ts";
 import { parseTimeBudget } from "../parse/parse-budget.ts";
-import { parseOperationCount } from "../parse/parse-operation-count.ts";
+import { OPERATIONS_MAX } from "../../experiments/orders/scope.ts";
 import { parseShard } from "../parse/parse-shard.ts";
 import { policy, systemFile, variant } from "./parameters.ts";
 
@@ -90,3 +90,15 @@ export const orders = buildCommand<OrdersFlags, [], CliContext>({
   },
   loader: () => import("../commands/orders-command.ts"),
 });
+
+function parseOperationCount(input: string): number {
+  const count = /^\d$/.test(input.trim()) ? Number(input) : 0;
+  if (count < 1 || count > OPERATIONS_MAX) {
+    const reason =
+      Number(input) > OPERATIONS_MAX
+        ? `: a row has ${OPERATIONS_MAX} at most, because more have too many orders`
+        : "";
+    throw new Error(`expected 1 to ${OPERATIONS_MAX} operations${reason}`);
+  }
+  return count;
+}

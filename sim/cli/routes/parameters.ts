@@ -1,4 +1,3 @@
-import { parseRelease } from "../parse/parse-release.ts";
 import { parseStrategy } from "../parse/parse-strategy.ts";
 import { parseSeed } from "../parse/parse-seeds.ts";
 import { wholeNumber } from "../parse/whole-number.ts";
@@ -105,3 +104,12 @@ export const whichFailure = {
   placeholder: "NAME",
   optional: true,
 } as const;
+
+/** "old=../old-release": a name, and where that release is. */
+function parseRelease(input: string): readonly [name: string, path: string] {
+  const [, name, path] = /^([A-Za-z0-9][A-Za-z0-9._-]{0,63})=(.+)$/s.exec(input.trim()) ?? [];
+  if (name === undefined || path === undefined) {
+    throw new Error("expected NAME=PATH, such as old=../old-release");
+  }
+  return [name, path];
+}

@@ -3,7 +3,6 @@ import type { ShrinkFlags } from "../commands/shrink-command.ts";
 import type { CliContext } from "../context.ts";
 import { type HelpText, EXIT_CODES } from "../help-text.ts";
 import { parseRuns, parseTimeBudget } from "../parse/parse-budget.ts";
-import { parseName } from "../parse/parse-name.ts";
 import { file, whichFailure, whichRun } from "./parameters.ts";
 
 export const shrinkHelp: HelpText = {
@@ -103,3 +102,9 @@ export const shrink = buildCommand<ShrinkFlags, [string], CliContext>({
   },
   loader: () => import("../commands/shrink-command.ts"),
 });
+
+/** A name of a file without its folder and its extension. Throws an Error with one line that says what is wrong. */
+function parseName(input: string): string {
+  if (/^[a-z0-9][a-z0-9-]{0,63}$/.test(input)) return input;
+  throw new Error("expected a name of small letters, digits and '-', such as lost-update");
+}

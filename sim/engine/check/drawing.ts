@@ -1,7 +1,10 @@
 import type { HistoryReport } from "./check-history.ts";
-import { findOrder } from "./find-order.ts";
 import type { Data, RecordedOperation } from "./formats/recorded-history.ts";
-import type { Judging } from "./judge-object.ts";
+import { type Judging, prepare } from "./judge-object.ts";
+import { createDepthFirstSearch } from "./model-search/depth-first-search.ts";
+
+/** To be shown to a person, so that it is not worth a long search. */
+const STEPS_MAX = 300_000;
 
 /** Operations on one object, or transactions, as a page draws them: a bar each. */
 export interface Drawing {
@@ -72,4 +75,25 @@ function textOf(f: string, input: Data, output: Data): string {
     parts.push(`→ ${JSON.stringify(output)}`);
   const text = parts.join(" ");
   return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}…` : text;
+}
+
+/**
+ * An order in which the operations on one object may have taken effect.
+ *
+ * @returns null when there is none, or none was found soon
+ */
+function findOrder(operations: readonly RecordedOperation[], judging: Judging): RecordedOperation[] | null {
+  const { model, initial } = judging;
+  const prepared = prepare(operations, judging);
+  const automaton = model.start(initial);
+  const search = createDepthFirstSearch({
+    automaton,
+    operations: prepared.map(({ recorded: { callAt, returnAt }, call }) => ({
+      call: automaton.callNumber(call),
+      callAt,
+      returnAt,
+    })),
+  });
+  if (search.advance(STEPS_MAX)?.kind !== "linearizable") return null;
+  return search.order().map((index) => (prepared[index] as (typeof prepared)[number]).recorded);
 }

@@ -1,9 +1,16 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
+import * as nodeModule from "node:module";
 import { resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { SubjectFileError } from "../contract/subject-file.ts";
-import { useModuleHooks } from "./own-modules/use-hooks.ts";
+import { builtModule } from "../files/package-files.ts";
+import * as hooks from "./own-modules/module-hooks.ts";
+
+/** Since Node 22.15. */
+type RegisterHooks = (hooks: { readonly resolve: unknown; readonly load: unknown }) => void;
+
+let areInUse = false;
 
 const CHECK_MS = 10_000;
 
@@ -50,4 +57,13 @@ function lineIn(stack: string, path: string, href: string): string {
     if (place !== null) return place[0];
   }
   return "";
+}
+
+/** Makes this thread read the user's own modules with `module-hooks.ts`. */
+function useModuleHooks(): void {
+  if (areInUse) return;
+  areInUse = true;
+  const { registerHooks } = nodeModule as { readonly registerHooks?: RegisterHooks };
+  if (registerHooks === undefined) nodeModule.register(builtModule("module-hooks"));
+  else registerHooks(hooks);
 }

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import type { Host } from "../../engine/contract/host.ts";
-import { membersAtFirst } from "../../engine/contract/members.ts";
+import { membersAtFirst, type MembersChange } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { policyName } from "../../engine/contract/policy-text.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
@@ -15,7 +15,6 @@ import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
 import { createQuiescence } from "../../engine/kernel/quiescence.ts";
 import type { Tripwire } from "../../engine/kernel/tripwire.ts";
 import { lanesOf } from "../../engine/world/machines/lanes.ts";
-import { changeMembers } from "./members.ts";
 import { ProcessDisk } from "./process-disk.ts";
 import { ProcessPause } from "./process-pause.ts";
 import { RealKernel } from "./real-kernel.ts";
@@ -141,3 +140,25 @@ const NOT_SEEN: SystemNode = {
   perform: () => Promise.resolve({ result: "fail", value: null, error: "refused" }),
   replicas: () => [],
 };
+
+/**
+ * Changes members as operators do: starts the program of a new one, and ends that of a drained one in order.
+ * Nobody can end a lost one, so another member is asked to remove it.
+ *
+ * @param asked the machine that the operator asks
+ * @returns null when the change is complete. Otherwise ask again.
+ */
+async function changeMembers(
+  machines: ReadonlyMap<string, RealMachine>,
+  asked: string,
+  { add, drain, remove }: MembersChange,
+): Promise<string | null> {
+  const those = (names: readonly string[]): RealMachine[] =>
+    names.flatMap((name) => machines.get(name) ?? []);
+  for (const machine of those(add)) machine.join();
+  for (const machine of those(drain)) machine.leave();
+  const isDone = those(add).every(({ isIn }) => isIn) && those(drain).every(({ isOut }) => isOut);
+  if (!isDone) return "under way";
+  // This comes last, because a member that is back joins again.
+  return remove.length === 0 ? null : ((await machines.get(asked)?.inside.remove(remove)) ?? null);
+}

@@ -1,11 +1,11 @@
+import { canonicalText } from "../models/call.ts";
 import { ASIDE, type EventParser, type HistoryEvent, UNNAMED } from "./history-event.ts";
 import { HistoryProblem } from "./history-problem.ts";
 import { createPairing } from "./pair-events.ts";
-import type { RecordedOperation } from "./recorded-history.ts";
+import type { Data, RecordedOperation } from "./recorded-history.ts";
 import type { ReadOptions } from "./remarks.ts";
 import type { Piece } from "./split-lines.ts";
 import { isTransaction } from "./transaction-parts.ts";
-import { createUnnamedClients } from "./unnamed-clients.ts";
 
 /**
  * The operations of a history that records calls and returns apart, each as soon as nothing more can be heard of it.
@@ -42,4 +42,33 @@ export async function* pairedEvents(
   for (const { event, line } of held) pairing.add(event, line);
   yield* settled;
   yield* pairing.finish();
+}
+
+/**
+ * Gives names to the clients of events that have no process. Each call has a client of its own, so that nothing is said
+ * of what one client did first; a return belongs to the earliest open call that it can be the answer to.
+ */
+function createUnnamedClients(): (event: HistoryEvent) => HistoryEvent {
+  const open: HistoryEvent[] = [];
+  let count = 0;
+  return (event) => {
+    if (event.type === "invoke") {
+      const named = { ...event, process: `unnamed-${++count}` };
+      open.push(named);
+      return named;
+    }
+    const place = open.findIndex((call) => call.f === event.f && isAnswer(call.value, event.value));
+    const [call] = place === -1 ? [] : open.splice(place, 1);
+    return { ...event, process: call?.process ?? `unnamed-${++count}` };
+  };
+}
+
+/** Whether a value can be what was returned for another one: the same, but with places filled that had nothing. */
+function isAnswer(called: Data, returned: Data): boolean {
+  if (called === null || returned === null) return true;
+  if (!Array.isArray(called) || !Array.isArray(returned))
+    return canonicalText(called) === canonicalText(returned);
+  return (
+    called.length <= returned.length && called.every((part, index) => isAnswer(part, returned[index] ?? null))
+  );
 }

@@ -1,8 +1,30 @@
 import { at } from "./columns.ts";
-import { type SameKey, linkSameKeys } from "./same-key.ts";
 import { FOUND_VALUE, type TransactionLog } from "./transaction-log.ts";
-import { findWriters, NOBODY, type Writers } from "./writers.ts";
-import { type ListOrder, orderLists } from "./list-order.ts";
+import { findWriters, isWrite, NOBODY, type Writers } from "./writers.ts";
+
+/** What a transaction did to a key before, and whether it wrote it again later. */
+export interface SameKey {
+  /** The part before it of the same transaction on the same key, or -1. */
+  readonly previous: Int32Array;
+  /** 1 for a write that its own transaction replaced or added to. */
+  readonly isIntermediate: Uint8Array;
+}
+
+/**
+ * The appends to a key, in their order: since no value is appended twice, one read gives the order of all that it saw.
+ */
+export interface ListOrder {
+  /** The part that appended each element; `NOBODY`, `SEVERAL`, or `REPEATED` for one that was there before. */
+  readonly writers: Int32Array;
+  /** The first element of an aborted transaction, of nobody, and the first that was there before; `Infinity` for none. */
+  readonly abortedAt: number;
+  readonly unwrittenAt: number;
+  readonly repeatedAt: number;
+}
+
+/** No part, as those of `writers.ts`. */
+const REPEATED = -3;
+const NEVER = Number.POSITIVE_INFINITY;
 
 /** What a log shows of who wrote what, before any judgement. */
 export interface Evidence extends SameKey {
@@ -40,4 +62,43 @@ export function gatherEvidence(log: TransactionLog): Evidence {
 /** Whether a part is a write that never took effect. */
 export function isAborted({ log }: Evidence, part: number): boolean {
   return part > NOBODY && log.results[at(log.owners, part)] === "fail";
+}
+
+function orderLists(log: TransactionLog, writers: Writers): (ListOrder | undefined)[] {
+  const { lists, owners, results } = log;
+  return lists.map((list, key) => {
+    if (list === undefined) return undefined;
+    const parts = new Int32Array(list.length);
+    let [abortedAt, unwrittenAt, repeatedAt] = [NEVER, NEVER, NEVER];
+    const seen = new Set<number>();
+    for (let place = 0; place < list.length; place++) {
+      const part = writers.find(key, at(list, place));
+      parts[place] = seen.has(part) ? REPEATED : part;
+      if (part === NOBODY) unwrittenAt = Math.min(unwrittenAt, place);
+      if (part < 0) continue;
+      if (results[at(owners, part)] === "fail") abortedAt = Math.min(abortedAt, place);
+      if (seen.has(part)) repeatedAt = Math.min(repeatedAt, place);
+      seen.add(part);
+    }
+    return { writers: parts, abortedAt, unwrittenAt, repeatedAt };
+  });
+}
+
+function linkSameKeys({ kinds, keys, owners, keyNames }: TransactionLog): SameKey {
+  const previous = new Int32Array(kinds.length).fill(-1);
+  const isIntermediate = new Uint8Array(kinds.length);
+  const latest = new Int32Array(keyNames.length).fill(-1);
+  const latestWrite = new Int32Array(keyNames.length).fill(-1);
+  for (let part = 0; part < kinds.length; part++) {
+    const key = at(keys, part);
+    const owner = at(owners, part);
+    const before = latest[key] as number;
+    if (before !== -1 && at(owners, before) === owner) previous[part] = before;
+    latest[key] = part;
+    if (!isWrite(at(kinds, part))) continue;
+    const written = latestWrite[key] as number;
+    if (written !== -1 && at(owners, written) === owner) isIntermediate[written] = 1;
+    latestWrite[key] = part;
+  }
+  return { previous, isIntermediate };
 }

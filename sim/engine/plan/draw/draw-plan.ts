@@ -4,7 +4,6 @@ import { releaseOf } from "../../world/machines/release.ts";
 import { drawAudit } from "./draw-plan-audit.ts";
 import { drawChanges } from "./draw-plan-changes.ts";
 import { withSurvivableFaults } from "./draw-plan-data-loss.ts";
-import { drawDetours } from "./draw-plan-detours.ts";
 import { drawFaults } from "./draw-plan-faults.ts";
 import { drawOperations } from "./draw-plan-operations.ts";
 import { drawTraceExcerpt } from "./draw-plan-recorded.ts";
@@ -197,5 +196,25 @@ const UPTIME_MS_MAX = 2_592_000_000;
 function drawUptimes({ machines }: Scenario["cluster"], draw: Draw): Record<string, number> {
   return Object.fromEntries(
     machines.map((machine) => [machine, wholeMicros(draw.at(machine).between("ms", 0, UPTIME_MS_MAX))]),
+  );
+}
+
+/**
+ * Draws which detours a seed switches on, and how often each is taken. Null if the system has none. There are
+ * two levels, as with FoundationDB's `BUGGIFY`: if every run took all detours a little, no run would take one
+ * of them often.
+ */
+function drawDetours(
+  { detours: { share, taken } }: Scenario,
+  names: readonly string[],
+  draw: Draw,
+): Record<string, number> | null {
+  const chosen = names.filter((name) => draw.at(name).uniform("on") < share);
+  if (chosen.length === 0) return null;
+  return Object.fromEntries(
+    chosen.map((name) => {
+      const probability = draw.at(name).between("taken", taken.min, taken.max);
+      return [name, Math.round(probability * 1000) / 1000];
+    }),
   );
 }

@@ -1,8 +1,9 @@
 /** An installed server as a machine of the simulation: reset before each run, killed by a crash, and recovered by a restart. */
 import { renameSync } from "node:fs";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
-import type { ProgramInstance } from "../../nodejs/program-instance.ts";
+import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
+import type { ProgramInstance } from "../../nodejs/program-instance.ts";
 import { BackendError } from "../backend-error.ts";
 import type { KeptDatabase, BackendMachine } from "../backend-machine.ts";
 import { type Snapshot, snapshotOf } from "./data-folder.ts";
@@ -13,7 +14,9 @@ import { prepareFiles, type SetupStep } from "./prepare-files.ts";
 import { ServerProcess } from "./server-process.ts";
 import { serverProgram } from "./surroundings.ts";
 import { Transcript } from "./transcript.ts";
-import { createTemplate } from "./template.ts";
+
+/** Not the seed with which the files were prepared, or the server would draw the same ids again. */
+const TEMPLATE_SEED = 1;
 
 /** Lets what a server has sent last leave its machine. */
 const EXIT_MS = 1;
@@ -154,4 +157,21 @@ function updateFiles(
   if (number !== before?.number) data.restore(snapshot);
   else if (powerLossCount !== before.powerLossCount && server.isAppendOnly)
     data.losePower(server.isAppendOnly, () => machine.random());
+}
+
+/**
+ * Starts the server once, so that each run gets a fork of it: see `native/template.c`.
+ *
+ * @returns the files that a fork needs; null if this server cannot be forked, and has to start for each run
+ */
+function createTemplate(process: ServerProcess, snapshot: Snapshot): Snapshot | null {
+  const { data, server } = process;
+  const { bootMs = 0 } = server;
+  data.restore(snapshot);
+  process.start({}, { seed: TEMPLATE_SEED, wallMs: WALL_START_MS - bootMs });
+  const untilUs = process.monoUs + bootMs * 1000;
+  process.runUntil("start", () => process.isReady && process.deadlineUs > untilUs);
+  if (!process.freeze()) return null;
+  renameSync(data.path, `${data.path}-template`);
+  return snapshotOf(`${data.path}-template`);
 }

@@ -1,13 +1,24 @@
 /** `process.dlopen` of one instance. An addon is loaded once, for real. One that does more than compute is refused at its first call. */
-import { writeSync } from "node:fs";
+import { readFileSync, writeSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ProgramInstance } from "../program-instance.ts";
 import { createBetterSqlite, isBetterSqlite } from "../sqlite/bindings.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
-import { type AddonImports, importsOf } from "./imports.ts";
 import { copyExports } from "./membrane.ts";
 import { callNative } from "./native-call.ts";
 import { isSharp, useMachineFiles } from "./sharp.ts";
+
+/** Databases, network clients, watchers and the like. */
+const INPUT_OUTPUT =
+  `fsync fdatasync getaddrinfo setsockopt inotify_add_watch FSEventStreamCreate forkpty execvp posix_spawn
+  uv_poll_start uv_timer_start uv_tcp_init uv_udp_init uv_spawn`.split(/\s+/);
+const RANDOMNESS = ["getrandom", "getentropy", "arc4random_buf", "RAND_bytes", "uv_random", "/dev/urandom"];
+
+/** The first name of each kind that it has. */
+interface AddonImports {
+  readonly inputOutput: string | undefined;
+  readonly randomness: string | undefined;
+}
 
 interface Addon {
   readonly exports: unknown;
@@ -57,4 +68,14 @@ export function createDlopen(instance: ProgramInstance) {
     const own = Object(module.exports) as object;
     if (isSharp(own)) useMachineFiles(instance, own);
   };
+}
+
+/**
+ * What an addon can do besides computing, judged by the functions of the system that it links to. Their names are C strings in
+ * ELF and Mach-O files alike. This is no sandbox: it misses raw system calls, and calls made by the addon's own libraries.
+ */
+function importsOf(file: string): AddonImports {
+  const bytes = readFileSync(file);
+  const has = (name: string): boolean => bytes.includes(`\0${name}\0`) || bytes.includes(`\0_${name}\0`);
+  return { inputOutput: INPUT_OUTPUT.find(has), randomness: RANDOMNESS.find(has) };
 }

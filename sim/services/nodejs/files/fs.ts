@@ -11,17 +11,18 @@ import { refusal } from "../unsimulated-error.ts";
 import { isProcessBlocked } from "../workers/atomics.ts";
 import { optionsOf, pathOf } from "./arguments.ts";
 import { type ByteOptions, createByteFunctions, type StandardStreams } from "./byte-functions.ts";
+import { checkArguments, refuseUntold } from "./checks.ts";
 import { createCopying } from "./copying.ts";
 import { createEntryFunctions } from "./entry-functions.ts";
-import { checkArguments, refuseUntold } from "./checks.ts";
 import { FileHandle } from "./file-handle.ts";
 import { createNameFunctions } from "./name-functions.ts";
 import { createOpenFiles } from "./open-files.ts";
 import { OpenFolder } from "./open-folder.ts";
-import { abortError, encoded, signalOf } from "./results.ts";
 import { createTreeWalk } from "./tree-walk.ts";
-import { createWatching } from "./watch.ts";
 import { createPolling } from "./watch-file.ts";
+import { createWatching } from "./watch.ts";
+
+const WITH_TEXT: ReadonlySet<string> = new Set(["readdir", "readlink", "realpath", "mkdtemp"]);
 
 type Work = (...args: readonly unknown[]) => unknown;
 type Later = (...args: readonly unknown[]) => Promise<unknown>;
@@ -334,3 +335,31 @@ function refusals(name: string, module: object): Record<string, unknown> {
 
 const REFUSED = refusals("fs", fs);
 const REFUSED_PROMISES = refusals("fs.promises", fs.promises);
+
+/** The result of the function of this name, in the encoding that its options ask for. */
+function encoded(name: string, value: unknown, [, options]: readonly unknown[]): unknown {
+  if (!WITH_TEXT.has(name)) return value;
+  const encoding = optionsOf<object>(options).encoding as BufferEncoding | "buffer" | null | undefined;
+  if (encoding === undefined || encoding === null || /^utf-?8$/i.test(encoding)) return value;
+  const encode = (each: unknown): unknown => {
+    if (typeof each !== "string") {
+      const entry = each as { name: unknown };
+      entry.name = encode(entry.name);
+      return entry;
+    }
+    const bytes = Buffer.from(each);
+    return encoding === "buffer" ? bytes : bytes.toString(encoding);
+  };
+  return Array.isArray(value) ? value.map(encode) : encode(value);
+}
+
+/** Some functions take it among their options, which come last. */
+function signalOf(args: readonly unknown[]): AbortSignal | undefined {
+  const { signal } = Object(args.at(-1)) as { readonly signal?: unknown };
+  return signal instanceof AbortSignal ? signal : undefined;
+}
+
+function abortError({ reason }: AbortSignal): Error {
+  const error = new Error("The operation was aborted", { cause: reason });
+  return Object.assign(error, { name: "AbortError", code: "ABORT_ERR" });
+}

@@ -1,13 +1,20 @@
 /** Gives TLS connections of simulated programs simulated connections below them, and the machine's own time. The rest is Node's own TLS. */
-import tls from "node:tls";
+import tls, { type TLSSocket } from "node:tls";
 import { normalizeArguments, setOwner, type StreamHandle } from "../internals.ts";
-import { type ProgramInstance, runningInstance } from "../program-instance.ts";
 import { TcpHandle } from "../net/tcp-handle.ts";
+import { type ProgramInstance, runningInstance } from "../program-instance.ts";
 import { type Replacement, replaceMethod } from "../replacement.ts";
-import { createMeter } from "./handshake-meter.ts";
 import { certificatesOf, type VerifyError, verifyAt } from "./peer-certificate.ts";
 import { withDefaults } from "./tls.ts";
 import { type SecureContext, type Trust, trustOf } from "./trust.ts";
+
+/** About what a message of the handshake has, with its certificates. */
+const HANDSHAKE_BYTES = 1000;
+
+/** What a TLS connection writes through. */
+interface Written {
+  readonly bytesWritten: number;
+}
 
 interface TlsHandle extends StreamHandle {
   readonly bytesRead: number;
@@ -91,3 +98,20 @@ export const tlsReplacements: readonly Replacement[] = [
     };
   }),
 ];
+
+/**
+ * Signatures and tickets are longer at one time than at another. They are in all that is written until the handshake is over, and in what comes
+ * next.
+ */
+function createMeter(socket: TLSSocket, handle: Written): () => number | null {
+  let isOver = false;
+  let toldBytes = 0;
+  return () => {
+    if (isOver) return null;
+    isOver = (socket as unknown as { readonly _secureEstablished: boolean })._secureEstablished;
+    const { bytesWritten } = handle;
+    const count = HANDSHAKE_BYTES + bytesWritten - toldBytes;
+    toldBytes = bytesWritten;
+    return count;
+  };
+}

@@ -1,8 +1,17 @@
 /** The MongoDB of this computer. */
+import { createRequire } from "node:module";
+import type * as Bson from "bson";
 import { BackendError } from "../../backend-error.ts";
 import type { InstalledServer } from "../installed-server.ts";
+import type { Connection } from "../server-process.ts";
 import type { MongodbSettings } from "./mongodb-machine.ts";
-import { askMongodb, queryMongodb } from "../../final-state/query-mongodb.ts";
+
+const OP_MSG = 2013;
+/** The header, the flags, and the kind of the section. */
+const HEAD_BYTES = 21;
+
+/** Only a system with MongoDB loads it. */
+const bson = (): typeof Bson => createRequire(import.meta.url)("bson") as typeof Bson;
 
 const PORT = 27_017;
 /** Small journal files, since each run copies them. */
@@ -60,4 +69,41 @@ export function mongodbServer(
     },
     query: queryMongodb,
   };
+}
+
+/** Sends a command as `OP_MSG`. */
+function askMongodb(connection: Connection, $db: string, command: object): Bson.Document {
+  const request = Buffer.concat([Buffer.alloc(HEAD_BYTES), bson().serialize({ ...command, $db })]);
+  request.writeInt32LE(request.length);
+  request.writeInt32LE(OP_MSG, 12);
+  const answer = connection.ask(
+    request,
+    (bytes) => bytes.length > HEAD_BYTES && bytes.length >= bytes.readInt32LE(),
+  );
+  return bson().deserialize(answer.subarray(HEAD_BYTES));
+}
+
+function queryMongodb(
+  connection: Connection,
+  request: { readonly collection: string; readonly filter: object },
+): unknown {
+  const { EJSON, Long } = bson();
+  const [, database, collection] = /^([^.]+)\.(.+)$/.exec(request.collection) ?? [];
+  if (database === undefined)
+    throw new Error(
+      `expected a database and a collection, as "shop.orders", got ${JSON.stringify(request.collection)}`,
+    );
+  const batches: unknown[][] = [];
+  let command: object = {
+    find: collection,
+    filter: EJSON.deserialize(EJSON.serialize(request.filter)),
+    $readPreference: { mode: "primaryPreferred" },
+  };
+  for (;;) {
+    const { cursor, errmsg } = askMongodb(connection, database, command);
+    if (cursor === undefined) throw new Error(errmsg);
+    batches.push(cursor.firstBatch ?? cursor.nextBatch);
+    if (cursor.id === 0) return EJSON.serialize(batches.flat());
+    command = { getMore: Long.fromValue(cursor.id), collection };
+  }
 }
