@@ -3,7 +3,7 @@
 # The proxy in front of a machine has lost it, or the queue of its connections is full and nobody takes any. Whoever
 # connects is accepted at once, by the operating system, and that is the last that it hears.
 #
-# What a cache gets wrong: it takes a connection for a node, waits for a greeting without a limit, and connects to nobody
+# What a system gets wrong: it takes a connection for a node, waits for a greeting without a limit, and connects to nobody
 # else meanwhile. Or it counts the node as healthy, since it can be reached.
 #
 # What to look at: how long the machine is missed. It can call the others itself, so they should have it back soon.

@@ -4,7 +4,7 @@
 # hit single steps: a request or its answer is lost or late, or a machine crashes, pauses or is cut off right after one. Some overlap,
 # so that one hits the recovery from another. Other systems meet only the crash and the partition.
 #
-# What a cache gets wrong: it takes two steps where one would be safe, such as a read of the database and a write to the cache, and
+# What a service gets wrong: it takes two steps where one would be safe, such as a read of the database and a write to the cache, and
 # something comes between them.
 #
 # What to look at: shrink the plan, and its faults name the steps that they hit. `run --full` lists what was tried.

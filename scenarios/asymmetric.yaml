@@ -4,7 +4,7 @@
 # sends. One machine hears everything and nobody hears it. Elsewhere a single direction between two machines has
 # become a hundred times slower than the way back.
 #
-# What a cache gets wrong: requests arrive, answers do not. A machine does what it is asked and its confirmation is
+# What a system gets wrong: requests arrive, answers do not. A machine does what it is asked and its confirmation is
 # lost, so the write is there and its coordinator says it failed. Pings that leave in silence mark healthy machines
 # unhealthy, and pings that arrive mark a machine healthy whose answers never come.
 #

@@ -4,7 +4,7 @@
 # servers are slow, or silent, or name a machine that is gone. A large report blocks an event loop for a second, and a program
 # that needs more and more memory is killed, starts, and is killed again.
 #
-# What a cache gets wrong: it answers a client from a connection that has been dead since the last coffee break, or rather
+# What a system gets wrong: it answers a client from a connection that has been dead since the last coffee break, or rather
 # does not. A service has the same problem with its pools: a query without a timeout waits for ever, and with it all that come
 # after. Retries look the name up each time, and wait for that too.
 #

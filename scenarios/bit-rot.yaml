@@ -4,7 +4,7 @@
 # again, a year later, at a restart. The machine finds a record whose checksum does not match, somewhere in its
 # journal, and nothing tells how many of those behind it had been confirmed.
 #
-# What a cache gets wrong: it has no checksum and serves the value. It has one, drops the record, and votes with what
+# What a system gets wrong: it has no checksum and serves the value. It has one, drops the record, and votes with what
 # is left: "I have nothing newer" from a machine that had. It cuts the journal off at the damage, as if it were a
 # torn end, and has forgotten every confirmation behind it. Two such machines, one after the other, and an
 # acknowledged write is gone though no machine ever lost its disk.

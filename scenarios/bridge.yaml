@@ -4,9 +4,9 @@
 # subnets. It reaches everybody. No machine of one rack reaches any of the other, yet both believe that the cluster
 # is one, for the machine in the middle says so.
 #
-# What a cache gets wrong: it takes reachability for transitive. The machine in the middle sees everybody healthy and
+# What a system gets wrong: it takes reachability for transitive. The machine in the middle sees everybody healthy and
 # reports so; a failure detector that asks around believes it. Two majorities exist at once, one with each rack, and
-# they share only the bridge: a quorum that does not count fixed owners lets both acknowledge.
+# they share only the bridge: a quorum that does not count fixed replicas lets both acknowledge.
 #
 # What to look at: which replicas each acknowledged set reached, and whether the bridge was among them. Whatever two
 # majorities agree on, they agree on through that one machine.

@@ -3,7 +3,7 @@
 # Nothing goes wrong here. Messages take a few milliseconds, now and then twenty, and several clients use the
 # same few keys at the same time: an ordinary afternoon.
 #
-# What a cache gets wrong: more than one would think. A read that asks one replica while a write waits for two
+# What a system gets wrong: more than one would think. A read that asks one replica while a write waits for two
 # of three can miss that write, because the two sets need not meet. Two writes that overlap reach two replicas
 # in opposite orders, and the replicas differ from then on. A copy kept beside the replicas is served after
 # another machine has replaced the value.

@@ -4,7 +4,7 @@
 # tenth of a second happens twice. Some clocks are put right after a while; one keeps its error for good, and lives
 # with it, as long as it is small.
 #
-# What a cache gets wrong: the machine goes on serving what has expired for everybody else, since by its clock there
+# What a system gets wrong: the machine goes on serving what has expired for everybody else, since by its clock there
 # is time left. Versions made from wall times go backwards, and a new write loses against an older one. A timeout
 # computed from wall times becomes longer by the jump, or negative.
 #

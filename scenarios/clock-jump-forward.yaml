@@ -4,7 +4,7 @@
 # virtual machine is resumed and catches up. For a second or two one wall clock is ahead of the others by up to
 # 150 ms, and then it is set right again, which is a jump of its own.
 #
-# What a cache gets wrong: the machine whose clock jumped stamps a value that it is given now as if it were given
+# What a system gets wrong: the machine whose clock jumped stamps a value that it is given now as if it were given
 # later, so the value lives on elsewhere when its time is over. Or it takes the newest copies for expired, drops
 # them, and an older one comes to light. Timers that wait for a wall time all ring at once.
 #

@@ -5,7 +5,7 @@
 # at once, in its order, seconds late. Sometimes it happens to one machine after the other, and ends for them in
 # another order, so that what each of them knows is of another moment.
 #
-# What a cache gets wrong: a write that was given up as failed is only late; it comes out of the clog after newer ones
+# What a system gets wrong: a write that was given up as failed is only late; it comes out of the clog after newer ones
 # and undoes them, or brings a deleted key back. A request that was sent again comes twice. An answer that is two
 # seconds old is taken for the present, because no answer to the newer question has come. The flood itself is a
 # load that no test had.

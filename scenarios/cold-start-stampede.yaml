@@ -3,7 +3,7 @@
 # The cluster comes back from maintenance, one machine after the other, each with empty memory, while all clients wait
 # for the same few keys that everybody wants. As soon as a machine is up, it is asked for everything at once.
 #
-# What a cache gets wrong: a machine that has just started says "I have nothing" to everybody who asks, and each of
+# What a system gets wrong: a machine that has just started says "I have nothing" to everybody who asks, and each of
 # them goes and writes what it thinks should be there, over what the others still hold. The machine fetches the same
 # key from its peers once for every client that asks. The peers that do remember get the whole load on top of what
 # the newcomer fetches, and are given up as dead.

@@ -4,12 +4,11 @@
 # moment, dies, and is started again, each time with empty memory and a new incarnation. And now and then a machine
 # dies right between two of its events, in the middle of whatever it was doing.
 #
-# What a cache gets wrong: each life asks the others for everything, and is gone before the answers come, which arrive
-# in the next life and are taken for its own. A vote given by one life is counted together with what another life has
-# forgotten. Peers that count errors ban the machine for good, or never notice at all because it is always up when
-# they look.
+# What a system gets wrong: each incarnation asks the others for everything, and crashes before the replies arrive.
+# The next one mistakes them for its own. A vote of one incarnation still counts after the next has forgotten it.
+# Peers that count errors ban the machine for good, or never notice, because it is up whenever they check.
 #
-# What to look at: the incarnation numbers in messages, and whether a reply to a former life is thrown away. The
+# What to look at: the incarnation numbers in messages, and whether a reply to an earlier one is thrown away. The
 # machine must not vote before it has caught up, however often it has to begin again; and when it stays up at last,
 # it must get there.
 name: crash-loop

@@ -3,7 +3,7 @@
 # A container is killed for using too much memory, or redeployed, and starts again a second later: same name,
 # same address, empty memory. Requests that it was serving get no answer; the clients move to another machine.
 #
-# What a cache gets wrong: the restarted machine answers at once, and its honest "I have nothing" counts as a
+# What a system gets wrong: the restarted machine answers at once, and its honest "I have nothing" counts as a
 # vote. A write that two of three machines had acknowledged is then held by one, and the two that forgot
 # outvote it. Two such restarts, one after the other, and the value is gone although no two machines were ever
 # down together. Clients whose connection broke do not know whether their write happened; a cache that calls it

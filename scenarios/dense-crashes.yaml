@@ -2,7 +2,7 @@
 
 # For Node.js programs: every way in which a process or a machine stops, several times in a short run.
 #
-# What a cache gets wrong: it acknowledges what is not yet on its disk, or leaves work half done that nobody resumes.
+# What a service gets wrong: it acknowledges what is not yet on its disk, or leaves work half done that nobody resumes.
 #
 # What to look at: the last calls and syncs of the machine that stopped.
 name: dense-crashes

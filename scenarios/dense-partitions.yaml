@@ -2,7 +2,7 @@
 
 # For Node.js programs: machines are cut off or stand still for longer than a short timeout or lease, and connections fail.
 #
-# What a cache gets wrong: it goes on as the leader or lock holder after the others have replaced it, or waits on a dead connection.
+# What a service gets wrong: it goes on as the leader or lock holder after the others have replaced it, or waits on a dead connection.
 #
 # What to look at: what a machine does during its absence, and first thing after it.
 name: dense-partitions

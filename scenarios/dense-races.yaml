@@ -2,7 +2,7 @@
 
 # For Node.js programs: clients hardly pause, so several operations begin and end while one message is late.
 #
-# What a cache gets wrong: it acts on an answer that was true when it was sent.
+# What a service gets wrong: it acts on an answer that was true when it was sent.
 #
 # What to look at: what happened between a request and its answer.
 name: dense-races

@@ -3,7 +3,7 @@
 # For Node.js programs: a fault hits the same step every time, so retries meet it too. A single fault is over before the system has
 # used up its attempts, and recovery is then too short to be hit.
 #
-# What a cache gets wrong: it mishandles the last failed attempt, or takes the answer to an earlier attempt for that of the current one.
+# What a service gets wrong: it mishandles the last failed attempt, or takes the answer to an earlier attempt for that of the current one.
 #
 # What to look at: which of the hits remain after shrinking.
 name: dense-retries

@@ -5,7 +5,7 @@
 # hundredths too fast or too slow, one has been wrong from the start, and their timers are as wrong as their clocks:
 # a second of waiting is not the same second everywhere.
 #
-# What a cache gets wrong: it measures a time to live with two clocks, one when it writes and one when it reads. It
+# What a system gets wrong: it measures a time to live with two clocks, one when it writes and one when it reads. It
 # believes that what was sent a second later by its own clock was sent a second later. Two machines whose timers were
 # set together ring apart, and the one that relied on the other being first is wrong.
 #

@@ -4,8 +4,8 @@
 # a handshake, heartbeats and reconnection. What a network does to messages one by one, it does to all that is behind them
 # as well: a loss delays whatever comes after it, and a cut that lasts too long ends the connection.
 #
-# What a cache gets wrong: what its protocol survives, and the code beneath it does not. A node is refused since its former
-# life seems to be there. A connection is open and dead. Bytes were damaged, and nothing that follows can be read.
+# What a system gets wrong: what its protocol survives, and the code beneath it does not. A node is refused since its former
+# incarnation seems to be up. A connection is open and dead. Bytes were damaged, and nothing that follows can be read.
 #
 # What to look at: the findings first, if there are any. Then the recovery times, beside those of `everything`: what
 # connections add to them is the time in which nobody notices that one is dead.

@@ -5,7 +5,7 @@
 # Each of these is survivable, and they know nothing of each other. Every kind of fault that there is may happen, and
 # each seed leaves some of them out: what one fault would show is often hidden by the next.
 #
-# What a cache gets wrong: what was thought through for one fault at a time. The repair that follows a crash runs
+# What a system gets wrong: what was thought through for one fault at a time. The repair that follows a crash runs
 # into the partition that follows it; the retry that a lost message calls for meets its own copy, late, twice and
 # on a machine that has been restarted in between; a journal that could not be synced is replayed under a clock
 # that was set back.

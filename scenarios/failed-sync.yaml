@@ -4,7 +4,7 @@
 # The operating system reports it, once, and takes the pages that it could not write for clean. The next sync
 # finds nothing to do and succeeds. Everything still reads as it was written, until the machine restarts.
 #
-# What a cache gets wrong: it tries the sync again, and believes it. (PostgreSQL did for twenty years; it became
+# What a system gets wrong: it tries the sync again, and believes it. (PostgreSQL did for twenty years; it became
 # known in 2018.) It drops the write that failed, and confirms the next one, which lies behind the gap. It
 # confirms first and looks at the result of the sync later.
 #

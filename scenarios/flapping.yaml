@@ -3,7 +3,7 @@
 # A plug sits loose, a route is announced and withdrawn, a health check of the overlay network restarts its agent
 # every second. The link is there, then it is not, then it is there again: many times a second or every few seconds.
 #
-# What a cache gets wrong: every cut is short enough to be taken for a slow answer and long enough to lose one. A
+# What a system gets wrong: every cut is short enough to be taken for a slow answer and long enough to lose one. A
 # status that goes to healthy with the first answer and to unhealthy with the third silence never rests, and what is
 # chosen by it changes in the middle of an operation. Retries that start over each time never get through; writes
 # that reached one machine in each gap end up on different ones.

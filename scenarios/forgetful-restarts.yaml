@@ -3,7 +3,7 @@
 # Containers are replaced one after the other, on a network that is not well. Each comes back with an empty memory, within
 # milliseconds, and nobody tells it that it has ever held anything.
 #
-# What a cache gets wrong: a replica that has just started answers for keys that it has forgotten. Of the three owners of a
+# What a system gets wrong: a replica that has just started answers for keys that it has forgotten. Of the three replicas of a
 # key one had missed the last write, being cut off; when a second one forgets it and is asked together with the first,
 # both say what was there before.
 #

@@ -4,7 +4,7 @@
 # Everything else is well, the same two machines talk quickly the other way, and whoever asks "are you there" over
 # another path hears "yes". Such a link is found last, because every machine is healthy.
 #
-# What a cache gets wrong: requests arrive at once and their answers crawl, so the sender asks again and again and
+# What a system gets wrong: requests arrive at once and their answers crawl, so the sender asks again and again and
 # the work is done many times. A machine is declared dead by one peer and alive by all the others, and they act on
 # both. The old answer that crawls in at last is taken for the new one. Whoever waits for all replicas waits for this
 # one link.

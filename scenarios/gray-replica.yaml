@@ -4,7 +4,7 @@
 # takes it up to fifty milliseconds, and while it works on one the others wait. So it is quick when nobody asks and
 # hopeless when everybody does, and the more it is asked again because it was slow, the slower it gets.
 #
-# What a cache gets wrong: the machine answers every ping, so it counts as healthy and is asked first. Whoever waits
+# What a system gets wrong: the machine answers every ping, so it counts as healthy and is asked first. Whoever waits
 # for all replicas waits for its queue. Requests that were given up long ago are still in that queue, and are carried
 # out when nobody expects them any more, over newer values. Retries come faster than answers.
 #

@@ -4,12 +4,12 @@
 # its peers keep theirs: they can write to them, and nothing comes back. When the machine is up again, it has never
 # heard of them, and says so to whoever uses one.
 #
-# What a cache gets wrong: it takes a connection that is open for a node that is there, and sends to it for as long as
+# What a system gets wrong: it takes a connection that is open for a node that is there, and sends to it for as long as
 # the operating system tries, a quarter of an hour. Or it refuses the node that is back, since there is a connection to
 # it already. Or it takes what was written for what was received.
 #
 # What to look at: how long clients are refused after the machine is gone and after it is back, and whether each of its
-# peers has a connection to its new life.
+# peers has a connection to its new incarnation.
 name: half-open-connections
 tags: [connections, machines, core, general]
 story: >

@@ -4,7 +4,7 @@
 # nearly everything, from every machine, at the same moments. A few messages are lost in the crush, and now and
 # then a machine is slower than its neighbours.
 #
-# What a cache gets wrong: operations that never met in a test now overlap all the time. Two sets take turns to be
+# What a system gets wrong: operations that never met in a test now overlap all the time. Two sets take turns to be
 # the last on different machines; a get that fetched an old value comes home after a newer set and overwrites it in
 # the local copy; a delete is undone by a fill that was already on its way; a coordinator gives two concurrent
 # sets the same version.

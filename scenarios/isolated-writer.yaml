@@ -4,7 +4,7 @@
 # writing there, and it keeps answering. It happens to the machine behind the one broken switch port, and to
 # every machine whose overlay network restarts.
 #
-# What a cache gets wrong: the machine is healthy in its own eyes. If it drops unreachable peers from the count,
+# What a system gets wrong: the machine is healthy in its own eyes. If it drops unreachable peers from the count,
 # a quorum of what is left is itself alone, and it acknowledges writes that nobody else has. If it stores a
 # write before asking the others, its own clients read the value of a write that failed. When it comes back, its
 # older values may win over newer ones, or its deleted keys may rise again.

@@ -4,7 +4,7 @@
 # length let later ones overtake earlier ones. No link is ever down, and every machine is up; it is only that
 # no single message can be relied upon.
 #
-# What a cache gets wrong: it waits for all replies, and one lost reply hangs the operation. It sends again, and
+# What a system gets wrong: it waits for all replies, and one lost reply hangs the operation. It sends again, and
 # the copy that arrives late undoes a newer write, or brings a deleted key back. It relies on one message
 # arriving before the next and applies them in the wrong order. It takes a single lost message as the death of
 # a machine and stops using it.

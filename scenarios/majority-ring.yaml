@@ -4,11 +4,11 @@
 # majority of the cluster, and no two see the same one. Nobody feels cut off. Nobody agrees with anybody about who
 # else is there.
 #
-# What a cache gets wrong: every machine may coordinate, since each has its majority. One that chooses replicas among
+# What a system gets wrong: every machine may coordinate, since each has its majority. One that chooses replicas among
 # those that it sees chooses differently from its neighbour, so a write and the next read need not meet. Health
 # views differ for as long as it lasts, and what is decided by them differs too.
 #
-# What to look at: two acknowledged operations on one key by machines on opposite sides of the ring, and the owners
+# What to look at: two acknowledged operations on one key by machines on opposite sides of the ring, and the replicas
 # that each of them reached.
 name: majority-ring
 tags: [network, general]

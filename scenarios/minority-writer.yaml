@@ -4,7 +4,7 @@
 # on writing there, to machines that answer each other quickly and see nothing wrong but a few missing peers. Every
 # key is on all five machines, so the smaller side holds everything and looks as good as the larger one.
 #
-# What a cache gets wrong: it takes the machines that it can see for the cluster, and a write that both of two have
+# What a system gets wrong: it takes the machines that it can see for the cluster, and a write that both of two have
 # stored for one that is safe. It waits for "enough" acknowledgements and settles for fewer when time is up. While
 # the sides are apart the larger one goes on; at the heal the newer clock wins, or the larger side, or whoever
 # speaks last, and acknowledged writes of one side are gone, sometimes after they have been read.

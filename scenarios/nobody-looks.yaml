@@ -3,7 +3,7 @@
 # Some writers crash or are cut off once the first replica has confirmed, and nobody reads the key afterwards. So no read
 # can repair it. Only the background work of the machines makes the replicas equal again.
 #
-# What a cache gets wrong: machines compare their records and overlook a difference. The copies then differ until a
+# What a system gets wrong: machines compare their records and overlook a difference. The copies then differ until a
 # machine with the new value fails, and the old one comes back months later.
 #
 # What to look at: which machines hold which version when all must have settled, and what they told each other before.

@@ -4,13 +4,13 @@
 # machines cannot reach the others, and nobody is told. Every machine runs on, and so do the clients on both
 # sides. Then the network heals.
 #
-# What a cache gets wrong: each side counts a quorum among the machines that it can see and acknowledges writes;
-# after the heal both sides are right and one loses. Or a side that cannot reach the owners of a key reports
+# What a system gets wrong: each side counts a quorum among the machines that it can see and acknowledges writes;
+# after the heal both sides are right and one loses. Or a side that cannot reach the replicas of a key reports
 # "no such key" where it should say "I do not know". Or the sides never compare what they hold, and the replicas
 # differ for ever.
 #
 # What to look at: writes acknowledged on both sides while the partition lasts, the first reads after it heals,
-# and whether all owners of a key hold the same record at the end. With five machines and three replicas, some
+# and whether all replicas of a key hold the same record at the end. With five machines and three replicas, some
 # keys have their majority on the smaller side.
 name: partition-heal
 tags: [network, core, general]

@@ -4,7 +4,7 @@
 # machine stands still, and does not know it. When it goes on, it carries on in the middle of whatever it was doing,
 # with the answers, timers and requests of the whole pause waiting in its inbox.
 #
-# What a cache gets wrong: it checked that a value was fresh, stood still, and returned it. It collected votes, stood
+# What a system gets wrong: it checked that a value was fresh, stood still, and returned it. It collected votes, stood
 # still, and acted on them when others had long decided otherwise. Its timeouts all ring at once and it declares
 # everybody dead. A request that its client gave up is carried out after the pause, as if it were new.
 #

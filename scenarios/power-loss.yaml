@@ -5,7 +5,7 @@
 # what was synced is there, what was not is gone, or half of it is. No majority remembers anything but what is
 # written down.
 #
-# What a cache gets wrong: it confirms a write when it is in memory, or handed to the operating system, and syncs
+# What a system gets wrong: it confirms a write when it is in memory, or handed to the operating system, and syncs
 # a moment later; the sync is for the next second's crash, and this one came first. Or one replica syncs and
 # confirms, the coordinator counts two others that only meant to, and the value is gone on a majority. Or a
 # restarted machine waits for somebody who remembers more than it does, and all of them wait for ever.

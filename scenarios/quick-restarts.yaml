@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=./scenario.schema.json
 
-# A supervisor starts a process again at once, with the same program and the same options. What the life before had asked is
-# still being answered.
+# A supervisor starts a process again at once, with the same program and the same options. Replies to the requests of the previous
+# incarnation are still in flight.
 #
-# What a cache gets wrong: every life numbers its requests from 1, and nothing in the answer tells for which life it is. So a
-# client that asks for one key is given what was asked for another, before the restart.
+# What a system gets wrong: every incarnation numbers its requests from 1, and a reply does not say which incarnation it is for.
+# So a client that asks for one key gets the value of another, which was requested before the restart.
 #
-# What to look at: the life in a request, and that of the requester in its reply. A later life has the higher number, though
-# nobody has chosen one.
+# What to look at: the incarnation number in a request and in its reply. A later incarnation has a higher number, though none
+# was configured.
 name: quick-restarts
 tags: [machines, general]
 story: >

@@ -3,7 +3,7 @@
 # A load balancer closes what has been open for too long, a firewall loses its table, a proxy is restarted. Connections
 # break while something is being sent, and whoever reads has half of a frame.
 #
-# What a cache gets wrong: the half that is left stands before the first frame of the next connection, and nothing after
+# What a system gets wrong: the half that is left stands before the first frame of the next connection, and nothing after
 # it can be read. Or what was written and never arrived counts as sent. Or both sides connect again at the same time, each
 # closes the connection of the other, and so on.
 #

@@ -4,7 +4,7 @@
 # turn of the next one. At no time is more than one machine down, and in the end not one of them has anything left of
 # what it remembered when the deployment began. A few messages get lost meanwhile, as on any other day.
 #
-# What a cache gets wrong: "at most one machine is down" is true all the time, and yet everything is gone, because
+# What a system gets wrong: "at most one machine is down" is true all the time, and yet everything is gone, because
 # nobody fetched what it had lost before the next one forgot. Ownership moves away from a machine that is down for a
 # second and back again, and writes in between stay where nobody looks.
 #

@@ -4,7 +4,7 @@
 # that took a millisecond takes ten, or a second. The machine itself is well, answers pings, and has everything in
 # memory that it was ever told.
 #
-# What a cache gets wrong: it confirms from memory and lets the disk follow when it can, and then the machine
+# What a system gets wrong: it confirms from memory and lets the disk follow when it can, and then the machine
 # restarts. It waits for the slowest disk of three where two would do. It makes reads wait behind writes, so a
 # slow disk makes the whole machine slow. It sends again what was not confirmed in time, and every repetition
 # joins the queue in front of the disk.

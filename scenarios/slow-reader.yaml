@@ -3,7 +3,7 @@
 # A machine is busy with something else, swaps, or sits behind a slow line, and reads what others send to it a few
 # kilobytes at a time. Nothing is lost and nothing breaks; it all only comes much later, and in order.
 #
-# What a cache gets wrong: it keeps all that the machine has not read yet, and runs out of memory. Or it waits for the
+# What a system gets wrong: it keeps all that the machine has not read yet, and runs out of memory. Or it waits for the
 # machine where two others would do. Or it answers, when it gets round to it, questions that nobody asks any more, before
 # the ones that somebody does.
 #

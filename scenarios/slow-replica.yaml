@@ -4,7 +4,7 @@
 # and answers everything, but tens of times later than the others. Health checks that only ask "are you there"
 # see nothing wrong. Most outages of large systems begin like this.
 #
-# What a cache gets wrong: it waits for the slowest of its replicas, so one slow machine makes all of them slow
+# What a system gets wrong: it waits for the slowest of its replicas, so one slow machine makes all of them slow
 # and operations miss their deadline. It asks the slow one first and has no plan for when no answer comes. It
 # gives up on a write, calls it failed, and the write arrives a second later, over a newer value.
 #

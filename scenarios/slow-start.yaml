@@ -3,7 +3,7 @@
 # All nodes of a cluster start at once with empty memories, while some links are slow and now this machine is cut off and now
 # that one. Clients are there from the first moment on.
 #
-# What a cache gets wrong: a node does not know whether it is new or has forgotten what it held, and asks the others. Until all
+# What a system gets wrong: a node does not know whether it is new or has forgotten what it held, and asks the others. Until all
 # have answered it confirms writes already, and throws them away with everything else when it hears that it is new. Each key
 # has one copy here, so that nobody else still has them.
 #

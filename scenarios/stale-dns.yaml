@@ -4,7 +4,7 @@
 # a while DNS still names the old one, where nobody is: not even a refusal comes back from there. At times the name server
 # does not answer either.
 #
-# What a cache gets wrong: it looks a name up once, when it starts, and calls a dead address for ever. Or it waits for an
+# What a system gets wrong: it looks a name up once, when it starts, and calls a dead address for ever. Or it waits for an
 # answer from there before it calls anybody else. Or it takes the machine at the new address for a stranger.
 #
 # What to look at: how long the machine is missed after its restart: it knows the names of the others, and can call them.

@@ -4,7 +4,7 @@
 # the last one, or none. It starts again, reads what it wrote, and comes to a record that ends in the middle.
 # Later, the power fails for all.
 #
-# What a cache gets wrong: it takes the torn record for the end of the world and throws the journal away, or for a
+# What a system gets wrong: it takes the torn record for the end of the world and throws the journal away, or for a
 # whole one and serves half a value. It appends behind the torn record, and at the next crash everything written
 # since is hidden behind it. It takes any damage for a torn end, and vouches for a journal that has lost what it
 # had confirmed.

@@ -4,7 +4,7 @@
 # and then one of the three is cut off for a while: a digger, a router's bad update, a fire drill. Its machines still
 # see each other, and so do its clients.
 #
-# What a cache gets wrong: replicas are placed without regard to zones, and all of one key's are in the one that is
+# What a system gets wrong: replicas are placed without regard to zones, and all of one key's are in the one that is
 # gone. The two machines of the zone that is cut off take each other for the rest of the world. Time limits that were
 # chosen within one building are too short between two: healthy peers are written off one by one, and the reads that
 # are left go to whoever is nearest, not to whoever knows.

@@ -122,7 +122,7 @@ function checkZones(
   };
 }
 
-/** What a look at the answers shows. */
+/** A violation that the model sees in the results alone, without a search. */
 function findFlaw(prepared: readonly PreparedOperation[], { model, initial }: Judging): Searched | null {
   const calls = prepared.map(({ call, recorded: { callAt, returnAt } }) => ({ call, callAt, returnAt }));
   const flaw = model.findFlaw?.(calls, initial) ?? null;
@@ -161,14 +161,12 @@ function search(prepared: readonly PreparedOperation[], { model, initial, budget
     return { steps, finding: { verdict: "unknown", summary, operations: [last], notes } };
   }
   const states = decision.states.map((state) => automaton.describe(state));
-  const summary =
-    `the ${last.f} of line ${last.line} has no place: of all that may have happened before it returned, ` +
-    "nothing makes its answer right";
+  const summary = `not linearizable: no order of the operations explains the ${last.f} of line ${last.line}`;
   const notes = [
     `Until then the state may have been ${states.join(" or ")}${
       states.length < decision.stateCount ? ", and others" : ""
     }.`,
-    `Shown are the operations that were open at that return, of which any may have happened before it.`,
+    "The operations shown were in progress when it returned, so any of them may have taken effect before it.",
   ];
   return { steps, finding: { verdict: "violation", summary, operations: open, notes } };
 }

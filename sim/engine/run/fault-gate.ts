@@ -63,7 +63,7 @@ export function createFaultGate(
       } else if (forgotten.length > 0 && lacking.length + forgotten.length > forgettingMax) return false;
       for (const machine of machines) {
         const incarnation = kind.isOneCrash === true ? world.machine(machine).incarnation : 0;
-        // Who had not recovered yet still lacks the same, also with its disk.
+        // A machine that had not caught up yet still lacks that data, even if it keeps its disk.
         struck.set(machine, { incarnation, forgets: forgotten.includes(machine) || lacks(machine) });
       }
       return true;

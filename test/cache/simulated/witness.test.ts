@@ -289,14 +289,14 @@ test("what an owner has forgotten does not make way for anything older that was 
   expect(former.holds(record(2))).toBeNull();
 });
 
-test("a node takes no heed of a request only when nobody waits for an answer", () => {
+test("a node ignores a request only when nobody waits for an answer", () => {
   const sender = node("n2", { awaits: ({ request }) => request === 7 });
   const view = viewOf([sender]);
   const ignored = (request: number, kind = "put") => {
     const message = { type: "policy", incarnation: 1, request, kind, key: KEY, record: null, body: null };
     return ignoredTooEarly(view, node("n1", {}), "n2", message as RequestMessage);
   };
-  expect(ignored(7)).toBe("n1 took no heed of request 7 of n2 (policy), which waits for an answer");
+  expect(ignored(7)).toBe("n1 ignored the request 7 of n2 (policy), which waits for an answer");
   expect([ignored(6), ignored(7, "barrier")]).toEqual([null, null]);
   sender.isUp = false;
   expect(ignored(7)).toBeNull();

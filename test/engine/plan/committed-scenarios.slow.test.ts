@@ -76,7 +76,9 @@ describe.each(files)("%s", (file) => {
   test("is named as its file, tells its story, and knows its schema", () => {
     expect(`${scenario.name}.yaml`).toBe(file);
     expect(text.split("\n")[0]).toBe("# yaml-language-server: $schema=./scenario.schema.json");
-    expect(text).toMatch(/# What a cache gets wrong: /);
+    const { tags } = scenario;
+    const subject = tags.includes("dense") ? "service" : tags.includes("general") ? "system" : "cache";
+    expect(text).toContain(`# What a ${subject} gets wrong: `);
     expect(text).toMatch(/# What to look at: /);
   });
 

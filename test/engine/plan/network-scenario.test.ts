@@ -308,7 +308,7 @@ describe("where a fault happens", () => {
 
   test("zone-outage needs zones", () => {
     expect(problemsOf("faults: [{ kind: partition, shape: [zone-outage] }]\n")).toEqual([
-      "s.yaml:3:36 faults[0].shape: zone-outage needs two zones: say in cluster.zones who is where",
+      "s.yaml:3:36 faults[0].shape: zone-outage needs two zones: assign machines to them in cluster.zones",
     ]);
   });
 });

@@ -142,7 +142,7 @@ describe("the counters among the examples", () => {
       expect(await violationsOf(`${path}#sound`, seed, scenario)).toEqual([]);
       const violations = await violationsOf(`${path}#${variant}`, seed, scenario);
       expect(violations.map(({ invariant }) => invariant)).toEqual(["linearizable"]);
-      expect(violations[0]?.summary).toMatch(/^the read c\d#\d+ has no place/);
+      expect(violations[0]?.summary).toMatch(/^not linearizable: .* the read c\d#\d+$/);
     }
   });
 });

@@ -61,7 +61,9 @@ describe("a study", () => {
     const loaded = loadStudy(text, "s.yaml", knownNames);
     expect(loaded).toMatchObject({ ok: true, value: { measures: ["broken-keys", "messages"] } });
     expect(problemsOf(`${text}measures: [availability]\n`)).toEqual([
-      expect.stringMatching(/measures\[0\]: availability: nothing to measure .* nobody asks for anything/),
+      expect.stringMatching(
+        /measures\[0\]: availability: nothing to measure .* the scenario has no operations/,
+      ),
     ]);
   });
 

@@ -2,7 +2,7 @@ import type { Operation } from "../../contract/history.ts";
 import type { ProgramEnding, RunRecord } from "../../contract/invariant.ts";
 import { counted, listed } from "../wording.ts";
 
-/** Who starts a program again waits at most this long. */
+/** A supervisor waits at most this long before it restarts a program. */
 const RECENT_US = 2_000_000;
 const WORDS_MAX = 400;
 

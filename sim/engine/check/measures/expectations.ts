@@ -87,13 +87,13 @@ const CRASHES: ReadonlySet<string> = new Set([
 
 const NEEDS: Readonly<Record<Need, { why: string; isMet: (scenario: Measured) => boolean }>> = {
   operations: {
-    why: "nobody asks for anything",
+    why: "the scenario has no operations",
     isMet: ({ workload: { clients, operations } }) => clients > 0 && operations > 0,
   },
   faults: { why: "the scenario has no faults", isMet: ({ faults }) => faults.length > 0 },
   cpu: { why: "the scenario has no CPU costs (cpu)", isMet: ({ cpu }) => cpu !== undefined },
   crashes: {
-    why: "the scenario has no faults that end a machine's life",
+    why: "the scenario has no faults that crash a machine",
     isMet: ({ faults }) => faults.some(({ kind }) => CRASHES.has(kind)),
   },
   partitions: {

@@ -19,7 +19,7 @@ export type SearchOutcome =
   | { readonly kind: "linearizable" }
   | {
       readonly kind: "violation";
-      /** The operation that has no place: nothing that may come before its return makes it legal. */
+      /** The operation that cannot be linearized: no order of those before its return makes it legal. */
       readonly operation: number;
       /** States that the object may have been in until then, in the order in which they were found. */
       readonly states: readonly number[];

@@ -59,7 +59,7 @@ export function readRegisters(evidence: Evidence, findings: DirectFindings): Reg
     const key = at(keys, part);
     const reader = at(owners, part);
     if (kind === FOUND_NOTHING) {
-      // Who writes the same makes it look like the beginning.
+      // A write of the same value cannot be told apart from the initial state.
       if (writers.find(key, initial) === NOBODY) add(part, INITIAL);
       return;
     }

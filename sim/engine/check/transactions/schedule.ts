@@ -119,7 +119,7 @@ export function schedule(
     while (!store.isWaiting(later)) store.takeBack();
   }
 
-  /** Who may go on: those first of whom nothing is lost if they do so at once. */
+  /** The next transaction to schedule. It prefers one that rules out no order by proceeding at once. */
   function choose(): number | undefined {
     let whole: number | undefined;
     /** One that could read already, but not write. */

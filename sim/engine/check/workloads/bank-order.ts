@@ -181,7 +181,7 @@ function realtimeFlaw(part: RecordedLedger, stuck: Recorded<Read>, budget: Order
   };
 }
 
-/** The read that has no place, and the operations nearest to it. */
+/** The read that no order explains, and the operations nearest to it. */
 function shownOf({ reads, transfers }: RecordedLedger, stuck: Recorded<Read>): RecordedOperation[] {
   const distance = ({ callAt }: Read | Transfer): number => Math.abs(callAt - stuck.callAt);
   const others = [...reads, ...transfers]

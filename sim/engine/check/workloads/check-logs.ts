@@ -200,7 +200,7 @@ interface Place {
   readonly offset: number;
   /** The first that had the value there. */
   readonly operation: RecordedOperation;
-  /** Who was told that it had sent the value there. */
+  /** The operation whose send of the value to this offset was acknowledged. */
   sender?: RecordedOperation;
   isPolled: boolean;
 }

@@ -138,4 +138,4 @@ export const scenarioChange = z
         "The operator asks only once, and gives up. The system then makes the change all the same, or forgets it.",
       ),
   })
-  .describe("What an operator does about who belongs to the cluster.");
+  .describe("One change of the cluster's membership, by an operator.");

@@ -115,7 +115,7 @@ export const scenarioSchema = z
       .array(scenarioChange)
       .max(100)
       .default([])
-      .describe("Changes of who belongs to the cluster, in this order, by an operator who does not give up."),
+      .describe("Changes of membership, in this order. An operator retries each until it is complete."),
     budget: budget.prefault({}),
     detours: detours.prefault({}),
     swarm: z

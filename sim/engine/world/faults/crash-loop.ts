@@ -41,7 +41,7 @@ export const crashLoop = machineFault({
     ...stopsShape,
     ...amongShape,
     down: durationRange.prefault("100ms..500ms").describe("How long the machine is down each time."),
-    up: durationRange.prefault("50ms..500ms").describe("How long each life lasts until the next crash."),
+    up: durationRange.prefault("50ms..500ms").describe("How long the machine is up between two crashes."),
   },
   fields,
   machinesMin: 1,

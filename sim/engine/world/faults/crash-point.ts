@@ -12,7 +12,9 @@ export const crashPoint = machineFault({
     "A machine crashes at a named point of its own code, between two steps that belong together, and restarts with empty memory when the fault ends. Cause: a power failure at the worst moment.",
   specShape: {
     point: z.string().min(1).max(128).optional().describe("A crash point of the system. Default: any."),
-    hits: countRange.prefault("1..5").describe("At which time of being there it dies."),
+    hits: countRange
+      .prefault("1..5")
+      .describe("The machine crashes when it reaches the point for the n-th time."),
     disk: keptOrLost,
     ...amongShape,
   },

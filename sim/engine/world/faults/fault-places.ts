@@ -17,7 +17,7 @@ export const amongShape = {
     .union([placeName, z.array(placeName).min(1).max(1000)])
     .transform((names) => (Array.isArray(names) ? names : [names]))
     .optional()
-    .describe("Machines that it may happen to, and zones whose machines it may. Default: every machine."),
+    .describe("The machines, or zones of machines, that it may hit. Default: every machine."),
 };
 
 export interface AmongSpec {

@@ -163,7 +163,7 @@ export const partition = {
     if (shape.includes("zone-outage") && places.zones.size < 2) {
       found.push({
         field: "shape",
-        message: "zone-outage needs two zones: say in cluster.zones who is where",
+        message: "zone-outage needs two zones: assign machines to them in cluster.zones",
       });
     }
     if (among !== undefined && !shape.some((each) => AMONG.has(each))) {

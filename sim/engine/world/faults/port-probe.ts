@@ -40,7 +40,7 @@ export const portProbe = {
   summary:
     "A stranger repeatedly connects to a machine's ports, and disconnects, stays silent, or sends an HTTP request. Causes: a load balancer's health check, monitoring, a port scan.",
   specShape: {
-    calls: countRangeBetween(1, CALLS_MAX).prefault("4..20").describe("How often somebody connects."),
+    calls: countRangeBetween(1, CALLS_MAX).prefault("4..20").describe("How many connections are opened."),
     ...amongShape,
   },
   faultSchema,

@@ -71,7 +71,7 @@ export const rollingRestart = {
     grace: duration
       .optional()
       .describe(
-        "Programs are told to end (SIGTERM), and have so long to do it. Default: each machine is stopped at once.",
+        "Programs get SIGTERM, and have this long to exit. Default: each machine is stopped at once.",
       ),
     release: releaseName
       .optional()

@@ -23,7 +23,7 @@ import { createSessionSettings, type SessionSettings } from "./session-settings.
 import { readTimeouts, TIMEOUT_ERRORS, type TimeoutName, type Timeouts, timeoutsOf } from "./timeouts.ts";
 import { featuresIn } from "./used-features.ts";
 
-/** Who waits longer may wait for itself: programs can have several connections. */
+/** A session that waits longer may be deadlocked with another connection of the same program. */
 const TURN_MS = 5000;
 
 const FULL: Problem = { severity: "FATAL", code: "53300", text: "sorry, too many clients already" };

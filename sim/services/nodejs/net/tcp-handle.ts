@@ -93,7 +93,7 @@ export class TcpHandle extends WritingStream {
     return this.secured ?? ownerOf(this);
   }
 
-  /** Who is told what has been read: TLS has a handle of its own over this one. */
+  /** The receiver of the bytes that are read: TLS has a handle of its own over this one. */
   private get reader(): Partial<Pick<StreamHandle, "onread">> {
     return (this.secured as unknown as { readonly _handle: StreamHandle | null } | null)?._handle ?? this;
   }
