@@ -154,9 +154,12 @@ export type AnyFaultKind = FaultKind<unknown, FaultWindow>;
 /** A kind of fault with these fields in a plan, besides those of all kinds. */
 export interface KindWith<Kind extends string, Fields extends z.ZodRawShape> extends AnyFaultKind {
   readonly faultSchema: z.ZodObject<
-    { kind: z.ZodLiteral<Kind> } & typeof faultWindow & Fields,
+    Merged<{ kind: z.ZodLiteral<Kind> } & typeof faultWindow & Fields>,
     z.core.$strict
   >;
 }
+
+/** One object in place of an intersection, which keeps the published types readable. */
+type Merged<Shape> = { [Name in keyof Shape]: Shape[Name] } & {};
 
 export type ValuesOf<Shape extends z.ZodRawShape> = z.infer<z.ZodObject<Shape>>;

@@ -37,7 +37,7 @@ export function machineFault<
 }: { readonly kind: Kind; readonly specShape: Shape; readonly fields?: Fields } & Definition<
   ValuesOf<Shape>,
   ValuesOf<Fields>
->): KindWith<Kind, { machine: typeof machineName } & Fields> {
+>): KindWith<Kind, { machine: z.ZodString } & Fields> {
   const { kind } = definition;
   return {
     forgets: () => [],
