@@ -38,7 +38,8 @@ const loaded = new Map<string, Promise<System>>();
  * @throws SystemFileError when it, or one of its programs, cannot be loaded
  */
 export function loadServices(file: string): Promise<System> {
-  const key = resolve(file);
+  // The path is the name of the system, so another spelling of it is another system.
+  const key = JSON.stringify([file, resolve(file)]);
   const known = loaded.get(key);
   if (known !== undefined) return known;
   const system = bindServices(file).catch((error: unknown) => {
