@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
-import { cli, emptyFolder, linesOf } from "../support/cli.ts";
+import { cli, emptyFolder, linesOf, spawnCli } from "../support/cli.ts";
 
 const seeded = ["scenarios/partition-heal.yaml", "--policy", "naive", "--seed", "17"];
 
@@ -13,7 +13,7 @@ function traceHash(text: string): string | undefined {
 
 describe("a replay", () => {
   test("prints the same in two processes: hash, certificate, log", async () => {
-    const [first, second] = await Promise.all([cli(["replay", ...seeded]), cli(["replay", ...seeded])]);
+    const [first, second] = await Promise.all([spawnCli(["replay", ...seeded]), cli(["replay", ...seeded])]);
     expect(first.stderr).toBe("");
     expect(first.code).toBe(0);
     expect(second.stdout).toBe(first.stdout);

@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { transformSync } from "@swc/wasm-typescript";
 import { afterAll, describe, expect, test, vi } from "vitest";
-import { bin, type Ended, execute, root } from "../support/cli.ts";
+import { bin, cli, type CliOptions, type Ended, execute, root } from "../support/cli.ts";
 import { type Step, stepsOf } from "../support/doc-page.ts";
 
 /**
@@ -79,14 +79,20 @@ const isTriedElsewhere = (command: string): boolean =>
  */
 const isReal = (command: string): boolean => / --(?:real|network)\b/.test(command);
 
+/** A shell runs the line, unless it only has to expand the words of a command of ours. */
+async function runLine(line: string, options: CliOptions): Promise<Ended> {
+  if (/^npx cache-sim [^|<>&;]*$/.test(line)) {
+    const { stdout } = await execute("sh", ["-ec", `printf '%s\\0' ${line}`], options);
+    return cli(stdout.split("\0").slice(2, -1), options);
+  }
+  const npx = `node() { "${process.execPath}" "$@"; }; npx() { shift; node "${bin}" "$@"; }`;
+  return execute("sh", ["-c", `${npx}; ${line}`], options);
+}
+
 async function paste(command: string, cwd: string, columns: number): Promise<Ended> {
   const bare = command.replace(/\s+# .*$/, "").replace(/^cache-sim/, "npx cache-sim");
   const line = bare.replace(...OLD_RELEASE);
-  const npx = `node() { "${process.execPath}" "$@"; }; npx() { shift; node "${bin}" "$@"; }`;
-  const ended = await execute("sh", ["-c", `${npx}; ${line}`], {
-    cwd,
-    env: { COLUMNS: String(columns), NO_COLOR: "1" },
-  });
+  const ended = await runLine(line, { cwd, env: { COLUMNS: String(columns), NO_COLOR: "1" } });
   // 1 is a finding, as many pages want to show one.
   if (ended.code !== 0 && (ended.code !== 1 || !line.startsWith("npx cache-sim"))) {
     throw new Error(`${command} ended with ${ended.code}: ${ended.stderr || ended.stdout}`);
@@ -182,7 +188,7 @@ describe.each(pages)("%s", (page) => {
       "--workers",
       "1",
     ];
-    const { code, stderr } = await execute(process.execPath, [bin, ...args], { cwd });
+    const { code, stderr } = await cli(args, { cwd });
     expect(code, stderr).toBe(0);
   });
 
@@ -190,7 +196,7 @@ describe.each(pages)("%s", (page) => {
     for (const step of steps) {
       if (step.kind !== "history") continue;
       writeFileSync(join(cwd, "shown.jsonl"), step.text);
-      expect(await execute(process.execPath, [bin, "check", "shown.jsonl"], { cwd })).toMatchObject({
+      expect(await cli(["check", "shown.jsonl"], { cwd })).toMatchObject({
         code: 0,
       });
     }

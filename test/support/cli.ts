@@ -1,9 +1,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { onTestFinished, vi } from "vitest";
+import { isFull } from "./depth.ts";
+import { DISPLAY_VARIABLES, runWarm } from "./warm-cli/client.ts";
 
 /** Runs the built command line tool, as a user would. */
 
@@ -31,16 +33,40 @@ export interface CliOptions {
 const PROGRESS =
   /^(?:shrinking:|explaining:|replaying [\d,]+|[\d,]+ of [\d,]+ runs\b|.* failed: npx cache-sim replay).*\n/gm;
 
-export function cli(args: readonly string[], options: CliOptions = {}): Promise<Ended> {
+/**
+ * Runs a command in a process that earlier commands have warmed up. It gets a new process if it is watched or has an
+ * environment of its own, and in a full run.
+ */
+export async function cli(args: readonly string[], options: CliOptions = {}): Promise<Ended> {
+  const hasOwnEnv = Object.keys(options.env ?? {}).some((name) => !DISPLAY_VARIABLES.includes(name));
+  if (isFull || hasOwnEnv || options.onOutput !== undefined) return spawnCli(args, options);
+  const command = { args, cwd: resolve(options.cwd ?? root), env: envOf(options) };
+  return shown(
+    await runWarm(command, (ended) => ended.code !== 2 && shown(ended, {}).stderr !== ""),
+    options,
+  );
+}
+
+/** Runs a command in a new process. */
+export function spawnCli(args: readonly string[], options: CliOptions = {}): Promise<Ended> {
   return execute(process.execPath, [bin, ...args], options);
 }
 
-export function execute(command: string, args: readonly string[], options: CliOptions = {}): Promise<Ended> {
+function envOf(options: CliOptions): NodeJS.ProcessEnv {
   const env = { ...process.env, ...options.env };
   // The test runner asks for colours, which its children would inherit.
   if (options.env?.["FORCE_COLOR"] === undefined) delete env["FORCE_COLOR"];
   if (options.env?.["COLUMNS"] === undefined) delete env["COLUMNS"];
-  return new Promise((resolve, reject) => {
+  return env;
+}
+
+function shown(ended: Ended, { hasProgress = false }: CliOptions): Ended {
+  return hasProgress ? ended : { ...ended, stderr: ended.stderr.replaceAll(PROGRESS, "") };
+}
+
+export function execute(command: string, args: readonly string[], options: CliOptions = {}): Promise<Ended> {
+  const env = envOf(options);
+  return new Promise((done, reject) => {
     const child = spawn(command, args, { cwd: options.cwd ?? root, env, stdio: ["ignore", "pipe", "pipe"] });
     let stdout = "";
     let stderr = "";
@@ -50,13 +76,7 @@ export function execute(command: string, args: readonly string[], options: CliOp
     });
     child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
     child.on("error", reject);
-    child.on("close", (code) =>
-      resolve({
-        code,
-        stdout,
-        stderr: options.hasProgress === true ? stderr : stderr.replaceAll(PROGRESS, ""),
-      }),
-    );
+    child.on("close", (code) => done(shown({ code, stdout, stderr }, options)));
   });
 }
 

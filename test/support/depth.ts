@@ -1,5 +1,17 @@
-/** How much the tests that sample seeds try. `.ci/full` sets both variables; without them, seeds are few and fixed. */
+/** How much the tests try. `.ci/full` sets these variables; without them, seeds are few and fixed. */
 export const isFull = process.env["FULL"] === "1";
 
 /** The first seed of tests that must pass with any seed. */
 export const firstSeed = Number(process.env["FIRST_SEED"] ?? 1);
+
+const percent = Number(process.env["SEEDS_PERCENT"] ?? 100);
+
+/** How many seeds or runs to try. `SEEDS_PERCENT` scales those of a full run, which never has fewer than the usual one. */
+export function amount(usual: number, full: number): number {
+  return isFull ? Math.max(usual, Math.ceil((full * percent) / 100)) : usual;
+}
+
+/** All cases in a full run, otherwise one in so many. */
+export function sampled<Case>(cases: readonly Case[], every: number): readonly Case[] {
+  return isFull ? cases : cases.filter((_, index) => index % every === 0);
+}
