@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import axe from "axe-core";
 import { type Browser, chromium, type Page } from "playwright-core";
-import { afterAll, beforeAll, describe } from "vitest";
+import { afterAll, beforeAll, describe, onTestFinished } from "vitest";
 
 /** Where Debian puts it, or what the environment says. */
 const executablePath = [process.env["CHROMIUM"] ?? "", "/usr/bin/chromium", "/usr/bin/chromium-browser"].find(
@@ -36,11 +36,7 @@ export interface OpenOptions {
 }
 
 /** Opens pages from files, as a reader does: `file://`, no server. */
-export function useBrowser(): {
-  open(html: string, options?: OpenOptions): Promise<OpenedPage>;
-  /** Replaces the page that was shown last. A window for each of many pages would take minutes. */
-  show(html: string): Promise<Page>;
-} {
+export function useBrowser(): { open(html: string, options?: OpenOptions): Promise<OpenedPage> } {
   let browser: Browser | null = null;
   const folder = mkdtempSync(join(tmpdir(), "page-"));
   let count = 0;
@@ -49,48 +45,52 @@ export function useBrowser(): {
     // Whoever runs as root, as in a container, has no sandbox.
     browser = await chromium.launch({
       executablePath,
-      args: ["--no-sandbox", "--force-device-scale-factor=1"],
+      args: ["--no-sandbox", "--force-device-scale-factor=1", "--disable-gpu"],
     });
   });
   afterAll(async () => {
     await browser?.close();
     rmSync(folder, { recursive: true, force: true });
   });
-  async function load(page: Page, html: string): Promise<Page> {
+  async function load(page: Page, html: string): Promise<void> {
     const file = join(folder, `${count++}.html`);
     writeFileSync(file, html);
     await page.goto(pathToFileURL(file).href);
     await page.locator("#verdict").filter({ hasText: "Unpacking" }).waitFor({ state: "detached" });
-    return page;
   }
-  let shown: Page | null = null;
+  /** By scale, the windows of tests that have ended. A new one takes seconds. */
+  const free = new Map<number, Window[]>();
   return {
-    async show(html) {
-      shown = shown === null ? (await this.open(html)).page : await load(shown, html);
-      return shown;
-    },
     async open(html, { width = 1400, height = 1000, isDark = false, scale = 1 } = {}) {
       if (browser === null) throw new Error("there is no browser");
-      const context = await browser.newContext({
-        viewport: { width, height },
-        deviceScaleFactor: scale,
-        colorScheme: isDark ? "dark" : "light",
-        reducedMotion: "reduce",
-      });
-      const page = await context.newPage();
-      const complaints: string[] = [];
-      page.on("pageerror", (error) => complaints.push(String(error)));
-      page.on("console", (message) => {
-        if (message.type() === "error" || message.type() === "warning") complaints.push(message.text());
-      });
-      page.on("request", (request) => {
-        if (!request.url().startsWith("file:") && !request.url().startsWith("blob:"))
-          complaints.push(request.url());
-      });
+      const window = free.get(scale)?.pop() ?? (await openWindow(browser, scale));
+      onTestFinished(() => void free.set(scale, [...(free.get(scale) ?? []), window]));
+      const { page, complaints } = window;
+      await page.setViewportSize({ width, height });
+      await page.emulateMedia({ colorScheme: isDark ? "dark" : "light" });
+      complaints.length = 0;
       await load(page, html);
-      return { page, complaints };
+      return window;
     },
   };
+}
+
+interface Window extends OpenedPage {
+  readonly complaints: string[];
+}
+
+async function openWindow(browser: Browser, scale: number): Promise<Window> {
+  const page = await browser.newPage({ deviceScaleFactor: scale, reducedMotion: "reduce" });
+  const complaints: string[] = [];
+  page.on("pageerror", (error) => complaints.push(String(error)));
+  page.on("console", (message) => {
+    if (message.type() === "error" || message.type() === "warning") complaints.push(message.text());
+  });
+  page.on("request", (request) => {
+    if (!request.url().startsWith("file:") && !request.url().startsWith("blob:"))
+      complaints.push(request.url());
+  });
+  return { page, complaints };
 }
 
 /** What cannot be seen without scrolling sideways: the elements that are wider within than without. */

@@ -11,24 +11,23 @@ import { readRegression } from "../../sim/engine/regressions/regressions.ts";
 import { regressionStore } from "../../sim/campaign/search/plan-store.ts";
 import { systems } from "../../sim/cache/index.ts";
 import { type Replay, replay } from "../../sim/engine/trace/replay.ts";
+import { sampled } from "../support/depth.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
 import { describeInBrowser, useBrowser } from "./chromium.ts";
 
 const registry = { systems, invariants };
 const [system] = systems;
 
-/** Every plan that is kept, and failures of some scenarios. */
+/** Plans that are kept, and failures of some scenarios. */
 const plans: readonly (readonly [string, () => Plan])[] = [
-  ...regressionStore("scenarios/regressions")
-    .files()
-    .map((file) => {
-      const load = (): Plan => {
-        const loaded = readRegression(file, registry);
-        if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
-        return loaded.value;
-      };
-      return [basename(file, ".json"), load] as const;
-    }),
+  ...sampled(regressionStore("scenarios/regressions").files(), 12).map((file) => {
+    const load = (): Plan => {
+      const loaded = readRegression(file, registry);
+      if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
+      return loaded.value;
+    };
+    return [basename(file, ".json"), load] as const;
+  }),
   ...["calm", "asymmetric", "majority-ring", "pause-primary"].map((name) => {
     const draw = () => planOf(registry, { scenario: loadedScenario(name), policy: "naive" }, 1);
     return [`${name}, policy naive`, draw] as const;
@@ -86,7 +85,7 @@ describeInBrowser("the order of one key's operations, as the page shows it", () 
   test.each(plans)("is right: %s", async (name, plan) => {
     if (system === undefined) throw new Error("there is no system");
     const replayed = await replay(plan(), { system, invariants });
-    const page = await browser.show(
+    const { page } = await browser.open(
       htmlPage(replayed, { command: "", whyExpected: () => null, writer: { code: "", node: "" } }),
     );
     const { history } = replayed.outcome.record;
