@@ -1,7 +1,13 @@
-import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
-import { configDefaults, defineConfig } from "vitest/config";
+import { setFlagsFromString } from "node:v8";
+import { configDefaults, defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
+import { compileLess } from "./sim/cli/compile-less.ts";
 import { COMPILED_FILES, compiledCode } from "./test/support/compiled-code.ts";
+
+// The threads of the tests run simulations, so they get the settings of a campaign's workers.
+compileLess();
+setFlagsFromString("--min-semi-space-size=64");
+setFlagsFromString("--max-semi-space-size=64");
 
 /** Measure, patch or kill the thread or process that they run in, which no other test may see. */
 const APART = [
@@ -11,34 +17,41 @@ const APART = [
 ];
 
 const ROOTS = "{test,packages/*/test,examples}";
-/** These have a configuration of their own, because they need a browser or other packages. */
-const ELSEWHERE = [...configDefaults.exclude, "test/{apps,browser,clients,public-bugs}/**"];
+/** These folders are projects of their own, because they need a browser or other packages. */
+const FOLDERS = ["apps", "browser", "clients", "public-bugs"];
+const ELSEWHERE = [...configDefaults.exclude, `test/{${FOLDERS.join(",")}}/**`];
 const LONGER = "**/*.{slow,full}.test.ts";
 
 /** These replace exports of the product, which only works with sources. */
 const PATCHING = ["test/fuzz/entry.slow.test.ts", "test/fuzz/planted-bugs/*.slow.test.ts"];
 const PATIENCE = { testTimeout: 600_000, hookTimeout: 180_000 };
 
-/** Workspace packages resolve to their sources, so that short tests need no build. */
-const FROM_SOURCES = {
+/** Workspace packages resolve to their sources, so that these tests need no build. */
+const fromSources = (test: TestProjectInlineConfiguration["test"]) => ({
   extends: true as const,
   resolve: { conditions: ["source"] },
   ssr: { resolve: { conditions: ["source"] } },
-};
+  test: { ...test },
+});
 
-/** The suffix of a file says when it runs: `.slow` in every run of CI, `.full` before a release. Both need a build. */
-const longer = (name: string) => ({
+/** One thread loads the code once for all of its files: a run leaves nothing behind in it. */
+const fromBuild = (test: TestProjectInlineConfiguration["test"]) => ({
   extends: true as const,
   plugins: [compiledCode()],
-  test: {
+  test: { isolate: false, server: { deps: { external: [COMPILED_FILES] } }, ...test },
+});
+
+/** Whoever has just built sets `BUILT`. The compiler's output loads and runs faster than the sources. */
+const short = process.env["BUILT"] === "1" ? fromBuild : fromSources;
+
+/** The suffix of a file says when it runs: `.slow` in every run of CI, `.full` before a release. */
+const longer = (name: string) =>
+  fromBuild({
     name,
     include: [`${ROOTS}/**/*.${name}.test.ts`],
     exclude: [...ELSEWHERE, ...PATCHING],
-    isolate: false,
-    server: { deps: { external: [COMPILED_FILES] } },
     ...PATIENCE,
-  },
-});
+  });
 
 export default defineConfig({
   resolve: {
@@ -53,23 +66,20 @@ export default defineConfig({
   },
   test: {
     pool: "threads",
-    maxWorkers: availableParallelism(),
     testTimeout: 20_000,
+    // Projects start in the order of their names. So the short files come last, and keep all workers busy until the end.
     projects: [
-      {
-        ...FROM_SOURCES,
-        test: {
-          // One thread loads the code once for all of its files: a run leaves nothing behind in it.
-          name: "together",
-          isolate: false,
-          include: [`${ROOTS}/**/*.test.ts`],
-          exclude: [...ELSEWHERE, ...APART, LONGER],
-        },
-      },
-      { ...FROM_SOURCES, test: { name: "apart", include: APART, exclude: [...ELSEWHERE, LONGER] } },
+      short({
+        name: "together",
+        isolate: false,
+        include: [`${ROOTS}/**/*.test.ts`],
+        exclude: [...ELSEWHERE, ...APART, LONGER],
+      }),
+      short({ name: "apart", isolate: true, include: APART, exclude: [...ELSEWHERE, LONGER] }),
       longer("slow"),
-      { ...FROM_SOURCES, test: { name: "slow-patching", include: PATCHING, ...PATIENCE } },
+      fromSources({ name: "slow-patching", include: PATCHING, ...PATIENCE }),
       longer("full"),
+      ...FOLDERS.map((name) => fromBuild({ name, include: [`test/${name}/*.test.ts`], ...PATIENCE })),
     ],
   },
 });

@@ -1,6 +1,6 @@
-// Installs the package as a user does, into empty projects on several versions of Node. From its tarball it is used
-// there: the main commands, a program, TypeScript files of one's own, a test, the types. A git URL must give the same
-// files.
+// Installs the package from its tarball into an empty project, and uses it there: the main commands, a program, TypeScript
+// files of one's own, a test, the types. With FULL=1 it does so on several versions of Node, and a git URL must give the
+// same files.
 import { exec, execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
@@ -24,8 +24,9 @@ const VERSIONS = [
   { node: "24", vitest: "5" },
 ];
 
-/** This one also builds the package, from a git URL. */
-const builder = VERSIONS.at(-1);
+/** The tests run on the oldest, so this one is tried each time. It also builds the package from a git URL. */
+const newest = VERSIONS.at(-1);
+const isFull = process.env.FULL === "1";
 
 const trial = resolve(".ci/trial");
 const compiler = resolve("node_modules/.bin/tsc");
@@ -44,7 +45,7 @@ const published = hashesIn(join(folder, "package"));
 function createProject(node, name) {
   const project = join(folder, `node-${node}-${name}`);
   mkdirSync(project);
-  const env = { ...process.env, PATH: `${dirname(nodeBinary(node, folder))}${delimiter}${process.env.PATH}` };
+  const env = { ...process.env, PATH: `${dirname(nodeBinary(node))}${delimiter}${process.env.PATH}` };
   const run = (command) =>
     new Promise((done, fail) => {
       exec(command, { cwd: project, env, maxBuffer: Infinity }, (error, stdout, stderr) => {
@@ -124,8 +125,8 @@ function hashesIn(path) {
 }
 
 const trials = [
-  { name: `Node ${builder.node}, git URL`, attempt: () => tryGitUrl(builder) },
-  ...VERSIONS.map((version) => ({
+  ...(isFull ? [{ name: `Node ${newest.node}, git URL`, attempt: () => tryGitUrl(newest) }] : []),
+  ...(isFull ? VERSIONS : [newest]).map((version) => ({
     name: `Node ${version.node}, tarball`,
     attempt: () => tryTarball(version),
   })),

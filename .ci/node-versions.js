@@ -1,34 +1,68 @@
-// Replays the golden plans on every supported Node version: the hashes must be those that are committed.
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+// Replays the golden plans on every supported Node version: the hashes must be those that are committed. Those of the cache
+// are the same on all versions. Services run parts of Node itself, so each version has its own.
+// Then it runs the tests of the simulated Node.js on the newest version, or with FULL=1 on all.
+// With --write it only writes the hashes.
+import { execFileSync, spawnSync } from "node:child_process";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { delimiter, dirname } from "node:path";
 import { compareHashes } from "./compare-hashes.js";
-import { nodeBinary } from "./node-binary.js";
+import { NODE_VERSIONS, nodeBinary } from "./node-binary.js";
 
-const VERSIONS = ["20", "22", "24", "26"];
-const golden = JSON.parse(readFileSync("test/determinism/golden-hashes.json", "utf8"));
-const folder = mkdtempSync(join(tmpdir(), "node-versions-"));
+const FOLDER = "test/determinism";
+const CACHE = { plans: `${FOLDER}/plans`, hashes: `${FOLDER}/golden-hashes.json` };
+const SERVICES = { plans: `${FOLDER}/service-plans`, hashes: `${FOLDER}/service-hashes.json` };
+const CONFORMANCE = ["test/conformance/node/", "test/services/nodejs/"];
+
+const isFull = process.env.FULL === "1";
+const majors = Object.keys(NODE_VERSIONS);
+
+const read = (file) => JSON.parse(readFileSync(file, "utf8"));
+const write = (file, value) => writeFileSync(file, `${JSON.stringify(value, null, 2)}\n`);
+
+function hashesOn(major, { plans }, names = readdirSync(plans).toSorted()) {
+  const args = [`${FOLDER}/print-hashes.js`, ...names.map((name) => `${plans}/${name}`)];
+  return JSON.parse(execFileSync(nodeBinary(major), args, { encoding: "utf8" }));
+}
+
+/** `golden.test.ts` replays all plans of the cache on one version. Here the versions take turns, except in a full run. */
+function cacheHashesFor(major) {
+  const all = Object.entries(read(CACHE.hashes));
+  return Object.fromEntries(all.filter((_, index) => isFull || majors[index % majors.length] === major));
+}
 
 /** What is wrong on one version. One that cannot run the plans at all does not keep the others from being tried. */
-function problemsOn(version) {
+function wrongHashesOn(major) {
+  const version = NODE_VERSIONS[major];
   try {
-    const run = (binary, args) => execFileSync(binary, args, { encoding: "utf8" }).trim();
-    const binary = nodeBinary(version, folder);
-    const exact = run(binary, ["--version"]);
-    const printed = JSON.parse(run(binary, ["test/determinism/print-hashes.js"]));
-    const wrong = compareHashes(exact, golden, printed);
-    if (wrong.length === 0) console.log(`${exact}: ${Object.keys(golden).length} hashes equal`);
+    const ofCache = cacheHashesFor(major);
+    const golden = { ...ofCache, ...read(SERVICES.hashes)[version] };
+    const printed = { ...hashesOn(major, CACHE, Object.keys(ofCache)), ...hashesOn(major, SERVICES) };
+    const wrong = compareHashes(`Node ${version}`, golden, printed);
+    if (wrong.length === 0) console.log(`Node ${version}: ${Object.keys(golden).length} hashes equal`);
     return wrong;
   } catch (error) {
     return [`Node ${version}: the plans could not be run: ${error.message}`];
   }
 }
 
-try {
-  const problems = VERSIONS.flatMap(problemsOn);
+function failedTestsOn(major) {
+  const binary = nodeBinary(major);
+  const env = { ...process.env, PATH: `${dirname(binary)}${delimiter}${process.env.PATH}` };
+  console.log(`\nThe simulated Node.js, on Node ${NODE_VERSIONS[major]}`);
+  const args = ["node_modules/vitest/vitest.mjs", "run", "--maxWorkers=1", ...CONFORMANCE];
+  const { status } = spawnSync(binary, args, { env, stdio: "inherit" });
+  return status === 0 ? [] : [`Node ${NODE_VERSIONS[major]}: tests of the simulated Node.js failed`];
+}
+
+if (process.argv.includes("--write")) {
+  write(CACHE.hashes, hashesOn(majors[0], CACHE));
+  const byVersion = majors.map((major) => [NODE_VERSIONS[major], hashesOn(major, SERVICES)]);
+  write(SERVICES.hashes, Object.fromEntries(byVersion));
+} else {
+  const problems = [
+    ...majors.flatMap(wrongHashesOn),
+    ...majors.slice(isFull ? 0 : -1).flatMap(failedTestsOn),
+  ];
   for (const problem of problems) console.error(problem);
   process.exitCode = problems.length === 0 ? 0 : 1;
-} finally {
-  rmSync(folder, { recursive: true, force: true });
 }

@@ -10,10 +10,10 @@ interface Result {
 
 const pathOf = (name: string): string => resolve(`test/clients/programs/sqlite/${name}.mjs`);
 const { nodeBinary } = (await import(resolve(".ci/node-binary.js"))) as {
-  readonly nodeBinary: (version: string, folder: string) => string;
+  readonly nodeBinary: (major: string) => string;
 };
 // Neither binding runs on Node.js 20.
-const node = nodeBinary("24", resolve("node_modules/.cache/node"));
+const node = nodeBinary("24");
 
 function simulate(name: string, runs: readonly object[]): Result[] {
   const args = ["--expose-gc", "--no-warnings", pathOf("simulate"), pathOf(name), JSON.stringify(runs)];

@@ -5,7 +5,7 @@ import { presentPolicies } from "../../sim/engine/contract/policy-names.ts";
 import { readScenario } from "../../sim/engine/plan/load/load-file.ts";
 import type { Scenario } from "../../sim/engine/plan/scenario/scenario.ts";
 import { systems } from "../../sim/cache/index.ts";
-import { isFull } from "./depth.ts";
+import { amount, sampled } from "./depth.ts";
 
 const folder = fileURLToPath(new URL("../../scenarios/", import.meta.url));
 
@@ -45,5 +45,5 @@ const pairsUnder = (count: number): readonly Pair[] =>
 
 /** Every scenario under every policy in a full run. Otherwise every so many scenarios, each under another policy. */
 export function sampledPairs(every: number): readonly Pair[] {
-  return isFull ? pairsUnder(policyNames.length) : pairsUnder(1).filter((_, index) => index % every === 0);
+  return sampled(pairsUnder(Math.min(amount(1, policyNames.length), policyNames.length)), every);
 }

@@ -1,7 +1,7 @@
 import { testKeptPromises } from "../../support/kept-promises.ts";
-import { firstSeed, isFull } from "../../support/depth.ts";
+import { amount, firstSeed } from "../../support/depth.ts";
 
-const COUNT = isFull ? 17 : 1;
+const COUNT = amount(1, 17);
 
 testKeptPromises(
   Array.from({ length: COUNT }, (_, index) => firstSeed + 100 + index),

@@ -6,10 +6,10 @@ import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { readScenario } from "../../../sim/engine/plan/load/load-file.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
-import { firstSeed, isFull } from "../../support/depth.ts";
+import { amount, firstSeed } from "../../support/depth.ts";
 import { plainCache } from "../../support/plain-cache.ts";
 
-const SEEDS = isFull ? 500 : 2;
+const SEEDS = amount(2, 500);
 const folder = fileURLToPath(new URL("../../../scenarios/", import.meta.url));
 const names = invariants.map(({ name }) => name);
 const files = readdirSync(folder).filter((file) => file.endsWith(".yaml"));

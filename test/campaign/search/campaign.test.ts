@@ -127,9 +127,9 @@ describe("a campaign", () => {
   });
 
   test("says which module has no systems", async () => {
-    const systemsModule = new URL("../../../sim/engine/registry/job.ts", import.meta.url);
+    const systemsModule = new URL("node:os");
     await expect(campaign(["central"], { systemsModule })).rejects.toThrow(
-      /job\.ts exports no list "systems"/,
+      /node:os exports no list "systems"/,
     );
   });
 });

@@ -59,7 +59,11 @@ const fewSets: Invariant = {
 /** @public loaded by name, as `systems` is */
 export const invariants: readonly Invariant[] = [fewSets];
 
-export const harnessModule = new URL(import.meta.url);
+// The compiled product imports its systems with Node.js itself, which cannot read this file.
+Object.assign(globalThis, { toyHarness: { systems, invariants } });
+export const harnessModule = new URL(
+  "data:text/javascript,export const { systems, invariants } = globalThis.toyHarness",
+);
 
 export function toyScenario(name: string): Scenario {
   const text = `

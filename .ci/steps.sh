@@ -1,0 +1,110 @@
+# What `.ci/run` and `.ci/full` share. Each defines a function step_NAME for each of its steps.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+# Tests import what the compiler wrote, and fail if the browser is missing.
+export BUILT=1 CI=true
+
+FAILURES=$(mktemp)
+trap 'rm "$FAILURES"' EXIT
+
+# Prints the comment at the top of the script.
+usage() {
+  sed -n '2,/^[^#]/s/^# \?//p' ".ci/$(basename "$0")"
+}
+
+require_steps() {
+  local name
+  for name; do
+    case $name in -h | --help) usage && exit ;; esac
+    declare -F "step_$name" >/dev/null && continue
+    printf 'no step is called "%s"\n\n%s\n' "$name" "$(usage)" >&2
+    exit 2
+  done
+}
+
+# Runs steps one after the other. One that fails does not keep the others from running.
+steps() {
+  local name TIMEFORMAT='(%0R s)'
+  for name; do
+    printf '\n== %s (after %d s)\n' "$name" "$SECONDS"
+    # In a condition, the shell would ignore the failures within the step.
+    "step_$name" &
+    time wait $! || echo "$name" >>"$FAILURES"
+  done
+}
+
+# Starts steps, and sets JOB. `finish "$JOB"` waits for them and prints their output.
+start() {
+  local log
+  log=$(mktemp)
+  steps "$@" >"$log" 2>&1 &
+  JOB="$! $log"
+}
+
+finish() {
+  wait "${1%% *}"
+  cat "${1#* }"
+  rm "${1#* }"
+}
+
+stop_if_failed() {
+  [ -s "$FAILURES" ] || return 0
+  printf '\n== FAILED after %d s: %s\n' "$SECONDS" "$(paste -sd ' ' "$FAILURES")"
+  exit 1
+}
+
+verdict() {
+  stop_if_failed
+  printf '\n== passed after %d s\n' "$SECONDS"
+}
+
+tests() {
+  npx vitest run --maxWorkers=100% "$@"
+}
+
+# Installing builds as well.
+step_build() {
+  if [ -d node_modules ]; then npm run -s build; else npm ci; fi
+}
+
+# Installs the packages of a folder, unless they are those of its lock file.
+install_packages() {
+  local folder=$1 stamp=$1/node_modules/.installed-lock.json
+  shift
+  cmp -s "$folder/package-lock.json" "$stamp" && return
+  npm ci --loglevel error --prefix "$folder" "$@"
+  cp "$folder/package-lock.json" "$stamp"
+}
+
+install_clients() {
+  # Prisma would download an engine that the tests do not use.
+  PRISMA_SCHEMA_ENGINE_BINARY=/bin/true install_packages test/clients
+}
+
+install_programs() {
+  local missing=()
+  # The server is compared with Redis, and tried with its tools and with clients in other languages.
+  command -v redis-server >/dev/null || missing+=(redis-server)
+  command -v redis-benchmark >/dev/null || missing+=(redis-tools)
+  /usr/bin/python3 -c "import redis" 2>/dev/null || missing+=(python3-redis)
+  perl -e "use Redis" 2>/dev/null || missing+=(libredis-perl)
+  command -v pg_ctlcluster >/dev/null || command -v postgres >/dev/null || missing+=(postgresql)
+  command -v cc >/dev/null || missing+=(gcc libc6-dev)
+  command -v chromium >/dev/null || missing+=(chromium)
+  [ -x /usr/sbin/mariadbd ] || missing+=(mariadb-server-core mariadb-client-core)
+  # systemd checks a unit, and actionlint the workflows for GitHub.
+  command -v systemd-analyze >/dev/null || missing+=(systemd)
+  if [ "${#missing[@]}" -gt 0 ]; then
+    apt-get update -qq
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"
+  fi
+  if ! command -v mongod >/dev/null; then
+    micromamba create -y -q -p /opt/mongodb -c conda-forge mongodb=8
+    ln -s /opt/mongodb/bin/mongod /usr/local/bin/
+  fi
+  if ! command -v actionlint >/dev/null; then
+    micromamba create -y -q -p /opt/actionlint -c conda-forge actionlint
+    ln -s /opt/actionlint/bin/actionlint /usr/local/bin/
+  fi
+}
