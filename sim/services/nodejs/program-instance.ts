@@ -62,6 +62,8 @@ export interface ProgramInstance {
 }
 
 export interface ChildOptions {
+  /** If it uses what is not simulated, only it ends, and not its parent. */
+  readonly failsAlone?: boolean | undefined;
   readonly machine: MachineEnv;
   readonly isThread: boolean;
   readonly file: string;

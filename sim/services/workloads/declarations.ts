@@ -47,9 +47,11 @@ export function openapi(description: string | object, settings: OpenapiSettings 
 export interface TestsSettings {
   /** Default: the runner that a file imports, or else the one that is installed. */
   readonly runner?: "vitest" | "jest" | "node";
-  /** Files to load before each test file, like `setupFiles`. */
+  /** The configuration of Vitest or Jest, or false for none. Default: the nearest to each test file. */
+  readonly config?: string | false;
+  /** Files to load before each test file. Default: the setup files of the configuration. */
   readonly setup?: readonly string[];
-  /** Added to the `env` of the first service, `NODE_ENV=test` and `BASE_URL`. */
+  /** Added to the `env` of the first service, and to its origin in `SERVICE_URL` and `BASE_URL`. */
   readonly env?: Readonly<Record<string, string | number | boolean>>;
   /** Default: `PORT` in the `env` of the first service, or else 80. */
   readonly port?: number;

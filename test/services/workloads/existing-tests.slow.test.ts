@@ -47,3 +47,47 @@ test.each([
 ])("%j is refused with the cause", async (code, message) => {
   await expect(load(systemWith(code))).rejects.toThrow(message);
 });
+
+/** The notes for a file of `node:test`, or of Vitest if it has a configuration. The service answers with its `NODE_ENV`. */
+async function notesFor(code: string, { env = "{}", settings = "{}", config = "" }): Promise<string> {
+  fileOf("env.cjs", 'require("http").createServer((_, s) => s.end(String(process.env.NODE_ENV))).listen(80)');
+  fileOf(`vitest.case${++count}.config.mjs`, config);
+  fileOf(
+    `case${count}.mjs`,
+    `import { test } from "${config === "" ? "node:test" : "vitest"}";
+    import { equal } from "node:assert";
+    ${code};
+    test("is up", () => fetch(process.env.BASE_URL));
+    test("same", async () => equal(await (await fetch(process.env.SERVICE_URL)).text(), String(process.env.NODE_ENV)));`,
+  );
+  const system = fileOf(
+    `system-${count}.mjs`,
+    `import { program, tests } from "cache-sim/node";
+    export const system = { machines: { web: program("./env.cjs", { env: ${env} }) }, operations: tests("./case${count}.mjs", ${settings}) };`,
+  );
+  return (await drawn(system, "calm")).options.system.notes?.join("\n") ?? "";
+}
+
+test.each([
+  ["", {}, /2 of 2 tests pass[^\n]*$/],
+  ["", { env: '{ NODE_ENV: "production" }' }, /2 of 2 tests pass[^\n]*$/],
+  ['process.env.NODE_ENV = "test"', {}, /1 of 2.*another database.*: NODE_ENV$/s],
+  ["", { settings: '{ env: { DB_NAME: "other" } }' }, /another database.*: DB_NAME$/],
+  [
+    "",
+    {
+      config: `import swc from "unplugin-swc"; import other from "vite-plugin-other";
+      export default { plugins: [swc.vite(), other()], test: { env: { NODE_ENV: "test" }, setupFiles: ["./env.cjs", "./mocks.mjs"] } }`,
+    },
+    /2 of 2.*not applied from vitest.case\d+.config.mjs: plugins\n.*setup files .* left out.*vi.mock is not supported/s,
+  ],
+  ["", { config: "throw 1", settings: "{ config: false }" }, /2 of 2 tests pass[^\n]*$/],
+  [
+    "",
+    { config: 'require("crypto").generateKeyPairSync("dsa", { modulusLength: 1024 })' },
+    /2 of 2.*cannot be loaded: .*cannot be simulated/s,
+  ],
+])("tests have the environment of the service, or are told: %j %j", async (code, options, notes) => {
+  fileOf("mocks.mjs", 'vi.mock("pg")');
+  expect(await notesFor(code, options)).toMatch(notes);
+});

@@ -282,6 +282,7 @@ export class EsModules {
       ...("main" in import.meta && { main: url === this.mainUrl }),
       resolve,
       url,
+      ...this.loader.meta(),
     });
   }
 }

@@ -14,6 +14,8 @@ export interface Loader {
   provided(name: string): object;
   /** Called before the body of a module runs. */
   evaluating(code: ModuleCode): void;
+  /** More fields for `import.meta`. */
+  meta(): object | undefined;
   /** What `import` stands for in a CommonJS module. */
   importAt(file: string, hasMeta: boolean): Import;
   /** `require` of an ES module. */

@@ -8,7 +8,7 @@ import type { Loader } from "./loader.ts";
 import { codeOf, isEsModule, type ModuleCode } from "./module-code.ts";
 import { parseNodeOptions } from "./node-options.ts";
 import type { ModuleFiles } from "./resolve/module-files.ts";
-import { createResolver, type Substitutes } from "./resolve/resolver.ts";
+import { createResolver, type Resolver, type Substitutes } from "./resolve/resolver.ts";
 import { isTypeScript } from "./resolve/tsconfig.ts";
 import type { GlobalObject, Import, Scope } from "./scope.ts";
 
@@ -25,6 +25,9 @@ export interface LoadSettings {
   /** Modules that all starts share with the simulator, by their names. */
   readonly given?: Readonly<Record<string, object>>;
   readonly substitutes?: Substitutes;
+  readonly aliasesOf?: Resolver["aliasesOf"];
+  /** More fields for `import.meta`. */
+  readonly meta?: object | undefined;
   /** Whether it is a part of the simulation, which `NODE_OPTIONS` is not meant for. */
   readonly isHarness?: boolean;
   /** Options of Node besides `NODE_OPTIONS`, as a worker gets them. */
@@ -73,6 +76,7 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
       hooks: own,
       process,
       evaluating,
+      meta: () => settings.meta,
       isProvided: (name) => isProvided(name, settings),
       provided(name) {
         if (name === "module" || name === "node:module") return Module;
@@ -138,7 +142,11 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
         given.isHarness === true ? "" : process.env["NODE_OPTIONS"],
         given.execArgv,
       );
-      Object.assign(resolver, { conditions: options.conditions, substitutes: given.substitutes });
+      Object.assign(resolver, {
+        conditions: options.conditions,
+        substitutes: given.substitutes,
+        aliasesOf: given.aliasesOf,
+      });
       for (const flag of options.flags) Reflect.set(process, flag, true);
       if (options.flags.includes("noProcessWarnings")) process.removeAllListeners("warning");
       if (isTypeScript(file)) announceTypeScript();

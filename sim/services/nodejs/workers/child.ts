@@ -39,7 +39,8 @@ export function startChild(parent: ProgramInstance, options: ChildOptions): Chil
     release(instance);
     childrenOf(parent).delete(instance);
     nextTurn(parent, () => {
-      if (ending.error instanceof UnsimulatedError) parent.refuse(ending.error);
+      if (ending.error instanceof UnsimulatedError && options.failsAlone !== true)
+        parent.refuse(ending.error);
       options.ended(ending);
     });
   }

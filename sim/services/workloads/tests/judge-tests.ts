@@ -1,9 +1,19 @@
 /** Finds the tests that can decide a run, and runs them after its faults. */
+import { basename } from "node:path";
 import { Secrets } from "../../../engine/text/secrets.ts";
-import { type Client, listed, WorkloadError } from "../generated-workload.ts";
-import { type FileOptions, runFile, type TestFile, type TestResult } from "./run-file.ts";
+import { type Client, listed, noteOf, WorkloadError } from "../generated-workload.ts";
+import {
+  configured,
+  type FileOptions,
+  runFile,
+  STORAGE_VARIABLE,
+  type TestFile,
+  type TestResult,
+} from "./run-file.ts";
 
-export type Target = Pick<FileOptions, "service" | "env" | "signal">;
+export interface Target extends Pick<FileOptions, "service" | "env" | "signal"> {
+  readonly serviceEnv: FileOptions["env"];
+}
 
 export interface Baseline {
   /** By their positions in the file, since a name may contain random data. */
@@ -29,11 +39,11 @@ export async function measureBaseline(
 ): Promise<Baseline> {
   const options = { ...target, timeoutMs: TIMEOUT_MS };
   const first = new Map<TestFile, readonly TestResult[]>();
-  for (const file of files) {
-    const { tests, error } = await runFile(client, file, options);
-    const problem = error ?? problemOf(tests, target);
-    if (problem !== undefined) throw new WorkloadError(`${file.name}: ${problem}`);
+  const remarks = new Set<string>();
+  for (const given of files) {
+    const { file, tests, notes } = await firstRun(client, given, options);
     first.set(file, tests);
+    for (const note of notes) remarks.add(note);
   }
   const judges = new Map(
     [...first].map(([file, tests]) => [
@@ -66,8 +76,58 @@ export async function measureBaseline(
         : [
             `failed on data that interrupted tests left behind, so they only send requests: ${listed(fragile.map(({ name }) => `"${name}"`))}`,
           ]),
+      ...remarks,
     ],
   };
+}
+
+/**
+ * Returns the file as it will be run. The notes say how it runs otherwise than with its runner, or than the service.
+ *
+ * @throws WorkloadError
+ */
+async function firstRun(client: Client, given: TestFile, options: Target & FileOptions) {
+  const attempt = async (file: TestFile) => {
+    const { tests, error, env } = await runFile(client, file, { ...options, failsAlone: true });
+    return { file, tests, env, problem: error ?? problemOf(tests, options) };
+  };
+  const { file, error } = await configured(client, given, options.env);
+  const name = basename(file.configPath ?? "");
+  const notes = [
+    ...(error === undefined ? [] : [`${name} is not used, since it cannot be loaded: ${error}`]),
+    ...noteOf(`not applied from ${name}`, file.config.unapplied),
+  ];
+  let run = await attempt(file);
+  // They may start containers, or mock modules.
+  if (run.problem !== undefined && file.setup === undefined && file.config.setup.length > 0) {
+    const plain = await attempt({ ...file, setup: [] });
+    if (plain.problem === undefined) {
+      notes.push(
+        `the setup files of ${name} are left out (the option "setup" names others), since with them: ${run.problem}`,
+      );
+      run = plain;
+    }
+  }
+  // What the service lacks may come from a file that both read, unless it is plainly for tests.
+  const { serviceEnv } = options;
+  const differing = Object.entries(run.env)
+    .filter(([variable, value]) => STORAGE_VARIABLE.test(variable) && value !== serviceEnv[variable])
+    .filter(
+      ([variable, value = ""]) => variable in serviceEnv || variable in options.env || /test/i.test(value),
+    );
+  notes.push(
+    ...noteOf(
+      "the tests may use another database than the service; give both the same values, in the service's env",
+      differing.map(([variable]) => variable),
+    ),
+  );
+  if (file.runner !== "node" && /Cannot find (?:module|package)/.test(run.problem ?? ""))
+    notes.push(
+      `for an alias, set the option "config" to the configuration of ${file.runner} that defines it`,
+    );
+  if (run.problem !== undefined)
+    throw new WorkloadError([`${file.name}: ${run.problem}`, ...notes].join("; "));
+  return { ...run, notes };
 }
 
 const described = ({ name, error = "" }: TestResult): string => `"${name}" (${new Secrets().hide(error)})`;
@@ -77,7 +137,7 @@ function problemOf(tests: readonly TestResult[], { service }: Target): string | 
   if (tests.every(({ error }) => error !== undefined))
     return `no test passes without faults; the first is ${described(tests[0])}`;
   if (tests.some(({ answers }) => answers.length > 0)) return undefined;
-  return `its tests send nothing to the service: use supertest, or fetch from process.env.BASE_URL (${service.origin})`;
+  return `its tests send nothing to the service: use supertest, or fetch from process.env.SERVICE_URL (${service.origin})`;
 }
 
 /** The tests that pass in no attempt, with their last result if each attempt has reached them. */

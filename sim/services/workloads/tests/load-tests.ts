@@ -17,12 +17,14 @@ import {
 } from "../generated-workload.ts";
 import { type Baseline, type Failure, finalTests, measureBaseline, type Target } from "./judge-tests.ts";
 import { runFile, type TestFile } from "./run-file.ts";
+import { findConfig, NO_CONFIG } from "./runner-config.ts";
 import type { Runner } from "./suite.ts";
 
 const settingsSchema = z.strictObject({
   files: z.array(z.string().min(1)).min(1),
   runner: z.enum(["vitest", "jest", "node"]).optional(),
-  setup: z.array(z.string().min(1)).default([]),
+  setup: z.array(z.string().min(1)).optional(),
+  config: z.union([z.string().min(1), z.literal(false)], "expected a file, or false").optional(),
   env: z.record(z.string(), z.coerce.string()).default({}),
   port: z.int().min(1).max(65_535).optional(),
 });
@@ -40,17 +42,26 @@ export async function loadTests(given: unknown, context: WorkloadContext): Promi
     requireFile(path);
     return path;
   }
-  const setup = settings.setup.map(pathOf);
+  const setup = settings.setup?.map(pathOf);
   const files = settings.files.map((name): TestFile => {
     const path = pathOf(name);
-    return { name, path, setup, loading, runner: settings.runner ?? runnerOf(path) };
+    const { runner = runnerOf(path), config = findConfig(path, runner) ?? false } = settings;
+    return {
+      name,
+      path,
+      setup,
+      loading,
+      runner,
+      configPath: config === false ? undefined : pathOf(config),
+      config: NO_CONFIG,
+    };
   });
   function targetOf(variant: string, machine: string): Target {
     const service = new URL(`http://${machine}:${port}`);
-    return {
-      service,
-      env: { ...context.envOf(variant), NODE_ENV: "test", BASE_URL: service.origin, ...settings.env },
-    };
+    const serviceEnv = context.envOf(variant);
+    // `NODE_ENV` is the service's too, since apps choose their database by it.
+    const env = { SERVICE_URL: service.origin, ...serviceEnv, BASE_URL: service.origin, ...settings.env };
+    return { service, serviceEnv, env };
   }
   const baselines = new Map<string, Baseline>();
   for (const variant of variants)
@@ -80,9 +91,10 @@ export async function loadTests(given: unknown, context: WorkloadContext): Promi
       (client, variant, { phases }) =>
       async ({ f, input, machine, signal, atMs }) => {
         const target = { ...targetOf(variant, machine), signal };
-        if (f === FINAL_TESTS) return finalTests(client, baselines.get(variant) as Baseline, target);
+        const baseline = baselines.get(variant) as Baseline;
+        if (f === FINAL_TESTS) return finalTests(client, baseline, target);
         if (atMs > phases.healMs) return { skipped: "too late" };
-        const file = files.find(({ name }) => name === input);
+        const file = [...baseline.judges.keys()].find(({ name }) => name === input);
         if (file === undefined) throw new Error(`${JSON.stringify(input)} is not among the test files`);
         const { tests, error } = await runFile(client, file, {
           ...target,

@@ -1,6 +1,6 @@
 /** Runs a test file once, in a new thread on the machine of the clients. So its modules and connections are new each time. */
 import { stripVTControlCharacters } from "node:util";
-import { createEnvironment } from "../../nodejs/process/environment.ts";
+import { createEnvironment, type Environment } from "../../nodejs/process/environment.ts";
 import { commandFolder } from "../../nodejs/process/process-replacements.ts";
 import type { LoadSettings, Modules } from "../../nodejs/program/modules.ts";
 import { ownPlace } from "../../nodejs/program/places.ts";
@@ -10,7 +10,8 @@ import { shortened } from "../../../engine/text/shortened.ts";
 import type { Client } from "../generated-workload.ts";
 import { routeRequests } from "./route-requests.ts";
 import { runSuite } from "./run-suite.ts";
-import { runnerModules } from "./runner-modules.ts";
+import { projectOf, readConfig, type RunnerConfig } from "./runner-config.ts";
+import { addCommonNames, runnerModules } from "./runner-modules.ts";
 import { createCollector, type Runner } from "./suite.ts";
 
 export interface TestFile {
@@ -18,7 +19,10 @@ export interface TestFile {
   readonly name: string;
   readonly path: string;
   readonly runner: Runner;
-  readonly setup: readonly string[];
+  /** Those of the option `setup`, which replace those of the configuration. */
+  readonly setup: readonly string[] | undefined;
+  readonly configPath: string | undefined;
+  readonly config: RunnerConfig;
   readonly loading: LoadSettings;
 }
 
@@ -26,6 +30,8 @@ export interface FileOptions {
   readonly service: URL;
   readonly env: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
+  /** What is not simulated ends only the file, and not the run. */
+  readonly failsAlone?: boolean;
   /** The least time that a test or a hook gets. */
   readonly timeoutMs: number;
   /** Ends the file at this result. */
@@ -47,14 +53,32 @@ export interface FileResult {
   readonly tests: readonly TestResult[];
   /** Why the file has not run to its end. */
   readonly error: string | undefined;
+  /** `process.env` after the first test. */
+  readonly env: Environment;
 }
+
+/** Variables that may choose a database. */
+export const STORAGE_VARIABLE =
+  /^(?:NODE|APP)_ENV$|^PG[A-Z]+$|(?:^|_)(?:DB\w*|DATABASE|POSTGRES\w*|\w*SQL\w*|MARIADB|MONGO\w*|REDIS|VALKEY)(?:_|$)/;
 
 const ERROR_LENGTH_MAX = 300;
 
 class TestTimeout extends Error {}
 
-export function runFile({ instance }: Client, file: TestFile, options: FileOptions): Promise<FileResult> {
-  const tests: TestResult[] = [];
+interface Thread {
+  readonly file: string;
+  readonly env: Environment;
+  readonly folder?: string;
+  readonly failsAlone: boolean | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Resolves with the error that has ended the thread, if there is one. */
+function inThread(
+  { instance }: Client,
+  { file, env, folder, failsAlone, signal }: Thread,
+  work: (modules: Modules, stop: () => void, isDone: () => boolean) => Promise<void>,
+): Promise<string | undefined> {
   return new Promise((resolve) => {
     let isDone = false;
     const stop = (): void => {
@@ -64,27 +88,67 @@ export function runFile({ instance }: Client, file: TestFile, options: FileOptio
     const child = startChild(instance, {
       machine: createThreadMachine(instance),
       isThread: true,
-      file: file.path,
+      failsAlone,
+      file,
       args: [],
       execArgv: [],
-      env: createEnvironment(options.env),
+      env,
       divert: () => false,
       async start(modules) {
-        await runTests(modules, file, options, (result) => {
-          if (isDone) return;
-          tests.push(result);
-          if (options.stopsAt?.(result, tests.length - 1) === true) stop();
-        });
+        await work(modules, stop, () => isDone);
         stop();
         return {};
       },
       ended({ error, code }) {
-        options.signal?.removeEventListener("abort", stop);
-        resolve({ tests, error: isDone ? undefined : errorText(error ?? `it exited with code ${code}`) });
+        signal?.removeEventListener("abort", stop);
+        resolve(isDone ? undefined : errorText(error ?? `it exited with code ${code}`));
       },
     });
-    options.signal?.addEventListener("abort", stop);
+    if (folder !== undefined) child.instance.folder = folder;
+    signal?.addEventListener("abort", stop);
   });
+}
+
+/** The file with its configuration, or else as it is, with the error. */
+export async function configured(
+  client: Client,
+  file: TestFile,
+  env: FileOptions["env"],
+): Promise<{ readonly file: TestFile; readonly error: string | undefined }> {
+  const { configPath, runner } = file;
+  if (configPath === undefined) return { file, error: undefined };
+  let { config } = file;
+  const thread = {
+    file: configPath,
+    env: createEnvironment(env),
+    folder: projectOf(configPath),
+    failsAlone: true,
+  };
+  const error = await inThread(client, thread, async (modules) => {
+    addCommonNames(modules);
+    config = await readConfig(modules, configPath, runner);
+  });
+  return { file: { ...file, config }, error };
+}
+
+export async function runFile(client: Client, file: TestFile, options: FileOptions): Promise<FileResult> {
+  const tests: TestResult[] = [];
+  // The configuration must not send the tests to another database than the service.
+  const added = Object.entries(file.config.env).filter(([name]) => !STORAGE_VARIABLE.test(name));
+  const env = createEnvironment({ ...Object.fromEntries(added), ...options.env });
+  let seen: Environment | undefined;
+  const error = await inThread(
+    client,
+    { file: file.path, env, failsAlone: options.failsAlone, signal: options.signal },
+    (modules, stop, isDone) =>
+      runTests(modules, file, options, (result) => {
+        if (isDone()) return;
+        seen ??= { ...env };
+        tests.push(result);
+        if (options.stopsAt?.(result, tests.length - 1) === true) stop();
+      }),
+  );
+  return { tests, error, env: seen ?? env };
 }
 
 async function runTests(
@@ -93,16 +157,24 @@ async function runTests(
   options: FileOptions,
   report: (result: TestResult) => void,
 ): Promise<void> {
-  const { path, runner, setup, loading } = file;
+  const { path, runner, config, setup = config.setup, loading } = file;
+  const { aliasesOf, resets } = config;
   const { service, interruptsAfter } = options;
   const own = modules.global as unknown as typeof globalThis;
-  let usualMs = runner === "node" ? 30_000 : 5000;
+  let usualMs = config.timeoutMs ?? (runner === "node" ? 30_000 : 5000);
   let isInTest = false;
   let writes = 0;
   let answers: string[] = [];
   const { api, collected } = createCollector(runner);
-  const { given, globals, context } = await runnerModules(runner, path, modules, api, (ms) => (usualMs = ms));
+  const { given, globals, context, meta, begin, errors } = await runnerModules(runner, {
+    file: path,
+    modules,
+    api,
+    resets,
+    setTimeoutMs: (ms) => (usualMs = ms),
+  });
   Object.assign(own, globals);
+  if (runner !== "node") addCommonNames(modules);
   routeRequests(modules, path, service, {
     sending(method) {
       if (interruptsAfter !== undefined && (method === "DELETE" || writes >= interruptsAfter)) return "drop";
@@ -111,7 +183,8 @@ async function runTests(
     },
     answered: (request, status) => void answers.push(`${request}: ${status ?? "no answer"}`),
   });
-  for (const each of [...setup, path]) await modules.runMain(each, { ...loading, given, isHarness: true });
+  for (const each of [...setup, path])
+    await modules.runMain(each, { ...loading, given, aliasesOf, meta, isHarness: true });
   let fail: ((error: unknown) => void) | undefined;
   // An assertion in a callback fails the test that is running.
   own.process.on("uncaughtException", (error) => fail?.(error));
@@ -127,12 +200,14 @@ async function runTests(
         void work.then(resolve, reject).finally(() => own.clearTimeout(timer));
       });
     },
+    begin: (later) => begin?.(later),
+    errors: () => errors?.() ?? [],
     inTest: (isInside) => void (isInTest = isInside),
-    ended(name, errors) {
+    ended(name, thrown) {
       report({
         name,
-        error: errors.length === 0 ? undefined : errorText(errors[0]),
-        isTimeout: errors[0] instanceof TestTimeout,
+        error: thrown.length === 0 ? undefined : errorText(thrown[0]),
+        isTimeout: thrown[0] instanceof TestTimeout,
         writes,
         answers,
       });

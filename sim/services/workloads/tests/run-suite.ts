@@ -8,6 +8,10 @@ export interface SuiteHost {
   readonly skipsCleanup: boolean;
   /** Rejects if the work takes too long. */
   limit(work: Promise<unknown>, timeoutMs: number | undefined): Promise<unknown>;
+  /** Called before the hooks of a test, with what registers its cleanup. */
+  begin(later: (body: Body) => void): void;
+  /** What a test has done wrong without throwing. */
+  errors(): unknown[];
   /** The body of a test begins or ends. */
   inTest(isInside: boolean): void;
   /** @param errors empty if it has passed */
@@ -30,6 +34,7 @@ export async function runSuite(root: Task, host: SuiteHost): Promise<void> {
       task: { name },
       after: later,
       onTestFinished: later,
+      signal: new AbortController().signal,
       diagnostic() {},
       skip(condition?: unknown) {
         if (condition !== false) throw SKIPPED;
@@ -80,6 +85,7 @@ export async function runSuite(root: Task, host: SuiteHost): Promise<void> {
     const { children, name } = task;
     const line = [...parents, task];
     const cleanups: Step[] = [];
+    if (children === undefined) host.begin((body) => void cleanups.push({ body, timeoutMs: undefined }));
     const before = children === undefined ? parents.flatMap(({ beforeEach }) => beforeEach) : task.beforeAll;
     const errors = inherited.length > 0 ? [...inherited] : await runSteps(before, name, cleanups);
     if (children !== undefined) {
@@ -91,6 +97,7 @@ export async function runSuite(root: Task, host: SuiteHost): Promise<void> {
     host.inTest(true);
     const timeoutMs = line.findLast((each) => each.timeoutMs !== undefined)?.timeoutMs;
     if (errors.length === 0) errors.push(...(await runSteps([{ ...task, timeoutMs }], name, cleanups)));
+    if (errors.length === 0) errors.push(...host.errors());
     host.inTest(false);
     const after = parents.toReversed().flatMap(({ afterEach }) => ordered(afterEach));
     if (inherited.length === 0) errors.push(...(await cleanUp([...after, ...ordered(cleanups)])));

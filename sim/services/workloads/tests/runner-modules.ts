@@ -1,14 +1,40 @@
 /** What a test file gets for `vitest`, `@jest/globals` and `node:test`. `expect` and spies are those that the project has installed. */
 import type * as Module from "node:module";
+import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
+import { lazily } from "../../nodejs/global-object.ts";
 import type { Modules } from "../../nodejs/program/modules.ts";
+import { ownPlace } from "../../nodejs/program/places.ts";
+import { isInstalled } from "../../nodejs/program/resolve/packages.ts";
 import { resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
-import type { Body, Runner } from "./suite.ts";
+import { type Fields, mapFields } from "../openapi/json.ts";
+import { type Body, type Runner, unsupported } from "./suite.ts";
 
 export interface RunnerModules {
   readonly given: Readonly<Record<string, object>>;
   readonly globals: object;
   readonly context: object;
+  /** Fields of `import.meta`. */
+  readonly meta?: object;
+  /** Called before the hooks of each test, with what registers its cleanup. */
+  readonly begin?: (later: (body: Body) => void) => void;
+  /** What a test has done wrong without throwing, such as too few assertions. */
+  readonly errors?: () => unknown[];
+}
+
+interface Host {
+  readonly file: string;
+  readonly modules: Modules;
+  readonly api: { readonly test: Body };
+  /** The methods of `vi` or `jest` to call before each test. */
+  readonly resets: readonly string[];
+  readonly setTimeoutMs: (ms: number) => void;
+}
+
+interface Expect {
+  extend(matchers: object): void;
+  getState(): Fields;
+  setState(state: object): void;
 }
 
 const SPIES = [
@@ -20,17 +46,24 @@ const SPIES = [
   "resetAllMocks",
   "restoreAllMocks",
 ];
+const OF_VITEST =
+  "waitFor waitUntil stubEnv unstubAllEnvs stubGlobal unstubAllGlobals hoisted mockObject defineHelper isFakeTimers getRealSystemTime getMockedSystemTime";
+/** Hooks call these to clean up, also where nothing was faked. Tests get three attempts anyway. */
+const NEEDLESS = /^(?:useRealTimers|clearAllTimers|unmock|doUnmock|resetConfig|retryTimes)$/;
+const SNAPSHOTS = [
+  "toMatchSnapshot",
+  "toMatchInlineSnapshot",
+  "toMatchFileSnapshot",
+  "toThrowErrorMatchingSnapshot",
+  "toThrowErrorMatchingInlineSnapshot",
+];
+const NO_ASSERTIONS = { assertionCalls: 0, expectedAssertionsNumber: null, isExpectingAssertions: false };
 
 export const requireFrom = (modules: Modules, file: string): NodeJS.Require =>
   (modules.builtIn("module") as typeof Module).createRequire(file);
 
-export async function runnerModules(
-  runner: Runner,
-  file: string,
-  modules: Modules,
-  api: { readonly test: Body },
-  setTimeoutMs: (ms: number) => void,
-): Promise<RunnerModules> {
+export async function runnerModules(runner: Runner, host: Host): Promise<RunnerModules> {
+  const { file, modules, api } = host;
   if (runner === "node") {
     const mock = only("mock", {}, []);
     return {
@@ -42,52 +75,151 @@ export async function runnerModules(
   const main = resolveInProject(runner, file);
   if (main === null)
     throw new Error(`its assertions need the package ${runner}: install it, or set the option "runner"`);
-  if (runner === "vitest") {
-    const {
-      expect,
-      assert,
-      expectTypeOf,
-      vi = {},
-    } = (await modules.import(pathToFileURL(main).href)) as Record<string, object>;
-    const globals = {
-      ...api,
-      expect,
-      assert,
-      expectTypeOf,
-      vi: only("vi", vi, [...SPIES, "waitFor", "waitUntil"]),
-    };
-    // `vi.waitFor` looks up the settings of fake timers in the state of a worker.
-    return {
-      given: { vitest: globals },
-      globals: { ...globals, __vitest_worker__: { config: {} } },
-      context: { expect },
-    };
-  }
+  return runner === "vitest" ? vitestModules(main, host) : jestModules(main, host);
+}
+
+async function vitestModules(
+  main: string,
+  { modules, api, resets, setTimeoutMs }: Host,
+): Promise<RunnerModules> {
+  const { env } = modules.global["process"] as NodeJS.Process;
+  const isProduction = env["NODE_ENV"] === "production";
+  const ofVite: Fields = { MODE: "test", DEV: !isProduction, PROD: isProduction, SSR: true };
+  const metaEnv = new Proxy(env, { get: (_, name: string) => env[name] ?? ofVite[name] });
+  // Helpers look up their settings in the state of a worker.
+  modules.global["__vitest_worker__"] = { config: {}, metaEnv };
+  const real = (await modules.import(pathToFileURL(main).href)) as Fields;
+  /** `expect.soft` and `expect.poll` write to the running test. */
+  const task: { result?: { errors?: unknown[] }; onFinished?: Body[] } = {};
+  const expect = withoutSnapshots(
+    (real["createExpect"] as (test: object) => Expect)(Object.assign(task, { type: "test" })),
+  );
+  const setConfig = ({ testTimeout }: Fields): unknown =>
+    typeof testTimeout === "number" && setTimeoutMs(testTimeout);
+  const vi = only("vi", { ...(real["vi"] as object), setConfig }, [
+    ...SPIES,
+    ...OF_VITEST.split(" "),
+    "setConfig",
+  ]);
+  let later: (body: Body) => void = unsupported("onTestFinished outside of a test", "use afterAll");
+  const { assert, assertType, chai, expectTypeOf, should } = real;
+  const globals = {
+    ...api,
+    expect,
+    assert,
+    assertType,
+    chai,
+    expectTypeOf,
+    vi,
+    vitest: vi,
+    onTestFinished: (body: Body) => later(body),
+    onTestFailed() {},
+    aroundAll: unsupported("aroundAll", "use beforeAll and afterAll"),
+    aroundEach: unsupported("aroundEach", "use beforeEach and afterEach"),
+    inject: unsupported("inject", 'globalSetup does not run, so pass the value in the option "env"'),
+  };
+  const others = mapFields({ ...real }, (_, name) => unsupported(`${name} of Vitest`, "leave this file out"));
+  return {
+    given: { vitest: { ...others, ...globals, should } },
+    globals,
+    context: { expect, onTestFailed() {}, annotate: () => Promise.resolve() },
+    meta: { env: metaEnv },
+    begin(own) {
+      later = own;
+      Object.assign(task, { result: {}, onFinished: [] });
+      expect.setState(NO_ASSERTIONS);
+      for (const method of resets) vi[method]?.();
+    },
+    errors() {
+      try {
+        for (const requireAwaited of task.onFinished ?? []) requireAwaited();
+      } catch (error) {
+        return [error];
+      }
+      return [...(task.result?.errors ?? []), ...countErrors(expect)];
+    },
+  };
+}
+
+function jestModules(main: string, { file, modules, api, resets, setTimeoutMs }: Host): RunnerModules {
   // Not every package manager puts these at the top.
   const from = ["@jest/core", "jest-runtime", "@jest/globals"].reduce(
     (parent, name) => requireFrom(modules, parent).resolve(name),
     main,
   );
   const load = requireFrom(modules, from);
-  const { expect } = requireFrom(modules, load.resolve("@jest/expect"))("expect") as { expect: object };
+  const expect = withoutSnapshots(
+    (requireFrom(modules, load.resolve("@jest/expect"))("expect") as { expect: Expect }).expect,
+  );
   const { ModuleMocker } = load("jest-mock") as { ModuleMocker: new (global: object) => object };
-  const mocker = Object.assign(new ModuleMocker(modules.global), { setTimeout: setTimeoutMs });
-  const globals = { ...api, expect, jest: only("jest", mocker, [...SPIES, "setTimeout"]) };
-  return { given: { "@jest/globals": globals }, globals, context: {} };
+  const own = {
+    setTimeout: setTimeoutMs,
+    requireActual: (name: string): unknown => requireFrom(modules, callingFile() ?? file)(name),
+  };
+  const jest = only("jest", Object.assign(new ModuleMocker(modules.global), own), [
+    ...SPIES,
+    ...Object.keys(own),
+    "replaceProperty",
+  ]);
+  const globals = { ...api, expect, jest };
+  return {
+    given: { "@jest/globals": globals },
+    globals,
+    context: {},
+    begin() {
+      expect.setState(NO_ASSERTIONS);
+      for (const method of resets) jest[method]?.();
+    },
+    errors: () => countErrors(expect),
+  };
 }
 
-function only(name: string, real: object, methods: readonly string[]): object {
-  return new Proxy(
-    {},
-    {
-      get:
-        (_, method) =>
-        (...args: unknown[]) => {
-          if (methods.includes(String(method))) return (Reflect.get(real, method) as Body).apply(real, args);
-          throw new Error(
-            `${name}.${String(method)} is not supported, since the service runs on another machine than its tests`,
-          );
-        },
-    },
+function withoutSnapshots(expect: Expect): Expect {
+  expect.extend(
+    Object.fromEntries(SNAPSHOTS.map((name) => [name, unsupported(name, "use toEqual or toMatchObject")])),
   );
+  return expect;
+}
+
+/** For `expect.assertions` and `expect.hasAssertions`. */
+function countErrors(expect: Expect): Error[] {
+  const { assertionCalls: made, expectedAssertionsNumber: wanted, isExpectingAssertions } = expect.getState();
+  if (typeof wanted === "number" && made !== wanted)
+    return [new Error(`expected ${wanted} assertions, got ${String(made)}`)];
+  return isExpectingAssertions === true && made === 0 ? [new Error("expected an assertion, got none")] : [];
+}
+
+function only(name: string, real: object, methods: readonly string[]): Readonly<Record<string, Body>> {
+  function methodOf(method: string): Body {
+    if (methods.includes(method)) return (...args) => (Reflect.get(real, method) as Body).apply(real, args);
+    if (NEEDLESS.test(method)) return () => {};
+    return unsupported(
+      `${name}.${method}`,
+      "the service runs on another machine than its tests, with its own modules and clock",
+    );
+  }
+  return new Proxy({}, { get: (_, method) => methodOf(String(method)) });
+}
+
+/** Undefined if the code that is running belongs to a package. */
+function callingFile(): string | undefined {
+  const frames = new Error("caller").stack?.split(/(?=\n)/) ?? [];
+  const file = frames.flatMap((frame) => ownPlace(frame) ?? [])[0]?.replace(/:\d+:\d+$/, "");
+  return file === undefined || isInstalled(file) ? undefined : file;
+}
+
+/** Vitest and Jest give `__dirname`, `__filename` and `require` also to files that use `import`. */
+export function addCommonNames(modules: Modules): void {
+  const names = {
+    __dirname: dirname,
+    __filename: String,
+    require: (file: string) => requireFrom(modules, file),
+  };
+  for (const [name, valueFor] of Object.entries(names)) {
+    const get = (): unknown => {
+      const file = callingFile();
+      return file === undefined ? undefined : valueFor(file);
+    };
+    Object.defineProperty(modules.global, name, { ...lazily(name, get), configurable: true });
+  }
 }

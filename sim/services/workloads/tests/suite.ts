@@ -9,6 +9,10 @@ export interface Step {
   readonly timeoutMs: number | undefined;
 }
 
+export const unsupported = (name: string, advice: string) => (): never => {
+  throw new Error(`${name} is not supported: ${advice}`);
+};
+
 const HOOKS = ["beforeAll", "afterAll", "beforeEach", "afterEach"] as const;
 
 /** A test, or with `children` a suite. */
@@ -59,15 +63,24 @@ export function createCollector(runner: Runner) {
       current = parent;
     }
     const changed = (options: Options): Body => definer(isSuite, { ...preset, ...options });
-    const each =
-      (rows: readonly unknown[]) =>
+    /** `each` spreads a row, and gives no context. `for` gives the row, and the context. */
+    const table =
+      (spreads: boolean) =>
+      (given: readonly unknown[], ...cells: unknown[]) =>
       (name: string, ...rest: unknown[]) => {
-        if ("raw" in rows) throw new Error("each with a template table is not supported: give it an array");
-        for (const row of rows) {
-          const values = Array.isArray(row) ? (row as unknown[]) : [row];
+        const rows = "raw" in given ? rowsOf(String(given[0]), cells) : given;
+        const areLists = rows.every(Array.isArray);
+        for (const [at, row] of rows.entries()) {
+          const values = areLists ? (row as unknown[]) : [row];
+          const bound = (body: Body): Body =>
+            !spreads
+              ? body.bind(null, row)
+              : runner === "vitest"
+                ? () => body(...values)
+                : body.bind(null, ...values);
           define(
-            titleOf(name, values),
-            ...rest.map((arg) => (typeof arg === "function" ? (arg as Body).bind(null, ...values) : arg)),
+            titleOf(name, values, at),
+            ...rest.map((arg) => (typeof arg === "function" ? bound(arg as Body) : arg)),
           );
         }
       };
@@ -80,7 +93,10 @@ export function createCollector(runner: Runner) {
       only: { get: () => changed({ only: true }) },
       concurrent: { value: define },
       sequential: { value: define },
-      each: { value: each },
+      shuffle: { value: define },
+      each: { value: table(true) },
+      for: { value: table(false) },
+      extend: { value: unsupported("test.extend", "prepare its fixtures in beforeEach") },
       skipIf: { value: (condition: unknown) => changed({ skip: condition }) },
       runIf: { value: (condition: unknown) => changed({ skip: !condition }) },
     });
@@ -105,6 +121,8 @@ export function createCollector(runner: Runner) {
       it: test,
       describe,
       suite: describe,
+      fit: definer(false, { only: true }),
+      fdescribe: definer(true, { only: true }),
       xit,
       xtest: xit,
       xdescribe: xit,
@@ -119,11 +137,18 @@ export function createCollector(runner: Runner) {
   };
 }
 
-function titleOf(name: string, values: readonly unknown[]): string {
-  let next = 0;
-  return name.replaceAll(/%[sdifjop]|\$(\w+)/g, (mark, field?: string) =>
-    field === undefined
-      ? format(mark.replace("p", "O"), values[next++])
-      : format("%s", Reflect.get(Object(values[0]) as object, field)),
+/** A template table: its head names the columns. */
+function rowsOf(head: string, cells: readonly unknown[]): unknown[] {
+  const names = head.split("|").map((name) => name.trim());
+  return Array.from({ length: Math.floor(cells.length / names.length) }, (_, row) =>
+    Object.fromEntries(names.map((name, column) => [name, cells[row * names.length + column]])),
   );
+}
+
+function titleOf(name: string, values: readonly unknown[], index: number): string {
+  let next = 0;
+  return name.replaceAll(/%[sdifjop#]|\$(\w+)/g, (mark, field?: string) => {
+    if (field !== undefined) return format("%s", Reflect.get(Object(values[0]) as object, field));
+    return mark === "%#" ? String(index) : format(mark.replace("p", "O"), values[next++]);
+  });
 }

@@ -2,7 +2,7 @@
 import { isBuiltin } from "node:module";
 import { codedError } from "../../coded-error.ts";
 import type { ModuleFiles } from "./module-files.ts";
-import { CONDITIONS, findModule, type Search, usualSearch, type Way } from "./resolve.ts";
+import { CONDITIONS, findModule, firstOf, type Search, usualSearch, type Way } from "./resolve.ts";
 
 /** What takes the place of a package: another package or a path, as the file `from` would import it. */
 export interface Substitutes {
@@ -15,6 +15,8 @@ export interface Resolver {
   /** Those of `--conditions`. */
   conditions: readonly string[];
   substitutes: Substitutes | undefined;
+  /** The specifiers to try in place of one, as the configuration of a test runner gives them. */
+  aliasesOf?: ((specifier: string, from: string) => readonly string[]) | undefined;
   /** @param changes how this search differs from the usual one */
   find(specifier: string, from: string, way: Way, changes?: Partial<Search>): string | null;
 }
@@ -63,7 +65,10 @@ export function createResolver(files: ModuleFiles): Resolver {
     conditions: [],
     substitutes: undefined,
     find(specifier, from, way, changes) {
-      const other = own.substitutes === undefined ? null : findSubstitute(own.substitutes, specifier, way);
+      const { substitutes, aliasesOf } = own;
+      const other =
+        (substitutes && findSubstitute(substitutes, specifier, way)) ??
+        (aliasesOf ? firstOf(aliasesOf(specifier, from), (alias) => find(alias, from, way)) : null);
       // A substitute may wrap the original.
       return other === null || other === from ? find(specifier, from, way, changes) : other;
     },
