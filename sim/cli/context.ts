@@ -2,6 +2,7 @@ import type { CommandContext } from "@stricli/core";
 import type { Page } from "../campaign/report/text/page.ts";
 import { createStyle } from "../campaign/report/text/style.ts";
 import { visible } from "../campaign/report/text/visible.ts";
+import { guardStream } from "../engine/files/output.ts";
 import { WorkerStartError } from "../engine/threads/worker-start-error.ts";
 import { EXIT, type ExitCode } from "./exit-code.ts";
 import { UsageError } from "./usage-error.ts";
@@ -48,12 +49,14 @@ export function printLines(stream: Stream, lines: readonly string[]): void {
 /** A command as it is written: gives the exit code, and throws a UsageError for the user's mistakes. */
 type Command<Args extends readonly unknown[]> = (context: CliContext, ...args: Args) => Promise<ExitCode>;
 
-/** A command as the argument parser wants it. Every way to end is turned into an exit code here. */
+/** A command as the argument parser wants it. Its output loses its secrets, and every way to end becomes an exit code. */
 export function toAction<Args extends readonly unknown[]>(
   command: Command<Args>,
 ): (this: CliContext, ...args: Args) => Promise<void> {
   return async function (...args) {
-    const { stderr } = this.process;
+    const { stdout, stderr } = this.process;
+    guardStream(stdout);
+    guardStream(stderr);
     try {
       this.process.exitCode = await command(this, ...args);
     } catch (error) {

@@ -1,3 +1,4 @@
+import { inspect } from "node:util";
 import { ExitCode as ParserExitCode, run } from "@stricli/core";
 import { app } from "./app.ts";
 import { compileLess } from "./compile-less.ts";
@@ -11,6 +12,11 @@ import { EXIT } from "./exit-code.ts";
  */
 export async function main(process: NodeJS.Process, takeOver: () => void): Promise<void> {
   endQuietlyWhenNobodyReads(process);
+  // Node would print the error past the stream, and so with its secrets.
+  process.on("uncaughtException", (error) => {
+    process.stderr.write(`${inspect(error)}\n`);
+    process.exit(1);
+  });
   compileLess();
   const args = process.argv.slice(2);
   // A default command of the parser would take a mistyped command for a file.

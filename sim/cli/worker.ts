@@ -11,6 +11,7 @@ import { findSubject, loadRegistry, optionsFor, planOf, type Registry } from "..
 import { withFilesOf, withFilesOfPlan, withSubjectFiles } from "../engine/registry/with-files.ts";
 import { runKept } from "../engine/regressions/regressions.ts";
 import { openControl } from "../engine/threads/control.ts";
+import { sendSecrets } from "../engine/threads/thread-secrets.ts";
 import type { CompareTask } from "../experiments/compare/compare-all.ts";
 import type { CellTask } from "../experiments/study/cell.ts";
 import type { ValidationTask } from "./commands/validate-command.ts";
@@ -29,7 +30,9 @@ const control = openControl(setup.control);
  */
 let registry = await loadRegistry(setup.systemsModule).catch((error: unknown) => ({ error }));
 
-export default async function work(task: Task): Promise<unknown> {
+export default (task: Task): Promise<unknown> => sendSecrets(() => work(task));
+
+async function work(task: Task): Promise<unknown> {
   if ("error" in registry) throw registry.error;
   switch (task.kind) {
     case "batch":

@@ -13,11 +13,12 @@ import { expectedViolations, type IsExpected, rowFindings } from "./findings.ts"
 import { guidedSeed } from "./guided/guide.ts";
 import { type Registry, optionsFor, planOf } from "../../engine/registry/registry.ts";
 import { isChecked, isRerun, type Job } from "../../engine/registry/job.ts";
+import { isRandom } from "../../engine/text/secret-names.ts";
 import { emptyTally, mergeTallies, type JobTally, tallyError, tallyOutcome, tallyRerun } from "./tally.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { withProgramNovelty } from "./guided/program-novelty.ts";
-import { needsSteps } from "../../engine/contract/program-steps.ts";
+import { needsSteps, runsPrograms } from "../../engine/contract/program-steps.ts";
 
 export interface BatchResult {
   readonly tally: JobTally;
@@ -109,14 +110,26 @@ interface BatchContext {
   readonly isFailure: (violation: Violation) => boolean;
 }
 
+/** A second run must not bring a seed near its time limit. */
+const SECOND_RUN_MS_MAX = 5000;
+
+/** Some values are known to be secret only from a call. A run that has not decoded its calls is repeated to learn of them. */
+function mayQuoteSecret({ plan, violations }: Outcome): boolean {
+  return runsPrograms(plan) && violations.length > 0 && isRandom(JSON.stringify(violations));
+}
+
 async function runSeed(context: BatchContext, seed: number): Promise<Done | "stopped"> {
   const { registry, job } = context;
   const startedMs = performance.now();
   const busyMs = (): number => performance.now() - startedMs;
   try {
     const plan = planOf(registry, job, seed);
-    const outcome = await run(plan, watched(context, plan, 1));
-    return { tally: tallyRun(context, seed, outcome), busyMs: busyMs() };
+    const options = watched(context, plan, 1);
+    const outcome = await run(plan, options);
+    const done = { tally: tallyRun(context, seed, outcome), busyMs: busyMs() };
+    if (!options.warns && mayQuoteSecret(outcome) && done.busyMs < SECOND_RUN_MS_MAX)
+      await run(plan, { ...options, warns: true });
+    return done;
   } catch (error) {
     if (error instanceof AbortedError) return "stopped";
     return { tally: tallyFailure(seed, error), busyMs: busyMs() };

@@ -3,6 +3,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { builtModule } from "../../engine/files/package-files.ts";
 import type { KeptRun } from "../../engine/regressions/regressions.ts";
 import { createControl } from "../../engine/threads/control.ts";
+import { receiveSecrets, type WithSecrets } from "../../engine/threads/thread-secrets.ts";
 import { startThreads, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import type { Executor } from "./executor.ts";
 
@@ -33,11 +34,13 @@ export function startWorkers<Task = KeptTask, Result = KeptRun>(
 ): WorkerPool<Task, Result> {
   const control = createControl(workerCount);
   const setup: WorkerSetup = { systemsModule: systemsModule.href, control: control.buffer };
-  const threads = startThreads<unknown, never>(builtModule("worker"), workerCount, setup);
+  const threads = startThreads<unknown, WithSecrets<never>>(builtModule("worker"), workerCount, setup);
+  const perform = (task: unknown, signal?: AbortSignal) => threads.perform(task, signal).then(receiveSecrets);
   return {
     ...threads,
     workerCount,
     control,
-    execute: (task, signal) => threads.perform({ kind: "batch", ...task }, signal),
+    perform,
+    execute: (task, signal) => perform({ kind: "batch", ...task }, signal),
   };
 }

@@ -4,6 +4,7 @@ import { warningsOf } from "../../engine/contract/built-in-checks.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 import { replay } from "../../engine/trace/replay.ts";
 import { type Untested, untestedIn } from "../../engine/check/untested.ts";
+import { outputText } from "../../engine/files/output.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
 import { shown, valueOf } from "../../engine/plan/load/load-problem.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -124,7 +125,9 @@ export async function checkScenario(
   const blocked = untested.find((each) => each !== null && isBlocked(each.reason, tested));
   return isTested && blocked === undefined
     ? null
-    : `${job.scenario.name} tested nothing under ${job.policy}:\n  ${(blocked ?? untested[0])?.summary}`;
+    : outputText(
+        `${job.scenario.name} tested nothing under ${job.policy}:\n  ${(blocked ?? untested[0])?.summary}`,
+      );
 }
 
 /** Writes the page of a run beside its plan. @returns null when the run cannot be recorded, as when it is too large */
@@ -159,7 +162,7 @@ function createWarner(store: PlanStore | null): (outcome: Outcome) => void {
         `  ${plan.scenario} with seed ${plan.seed}${command}`,
       ];
       // oxlint-disable-next-line no-console -- Test runners show it under the name of the test.
-      console.warn(lines.join("\n"));
+      console.warn(outputText(lines.join("\n")));
     }
   };
 }

@@ -4,6 +4,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { type Registry, namesOf, planOf } from "../../engine/registry/registry.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
+import { outputText } from "../../engine/files/output.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
 import { type SearchPlace, smallerPlans } from "./smaller-plans.ts";
 
@@ -74,5 +75,8 @@ function isPlace(context: object): context is SearchPlace {
 
 /** fast-check prints a counterexample as a plan that can be saved, with a line for each operation. */
 function printable(plan: Plan): Plan {
-  return Object.defineProperty(plan, toStringMethod, { value: () => planText(plan), enumerable: false });
+  return Object.defineProperty(plan, toStringMethod, {
+    value: () => outputText(planText(plan)),
+    enumerable: false,
+  });
 }

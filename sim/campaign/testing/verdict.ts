@@ -5,6 +5,7 @@ import { shownViolation } from "../report/run/without-keys.ts";
 import { plainPage } from "../report/text/page.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { outputText } from "../../engine/files/output.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { reasonOf } from "../search/findings.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
@@ -22,6 +23,8 @@ export function unexpectedIn(
   return violations.filter((violation) => whyExpected(violation) === null);
 }
 
+const message = (lines: readonly string[]): string => outputText(lines.join("\n"));
+
 /** The message of a failing test: each violation with its certificate, and the command that replays it. */
 export function failureText(
   { plan }: Outcome,
@@ -30,7 +33,7 @@ export function failureText(
   page: string | null = null,
 ): string {
   const count = unexpected.length === 1 ? "1 promise" : `${unexpected.length} promises`;
-  return [
+  return message([
     `${plan.scenario} with seed ${plan.seed} breaks ${count} of ${plan.policy}:`,
     ...unexpected.flatMap((violation) => [
       "",
@@ -38,7 +41,7 @@ export function failureText(
     ]),
     ...(replayLine === null ? [] : ["", "See it again, event by event:"]),
     ...[page, replayLine].flatMap((way) => (way === null ? [] : [`  ${way}`])),
-  ].join("\n");
+  ]);
 }
 
 /** The message of a test whose run ended with an error. */
@@ -47,11 +50,11 @@ export function errorText(
   error: unknown,
   replayLine: string | null,
 ): string {
-  return [
+  return message([
     `${scenario} with seed ${seed} could not end under ${policy}:`,
     `  ${String(error)}`,
     ...(replayLine === null ? [] : ["", "See it again:", `  ${replayLine}`]),
-  ].join("\n");
+  ]);
 }
 
 /** The command that replays a plan. Paths are relative to the folder in which the tests were started. */

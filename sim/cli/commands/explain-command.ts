@@ -1,6 +1,6 @@
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { tellCalls } from "../../campaign/report/calls/told-calls.ts";
-import { Secrets } from "../../engine/text/secrets.ts";
+import { knownSecrets } from "../../engine/text/secrets.ts";
 import { replayLine } from "../../campaign/report/text/command-line.ts";
 import { explainProgressText, renderExplanation } from "../../campaign/report/run/explain-report.ts";
 import { renderFailedReplay } from "../../campaign/report/run/replay-report.ts";
@@ -71,7 +71,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   const shown =
     callStory === undefined
       ? explanation
-      : { ...explanation, plan: { ...plan, operations: new Secrets().hideIn(plan.operations) } };
+      : { ...explanation, plan: { ...plan, operations: knownSecrets.hideIn(plan.operations) } };
   if (flags.json)
     stdout.write(
       `${JSON.stringify({ ...shown, callStory: callStory && tellCalls(callStory) }, infinityAsText, 2)}\n`,

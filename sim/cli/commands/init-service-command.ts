@@ -16,7 +16,7 @@ import { ProgramError } from "../../services/nodejs/program/program-error.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
-import { Secrets } from "../../engine/text/secrets.ts";
+import { givenSecrets } from "../../engine/text/secrets.ts";
 import { shortened } from "../../engine/text/shortened.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -32,12 +32,11 @@ async function initService(context: CliContext, program: string | undefined): Pr
   const { draft, file, read } = readProject(root, program === undefined ? undefined : entryOf(program, root));
   if (existsSync(join(root, file))) throw new UsageError([`${file} exists: move it, or change it by hand`]);
   requireInstalled(draft.apps[0].folder);
-  const secrets = new Secrets(draft.apps.map((app) => app.secrets));
+  givenSecrets.note(draft.apps.map((app) => app.secrets));
   const shown = (line: string): string =>
     visible(
       shortened(
-        secrets
-          .hide(stripVTControlCharacters(line))
+        stripVTControlCharacters(line)
           .replaceAll(root + sep, "")
           .replaceAll(/\s*\n\s*/g, " "),
         LINE_LENGTH_MAX,

@@ -114,7 +114,7 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
   printTwice();
   if (written !== null) {
     const here = { code: packageVersion(), node: nodeVersion };
-    printLines(notes, ["", ...renderTraceCheck({ name: source, trace: written }, replayed, here, page)]);
+    printLines(notes, ["", ...renderTraceCheck({ name: source, trace: written }, shown, here, page)]);
   }
 
   const command = replayLine(source, flags);

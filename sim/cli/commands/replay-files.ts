@@ -1,5 +1,3 @@
-import { Readable } from "node:stream";
-import { createGzip } from "node:zlib";
 import { exportLines } from "../../campaign/report/export/index.ts";
 import { htmlPage } from "../../campaign/report/html/index.ts";
 import { traceLines } from "../../campaign/report/run/trace-lines.ts";
@@ -39,18 +37,10 @@ export async function writeOutputs(replayed: Replay, outputs: ReplayOutputs): Pr
       problems.push(writeProblem(path, error));
     }
   }
-  await write(flags.trace, () => gzipped(traceLines(replayed, writer)));
+  await write(flags.trace, () => ({ pieces: traceLines(replayed, writer), isGzipped: true }));
   await write(flags.html, () => htmlPage(replayed, { command, whyExpected, writer }));
   const { export: kind } = flags;
   if (kind !== undefined)
-    await write(exportFile, () => plain(exportLines(kind, replayed, writer, whyExpected)));
+    await write(exportFile, () => ({ pieces: exportLines(kind, replayed, writer, whyExpected) }));
   return problems;
-}
-
-function gzipped(lines: Iterable<string>): AsyncIterable<Uint8Array> {
-  return Readable.from(lines).pipe(createGzip());
-}
-
-function plain(lines: Iterable<string>): AsyncIterable<Uint8Array> {
-  return Readable.from(lines, { objectMode: false });
 }

@@ -95,7 +95,8 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
     await writeFileWhole(file, planText(kept));
   } catch (error) {
     // Finding the plan may have taken minutes, so print it.
-    printLines(stdout, ["", planText(kept)]);
+    printLines(stdout, [""]);
+    printLines(stdout, [planText(kept)]);
     printLines(stderr, [writeProblem(file, error, "the plan is printed; --out FILE writes it elsewhere")]);
     return EXIT.usage;
   }

@@ -1,6 +1,6 @@
-import { writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { visible } from "../../campaign/report/text/visible.ts";
+import { writeNewSource } from "../../engine/files/write-file.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { UsageError } from "../usage-error.ts";
@@ -48,7 +48,7 @@ export async function writeNew(
   advice = "move it, or change it by hand",
 ): Promise<void> {
   try {
-    await writeFile(resolve(process.cwd(), file), text, { flag: "wx" });
+    await writeNewSource(resolve(process.cwd(), file), text);
   } catch (error) {
     const isThere = (error as NodeJS.ErrnoException).code === "EEXIST";
     throw new UsageError([isThere ? `${file} exists: ${advice}` : writeProblem(file, error)]);

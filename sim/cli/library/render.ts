@@ -6,6 +6,7 @@ import { exportLines as linesOf } from "../../campaign/report/export/index.ts";
 import { EXPORT_KINDS, type ExportKind } from "../../campaign/report/export/kinds.ts";
 import { htmlPage as pageOf, type PageOptions } from "../../campaign/report/html/index.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
+import { outputPieces } from "../../engine/files/output.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 import type { Replay } from "../../engine/trace/replay.ts";
 import { registryOf } from "./registry.ts";
@@ -52,7 +53,8 @@ export function exportLines(kind: ExportKind, replay: Replay, writer?: Writer): 
     );
   }
   const { outcome } = replayGiven(replay);
-  return linesOf(kind, replay, writer ?? thisWriter(), reasonOf(registryOf(outcome), outcome.plan, false));
+  const whyExpected = reasonOf(registryOf(outcome), outcome.plan, false);
+  return outputPieces(linesOf(kind, replay, writer ?? thisWriter(), whyExpected));
 }
 
 function replayGiven(given: Replay): Replay {

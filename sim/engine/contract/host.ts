@@ -59,7 +59,7 @@ export interface Host {
   /** What programs tried to reach, and was never there. */
   unreachable?(): readonly Unreachable[];
   contents?(): readonly BackendContents[];
-  /** The secrets that its programs are given. */
+  /** After the end: the secrets in the variables and the calls of its programs. */
   secrets?(): Secrets;
   /** After the end, if invariants may read them. */
   calls?(): readonly Call[] | undefined;

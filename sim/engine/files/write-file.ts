@@ -1,9 +1,22 @@
-import { existsSync, mkdirSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+/** Writes files, through `output.ts`. Lint forbids other ways, which would keep secrets. */
+import {
+  createWriteStream,
+  existsSync,
+  mkdirSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { createGzip } from "node:zlib";
+import { outputPieces, outputText } from "./output.ts";
 
 /** A text, or the pieces of a long one. */
-export type Content = string | AsyncIterable<Uint8Array>;
+export type Content = string | { readonly pieces: Iterable<string>; readonly isGzipped?: boolean };
 
 /**
  * Writes a whole file or nothing. Readers never see a part of it, and neither a full disk nor a killed
@@ -13,22 +26,37 @@ export type Content = string | AsyncIterable<Uint8Array>;
 export async function writeFileWhole(path: string, content: Content): Promise<void> {
   const draft = draftOf(path);
   try {
-    await writeFile(draft?.path ?? path, content);
+    await write(draft?.path ?? path, content);
     draft?.publish();
   } finally {
     draft?.discard();
   }
 }
 
+function write(path: string, content: Content): Promise<void> {
+  if (typeof content === "string") return writeFile(path, outputText(content));
+  const [pieces, file] = [outputPieces(content.pieces), createWriteStream(path)];
+  return content.isGzipped === true ? pipeline(pieces, createGzip(), file) : pipeline(pieces, file);
+}
+
 /** As {@link writeFileWhole}, for callers that cannot wait, such as a matcher of a test runner. */
 export function writeFileWholeSync(path: string, text: string): void {
   const draft = draftOf(path);
   try {
-    writeFileSync(draft?.path ?? path, text);
+    writeFileSync(draft?.path ?? path, outputText(text));
     draft?.publish();
   } finally {
     draft?.discard();
   }
+}
+
+/**
+ * Writes code for the user's project as it is, since it has to run. The caller must leave secrets out.
+ *
+ * @throws EEXIST instead of replacing a file
+ */
+export function writeNewSource(path: string, text: string): Promise<void> {
+  return writeFile(path, text, { flag: "wx" });
 }
 
 /** A temporary file beside the path. Null if the path is not a regular file. */

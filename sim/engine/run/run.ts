@@ -7,7 +7,10 @@ import type { Extras, Host } from "../contract/host.ts";
 import type { Invariant, RunRecord, Violation } from "../contract/invariant.ts";
 import { hasRule, type Plan } from "../contract/plan.ts";
 import { afterStartup } from "../plan/startup.ts";
+import { runsPrograms } from "../contract/program-steps.ts";
 import type { Snapshot, System } from "../contract/system.ts";
+import { withReferencesResolved } from "../plan/secret-references.ts";
+import { givenSecrets, knownSecrets, Secrets, withoutSecretsInError } from "../text/secrets.ts";
 import { collectBehaviour, collectRecord, collectStatistics } from "./collect.ts";
 import { judge } from "./judge.ts";
 import type { Outcome } from "./outcome.ts";
@@ -67,11 +70,14 @@ export async function run(given: Plan, options: RunOptions): Promise<Outcome> {
     const letGo = options.system.host === undefined ? holdGuards() : suspendGuards();
     let simulation: Simulation | undefined;
     try {
-      return await runAlone((simulation = buildSimulation(plan, options)), options);
+      const exact = withReferencesResolved(plan, options.system.name);
+      return await runAlone((simulation = buildSimulation(exact, options)), options);
     } finally {
       letGo();
       simulation?.host?.close?.();
     }
+  }).catch((error: unknown) => {
+    throw withoutSecretsInError(error);
   });
 }
 
@@ -84,15 +90,31 @@ export async function planAsRun(
   return afterStartup(plan, await system.startupMs(plan.policy, isAborted && (() => isAborted(0))));
 }
 
-/** Every report quotes violations. Only a run that has some looks for secrets. */
+/** The secrets of a run of programs. From now on they are also hidden in all output of this thread. */
+function secretsOf(host: Host, { history, facts, logs = [], endings, rejections }: RunRecord): Secrets {
+  const secrets = host.secrets?.() ?? new Secrets();
+  secrets.base = givenSecrets;
+  secrets.note([
+    history.map(({ input, output, error }) => [input, output, error]),
+    facts,
+    endings,
+    rejections,
+  ]);
+  try {
+    secrets.note(logs.map(({ text }) => text).join("\n"));
+  } catch {
+    // The logs were too long to be kept.
+  }
+  for (const value of secrets.values) knownSecrets.add(value);
+  return secrets;
+}
+
+/** Violations leave the library as data, and they must not depend on what other runs have shown. */
 function withoutSecrets(
   violations: readonly Violation[],
-  { history }: RunRecord,
-  host: Host | undefined,
+  secrets: Secrets | undefined,
 ): readonly Violation[] {
-  const secrets = violations.length === 0 ? undefined : host?.secrets?.();
   if (secrets === undefined) return violations;
-  secrets.hideIn(history);
   return violations.map((violation) => ({
     ...secrets.hideIn(violation),
     invariant: violation.invariant,
@@ -107,15 +129,16 @@ async function runAlone(simulation: Simulation, options: RunOptions): Promise<Ou
 
   const { plan, host } = simulation;
   const collected = collectRecord(simulation, quietPhases);
-  const checkFindings = withoutSecrets(host?.check?.(collected) ?? [], collected, host);
+  const secrets = host !== undefined && runsPrograms(plan) ? secretsOf(host, collected) : undefined;
+  const checkFindings = withoutSecrets(host?.check?.(collected) ?? [], secrets);
   const checked = checkFindings.length === 0 ? collected : { ...collected, checkFindings };
   const record = host?.tested === undefined ? checked : { ...checked, ...host.tested(checked) };
   const coverage = host?.coverage?.();
   const judged = host?.databases === undefined ? record : { ...record, databases: host.databases() };
   return {
     plan,
-    record,
-    violations: withoutSecrets(judge(judged, options.invariants, simulation.card), record, host),
+    record: secrets && record.endings ? { ...record, endings: secrets.hideIn(record.endings) } : record,
+    violations: withoutSecrets(judge(judged, options.invariants, simulation.card), secrets),
     statistics: collectStatistics(simulation, record),
     behaviour: collectBehaviour(simulation),
     ...(coverage !== undefined && { coverage }),

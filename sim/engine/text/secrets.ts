@@ -1,109 +1,183 @@
 /**
- * Hides passwords, tokens and cookies in what reports show. A secret is known by its name (`password=...`), by its
- * shape (a JWT), or because the same value was a secret elsewhere.
+ * Hides passwords, tokens and cookies. Names and shapes tell which values are secret, and those values are then hidden
+ * wherever they occur. `sim/engine/files/output.ts` applies this to all text that leaves the process.
  */
+import { isCommon, isRandom, isSecret, SECRECY, type Secrecy, secrecyOf } from "./secret-names.ts";
+import { findSecrets, type Span } from "./secret-patterns.ts";
+import { type Occurrence, SecretSearch } from "./secret-search.ts";
 
 export const HIDDEN = "[hidden]";
 
-const NAME =
-  "(?:pass(?:word|wd|phrase)(?:[_-]?(?:hash|digest|confirm(?:ation)?))?|(?<![a-z])(?:pass|pwd|auth|sid|jwt|otp|cvc|cvv)|" +
-  "secret|token|cookie|authorization|credentials?|signature|session[_-]?id|(?:api|access|private|secret|signing|encryption)[_-]?key)";
-const SECRET_NAME = new RegExp(`${NAME}$`, "i");
-const ASSIGNED = `${NAME}(?:\\\\?["'\`])? ?(?:=>|[:=]) ?(?:\\[ ?)?`;
-
-/** Each has two groups: what stays, and the secret after it. */
-const PATTERNS: readonly RegExp[] = [
-  new RegExp(`(${ASSIGNED}")((?:[^"\\\\\\n]|\\\\.)+)`, "gi"),
-  new RegExp(`(${ASSIGNED}\\\\")((?:[^"\\\\\\n]|\\\\[^"])+)`, "gi"),
-  new RegExp(`(${ASSIGNED}')((?:[^'\\\\\\n]|\\\\.|'')+)`, "gi"),
-  /\b((?:cookie|authorization): )([^\s"'[][^\r\n"']*)/gi,
-  // A small number is a fencing token, and a plain word after a colon is prose.
-  new RegExp(`(${NAME}=)(?!(?<=token=)\\d{1,5}\\b|\\$\\d+\\b)([^\\s&;,"'\\\\[?][^\\s&;"'\\\\]*)`, "gi"),
-  new RegExp(`(${NAME}: )(?![a-z]{1,11}(?![\\w-])|\\d{1,5}\\b)([^\\s,"'\\\\[{]{4,})`, "gi"),
-  /((?:password|otp|cvc|cvv)": ?)(\d+)/gi,
-  new RegExp(`(${NAME}"\\r\\n\\r\\n)([^\\r]+)`, "gi"),
-  new RegExp(`(<\\w{0,30}${NAME}>)([^<]+)`, "gi"),
-  /(:\/\/[^\s:/@"']*:)([^\s/"']+)(?=@)/g,
-  /\b((?:Bearer|Basic|AUTH PLAIN|AUTH XOAUTH2) )(?![a-z]{1,14}(?![\w.-]))([\w.~+/=-]{6,})/g,
-  /()\b(eyJ[\w-]{8,}\.[\w-]+\.[\w-]*|[sr]k_(?:live|test)_\w+|gh[pousr]_\w{20,}|xox[abp]-[\w-]+)/g,
-  /(-----BEGIN [A-Z ]*PRIVATE KEY-----)([^-]+)/g,
-];
-
-/** Such a value is hidden only beside its name: the password `postgres` must not take that word out of a report. */
-const COMMON = /^(?:.{0,5}|[a-z]{1,11}|\d{1,9})$/is;
-/** Known values are looked up by so many first characters. None is shorter. */
-const PREFIX_LENGTH = 6;
-
-export const isSecretName = (name: string): boolean => SECRET_NAME.test(name);
-
 export class Secrets {
   // oxlint-disable-next-line no-restricted-properties -- It changes what reports show, and no run.
-  private readonly areShown = process.env["CACHE_SIM_SHOW_SECRETS"] === "1";
-  /** By prefix, the longest first. */
-  private readonly known = new Map<string, string[]>();
-
-  private readonly names: string;
+  readonly areShown = process.env["CACHE_SIM_SHOW_SECRETS"] === "1";
+  /** Its values are hidden too. */
+  base: Secrets | undefined;
+  readonly values = new Set<string>();
+  private readonly names = new Set<string>();
+  private search = new SecretSearch();
+  /** Most runs never search for their secrets, so the search learns of them late. */
+  private unsearched: string[] = [];
 
   /**
    * @param data in which secrets are to be noted, such as environment variables
-   * @param names of machines and operations. They stay readable, also if a password is the same.
+   * @param names see {@link keep}
    */
   constructor(data?: unknown, names: readonly string[] = []) {
-    this.names = names.join("\n");
-    this.hideIn(data);
+    this.keep(names);
+    this.note(data);
   }
 
-  /** Notes that a value is secret. Returns what to show in its place. */
+  /** Whether it knows of any program. If not, output costs nothing. */
+  get isUsed(): boolean {
+    return !this.areShown && (this.values.size + this.names.size > 0 || this.base?.isUsed === true);
+  }
+
+  /** Names of machines, operations and files stay readable, also if a password is the same. */
+  keep(names: readonly string[]): void {
+    for (const name of names) this.names.add(name);
+  }
+
+  /** Notes that a value is secret. Returns it, or `[hidden]` if it is too common to be hidden later. */
   add(value: string): string {
     if (this.areShown) return value;
-    if (COMMON.test(value) || value.includes(HIDDEN) || this.names.includes(value)) return HIDDEN;
-    const prefix = value.slice(0, PREFIX_LENGTH);
-    const others = this.known.get(prefix) ?? [];
-    if (!others.includes(value))
-      this.known.set(
-        prefix,
-        [...others, value].sort((a, b) => b.length - a.length),
-      );
-    return HIDDEN;
+    if (isCommon(value) || value.includes("[hid")) return HIDDEN;
+    if (this.values.has(value)) return value;
+    if (this.isKept(value)) return HIDDEN;
+    this.values.add(value);
+    this.unsearched.push(value);
+    for (const part of partsOf(value)) this.add(part);
+    return value;
+  }
+
+  /** Notes the secrets in a text, or in arrays and plain objects. */
+  note(data: unknown): void {
+    if (!this.areShown) mapLeaves(data, (text, name, secrecy) => void this.learn(text, name, secrecy));
   }
 
   /** Notes the secrets in a text, and returns it without them and without those noted before. */
   hide(text: string): string {
-    if (this.areShown || text.length < PREFIX_LENGTH) return text;
-    let rest = text;
-    for (const pattern of PATTERNS) {
-      rest = rest.replace(pattern, (_all, before: string, secret: string) => before + this.add(secret));
-    }
-    for (let at = 0; this.known.size > 0 && at < rest.length; at++) {
-      const found = this.known
-        .get(rest.slice(at, at + PREFIX_LENGTH))
-        ?.find((each) => rest.startsWith(each, at));
-      if (found === undefined) continue;
-      rest = rest.slice(0, at) + HIDDEN + rest.slice(at + found.length);
-      at += HIDDEN.length - 1;
-    }
-    return rest;
+    return this.hideIn(text);
   }
 
   /** The same for all texts in arrays and plain objects. Returns a copy. */
-  hideIn<T>(data: T, name = ""): T {
-    if (typeof data === "string")
-      return (isSecretName(name) ? this.addCredential(data, name) : this.hide(data)) as T;
-    if (Array.isArray(data)) return data.map((each: unknown) => this.hideIn(each, name)) as T;
-    if (typeof data !== "object" || data === null || Object.getPrototypeOf(data) !== Object.prototype)
-      return data;
-    return Object.fromEntries(
-      Object.entries(data).map(([key, value]) => [key, this.hideIn(value, key)]),
-    ) as T;
+  hideIn<T>(data: T): T {
+    if (this.areShown) return data;
+    return mapLeaves(data, (text, name, secrecy) =>
+      this.hideKnown(hidden(text, this.learn(text, name, secrecy))),
+    );
   }
 
-  /** Programs pass on the token without its scheme, and one cookie without the others. */
-  private addCredential(value: string, name: string): string {
-    if (/authorization$/i.test(name)) this.add(value.slice(value.indexOf(" ") + 1));
-    if (/cookie$/i.test(name)) {
-      const pairs = /^set/i.test(name) ? /^[^=]*=([^;\n]*)/gm : /=([^;]*)/g;
+  /** Hides only the values noted before. Names in the text do not count, so its syntax stays intact. */
+  hideKnown(text: string): string {
+    const shown = hidden(text, this.find(text));
+    return shown === text ? text : this.hideKnown(shown);
+  }
+
+  find(text: string): Occurrence[] {
+    for (const value of this.unsearched.splice(0)) this.search.add(value);
+    const found = this.search.find(text).filter(({ value }) => !this.isKept(value));
+    return this.base === undefined ? found : found.concat(this.base.find(text));
+  }
+
+  forget(): void {
+    this.values.clear();
+    this.search = new SecretSearch();
+    this.unsearched = [];
+  }
+
+  private isKept(value: string): boolean {
+    for (const name of this.names) if (name.includes(value)) return true;
+    return this.base?.isKept(value) === true;
+  }
+
+  /** Returns where the text has secrets by name or shape. */
+  private learn(text: string, name: string, secrecy: Secrecy): readonly Span[] {
+    const isWhole = isSecret(name, text, secrecy);
+    const named = [...findSecrets(text), ...(isWhole ? [{ name, start: 0, end: text.length }] : [])];
+    for (const span of named) {
+      const value = text.slice(span.start, span.end);
+      this.add(value);
+      // Programs pass on the token without its scheme, and one cookie without the others.
+      if (/authorization$/i.test(span.name)) this.add(value.slice(value.indexOf(" ") + 1));
+      if (!/cookie$/i.test(span.name)) continue;
+      const pairs = /^set/i.test(span.name) ? /^[^=]*=([^;\n]*)/gm : /=([^;]*)/g;
       for (const [, cookie = ""] of value.matchAll(pairs)) this.add(cookie);
     }
-    return this.add(value);
+    return named.filter(({ start }) => !text.startsWith(HIDDEN, start));
   }
+}
+
+/** What the programs of this thread are given: their variables, and their files. */
+export const givenSecrets = new Secrets();
+/** Those, and what runs have shown to be secret. */
+export const knownSecrets = new Secrets();
+knownSecrets.base = givenSecrets;
+
+/** Changes the error itself, so that it keeps its class. */
+export function withoutSecretsInError<T>(error: T): T {
+  if (!(error instanceof Error) || !knownSecrets.isUsed) return error;
+  for (const field of ["message", "stack"] as const) {
+    const value = knownSecrets.hide(error[field] ?? "");
+    if (value !== error[field])
+      Reflect.defineProperty(error, field, { value, writable: true, configurable: true });
+  }
+  if (error.cause !== error) withoutSecretsInError(error.cause);
+  return error;
+}
+
+/** The keys in a list or a URL, and the password of HTTP's Basic scheme. */
+function partsOf(value: string): string[] {
+  const parts = value.split(/[\s,;:/@?&="]+/).filter((part) => part !== value && isRandom(part));
+  if (!/^(?:[A-Za-z\d+/]{4})+(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/.test(value)) return parts;
+  return [...parts, ...(/^[ -9;-~]*:([ -~]+)$/.exec(atob(value))?.slice(1) ?? [])];
+}
+
+// oxlint-disable-next-line no-control-regex
+const LAYOUT = /\n|\x1b\[[\d;]*m/g;
+
+/** Line ends and colours stay, and so do the quotes and escapes around a span. */
+function hidden(text: string, spans: readonly Span[]): string {
+  let [shown, done] = ["", 0];
+  for (const span of spans.toSorted((a, b) => a.start - b.start)) {
+    let [start, end] = [Math.max(span.start, done), span.end];
+    while (start < end && text[start] === '"') start++;
+    while (end > start && /["\\]/.test(text[end - 1] ?? "")) end--;
+    if (end <= start) continue;
+    const isNew = start > done || done === 0;
+    const before = text.slice(done, start);
+    // It begins within an escape if an odd number of backslashes precedes it.
+    shown += before.endsWith("\\") ? before.replace(/(?<!\\)((?:\\\\)*)\\$/, "$1") : before;
+    shown += (isNew ? HIDDEN : "") + (text.slice(start, end).match(LAYOUT) ?? []).join("");
+    done = end;
+  }
+  return shown + text.slice(done);
+}
+
+/** No number with fewer digits is hidden, except beside a name such as `password`. */
+const NUMBER_MIN = 1e9;
+
+/** Calls `change` with each text, name and long number. A copy has what it returns, if anything. */
+export function mapLeaves<T>(
+  data: T,
+  change: (text: string, name: string, secrecy: Secrecy) => string | undefined,
+  name = "",
+  secrecy: Secrecy = SECRECY.never,
+): T {
+  if (typeof data === "string") return (change(data, name, secrecy) ?? data) as T;
+  if (typeof data === "number" && (data >= NUMBER_MIN || /^(?:password|otp|cv[cv])$/i.test(name))) {
+    const text = String(data);
+    return (
+      (change(text, name, data >= NUMBER_MIN ? SECRECY.never : secrecy) ?? text) === text ? data : HIDDEN
+    ) as T;
+  }
+  if (Array.isArray(data)) return data.map((each: unknown) => mapLeaves(each, change, name, secrecy)) as T;
+  if (typeof data !== "object" || data === null || Object.getPrototypeOf(data) !== Object.prototype)
+    return data;
+  return Object.fromEntries(
+    Object.entries(data).map(([key, value]) => [
+      /^[A-Za-z]{0,11}$/.test(key) ? key : (change(key, "", SECRECY.never) ?? key),
+      mapLeaves(value, change, key, secrecyOf(key, secrecy)),
+    ]),
+  ) as T;
 }

@@ -34,6 +34,7 @@ const headerSchema = z.object({
   node: z.string().max(100),
   eventCount: z.number().int().min(0),
   traceHash: z.string().regex(/^[0-9a-f]{64}$/),
+  linesHash: z.string().optional(),
 });
 
 const eventSchema = z.strictObject({
@@ -69,14 +70,14 @@ export function loadTrace(bytes: Uint8Array, file: string, known: KnownNames): L
   const plan = loadPlan(JSON.stringify(given ?? null, null, 1), `${file} (plan in the header)`, known);
   if (!plan.ok) return plan;
 
-  const { eventCount, traceHash, code, node } = parsed.data;
+  const { eventCount, traceHash, linesHash = traceHash, code, node } = parsed.data;
   // Editors add empty lines or remove the last line end.
   const lines = text.value
     .slice(headerEnd + 1)
     .split("\n")
     .map((line) => line.trimEnd())
     .filter((line) => line !== "");
-  const isSame = hashOf(lines) === traceHash;
+  const isSame = hashOf(lines) === linesHash;
   const wholeCount = lines.length - (isSame || text.value.endsWith("\n") ? 0 : 1);
   if (wholeCount < eventCount) {
     return failedFile(file, `${wholeCount} of ${eventCount} events are there; ${CUT_OFF}`);

@@ -12,7 +12,9 @@ export interface TraceHeader {
   /** As in `process.version`. */
   readonly node: string;
   readonly eventCount: number;
-  /** SHA-256 of the lines that follow, in hexadecimal. */
+  /** SHA-256 of the canonical lines, in hexadecimal. */
   readonly traceHash: string;
+  /** That of the lines that follow, if they differ because secrets are hidden. */
+  readonly linesHash?: string;
   readonly plan: Plan;
 }

@@ -48,16 +48,15 @@ const BODY_LENGTH_MAX = 4096;
 
 const placeOf = ({ file, line }: SourceLine): string => `${file}:${line}`;
 
-export function finishCalls(live: readonly LiveCall[], secrets: Secrets): Call[] {
+/** @param secrets those to hide, before long texts are cut */
+export function finishCalls(live: readonly LiveCall[], secrets?: Secrets): Call[] {
   const calls = live.toSorted((a, b) => a.sentAt.order - b.sentAt.order);
   const ids = new Map<LiveCall | string | null, number>(calls.map((call, id) => [call, id]));
   const sourceOf = sourcesOf(calls);
-  // A value may be recognized as a secret only in a later call.
-  for (const { request, answer } of calls) secrets.hideIn([request, answer]);
   return calls.map((call, id) => {
     const { from, to, connection, isEncrypted, sentAt, receivedAt, answeredAt, end, origin, transaction } =
       call;
-    const { request, answer } = secrets.hideIn({ request: call.request, answer: call.answer });
+    const { request, answer } = secrets?.hideIn({ request: call.request, answer: call.answer }) ?? call;
     const { kind, isHousekeeping = false, access = { reads: [], writes: [] } } = request;
     const operation = operationOf(origin);
     if (transaction !== null && !ids.has(transaction)) ids.set(transaction, id);

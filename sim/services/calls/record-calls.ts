@@ -105,13 +105,14 @@ export function recordCalls(
     setWiretap(null);
     onRequest.remove();
     origins.stop();
+    for (const { request, answer } of recording.calls)
+      secrets.note([request, answer].map((each) => each && [each.summary, each.headers, each.body]));
     if (sink === undefined) return trafficOf(recording);
-    const calls = finishCalls(recording.calls, secrets);
     const hideSecrets = <T>(data: T): T => secrets.hideIn(data);
     // A secret that is written in the source may also be in a log.
-    const files = new Set(calls.flatMap(({ stack }) => stack.map(({ file }) => file)));
+    const files = new Set(recording.calls.flatMap(({ origin }) => origin.stack.map(({ file }) => file)));
     for (const file of files) linesWithoutSecrets(file, hideSecrets);
-    sink.recorded({ calls, hideSecrets });
+    sink.recorded({ calls: finishCalls(recording.calls, secrets), hideSecrets });
     return trafficOf(recording);
   };
 }

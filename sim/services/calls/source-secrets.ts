@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import type { RecordedCalls } from "../../engine/contract/call.ts";
 import { forEachChild, type Node, parse } from "../nodejs/program/transform/syntax.ts";
-import { isSecretName } from "../../engine/text/secrets.ts";
+import { isSecretName } from "../../engine/text/secret-names.ts";
 
 type Hide = NonNullable<RecordedCalls["hideSecrets"]>;
 
@@ -30,7 +30,10 @@ export function hideInSource(file: string, text: string, hide: Hide): string {
       const [before, after] = isBare ? [0, 0] : [1, node.tail ? 1 : 2];
       spans.push({ start: node.start + before, end: node.end - after, isSecret });
     }
-    const label = labelsOf(node).find((each) => isSecretName(nameOf(each)));
+    // The argument of `TokenError` is a message.
+    const label = labelsOf(node).find(
+      (each) => isSecretName(nameOf(each)) && !/Error$|Exception$/.test(nameOf(each)),
+    );
     const isInside = label !== undefined || (isSecret && !/Function|^Await|^Class/.test(node.type));
     forEachChild(node, (child, field) =>
       visit(child, isInside && child !== label && field !== "key" && field !== "property"),

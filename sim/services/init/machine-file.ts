@@ -1,5 +1,7 @@
 /** Writes what was discovered as a machine file. Every text of the project goes through `JSON.stringify` or `comment`. */
 import { isDeepStrictEqual } from "node:util";
+import { isRandom } from "../../engine/text/secret-names.ts";
+import { givenSecrets } from "../../engine/text/secrets.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";
 import type { Discovery } from "./discover.ts";
 import { type Draft, isSecret, variablesOf } from "./draft.ts";
@@ -64,6 +66,9 @@ const isInSecret = ({ apps }: Draft, part: string): boolean =>
   part.length >= SECRET_LENGTH_MIN &&
   apps.some(({ secrets }) => Object.values(secrets).some((value) => value.includes(part)));
 
+/** Also from a file that only the program has read. */
+const isGiven = (part: string): boolean => givenSecrets.find(part).length > 0;
+
 export function machineFile(file: string, discovery: Discovery): string {
   const { draft } = discovery;
   const imports = new Set(["defineSystem"]);
@@ -96,7 +101,7 @@ export function machineFile(file: string, discovery: Discovery): string {
     ...draft.backends.map((backend) => {
       const routes = [...backend.routes].map((route) =>
         route.replaceAll(/(?<=\/)[^/]+/g, (part, at: number) =>
-          hasSecret(draft, part) || isInSecret(draft, part) ? `:key${at}` : part,
+          hasSecret(draft, part) || isInSecret(draft, part) || isGiven(part) ? `:key${at}` : part,
         ),
       );
       const { maker, settings } = backendCall(draft, { ...backend, routes: new Set(routes) });
@@ -144,7 +149,9 @@ function operationsText(
   ]);
   if (description !== undefined) return `operations: ${call("openapi", quoted(description.source), options)}`;
   const requests = entriesOf(table).map((each) =>
-    each.replaceAll(/(?<=\/)[^/"]+/g, (part) => (hasSecret(draft, part, SECRET_VARIABLE) ? "SECRET" : part)),
+    each.replaceAll(/(?<=\/)[^/"]+/g, (part) =>
+      hasSecret(draft, part, SECRET_VARIABLE) || (isRandom(part) && isGiven(part)) ? "SECRET" : part,
+    ),
   );
   const hint =
     requests.length === 0

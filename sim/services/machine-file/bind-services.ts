@@ -18,6 +18,8 @@ import { loadS3 } from "../backends/s3/s3-machine.ts";
 import { loadSmtp } from "../backends/smtp/smtp-machine.ts";
 import { bindSystem } from "../../engine/registry/custom/bind-system.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
+import { withoutSecretsInError } from "../../engine/text/secrets.ts";
+import { noteFileSecrets, noteSystemSecrets } from "./given-secrets.ts";
 import { installedServerOf, setupStepsOf } from "./installed-servers.ts";
 import { readDefinition } from "./service-definition.ts";
 import { createServiceHost, type Deployment } from "./service-host.ts";
@@ -43,7 +45,8 @@ export function loadServices(file: string): Promise<System> {
   const known = loaded.get(key);
   if (known !== undefined) return known;
   const system = bindServices(file).catch((error: unknown) => {
-    throw error instanceof ProgramError ? new SystemFileError(error.message) : error;
+    noteFileSecrets();
+    throw withoutSecretsInError(error instanceof ProgramError ? new SystemFileError(error.message) : error);
   });
   loaded.set(key, system);
   return system;
@@ -55,6 +58,7 @@ export async function bindServices(file: string, onBaseline?: (record: RunRecord
   const { module, program } = await readDefinition(file);
   const services = servicesOf(file, module);
   const machines = machinesOf(file, services);
+  noteSystemSecrets(file, services, machines);
   const backends = await loadBackends(file, services, program, machines);
   const deployment: Deployment = {
     file,
@@ -67,6 +71,7 @@ export async function bindServices(file: string, onBaseline?: (record: RunRecord
     recordsCalls: services.recordsCalls === true,
     variants: services.variants ?? {},
   };
+  noteFileSecrets();
   if (!["$openapi", "$tests"].some((key) => key in services.operations))
     return {
       ...assemble(services, deployment),

@@ -1,8 +1,10 @@
 /** Records the calls of one run, and gives them to the built-in checks. Only a run that needs calls loads this. */
 import { Observer } from "../calls/checks/observer.ts";
 import { runChecks } from "../calls/checks/run-checks.ts";
+import { finishCalls } from "../calls/live-call.ts";
 import { recordCalls, type Traffic } from "../calls/record-calls.ts";
 import type { CheckName } from "../../engine/contract/built-in-checks.ts";
+import type { Call } from "../../engine/contract/call.ts";
 import type { RunRecord, Violation } from "../../engine/contract/invariant.ts";
 import { isOfSimulator } from "../../engine/files/package-files.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
@@ -16,6 +18,8 @@ export interface CallWatch {
   readonly observer: Observer | null;
   /** Call it before the programs are ended. */
   stop(): void;
+  /** With their secrets, for invariants. */
+  calls(): Call[];
   check(record: RunRecord): readonly Violation[];
   tested(record: RunRecord, variant: string): Pick<RunRecord, "tested" | "blocked">;
   /** See `RunCoverage.calls`. */
@@ -59,6 +63,7 @@ export function watchCalls(
       observer?.stop();
       traffic = endCalls();
     },
+    calls: () => finishCalls(traffic.calls),
     kinds: () => [
       ...new Set(
         traffic.calls.map(

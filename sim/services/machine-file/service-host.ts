@@ -1,6 +1,6 @@
 /** One run of a system of services: starts their programs, and those of the clients, and starts again what has ended. */
 import { inspect } from "node:util";
-import type { Call, CallSink } from "../../engine/contract/call.ts";
+import type { CallSink } from "../../engine/contract/call.ts";
 import type { Extras, Host } from "../../engine/contract/host.ts";
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import type { BackendContents } from "../../engine/contract/invariant.ts";
@@ -18,7 +18,7 @@ import type { Program } from "../nodejs/program/program.ts";
 import { nextTurn } from "../nodejs/program-instance.ts";
 import { createSharedRuntime } from "../nodejs/shared-runtime.ts";
 import { type StartedInstance, startInstance } from "../nodejs/start-instance.ts";
-import { Secrets } from "../../engine/text/secrets.ts";
+import { givenSecrets, Secrets } from "../../engine/text/secrets.ts";
 import type { DeadEnds } from "../../engine/world/sockets/dead-ends.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { type ClientMachine, createClientMachine, type Generated } from "./client-machine.ts";
@@ -26,6 +26,7 @@ import { type ServiceMachine, textsOf } from "./service-machines.ts";
 import type { KeptDatabase, BackendMachine, BackendRun } from "../backends/backend-machine.ts";
 import type { ServiceSystem } from "./service-system.ts";
 import { createEndings } from "./endings.ts";
+import { noteFileSecrets } from "./given-secrets.ts";
 import { notedStep } from "./noted-steps.ts";
 import { unreachableIn } from "./unreachable.ts";
 import { createSupervisor, type Supervisor } from "./supervisor.ts";
@@ -76,28 +77,18 @@ export function createServiceHost(
   let held: readonly BackendContents[] = [];
   const kept = new Map<string, KeptDatabase>();
   let deadEnds: DeadEnds | null = null;
-  let stepSecrets: Secrets | undefined;
-  let recorded: readonly Call[] | undefined;
-  const keeping: CallSink = {
-    ...traced,
-    eventCount: () => traced?.eventCount() ?? 0,
-    recorded(all) {
-      recorded = all.calls;
-      traced?.recorded(all);
-    },
-  };
-  const calls = deployment.recordsCalls ? keeping : traced;
+  const calls = traced ?? (deployment.recordsCalls ? { eventCount: () => 0, recorded() {} } : undefined);
   const checks = CHECK_NAMES.filter(
     (name) => deployment.checks[name] !== "off" && (extras.warns === true || plan.invariants.includes(name)),
   );
   let endCounting: (() => FileCoverage[]) | undefined;
   let code: FileCoverage[] | undefined;
   let watch: CallWatch | undefined;
-  const secrets = (): Secrets =>
-    new Secrets(
-      [variant?.env, machines.map(({ settings }) => settings.env)],
-      [...plan.cluster.machines, ...plan.operations.map(({ id }) => id)],
-    );
+  // They also change the names of steps, so until the end they must not depend on files, or on other runs.
+  const secrets = new Secrets(
+    [variant?.env, machines.map(({ settings }) => settings.env)],
+    [...plan.cluster.machines, ...plan.operations.map(({ id }) => id)],
+  );
   const isTroubled = (): boolean => nowUs() < plan.phases.healMs * 1000;
 
   let begun: { readonly kernel: Kernel; readonly world: BuiltWorld };
@@ -174,7 +165,7 @@ export function createServiceHost(
         checks,
         kernel,
         plan,
-        secrets(),
+        secrets,
         calls,
         step,
       );
@@ -206,17 +197,19 @@ export function createServiceHost(
       if (client === null || !isAsked || !instances.has(machine)) return null;
       return { ...SILENT, perform: (request) => client.perform(request, machine) };
     },
-    endings: () => (endings.all.length === 0 ? [] : secrets().hideIn(endings.all)),
+    endings: () => endings.all,
     unreachable: () => (deadEnds === null ? [] : unreachableIn(deadEnds, machines)),
     contents: () => held,
-    secrets,
-    calls: () => recorded,
+    secrets: () => secrets,
+    calls: () => (deployment.recordsCalls ? watch?.calls() : undefined),
     check: (record) => watch?.check(record) ?? [],
     tested: (record) => (extras.warns === true ? watch?.tested(record, variantName) : undefined),
     coverage: () => code && { code, calls: watch?.kinds() ?? [] },
-    stepOf: (noted) => notedStep(noted, (stepSecrets ??= secrets())),
+    stepOf: (noted) => notedStep(noted, secrets),
     end() {
       code = endCounting?.();
+      noteFileSecrets();
+      secrets.base = givenSecrets;
       watch?.stop();
       held = [...backendPrograms].flatMap(([machine, { contents }]) =>
         contents && instances.has(machine) ? [{ machine, ...contents() }] : [],

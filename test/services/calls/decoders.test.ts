@@ -144,9 +144,20 @@ test.each([
 });
 
 test.each([
+  "insert into refresh_tokens (user_id, value) values ('user12345', $1)",
+  "insert into settings (name, value, user_id) values ('api_token', $1, 'user12345')",
+  "update shops set stripe_key = $1 where id = 'user12345'",
+])("the parameter of %j is a secret", (sql) => {
+  const secrets = new Secrets();
+  sqlRequest("postgres", sql, ["Zq7dummy81"], secrets);
+  expect([...secrets.values]).toEqual(["Zq7dummy81"]);
+});
+
+test.each([
   "update u set password_hash = crypt($1), name = 'ann'",
   "insert into u (name, at, \"apiKey\") values ('ann', f(1, 2), $1), ('bo', now(), $1)",
   "alter role ann password 'plain'",
+  "update u set password_prod = $1 where name = 'ann'",
 ])("the secret is hidden in %j", (sql) => {
   const { summary } = sqlRequest("postgres", sql, ["plain"], new Secrets());
   expect([summary.includes("plain"), summary.includes("ann")]).toEqual([false, true]);

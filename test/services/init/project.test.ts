@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { join, relative } from "node:path";
 import { describe, expect, test } from "vitest";
 import { readEnvFile } from "../../../sim/engine/files/env-file.ts";
@@ -101,6 +102,43 @@ services:
       { name: "broker", standsFor: "the image rabbitmq:4" },
       { name: "admin", leftOut: "no program was seen to use it" },
     ]);
+  });
+
+  test.each(["with", "without"])("an override that git ignores is not copied, %s a repository", (mode) => {
+    const folder = projectOf({
+      ...APP,
+      ".gitignore": "/dist\n*.override.y*ml\n",
+      "compose.yaml":
+        "services: { api: { build: ., environment: { SHARED_TOKEN: committed1 } }, kv: { image: redis } }",
+      "compose.override.yaml": `
+services:
+  kv: { command: [redis-server, --requirepass, privateA] }
+  api:
+    command: node dist/main.js --api-key private-b --fast
+    environment:
+      PORT: 4000
+      SHARED_TOKEN: committed1
+      STRIPE_KEY: sk_live_private12
+      CIPHER: 0f1e2d3c4b5a6978
+      LICENCE: private-c
+      REDIS_URL: redis://:privateA@kv:6379
+      HOOK: https://private.test/in/private-d?token=private
+      ACCOUNT: '{"user":"ann","secret":"private-e"}'
+`,
+    });
+    if (mode === "with") execFileSync("git", ["init", "--quiet"], { cwd: folder });
+    const { draft } = readProject(folder);
+    expect(textOf(draft)).not.toMatch(/private|0f1e/);
+    expect(draft.apps[0].launch.args).toEqual(["--api-key", expect.stringMatching(/^madeup/), "--fast"]);
+    expect(draft.apps[0].env).toMatchObject({
+      PORT: "4000",
+      SHARED_TOKEN: "committed1",
+      STRIPE_KEY: expect.stringMatching(/^sk_test_\w{9}$/),
+      CIPHER: expect.stringMatching(/^[\da-f]{16}$/),
+      REDIS_URL: `redis://:${draft.backends[0]?.settings.password}@kv:6379`,
+      ACCOUNT: expect.stringMatching(/^\{"user":"ann","secret":"madeup/),
+    });
+    expect([...draft.notes].join()).toContain("STRIPE_KEY, CIPHER, LICENCE");
   });
 
   test("is read as Windows saves it", () => {

@@ -29,10 +29,10 @@ export function exportLines(
     case "jsonl":
       return traceLines(replay, writer);
     case "history":
-      return historyLines("jsonl", replay);
+      return historyLines("jsonl", withoutSecrets(replay));
     case "edn":
     case "jepsen":
-      return historyLines(kind, replay);
+      return historyLines(kind, withoutSecrets(replay));
   }
 }
 

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { gzipSync } from "node:zlib";
+import { outputText } from "../../../engine/files/output.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { withoutSecrets } from "../../../engine/trace/without-secrets.ts";
 import { pagePayload, type PageOptions } from "./page-payload.ts";
@@ -24,9 +25,8 @@ export function htmlPage(replay: Replay, options: PageOptions): string {
         ...(options.facts ?? []),
         ["plan", "secrets in its inputs are hidden: use the command to replay it"] as const,
       ];
-  const payload = gzipSync(JSON.stringify(pagePayload(shown, { ...options, facts, explanation })), {
-    level: 9,
-  }).toString("base64");
+  const data = outputText(JSON.stringify(pagePayload(shown, { ...options, facts, explanation })));
+  const payload = gzipSync(data, { level: 9 }).toString("base64");
   const script = pageScript("run");
   const policyText = [
     "default-src 'none'",

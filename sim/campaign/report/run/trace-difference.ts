@@ -38,7 +38,9 @@ export function renderTraceDifference(first: NamedTrace, second: NamedTrace, pag
     return [
       ...heading,
       "",
-      style.good(`the traces are identical: ${counted(first.trace.events.length, "event")}`),
+      first.trace.traceHash === second.trace.traceHash
+        ? style.good(`the traces are identical: ${counted(first.trace.events.length, "event")}`)
+        : style.notable("the traces differ only in secrets, which are hidden"),
     ];
   }
   const divergence = {

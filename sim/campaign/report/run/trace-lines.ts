@@ -1,6 +1,10 @@
+import { createHash } from "node:crypto";
+import { outputText } from "../../../engine/files/output.ts";
+import { knownSecrets } from "../../../engine/text/secrets.ts";
 import { createLineWriter } from "../../../engine/trace/canonical-line.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceHeader } from "../../../engine/trace/trace-format.ts";
+import { withoutSecrets } from "../../../engine/trace/without-secrets.ts";
 
 /** The program that writes a trace: the versions of cache-sim and of Node, as in `process.version`. */
 export interface Writer {
@@ -8,20 +12,29 @@ export interface Writer {
   readonly node: string;
 }
 
-/**
- * The lines of a trace file: a header, then the canonical line of each event. The trace hash covers the
- * latter.
- */
-export function* traceLines({ outcome, events, traceHash }: Replay, writer: Writer): Generator<string> {
+/** The lines of a trace file: a header, then the canonical line of each event, without secrets. */
+export function* traceLines(replay: Replay, writer: Writer): Generator<string> {
+  const { events, traceHash } = withoutSecrets(replay);
+  function* lines(): Generator<string> {
+    const lineOf = createLineWriter();
+    for (const event of events) yield outputText(`${lineOf(event)}\n`);
+  }
+  const linesHash = knownSecrets.isUsed || events !== replay.events ? hashOf(lines()) : traceHash;
   const header: TraceHeader = {
     format: TRACE_FORMAT,
     version: TRACE_VERSION,
     ...writer,
     eventCount: events.length,
     traceHash,
-    plan: outcome.plan,
+    ...(linesHash !== traceHash && { linesHash }),
+    plan: replay.outcome.plan,
   };
   yield `${JSON.stringify(header)}\n`;
-  const lineOf = createLineWriter();
-  for (const event of events) yield `${lineOf(event)}\n`;
+  yield* lines();
+}
+
+function hashOf(lines: Iterable<string>): string {
+  const hash = createHash("sha256");
+  for (const line of lines) hash.update(line);
+  return hash.digest("hex");
 }

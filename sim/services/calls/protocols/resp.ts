@@ -1,7 +1,8 @@
 /** The Redis protocol, RESP2 and RESP3. */
 import { exists, getKeyIndexes, hasFlag } from "@ioredis/commands";
 import type { CallAnswer } from "../../../engine/contract/call.ts";
-import { isSecretName, type Secrets } from "../../../engine/text/secrets.ts";
+import { isRandom, isSecret } from "../../../engine/text/secret-names.ts";
+import type { Secrets } from "../../../engine/text/secrets.ts";
 import { type Decoder, type Exchange, type Request, success } from "../decoder.ts";
 import type { Reading } from "../../wire/input.ts";
 import { readResp, type RespValue as Value } from "../../wire/resp.ts";
@@ -15,7 +16,8 @@ const SCRIPT_LENGTH_MAX = 24;
 export const decodeResp: Decoder = (conversation) => {
   const { client, server, secrets } = conversation;
   /** A subscription is confirmed once for each of its channels. */
-  const waiting: { readonly exchange: Exchange; readonly name: string; channels: number }[] = [];
+  const waiting: { readonly exchange: Exchange; readonly name: string; args: string[]; channels: number }[] =
+    [];
 
   function* commands(): Reading {
     for (;;) {
@@ -23,7 +25,7 @@ export const decodeResp: Decoder = (conversation) => {
       if (!Array.isArray(value)) throw new RangeError("a command is a list");
       const [name = "", ...args] = value.map(String);
       const exchange = conversation.ask(commandOf(name.toLowerCase(), args, secrets));
-      waiting.push({ exchange, name: name.toLowerCase(), channels: args.length });
+      waiting.push({ exchange, name: name.toLowerCase(), args, channels: args.length });
     }
   }
 
@@ -43,6 +45,7 @@ export const decodeResp: Decoder = (conversation) => {
         conversation.tell("server", { protocol: "redis", kind: event, summary: [value].flat().join(" ") });
         continue;
       }
+      if (!"+-!".includes(type)) noteRead(next?.name ?? "", next?.args ?? [], value, secrets);
       waiting.shift()?.exchange.answer(replyOf(type, value, secrets));
     }
   }
@@ -56,10 +59,12 @@ function commandOf(command: string, args: string[], secrets: Secrets): Request {
   const keys = places.flatMap((at) => args[at] ?? []);
   const isLogin = name === "AUTH" || name === "ACL" || name === "HELLO";
   const words = args.map((word, at) => {
-    const isSecret = isLogin
-      ? at > 0 || name === "AUTH"
-      : !places.includes(at) && /^(?:requirepass|masterauth)$/.test(args[at - 1] ?? "");
-    return isSecret || (!places.includes(at) && isNamedSecret(args, at)) ? secrets.add(word) : word;
+    if (isLogin) return at > 0 || name === "AUTH" ? secrets.add(word) : word;
+    if (places.includes(at)) return word;
+    // A value need not follow its key at once, as in `SETEX user:1:token 60 VALUE` or `HSET tokens FIELD VALUE`.
+    const isValue = /^P?SETEX$/.test(name) ? at === 2 : at > (places[0] ?? at) && isRandom(word);
+    const isOfSecretKey = isValue && isSecret(keys[0] ?? "", word);
+    return isOfSecretKey || isNamedSecret(args, at) ? secrets.add(word) : word;
   });
   const [script = ""] = words;
   const brief = name.startsWith("EVAL")
@@ -91,10 +96,16 @@ function isNamedSecret(list: readonly Value[], at: number): boolean {
   return (
     typeof name === "string" &&
     typeof value === "string" &&
-    !/^\d{1,5}$/.test(value) &&
-    !name.includes("\n") &&
-    name.split(":").some(isSecretName)
+    !/[\s{]/.test(name) &&
+    [name, ...name.split(":")].some((part) => isSecret(part, value))
   );
+}
+
+/** What `GET user:1:token` or `HGET user:1 token` returns is secret, also if it was written before the run. */
+function noteRead(command: string, args: readonly string[], reply: Value, secrets: Secrets): void {
+  if (!/^(?:get(?:del|ex|set)?|h?mget|hget|[lr]pop|lrange|smembers)$/.test(command)) return;
+  for (const value of [reply].flat())
+    if (typeof value === "string" && args.some((name) => isSecret(name, value))) secrets.add(value);
 }
 
 function replyOf(type: string, value: Value, secrets: Secrets): CallAnswer {

@@ -1,7 +1,8 @@
 /** What a statement says, from its tokens: its kind, its text with the values in place, and its tables. */
 import { Lexer } from "../../backends/schema/lexer.ts";
 import type { CallAccess, CallAnswer } from "../../../engine/contract/call.ts";
-import { isSecretName, type Secrets } from "../../../engine/text/secrets.ts";
+import { isRandom, isSecret, isSecretName } from "../../../engine/text/secret-names.ts";
+import type { Secrets } from "../../../engine/text/secrets.ts";
 import { type Request, success } from "../decoder.ts";
 import { ROWS_MAX } from "../values.ts";
 
@@ -36,11 +37,9 @@ export function sqlRequest(
     .replaceAll(/\?(?:, ?\?)+/g, "?")
     .replaceAll(/(\([^()]*\))(?:, ?\1)+/g, "$1")
     .replace(/(savepoint) \S+/i, "$1 ?");
-  const hidden = secretValues(tokens);
-  const body = joined((token) =>
-    hidden.has(token) ? `'${secrets.add(token.text.replaceAll(/^['"]|['"]$/g, ""))}'` : token.text,
-  );
   const access = accessOf(tokens);
+  const hidden = secretValues(tokens, access.writes.some(isSecretName));
+  const body = joined((token) => (hidden.has(token) ? `'${secrets.add(unquoted(token))}'` : token.text));
   const isHousekeeping = access.writes.length === 0 && SESSION.test(kind);
   return { protocol, kind, summary: body, body, access, edge: edgeOf(kind), isHousekeeping };
 }
@@ -80,8 +79,14 @@ function literal(value: SqlValue): string {
     : `'${value.replaceAll("'", "''")}'`;
 }
 
-/** The values that follow the name of a secret, or are inserted into a column with such a name. */
-function secretValues(tokens: readonly Token[]): Set<Token> {
+const unquoted = ({ text }: Token): string => text.replaceAll(/^['"]|['"]$/g, "");
+
+/**
+ * The values that follow the name of a secret, or are inserted into a column with such a name.
+ *
+ * @param isOfSecrets whether it writes to a table such as `tokens`, where a column may be called `value`
+ */
+function secretValues(tokens: readonly Token[], isOfSecrets: boolean): Set<Token> {
   const found = new Set<Token>();
   let columns: string[] = [];
   let [depth, listDepth, column, subject] = [0, -1, 0, ""];
@@ -97,8 +102,13 @@ function secretValues(tokens: readonly Token[]): Set<Token> {
     } else if (name === "") {
       const owner = listDepth >= 0 ? (columns[column] ?? "") : subject;
       const isFencingToken = owner.endsWith("token") && /^\d+$/.test(text);
-      if ((isSecretName(owner) || owner === "identified") && !isFencingToken && text !== "null")
-        found.add(token);
+      const value = unquoted(token);
+      // A row of settings has the name as a value: `('api_token', $1)`.
+      const before = tokens[at - 1]?.name === "," ? tokens[at - 2] : undefined;
+      const isBeside =
+        isOfSecrets || (before?.name === "" && /^'\w+'$/.test(before.text) && isSecretName(before.text));
+      const isNamed = owner === "identified" || (isSecret(owner, value) && !isFencingToken);
+      if (isNamed || (isBeside && !owner.endsWith("id") && isRandom(value))) found.add(token);
     } else if (/^\w/.test(name)) {
       if (depth <= listDepth) listDepth = -1;
       if (tokens[at + 1]?.name !== "(" && name !== "by" && name !== "like") subject = name;

@@ -10,6 +10,7 @@ import { ProgramError } from "../../nodejs/program/program-error.ts";
 import { SystemFileError } from "../../../engine/registry/custom/own-system.ts";
 import { runWithoutFaults } from "../../machine-file/without-faults.ts";
 import { assemble, loadPrograms, loadBackends } from "../../machine-file/bind-services.ts";
+import { noteSystemSecrets } from "../../machine-file/given-secrets.ts";
 import { machinesOf } from "../../machine-file/service-machines.ts";
 import type { Machine } from "../../machine-file/service-system.ts";
 import type { Client } from "../../workloads/generated-workload.ts";
@@ -113,6 +114,7 @@ export async function boot<T>(
   }
   const services = { machines: all, operations: {} };
   const machines = machinesOf(file, services);
+  noteSystemSecrets(file, services, machines);
   const programs = await loadPrograms(file, machines);
   const seen = new Map<App, Seen>();
   for (const app of draft.apps) {

@@ -3,9 +3,11 @@ import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { parse } from "yaml";
 import { readUserText } from "../../../engine/files/env-file.ts";
+import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
 import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "../../workloads/openapi/json.ts";
 import { InitError, isFile, type Variables } from "../draft.ts";
 import { splitCommands } from "./commands.ts";
+import type { MadeUpValues } from "./made-up-values.ts";
 
 /** Paths are absolute. */
 export interface ComposeService {
@@ -48,12 +50,20 @@ export function findComposeFiles(root: string): string[] {
   return [];
 }
 
-/** @throws InitError */
+/** @param madeUp replaces the secrets of files that git ignores @throws InitError */
 export function readCompose(
   files: readonly string[],
   root: string,
   variables: Interpolation,
+  madeUp: MadeUpValues,
 ): ComposeService[] {
+  const ignored = new Map<string, boolean>();
+  function isIgnored(file: string): boolean {
+    if (!ignored.has(file)) ignored.set(file, ignoredAmong([file]).has(file));
+    return ignored.get(file) === true;
+  }
+  for (const file of files)
+    if (!isIgnored(file)) madeUp.publicText += readUserText(file, relative(root, file));
   function documentOf(file: string): Fields {
     const name = relative(root, file);
     const text = readUserText(file, name);
@@ -82,7 +92,8 @@ export function readCompose(
       typeof service === "string"
         ? serviceIn(resolve(dirname(file), textOf(other)), service, enter(`${file}: ${name}`, outer))
         : {};
-    return merged(base, normalized(own, dirname(file)));
+    const fields = normalized(own, dirname(file));
+    return merged(base, isIgnored(file) ? madeUp.inService(fields) : fields);
   }
   function servicesIn(file: string, outer: readonly string[]): Fields {
     const { include, services } = documentOf(file);

@@ -1,7 +1,8 @@
-/** Chooses a program's files of variables. Only an example is public: any other file may hold real secrets. */
+/** Chooses a program's files of variables. Only a committed example is public: any other file may hold real secrets. */
 import { readdirSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { readEnvFile } from "../../../engine/files/env-file.ts";
+import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
 import { type App, isFile, type Variables } from "../draft.ts";
 import { KEY_PAIR_VARIABLE } from "../placeholders.ts";
 
@@ -52,6 +53,8 @@ export function envFilesOf(
     ),
   );
   if (lacksKeys && isFile(dotenv) && !envFiles.includes(dotenv)) envFiles.push(dotenv);
+  const examples = envFiles.filter((file) => isExample(basename(file)));
+  const ignored = ignoredAmong(examples);
   const fromFiles: Variables = {};
   const secrets: Variables = {};
   for (const file of [
@@ -62,7 +65,7 @@ export function envFilesOf(
   ]) {
     for (const [name, value] of Object.entries(readEnvFile(file, relative(root, file)))) {
       if (envFiles.includes(file) || isReplaced(file)) fromFiles[name] = value;
-      if (isExample(basename(file))) delete secrets[name];
+      if (examples.includes(file) && !ignored.has(file)) delete secrets[name];
       else secrets[name] = value;
     }
   }

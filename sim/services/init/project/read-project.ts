@@ -17,6 +17,7 @@ import { type FoundLaunch, launchesOf } from "./commands.ts";
 import { type ComposeService, findComposeFiles, readCompose } from "./compose.ts";
 import { type Image, readDockerfile } from "./dockerfile.ts";
 import { envFilesOf } from "./env-files.ts";
+import { MadeUpValues } from "./made-up-values.ts";
 import { readManifest } from "./manifest.ts";
 import { hasSql } from "./migrations.ts";
 
@@ -41,15 +42,18 @@ interface Start {
  */
 export function readProject(root: string, entry?: string): { draft: Draft; file: string; read: string[] } {
   const composeFiles = findComposeFiles(root);
-  const hosts = readCompose(composeFiles, root, { values: {}, missing: () => "" }).map(({ name }) => name);
+  const unset = { values: {}, missing: () => "" };
+  const hosts = readCompose(composeFiles, root, unset, new MadeUpValues()).map(({ name }) => name);
   const { fromFiles, secrets } = envFilesOf(root, root, [], hosts);
-  const services = readCompose(composeFiles, root, {
-    values: {
-      PWD: ".",
-      ...Object.fromEntries(Object.entries(fromFiles).filter(([name]) => !(name in secrets))),
-    },
-    missing: (name) => placeholder(name, readManifest(root).database),
-  });
+  const values = Object.fromEntries(Object.entries(fromFiles).filter(([name]) => !(name in secrets)));
+  const madeUp = new MadeUpValues();
+  madeUp.publicText = Object.values(values).join("\n");
+  function missing(name: string): string {
+    const value = placeholder(name, readManifest(root).database);
+    madeUp.publicText += `\n${value}`;
+    return value;
+  }
+  const services = readCompose(composeFiles, root, { values: { PWD: ".", ...values }, missing }, madeUp);
   const jobs = services.filter(
     ({ name }) =>
       /migrat|seed|(?:^|[-_])(?:tests?|e2e)$/.test(name) ||
@@ -62,6 +66,10 @@ export function readProject(root: string, entry?: string): { draft: Draft; file:
   for (const start of starts)
     apps.push(appOf(root, start, freeName(start.service?.name ?? start.name ?? name, apps), hosts));
   const draft: Draft = { root, apps: apps as Draft["apps"], backends: [], notes: new Set() };
+  if (madeUp.names.size > 0)
+    draft.notes.add(
+      `made up, because git ignores the Compose file that sets them: ${[...madeUp.names].join(", ")}. A program that needs a real value can get it through envFile`,
+    );
   const needed = new Set(starts.flatMap(({ service }) => Object.keys(service?.dependsOn ?? {})));
   for (const service of lasting)
     if (

@@ -6,6 +6,7 @@ import fs from "node:fs";
 import { tmpdir } from "node:os";
 import { sep } from "node:path";
 import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
+import { noteRead } from "./read-files.ts";
 
 /** They are as old as each other wherever the project was copied to. */
 export const PROJECT_MS = Date.UTC(2025, 0, 1);
@@ -42,6 +43,7 @@ export class ProjectFile extends StoredFile {
 
   private load(): void {
     if (this.path === null) return;
+    noteRead(this.path);
     this.bytes = fs.readFileSync(this.path);
     this.length = this.bytes.length;
     this.safeLength = this.length;

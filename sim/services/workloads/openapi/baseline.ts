@@ -1,6 +1,5 @@
 /** Calls every operation without faults. Only what holds then is demanded after faults, and the rest is told to the user. */
 import { createDraw } from "../../../engine/kernel/draw.ts";
-import { Secrets } from "../../../engine/text/secrets.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { listed, noteOf, WorkloadError } from "../generated-workload.ts";
 import { waitUntilListening } from "../listening.ts";
@@ -143,5 +142,5 @@ function judge(readings: readonly Reading[]): { routes: Set<Route>; exceptions: 
 }
 
 function described(exchange: Exchange): string {
-  return `${exchange.route.label} (${shortened(new Secrets().hide(answerText(exchange)), ANSWER_LENGTH_MAX)})`;
+  return `${exchange.route.label} (${shortened(answerText(exchange), ANSWER_LENGTH_MAX)})`;
 }

@@ -1,5 +1,5 @@
 /** The last operation of a run: reads what was created and deleted, and then calls each operation once more. */
-import { isSecretName } from "../../../engine/text/secrets.ts";
+import { isSecretName } from "../../../engine/text/secret-names.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import type { OpenapiCheck } from "../declarations.ts";
 import type { WorkloadCall } from "../generated-workload.ts";

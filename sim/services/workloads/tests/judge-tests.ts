@@ -1,6 +1,5 @@
 /** Finds the tests that can decide a run, and runs them after its faults. */
 import { basename } from "node:path";
-import { Secrets } from "../../../engine/text/secrets.ts";
 import { type Client, listed, noteOf, WorkloadError } from "../generated-workload.ts";
 import {
   configured,
@@ -130,7 +129,7 @@ async function firstRun(client: Client, given: TestFile, options: Target & FileO
   return { ...run, notes };
 }
 
-const described = ({ name, error = "" }: TestResult): string => `"${name}" (${new Secrets().hide(error)})`;
+const described = ({ name, error = "" }: TestResult): string => `"${name}" (${error})`;
 
 function problemOf(tests: readonly TestResult[], { service }: Target): string | undefined {
   if (tests[0] === undefined) return "it has no test to run";

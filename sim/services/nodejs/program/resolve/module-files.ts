@@ -2,6 +2,7 @@
 import { readFileSync, realpathSync, statSync } from "node:fs";
 import { type Entry, type FileTree, GONE } from "../../../../engine/world/disks/file-tree.ts";
 import { ProjectFile } from "../../files/project-files.ts";
+import { noteRead } from "../../files/read-files.ts";
 
 export interface ModuleFiles {
   /** Whether the path may differ from the project's, so that nothing known of it holds. */
@@ -22,7 +23,10 @@ export const projectFiles: ModuleFiles = {
       return null;
     }
   },
-  read: (path) => readFileSync(path, "utf8").replace(/^\uFEFF/, ""),
+  read(path) {
+    noteRead(path);
+    return readFileSync(path, "utf8").replace(/^\uFEFF/, "");
+  },
   realPath: (path) => realpathSync.native(path),
 };
 

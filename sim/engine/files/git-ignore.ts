@@ -1,0 +1,78 @@
+import { spawnSync } from "node:child_process";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { dirname, join, relative, sep } from "node:path";
+
+/**
+ * Which of these files git ignores. Where git cannot tell, as in a copy without `.git`, the `.gitignore` files are read. So they
+ * are for a project that lies in an ignored folder of another repository.
+ *
+ * @param files that exist
+ */
+export function ignoredAmong(files: readonly string[]): Set<string> {
+  const byProject = new Map<string, string[]>();
+  for (const file of files) {
+    const folders = foldersAbove(realpathSync(file));
+    const project = folders.find((folder) =>
+      ["package.json", ".git"].some((name) => existsSync(join(folder, name))),
+    );
+    const key = project ?? folders[0] ?? "";
+    byProject.set(key, [...(byProject.get(key) ?? []), file]);
+  }
+  return new Set([...byProject].flatMap(([project, own]) => ignoredIn(project, own)));
+}
+
+function ignoredIn(project: string, files: readonly string[]): string[] {
+  const paths = files.map((file) => realpathSync(file));
+  const isInRepository = [project, ...foldersAbove(project)].some((folder) =>
+    existsSync(join(folder, ".git")),
+  );
+  const asked = existsSync(join(project, ".git")) ? paths : [project, ...paths];
+  const answer = isInRepository
+    ? spawnSync("git", ["check-ignore", "-z", "--stdin"], {
+        cwd: project,
+        input: asked.join("\0"),
+        encoding: "utf8",
+      })
+    : undefined;
+  // It exits with 1 if it ignores none.
+  const ignored = answer?.status === 0 || answer?.status === 1 ? answer.stdout.split("\0") : null;
+  const isInIgnored = ignored?.includes(project) === true;
+  return files.filter((_, at) => {
+    const path = paths[at] ?? "";
+    if (ignored !== null && !isInIgnored) return ignored.includes(path);
+    return matchesIgnoreFiles(
+      path,
+      foldersAbove(path).filter((folder) => !isInIgnored || folder.startsWith(project)),
+    );
+  });
+}
+
+/** The nearest first. */
+function foldersAbove(path: string): string[] {
+  const folder = dirname(path);
+  return folder === path ? [] : [folder, ...foldersAbove(folder)];
+}
+
+const GLOBS: Readonly<Record<string, string>> = { "**/": "(?:.*/)?", "**": ".*", "*": "[^/]*", "?": "[^/]" };
+
+/** The last matching line of the nearest file counts: https://git-scm.com/docs/gitignore. */
+function matchesIgnoreFiles(path: string, folders: readonly string[]): boolean {
+  for (const folder of folders.filter((each) => existsSync(join(each, ".gitignore")))) {
+    const name = relative(folder, path).replaceAll(sep, "/");
+    const lines = readFileSync(join(folder, ".gitignore"), "utf8").split(/[\r\n]+/);
+    const line = lines
+      .map((each) => each.trim())
+      .findLast((each) => {
+        const glob = each.replace(/^!/, "").replace(/\/$/, "");
+        const pattern = glob
+          .replace(/^\//, "")
+          .replaceAll(/\*\*\/?|\[\w+\]|\W/g, (sign) => GLOBS[sign] ?? (sign.length > 1 ? sign : `\\${sign}`));
+        return (
+          /^[^#]/.test(each) &&
+          new RegExp(`${glob.includes("/") ? "^" : "(?:^|/)"}${pattern}(?:/|$)`).test(name)
+        );
+      });
+    if (line !== undefined) return !line.startsWith("!");
+  }
+  return false;
+}

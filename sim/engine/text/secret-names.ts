@@ -1,0 +1,87 @@
+/** What the name of a variable, field, column or header says about its value. */
+
+/** Which values are secret: none, those that look random, all that are not common, or all. */
+export const SECRECY = { never: 0, ifRandom: 1, unlessCommon: 2, always: 3 } as const;
+export type Secrecy = (typeof SECRECY)[keyof typeof SECRECY];
+
+/** Every name of a secret has one of these. */
+export const SECRET_WORDS =
+  "pass|pwd|secret|token|key|auth|cookie|credential|signature|sid|session|jwt|otp|cv[cv]|salt|pepper";
+const HAS_SECRET_WORD = new RegExp(SECRET_WORDS, "i");
+
+const PUBLIC_KEY =
+  /(?:idempoten\w+|dedup\w*|cach\w+|primary|foreign|unique|partition|shard|sort|range|routing|object|row|lock|public|socket) ?keys?/g;
+/** A name that ends like this says something about a thing, and is not the thing: `token_type`, `PASSWORD_FILE`. */
+const ATTRIBUTE =
+  /\b(?:type|name|id|at|in|count|length|size|ttl|expiry|expires|file|path|dir|folder|prefix|host|hostname|port|domain|service|user|username|email|provider|scope|algorithm|alg|env|mode|level|format|region|zone|tz|locale|queue|topic|bucket|db|database|schema|table|options|error|message|status|reason)s?$/;
+const ADDRESS = /\b(?:ur[il]|dsn|endpoint)s?$/;
+
+/** For the words of a name, in lower case and with spaces between them. The first rule that matches counts. */
+const RULES: readonly (readonly [RegExp, Secrecy])[] = [
+  [/(?:session|secret|access ?key) ?id$/, SECRECY.always],
+  [ATTRIBUTE, SECRECY.never],
+  [/pass(?:word|wd|phrase)|secret(?!ar)|token(?!i[sz])|credential|authorization/, SECRECY.always],
+  [/(?:api|access|private|signing|encryption|master) ?key/, SECRECY.always],
+  [/\b(?:pass|pwd|auth|sid|jwt|otp|cv[cv])$|(?:cookies?|signature|requirepass|masterauth)$/, SECRECY.always],
+  [/ keys?\b|\bkeys? |\b(?:salt|pepper)$/, SECRECY.unlessCommon],
+  [/\b(?:pass|pwd|auth|jwt|otp|cookies?|signature|session)\b|keys?$/, SECRECY.ifRandom],
+];
+
+const wordsOf = (name: string): string =>
+  name
+    .replaceAll(/%5[BD]/gi, " ")
+    .replaceAll(/(?<=[a-z\d])(?=[A-Z])/g, " ")
+    .toLowerCase()
+    .match(/[a-z]+/g)
+    ?.join(" ") ?? "";
+
+/** @param outer that of the object in which the name is a field */
+export function secrecyOf(name: string, outer: Secrecy = SECRECY.never): Secrecy {
+  if (outer === SECRECY.never && !HAS_SECRET_WORD.test(name)) return outer;
+  const words = wordsOf(name).replaceAll(PUBLIC_KEY, "id");
+  const own = RULES.find(([rule]) => rule.test(words))?.[1];
+  if (own === SECRECY.never) return own;
+  return Math.min(
+    Math.max(own ?? 0, outer),
+    ADDRESS.test(words) ? SECRECY.ifRandom : SECRECY.always,
+  ) as Secrecy;
+}
+
+export const isSecretName = (name: string): boolean => secrecyOf(name) === SECRECY.always;
+
+/** A small number is a fencing token or a count. */
+const NO_SECRET = /^(?:|true|false|null|undefined|\d{1,5}|\d{4}-\d\d-\d\d[T \d:.Z+-]*)$/;
+const NUMERIC_SECRET = /(?:password|passwd|otp|cv[cv])$/i;
+
+export function isSecret(name: string, value: string, secrecy = secrecyOf(name)): boolean {
+  if (secrecy === SECRECY.never) return false;
+  if (NO_SECRET.test(value)) return /^\d+$/.test(value) && NUMERIC_SECRET.test(name);
+  if (secrecy === SECRECY.ifRandom) return isRandom(value);
+  return secrecy === SECRECY.always || !isCommon(value);
+}
+
+/** Short, a plain word or a number. Ordinary text has such values too, so they can be hidden only beside their names. */
+export function isCommon(value: string): boolean {
+  if (value.length <= 5 || /^[\d.,:/-]{0,9}[a-z%]{0,2}$/.test(value)) return true;
+  return /^(?:[A-Z]?[a-z]{1,11}|[A-Z]{1,12})$/.test(value) && !/[^aeiouy]{5}/i.test(value);
+}
+
+const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
+
+/** Whether a part of it looks generated. A UUID does not count: most are the ids that a report is about. */
+export function isRandom(value: string): boolean {
+  return (value.replaceAll(UUID, "").match(/[A-Za-z\d]{8,}/g) ?? []).some(
+    (run) => (/\d/.test(run) && /[A-Za-z]/.test(run)) || /(?:[a-z]{1,2}[A-Z]{1,3}){4}/.test(run),
+  );
+}
+
+/** A version, an IP address, a duration, a path, or a URL without a login on a host without a domain. */
+const SETTING =
+  /^(?:v?\d+(?:\.\d+)+(?::\d+)?|\d{1,9} ?[a-z]{1,7}|\.{0,2}\/\S*|(?:\w+:\/\/)?(?:[\w-]+|[\d.]+):\d+[\w/-]*|\w+:\/\/[\w-]+[\w/-]*)$/;
+
+/** Whether a value is plainly a setting, such as a port. Any other value from a file that git ignores is secret. */
+export function isSetting(name: string, value: string): boolean {
+  if (isSecret(name, value)) return false;
+  if (isCommon(value) || NO_SECRET.test(value)) return true;
+  return !isRandom(value) && (SETTING.test(value) || (ATTRIBUTE.test(wordsOf(name)) && !/:\/\//.test(value)));
+}

@@ -1,0 +1,131 @@
+/** Finds the secrets in a text by their names, as in `password=...`, and by their shapes, as that of a JWT. */
+import { isCommon, isSecret, SECRECY, type Secrecy, SECRET_WORDS, secrecyOf } from "./secret-names.ts";
+
+export interface Span {
+  readonly start: number;
+  readonly end: number;
+}
+
+export interface NamedSpan extends Span {
+  /** Empty if the secret is known by its shape. */
+  readonly name: string;
+}
+
+const NAME_LENGTH_MAX = 60;
+const NESTED_LENGTH_MAX = 16_384;
+
+/** Between a name and its value: in JSON at any depth of escapes, URLs, source code, XML, multipart forms and prose. */
+const SEPARATOR = String.raw`"\r\n\r\n|>|(?:\\*["'\x60]\]?)?(?:, ?\\*"value\\*")? ?(?:=>|:|={1,3}|\?\?|\|\|) ?| (?:is )?(?=\w)`;
+/** Begins at the telling word, so that a search skips all other text quickly. */
+const NAMED = new RegExp(
+  String.raw`((?:${SECRET_WORDS})[\w.%[\]-]{0,${NAME_LENGTH_MAX}})(${SEPARATOR})`,
+  "gi",
+);
+
+/** The group is the secret. */
+const SHAPES: readonly RegExp[] = [
+  /:\/\/[^\s:/@"']*:([^\s/"']+)(?=@)/dg,
+  /\b(?:Bearer|Basic|AUTH PLAIN|AUTH XOAUTH2) (?![a-z]{1,14}(?![\w.-]))([\w.~+/=-]{6,})/dg,
+  /\b(eyJ[\w-]{8,}\.[\w-]+\.[\w-]*|[sr]k_(?:live|test)_\w+|gh[pousr]_\w{20,}|xox[abp]-[\w-]+)/dg,
+  /-----BEGIN [A-Z ]*PRIVATE KEY-----([^-]+)/dg,
+];
+const HAS_SHAPE = /@|Bearer |Basic |AUTH |eyJ|k_|gh._|xox|-----/;
+
+/** The spans may overlap. */
+export function findSecrets(text: string): NamedSpan[] {
+  const found: NamedSpan[] = [];
+  let nestedUntil = 0;
+  for (const { 0: whole, 1: tail = "", 2: separator = "", index } of text.matchAll(NAMED)) {
+    const [, before = "", head = ""] = /([</]?)([\w.%[\]-]*)$/.exec(textBefore(text, index)) ?? [];
+    const name = head + tail;
+    const secrecy = secrecyOf(name);
+    const at = index + whole.length;
+    if (secrecy === SECRECY.never || (separator === ">" && before !== "<")) continue;
+    // In prose, a colon also follows the name of a file or a route.
+    const isProse = separator === ": " && (before === "/" || /\.\w{1,4}$/.test(name));
+    if (/[[{]/.test(text[at] ?? "")) {
+      if (at >= nestedUntil) nestedUntil = findNested(text, at, secrecy, found);
+    } else if (!isProse && (secrecy === SECRECY.always || !/^ (?:is )?$/.test(separator))) {
+      const last = found.at(-1);
+      if (last === undefined || at < last.start || at >= last.end)
+        found.push(...valueAt(text, at, name, separator, secrecy));
+    }
+  }
+  for (const shape of HAS_SHAPE.test(text) ? SHAPES : []) {
+    for (const { indices } of text.matchAll(shape)) {
+      const [start, end] = indices?.[1] ?? [0, 0];
+      found.push({ name: "", start, end });
+    }
+  }
+  return found;
+}
+
+const textBefore = (text: string, at: number): string => text.slice(Math.max(0, at - NAME_LENGTH_MAX), at);
+
+function valueAt(text: string, at: number, name: string, separator: string, secrecy: Secrecy): NamedSpan[] {
+  const quoted = quotedAt(text, at);
+  const [pattern, secrecyMax] = bareValue(name, separator);
+  pattern.lastIndex = at;
+  const span = quoted ?? { start: at, end: at + (pattern.exec(text)?.[0].length ?? 0) };
+  const value = text.slice(span.start, span.end);
+  const own = quoted === null ? (Math.min(secrecy, secrecyMax) as Secrecy) : secrecy;
+  return isSecret(name, value, own) ? [{ ...span, name }] : [];
+}
+
+/** How far a value without quotes goes, and how sure it can be that it is a value at all. */
+function bareValue(name: string, separator: string): readonly [RegExp, Secrecy] {
+  if (separator === ">") return [/[^<]+/y, SECRECY.always];
+  if (separator.endsWith("\n")) return [/[^\r]+/y, SECRECY.always];
+  // `$1` and `?` are parameters of SQL.
+  if (separator === "=") return [/(?!\$\d+\b|\?)[^\s&;,"'\\<][^\s&;"'\\<]*/y, SECRECY.always];
+  if (/^\\*": ?$/.test(separator)) return [/\d+(?<=(?:password|otp|cv[cv])\\*": ?\d+)/iy, SECRECY.always];
+  if (separator !== ": ") return [/[\w+/=~-]+/y, SECRECY.ifRandom];
+  if (/(?:cookie|authorization)$/i.test(name)) return [/[^\r\n"']+/y, SECRECY.always];
+  // A plain word, the code of an error or a path after a colon is prose.
+  return [
+    /(?!(?:[A-Z]?[a-z]{1,14}|[A-Z_]+)(?![\w@$#!%*-])|\.{0,2}\/)[^\s,"'\\<]*[^\s,"'\\<.:;)\]}]/y,
+    SECRECY.unlessCommon,
+  ];
+}
+
+/** The content of the string that opens there. One that was cut off ends with its line. */
+function quotedAt(text: string, at: number): Span | null {
+  const [opening, { length: depth } = "", quote] = /^(\\*)(["'`])/.exec(text.slice(at, at + 16)) ?? [];
+  if (opening === undefined) return null;
+  const start = at + opening.length;
+  let backslashes = 0;
+  for (let end = start; end < text.length; end++) {
+    if (text[end] === "\n") return { start, end };
+    // SQL doubles a quote.
+    if (text[end] === "'" && quote === "'" && text[end + 1] === "'") end++;
+    // Each further level of JSON doubles the backslashes, and adds one before a quote.
+    else if (text[end] === quote && backslashes % (2 * depth + 2) <= depth)
+      return { start, end: end - Math.min(depth, backslashes) };
+    backslashes = text[end] === "\\" ? backslashes + 1 : 0;
+  }
+  return { start, end: text.length };
+}
+
+/** Adds the strings in the object or array that opens there, as JSON or `util.inspect` write them. Returns its end. */
+function findNested(text: string, at: number, secrecy: Secrecy, found: NamedSpan[]): number {
+  const open: Secrecy[] = [];
+  const token = /\\*["']|[[\]{}…]|\n(?![\s\]}])/g;
+  token.lastIndex = at;
+  for (let next = token.exec(text); next !== null; next = token.exec(text)) {
+    const { 0: sign, index } = next;
+    const name = /([\w-]+)\\*["']?: ?$/.exec(textBefore(text, index))?.[1] ?? "";
+    const own = index === at ? secrecy : secrecyOf(name, open.at(-1));
+    const quoted = quotedAt(text, index);
+    if (quoted !== null) {
+      token.lastIndex = quoted.end + sign.length;
+      const isName = text[token.lastIndex] === ":";
+      const value = text.slice(quoted.start, quoted.end);
+      // `"password": { "in": "body" }` is about a password.
+      if (!isName && isSecret(name, value, own) && (/^(?:|value)$/.test(name) || !isCommon(value)))
+        found.push({ ...quoted, name });
+    } else if (sign === "[" || sign === "{") open.push(own);
+    else open.length = sign === "]" || sign === "}" ? open.length - 1 : 0;
+    if (open.length === 0 || index - at > NESTED_LENGTH_MAX) return index;
+  }
+  return text.length;
+}

@@ -1,0 +1,163 @@
+/**
+ * Finds known values in a text, however they are written. Escapes are undone in the text, so that any mix of them is found,
+ * while base64 and hexadecimal are searched for as forms of the value. White space does not count, so wrapping hides nothing.
+ */
+import { isCommon, isRandom } from "./secret-names.ts";
+import type { Span } from "./secret-patterns.ts";
+
+export interface Occurrence extends Span {
+  readonly value: string;
+}
+
+interface Piece {
+  readonly value: string;
+  readonly form: string;
+  readonly offset: number;
+}
+
+/** Forms are looked up by consecutive pieces of this length. No shorter value is searched for. */
+const PIECE_LENGTH = 6;
+/** So much of a value is a secret by itself, if it is its beginning, or if it looks random. */
+const PART_LENGTH_MIN = { beginning: 8, random: 16 };
+/** A shorter value with a space put into it is other text: `redis 1` is not `redis1`. */
+const SPACED_LENGTH_MIN = 12;
+
+const BYTE = String.raw`(?:%(?:25)*|\\+x)`;
+const HEX = String.raw`[\da-fA-F]`;
+/** Colours; UTF-8 as in URLs or C; JSON, Markdown and shells; HTML and Mermaid; SQL; white space, also that of forms. */
+const ESCAPE = new RegExp(
+  String.raw`\x1b\[[\d;]*m|${BYTE}(?:[0-7]${HEX}|[c-fC-F]${HEX}(?:${BYTE}[89abAB]${HEX})+)|\\+(?:u${HEX}{4}|[nrt])?|` +
+    String.raw`&(?:amp;)*(?:amp|lt|gt|quot|apos|#x?${HEX}{1,5});|#\d{2,3};|''|[\s+]+`,
+  "g",
+);
+const ENTITIES: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
+
+/** What an escape stands for. */
+function unescaped(escape: string): string {
+  if (/^(?:%|\\+x)/.test(escape)) {
+    const bytes = escape.split(/%|\\+x/).slice(1);
+    return new TextDecoder().decode(Uint8Array.from(bytes, (byte) => Number.parseInt(byte.slice(-2), 16)));
+  }
+  if (/^\\+u/.test(escape)) return String.fromCharCode(Number.parseInt(escape.slice(-4), 16));
+  const [, entity] = /([#\w]+);$/.exec(escape) ?? [];
+  if (entity !== undefined)
+    return ENTITIES[entity] ?? String.fromCodePoint(Number(entity.replace("#", "0")) || 32);
+  return escape === "''" ? "'" : "";
+}
+
+const kept = (escape: string): string => (escape === " " ? "" : unescaped(escape).replace(/^[\s+\\]$/, ""));
+const plain = (text: string): string => text.replaceAll(ESCAPE, kept);
+
+/** Where each character of `plain(text)` begins and ends in the text. */
+function placesOf(text: string): { readonly starts: number[]; readonly ends: number[] } {
+  const [starts, ends]: [number[], number[]] = [[], []];
+  let at = 0;
+  const copyUntil = (end: number): void => {
+    for (; at < end; ends.push(++at)) starts.push(at);
+  };
+  for (const { 0: escape, index } of text.matchAll(ESCAPE)) {
+    copyUntil(index);
+    at += escape.length;
+    for (let left = kept(escape).length; left > 0; left--) {
+      starts.push(index);
+      ends.push(at);
+    }
+  }
+  copyUntil(text.length);
+  return { starts, ends };
+}
+
+/** Not from Node's pool of buffers, which simulated programs share. */
+const bytesOf = (text: string): Buffer => Buffer.from(new TextEncoder().encode(text).buffer);
+
+function formsOf(value: string): Set<string> {
+  // A value that was found in a URL or in JSON still has its escapes.
+  const decoded = value.replaceAll(ESCAPE, (escape) => (/^[%\\]/.test(escape) ? unescaped(escape) : escape));
+  const encoded = [...new Set([value, decoded])].flatMap((text) => {
+    const hex = bytesOf(text).toString("hex");
+    // Up to two other bytes share a group with its beginning. Only the characters that depend on it alone count.
+    const base64 = [0, 1, 2].map((shift) => {
+      const bytes = bytesOf(" ".repeat(shift) + text);
+      return bytes.toString("base64").slice(Math.ceil((shift * 4) / 3), Math.floor((bytes.length * 4) / 3));
+    });
+    const base64url = base64.map((each) => each.replaceAll("+", "-").replaceAll("/", "_"));
+    return [hex, hex.toUpperCase(), ...base64, ...base64url];
+  });
+  return new Set([value, value.replaceAll("\\", "%5C"), ...encoded].map(plain));
+}
+
+function hashAt(text: string, at: number): number {
+  let hash = 0;
+  for (let next = 0; next < PIECE_LENGTH; next++)
+    hash = (hash * 131 + text.charCodeAt(at + next)) & 0x3f_ff_ff;
+  return hash;
+}
+
+export class SecretSearch {
+  private readonly pieces = new Map<number, Piece[]>();
+
+  add(value: string): void {
+    for (const form of formsOf(value)) {
+      for (let offset = 0; offset + PIECE_LENGTH <= form.length; offset += PIECE_LENGTH) {
+        const hash = hashAt(form, offset);
+        const others = this.pieces.get(hash);
+        if (others === undefined) this.pieces.set(hash, [{ value, form, offset }]);
+        else others.push({ value, form, offset });
+      }
+    }
+  }
+
+  /** The occurrences may overlap. */
+  find(text: string): Occurrence[] {
+    if (this.pieces.size === 0 || text.length < PIECE_LENGTH) return [];
+    const simple = plain(text);
+    // The `%` of `LIKE '%ab12...'` is no escape, so the text is also searched as it is.
+    const found = this.findIn(text, text, (start, end) => ({ start, end }));
+    if (simple === text) return found;
+    let places: ReturnType<typeof placesOf> | undefined;
+    return found.concat(
+      this.findIn(simple, text, (start, end) => {
+        places ??= placesOf(text);
+        return { start: places.starts[start] ?? 0, end: places.ends[end - 1] ?? 0 };
+      }),
+    );
+  }
+
+  private findIn(simple: string, text: string, spanOf: (start: number, end: number) => Span): Occurrence[] {
+    const found: Occurrence[] = [];
+    for (let at = 0; at + PIECE_LENGTH <= simple.length; at++) {
+      for (const { value, form, offset } of this.pieces.get(hashAt(simple, at)) ?? []) {
+        let [before, length] = [0, 0];
+        while (
+          before < offset &&
+          before < PIECE_LENGTH &&
+          form[offset - before - 1] === simple[at - before - 1]
+        )
+          before++;
+        // An earlier piece has found it already.
+        if (before === PIECE_LENGTH) continue;
+        while (offset + length < form.length && form[offset + length] === simple[at + length]) length++;
+        if (length < PIECE_LENGTH) continue;
+        const span = spanOf(at - before, at + length);
+        if (isTelling(form, offset - before, offset + length, value, text, span))
+          found.push({ ...span, value });
+      }
+    }
+    return found;
+  }
+}
+
+/** Whether the part of a form from `from` to `to`, found in a text, gives the secret away. */
+function isTelling(form: string, from: number, to: number, value: string, text: string, span: Span): boolean {
+  const part = form.slice(from, to);
+  if (part.length < SPACED_LENGTH_MIN && / /.test(text.slice(span.start, span.end)) && !/[ +]/.test(value))
+    return /\n/.test(text.slice(span.start, span.end)) && part === form;
+  if (part === form || (part.length >= PART_LENGTH_MIN.random && isRandom(part))) return true;
+  const after = text.slice(span.end, span.end + 3);
+  if (from > 0 || /^\w/.test(after)) return false;
+  const isCutInWord = /^[A-Za-z\d]{2}/.test(form.slice(to - 1)) || isRandom(part);
+  return (
+    /^(?:…|\.\.\.)/.test(after) ||
+    (isCutInWord && part.length >= PART_LENGTH_MIN.beginning && !isCommon(part))
+  );
+}

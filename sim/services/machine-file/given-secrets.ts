@@ -1,0 +1,132 @@
+/** Notes the secrets that programs are given: in their variables, and in the files that they read. */
+import { statSync } from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { parse } from "yaml";
+import { readEnvFile, readUserText } from "../../engine/files/env-file.ts";
+import { ignoredAmong } from "../../engine/files/git-ignore.ts";
+import { isOfSimulator } from "../../engine/files/package-files.ts";
+import { namedSecrets } from "../../engine/plan/secret-references.ts";
+import { isRandom, isSecret, isSetting } from "../../engine/text/secret-names.ts";
+import { findSecrets } from "../../engine/text/secret-patterns.ts";
+import { givenSecrets, mapLeaves } from "../../engine/text/secrets.ts";
+import { noteRead, readFiles } from "../nodejs/files/read-files.ts";
+import type { ServiceMachine } from "./service-machines.ts";
+import type { ServiceSystem } from "./service-system.ts";
+
+type Named = readonly [name: string, value: string];
+
+/** A larger file is data or a bundle. */
+const BYTES_MAX = 262_144;
+/** Git ignores these because they can be made again. */
+const BUILT = /[\\/](?:dist|build|out|\.next|\.output|generated|public|coverage)[\\/]/;
+
+/** By the path of a file. */
+const ofFiles = new Map<string, readonly Named[]>();
+
+/** Notes the secrets of the files that have been read since the last call. It may start git, so not during a run. */
+export function noteFileSecrets(): void {
+  if (readFiles.size === ofFiles.size) return;
+  const fresh = [...readFiles].filter((path) => !ofFiles.has(path));
+  for (const path of fresh) ofFiles.set(path, []);
+  const files = fresh.filter((path) => {
+    const found = statSync(path, { throwIfNoEntry: false });
+    return found?.isFile() === true && found.size <= BYTES_MAX && !isOfSimulator(path);
+  });
+  const ignored = ignoredAmong(files.filter((path) => !BUILT.test(`/${relative(".", path)}`)));
+  for (const path of files) {
+    ofFiles.set(path, secretsIn(path, ignored.has(path)).filter(isNoted));
+  }
+}
+
+/**
+ * Call it before anything of a system can be printed. Plans can refer to the secrets that are known by now.
+ *
+ * @param file the machine file
+ */
+export function noteSystemSecrets(
+  file: string,
+  system: ServiceSystem,
+  machines: readonly ServiceMachine[],
+): void {
+  const root = dirname(resolve(file));
+  givenSecrets.keep([
+    resolve(file),
+    ...Object.keys({ ...system.operations, ...system.invariants, ...system.variants }),
+    ...machines.flatMap(({ name, file: program }) => [name, program ?? ""]),
+  ]);
+  for (const { file: program, folder, settings } of machines) {
+    for (const name of [settings.envFile ?? []].flat()) noteRead(resolve(root, name));
+    // Most programs load it by themselves, also as real processes.
+    if (program !== null) noteRead(join(folder ?? dirname(program), ".env"));
+  }
+  noteFileSecrets();
+  const settings = [
+    ...machines.map(({ service, settings: { env } }) => [service, env] as const),
+    ...Object.entries(system.variants ?? {}).map(([variant, { env }]) => [variant, env] as const),
+    // A backend has its password among its settings.
+    ...Object.entries(system.machines).map(
+      ([name, own]) => [name, "program" in own ? own.args : own] as const,
+    ),
+  ];
+  const named = [
+    ...settings.flatMap(([owner, data]) =>
+      secretsAmong(data).map(([name, value]): Named => [`${owner}.${name}`, value]),
+    ),
+    ...[...ofFiles].flatMap(([path, own]) =>
+      own.map(([name, value]): Named => [`${relative(root, path)}:${name}`, value]),
+    ),
+  ];
+  const unique = new Map<string, string>();
+  for (const [name, value] of named.filter(isNoted)) {
+    let free = name.replaceAll(/[[\]]/g, "");
+    while ((unique.get(free) ?? value) !== value) free += "'";
+    unique.set(free, value);
+  }
+  namedSecrets.set(file, unique);
+}
+
+const isNoted = ([, value]: Named): boolean => givenSecrets.add(value) === value && !givenSecrets.areShown;
+
+const foundIn = (text: string): Named[] =>
+  findSecrets(text).map(({ name, start, end }) => [name, text.slice(start, end)]);
+
+function secretsAmong(data: unknown, isIgnored = false): Named[] {
+  const found: Named[] = [];
+  mapLeaves(data, (text, name, secrecy) => {
+    if (isSecret(name, text, secrecy) || (isIgnored && name !== "" && !isSetting(name, text)))
+      found.push([name, text]);
+    found.push(...foundIn(text).map(([, value]): Named => [name, value]));
+    return text;
+  });
+  return found;
+}
+
+function secretsIn(path: string, isIgnored: boolean): Named[] {
+  const name = basename(path);
+  try {
+    const text = readUserText(path, name).trim();
+    const isCode = /\.[cm]?[jt]sx?$/.test(name);
+    const isData = /\.(?:json|ya?ml)$/.test(name);
+    if (!isCode && !isData && /(?:^|[._-])env(?:$|[._-])/.test(name))
+      return secretsAmong(readEnvFile(path, name), isIgnored);
+    // Code, translations and schemas speak of passwords too.
+    const random = foundIn(text).filter(([, value]) => isRandom(value));
+    if (!isIgnored) return random;
+    if (isData) return secretsAmong({ [name]: parse(text, { logLevel: "silent" }) as unknown }, true);
+    if (isCode) {
+      const literals = [...text.matchAll(/(["'`])([^\s"'`]+)\1/g)].map(([, , value = ""]): Named => [
+        "",
+        value,
+      ]);
+      return [...random, ...literals.filter(([, value]) => isRandom(value))];
+    }
+    // A file with one secret, as Docker and Kubernetes mount them, or one with `name = value` in each line.
+    return [
+      ...random,
+      ...secretsAmong({ ...(!text.includes("\n") && { value: text }), ...readEnvFile(path, name) }, true),
+    ];
+  } catch {
+    // It is no text.
+    return [];
+  }
+}
