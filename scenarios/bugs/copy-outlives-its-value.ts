@@ -15,7 +15,7 @@ export const copyOutlivesItsValue = plant(
       createNearCopies: (options) =>
         createNearCopies({
           ...options,
-          rpc: withFixedLives(options.rpc),
+          rpc: withFixedTtls(options.rpc),
           store: {
             ...options.store,
             get(key) {
@@ -29,15 +29,15 @@ export const copyOutlivesItsValue = plant(
   NEAR,
 );
 
-function withFixedLives(rpc: Rpc): Rpc {
+function withFixedTtls(rpc: Rpc): Rpc {
   return {
     ...rpc,
     expect(request, call) {
       rpc.expect(request, {
         onReset: (peer) => call.onReset(peer),
         onReply(from, reply) {
-          const isTold = reply.type === "watch-reply" && reply.remainingMs !== null;
-          call.onReply(from, isTold ? { ...reply, remainingMs: COPY_MS } : reply);
+          const hasLifetime = reply.type === "watch-reply" && reply.remainingMs !== null;
+          call.onReply(from, hasLifetime ? { ...reply, remainingMs: COPY_MS } : reply);
         },
       });
     },

@@ -5,7 +5,7 @@ import { plant, withAsking } from "./plant.ts";
 /** The quorum is half of those owners that look healthy from here, rounded up. */
 export const halfOfTheHealthy = plant(abd, {
   policy: withAsking(abd, (_options, { key }, kit) => {
-    const healthy = kit.placement.ownersOf(key).filter((owner) => looksHealthy(kit, owner));
+    const healthy = kit.placement.ownersOf(key).filter((replica) => looksHealthy(kit, replica));
     return { needed: Math.max(1, Math.ceil(healthy.length / 2)) };
   }),
 });

@@ -1,12 +1,12 @@
 import type { Clock } from "@phyxius/clock";
-import { type ChannelState, OwnerChannel } from "../../src/replication/near/channel.ts";
+import { type ChannelState, ReplicaChannel } from "../../src/replication/near/channel.ts";
 import { createNearCopies } from "../../src/replication/near/near-copies.ts";
 import { abd } from "../../src/policies/abd.ts";
 import { NEAR } from "./near.ts";
 import { plant } from "./plant.ts";
 
 /** What an owner grants counts from when its answer comes, not from when it was asked for. */
-class LateChannel extends OwnerChannel {
+class LateChannel extends ReplicaChannel {
   private readonly clock: Clock;
   private readonly staleMsMax: number;
 

@@ -6,10 +6,10 @@ import { plant, withAsking } from "./plant.ts";
 export const ownersByHealth = plant(abd, {
   policy: withAsking(abd, (_options, { key }, kit) => {
     const { self, peers, placement } = kit;
-    const owners = placement.ownersOf(key);
-    const others = [self, ...peers].filter((node) => !owners.includes(node)).sort();
-    const healthy = [...owners, ...others].filter((node) => looksHealthy(kit, node));
-    const targets = healthy.length < owners.length ? owners : healthy.slice(0, owners.length);
+    const replicas = placement.ownersOf(key);
+    const others = [self, ...peers].filter((node) => !replicas.includes(node)).sort();
+    const healthy = [...replicas, ...others].filter((node) => looksHealthy(kit, node));
+    const targets = healthy.length < replicas.length ? replicas : healthy.slice(0, replicas.length);
     // What was granted, was granted by place.
     return { targets, granted: undefined };
   }),

@@ -32,7 +32,7 @@ export interface Defect {
   /** Parts of the node instead of the sound ones. */
   readonly parts?: Partial<NodeParts>;
   /** What the program tells the node besides. */
-  readonly told?: Partial<CacheOptions>;
+  readonly givenOptions?: Partial<CacheOptions>;
   /** What the node has of its machine. */
   readonly machine?: (machine: MachineEnv) => MachineEnv;
 }
@@ -56,7 +56,7 @@ export function plant(base: Policy, defect: Defect, surroundings: Surroundings =
 
 function systemOf(
   policy: Policy,
-  { parts, told, machine = (env) => env }: Defect,
+  { parts, givenOptions, machine = (env) => env }: Defect,
   { options, program = (cache) => cache, promises = policy.promises }: Surroundings,
 ): System {
   const allParts: NodeParts = { ...PARTS, ...parts };
@@ -66,8 +66,8 @@ function systemOf(
     limits: { ...usual.limits, ...options?.limits },
   });
   const system = createCacheSystem([policy], {
-    createCache: (usual) => program(createCacheOf(allParts, { ...own(usual), ...told })),
-    openCache: async (usual) => program(await openCacheOf(allParts, { ...own(usual), ...told })),
+    createCache: (usual) => program(createCacheOf(allParts, { ...own(usual), ...givenOptions })),
+    openCache: async (usual) => program(await openCacheOf(allParts, { ...own(usual), ...givenOptions })),
   });
   return {
     ...system,

@@ -10,10 +10,10 @@ export const readsInTurn = plant(abd, {
   policy: withNode(abd, (node, { self, incarnation, placement, rpc }) => ({
     async get(operation) {
       const { key } = operation;
-      for (const owner of placement.ownersOf(key)) {
-        if (owner === self) continue;
+      for (const replica of placement.ownersOf(key)) {
+        if (replica === self) continue;
         const request = rpc.nextRequest();
-        await rpc.ask(owner, { type: "read", incarnation, request, key, wants: "record" }).catch(() => null);
+        await rpc.ask(replica, { type: "read", incarnation, request, key, wants: "record" }).catch(() => null);
       }
       return node.get(operation);
     },

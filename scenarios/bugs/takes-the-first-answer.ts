@@ -11,10 +11,10 @@ export const takesTheFirstAnswer = plant(
       return {
         ...proposer,
         async prepare(operation, isSettled) {
-          const told = await proposer.prepare(operation, isSettled);
-          if (told === null) return null;
-          const first = told.quorumCall.replies.find((reply) => reply?.type === "policy-reply");
-          return first?.type === "policy-reply" ? { ...told, record: first.record } : told;
+          const prepared = await proposer.prepare(operation, isSettled);
+          if (prepared === null) return null;
+          const first = prepared.quorumCall.replies.find((reply) => reply?.type === "policy-reply");
+          return first?.type === "policy-reply" ? { ...prepared, record: first.record } : prepared;
         },
       };
     },

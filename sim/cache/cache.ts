@@ -16,7 +16,7 @@ import {
 import { prefixOf } from "../../src/base/key-names.ts";
 import { describeFrame } from "./adapter/cache-frames.ts";
 import { zonesOf } from "./adapter/cache-members.ts";
-import { tellCache } from "./adapter/cache-words.ts";
+import { describeCacheEvent } from "./adapter/cache-words.ts";
 import { membersAtLast } from "../engine/contract/members.ts";
 import type { Plan } from "../engine/contract/plan.ts";
 import { SubjectFileError } from "../engine/contract/subject-file.ts";
@@ -93,7 +93,7 @@ export function createCacheSystem(
     tellsRecovery: true,
     samplesMonitors: true,
     protocols: PROTOCOLS,
-    tell: tellCache,
+    tell: describeCacheEvent,
     owners(key, plan) {
       // Clearing moves the keys of a namespace to others.
       if (plan.protocol === "groups") return [];

@@ -23,17 +23,17 @@ export function plainRevision(revision: Revision): Revision {
 export function wholeRevision(plain: Revision): Revision {
   const { number, node: name, incarnation } = plain;
   if (!name.includes(END)) return plain;
-  const lifeAt = (numberIn(name.slice(-DIGITS)) ?? name.length) + 1;
-  const nodeAt = lifeAt + 2 * DIGITS;
-  const life = numberIn(name.slice(lifeAt, lifeAt + DIGITS));
-  const touch = numberIn(name.slice(lifeAt + DIGITS, nodeAt));
+  const incarnationAt = (numberIn(name.slice(-DIGITS)) ?? name.length) + 1;
+  const nodeAt = incarnationAt + 2 * DIGITS;
+  const incarnationNumber = numberIn(name.slice(incarnationAt, incarnationAt + DIGITS));
+  const touch = numberIn(name.slice(incarnationAt + DIGITS, nodeAt));
   const endAt = name.length - DIGITS - 1;
-  if (name[lifeAt - 1] !== END || name[endAt] !== END || endAt < nodeAt || life === null || touch === null)
+  if (name[incarnationAt - 1] !== END || name[endAt] !== END || endAt < nodeAt || incarnationNumber === null || touch === null)
     return plain;
   return {
     number,
-    node: name.slice(0, lifeAt - 1),
-    incarnation: life,
+    node: name.slice(0, incarnationAt - 1),
+    incarnation: incarnationNumber,
     touch: { number: touch, node: name.slice(nodeAt, endAt), incarnation },
   };
 }

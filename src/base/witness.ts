@@ -71,7 +71,7 @@ export interface Insight {
   /** Its near copy of a key, if it may serve that. */
   readonly nearCopyOf?: (key: string) => BackedCopy | undefined;
   /** What it would tell a peer of a key that the peer has a near copy of. Null if it has not heard of near copies there. */
-  readonly watchOf?: (peer: string, key: string) => ToldWatch | null;
+  readonly watchOf?: (peer: string, key: string) => ReportedWatch | null;
   /** The lock that it holds, and until when it relies on it, by its monotonic clock. Null if it has not got the lock. */
   readonly heldLockOf?: (key: string) => { readonly token: number; readonly heldUntilMs: number } | null;
 }
@@ -98,7 +98,7 @@ export interface BackedCopy {
   readonly untilMs: number;
 }
 
-export interface ToldWatch {
+export interface ReportedWatch {
   /** The life of this node, and the number of the channel in it. */
   readonly life: number;
   readonly channel: number;

@@ -6,7 +6,7 @@
  * those who see each other offers to begin with all of them. Each who sees the same accepts, and accepts nothing else until the
  * offer is taken back, or whoever made it is gone. When all have accepted, it begins, and tells the others.
  */
-import type { Acceptance, Life, Notice, Offer } from "./notice.ts";
+import type { Acceptance, NodeIncarnation, Notice, Offer } from "./notice.ts";
 
 /** For so long nothing must have changed. Whoever knows this node, and runs, has called it by then: see `RETRY_MS_MAX`. */
 export const SETTLE_MS = 500;
@@ -20,7 +20,7 @@ export interface Surroundings {
   /** Whom it may not begin without, and why: addresses at which somebody may be, nodes that are not known to be gone. */
   readonly open: readonly string[];
   /** Whether that life of a node is over. */
-  readonly isOver: (life: Life) => boolean;
+  readonly isOver: (incarnation: NodeIncarnation) => boolean;
 }
 
 export interface Founding {
@@ -31,30 +31,30 @@ export interface Founding {
    * Takes the next step. Call it when something has changed, and every now and then.
    * @returns the founders, once it is this node's turn to begin
    */
-  step(nowMs: number, around: Surroundings): readonly Life[] | null;
+  step(nowMs: number, around: Surroundings): readonly NodeIncarnation[] | null;
 }
 
 /** @param expected how many must be there */
-export function createFounding(self: Life, expected: number): Founding {
+export function createFounding(self: NodeIncarnation, expected: number): Founding {
   return new Founder(self, expected);
 }
 
 class Founder implements Founding {
   offer: Offer | null = null;
   accepted: Acceptance | null = null;
-  private readonly self: Life;
+  private readonly self: NodeIncarnation;
   private readonly expected: number;
   private offers = 0;
   private offeredMs = 0;
   private seen = "";
   private sinceMs = 0;
 
-  constructor(self: Life, expected: number) {
+  constructor(self: NodeIncarnation, expected: number) {
     this.self = self;
     this.expected = expected;
   }
 
-  step(nowMs: number, around: Surroundings): readonly Life[] | null {
+  step(nowMs: number, around: Surroundings): readonly NodeIncarnation[] | null {
     const { linked } = around;
     this.release(around);
     const founders = this.founders(around);
@@ -74,7 +74,7 @@ class Founder implements Founding {
       return null;
     }
     if (founders === null || this.accepted !== null) return null;
-    const [first] = founders as [Life];
+    const [first] = founders as [NodeIncarnation];
     if (first.name !== this.self.name) {
       const offer = linked.get(first.name)?.notice?.offer ?? null;
       if (offer !== null && textOf(offer.founders) === seen)
@@ -88,9 +88,9 @@ class Founder implements Founding {
   }
 
   /** All who look for a cluster, this node too, by name; null while somebody may belong to one. */
-  private founders({ linked, open }: Surroundings): readonly Life[] | null {
+  private founders({ linked, open }: Surroundings): readonly NodeIncarnation[] | null {
     if (open.length > 0) return null;
-    const found: Life[] = [this.self];
+    const found: NodeIncarnation[] = [this.self];
     for (const [name, { life, notice }] of linked) {
       if (notice?.stage !== "seeking") return null;
       found.push({ name, life });
@@ -98,7 +98,7 @@ class Founder implements Founding {
     return found.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  private hasAccepted({ name, life }: Life, number: number, { linked }: Surroundings): boolean {
+  private hasAccepted({ name, life }: NodeIncarnation, number: number, { linked }: Surroundings): boolean {
     const other = linked.get(name);
     const accepted = other?.notice?.accepted ?? null;
     return (
@@ -122,6 +122,6 @@ class Founder implements Founding {
   }
 }
 
-function textOf(founders: readonly Life[]): string {
+function textOf(founders: readonly NodeIncarnation[]): string {
   return founders.map(({ name, life }) => `${JSON.stringify(name)}@${life}`).join();
 }

@@ -21,13 +21,13 @@ export function createClusterTransport(
   links: Links,
 ): ClusterTransport {
   let take: (from: string, frame: Uint8Array) => void = () => {};
-  const resetTold: ((peer: string) => void)[] = [];
-  const peersTold: ((peers: readonly string[]) => void)[] = [];
+  const resetCallbacks: ((peer: string) => void)[] = [];
+  const peersCallbacks: ((peers: readonly string[]) => void)[] = [];
   const gone = new Set<string>();
   let peers = first;
 
-  function tellReset(peer: string): void {
-    for (const told of resetTold) told(peer);
+  function notifyReset(peer: string): void {
+    for (const callback of resetCallbacks) callback(peer);
   }
 
   return {
@@ -35,27 +35,27 @@ export function createClusterTransport(
     // Those of the start: whoever wants to know of others asks `onPeers`.
     peers: first,
     send(to, frame) {
-      if (gone.has(to) && !links.isLinked(to)) queueMicrotask(() => tellReset(to));
+      if (gone.has(to) && !links.isLinked(to)) queueMicrotask(() => notifyReset(to));
       else links.send(to, frame);
     },
     onFrame(receive) {
       take = receive;
     },
-    onReset: (told) => void resetTold.push(told),
-    onPeers: (told) => void peersTold.push(told),
+    onReset: (callback) => void resetCallbacks.push(callback),
+    onPeers: (callback) => void peersCallbacks.push(callback),
     receive: (from, frame) => take(from, frame),
     noteGone(peer, isGone) {
       if (isGone === gone.has(peer)) return;
       if (!isGone) gone.delete(peer);
       else {
         gone.add(peer);
-        tellReset(peer);
+        notifyReset(peer);
       }
     },
     know(present) {
       if (present.length === peers.length && present.every((peer, place) => peer === peers[place])) return;
       peers = present;
-      for (const told of peersTold) told(present);
+      for (const callback of peersCallbacks) callback(present);
     },
   };
 }

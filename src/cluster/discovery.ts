@@ -5,7 +5,7 @@ import { type Called } from "./calls.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
 import { createFounding, type Surroundings } from "./bootstrap.ts";
 import type { Neighbours } from "./neighbours.ts";
-import type { Life, Notice, Terms } from "./notice.ts";
+import type { NodeIncarnation, Notice, Terms } from "./notice.ts";
 import type { Problem } from "./problems.ts";
 import type { Steps } from "./steps.ts";
 import { createWelcome, differenceOf, otherOptions } from "./compatibility.ts";
@@ -15,7 +15,7 @@ export const PATIENCE_MS = { first: 4000, again: 30_000 };
 
 export interface SeekingOptions {
   readonly clock: Clock;
-  readonly self: Life;
+  readonly self: NodeIncarnation;
   readonly zone: string | null;
   readonly terms: Terms;
   /** Those that the policy has when none are given. */
@@ -33,7 +33,7 @@ export interface SeekingOptions {
 /** The cluster that was found, or begun. */
 export interface Discovery {
   readonly configuration: Configuration;
-  readonly founders: readonly Life[];
+  readonly founders: readonly NodeIncarnation[];
   /** Whether it is this node that begins it, and tells the other founders. */
   readonly isFirst: boolean;
 }
@@ -65,7 +65,7 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
   const founding = createFounding(self, expected);
   const requireWelcome = createWelcome(clock, mesh);
   const startedMs = clock.now().monoMs;
-  let toldMs = startedMs + PATIENCE_MS.first - PATIENCE_MS.again;
+  let reportedMs = startedMs + PATIENCE_MS.first - PATIENCE_MS.again;
 
   /** Why this node may not begin a cluster: somebody may belong to one. */
   function whyNotAlone(called: Called, givenMet: ReadonlySet<string>): string | null {
@@ -111,12 +111,12 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
       const difference = notice === null ? null : differenceOf(terms, notice.terms, options.usualParameters);
       if (difference !== null) open.push(`"${name}" ${difference}`);
     }
-    return { linked, open, isOver: (life) => givenUp.has(life.name) || neighbours.isOver(life) };
+    return { linked, open, isOver: (incarnation) => givenUp.has(incarnation.name) || neighbours.isOver(incarnation) };
   }
 
-  function tellWaiting(nowMs: number, { linked, open }: Surroundings): void {
-    if (nowMs - toldMs < PATIENCE_MS.again) return;
-    toldMs = nowMs;
+  function reportWaiting(nowMs: number, { linked, open }: Surroundings): void {
+    if (nowMs - reportedMs < PATIENCE_MS.again) return;
+    reportedMs = nowMs;
     const there = [self.name, ...linked.keys()].sort().join(", ");
     const reasons = [...new Set(open)];
     const missing = expected - linked.size - 1;
@@ -156,7 +156,7 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
       return { configuration: firstConfiguration(members), founders, isFirst: true };
     }
     neighbours.say(noticeWhileSeeking(terms, zone, founding));
-    tellWaiting(monoMs, around);
+    reportWaiting(monoMs, around);
     return null;
   };
 }

@@ -1,7 +1,7 @@
 import { type Clock, ms } from "@phyxius/clock";
 import type { CacheNode } from "../node/cache-node.ts";
 import type { Neighbours } from "./neighbours.ts";
-import type { Life } from "./notice.ts";
+import type { NodeIncarnation } from "./notice.ts";
 
 export const LEAVE_MS = 10_000;
 const RECORDS_PER_SECOND = 5000;
@@ -26,7 +26,7 @@ export interface HandingOver {
   /** Takes over what others hold who leave, as long as they are there. */
   takeAll(): void;
   /** Whoever leaves, and has nothing that is not here as well. */
-  taken(): readonly Life[];
+  taken(): readonly NodeIncarnation[];
   /** Whether the other node has all that this one held when it said that it leaves. */
   isTakenBy(name: string): boolean;
 }
@@ -40,7 +40,7 @@ interface Leaver {
 
 /** @param onTaken there is something to tell others */
 export function createHandingOver(
-  self: Life,
+  self: NodeIncarnation,
   node: CacheNode,
   neighbours: Neighbours,
   onTaken: () => void,
@@ -74,7 +74,7 @@ export function createHandingOver(
     taken: () => [...leavers].flatMap(([name, { life, isTaken }]) => (isTaken ? [{ name, life }] : [])),
     isTakenBy(name) {
       const taken = neighbours.linked().get(name)?.notice?.taken ?? [];
-      return taken.some((life) => life.name === self.name && life.life === self.life);
+      return taken.some((incarnation) => incarnation.name === self.name && incarnation.life === self.life);
     },
   };
 }

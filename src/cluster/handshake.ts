@@ -39,7 +39,7 @@ export interface CallerEnd {
   readonly onMet: (peer: Identity, aheadMs: number) => void;
   readonly onRefused: (refusal: Refusal) => void;
   /** Says whether it makes sense to go on with whoever says to be that. */
-  readonly isWanted: (name: string, life: number) => boolean;
+  readonly isWanted: (name: string, incarnation: number) => boolean;
 }
 
 /** Begins to talk to whoever was called. */

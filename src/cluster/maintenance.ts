@@ -14,7 +14,7 @@ import { createHandingOver } from "./handing-over.ts";
 import type { Peer } from "./known-peer.ts";
 import { createLostChange } from "./lost-change.ts";
 import { createMemberChanges, type MemberChangesOptions } from "./member-changes.ts";
-import type { Life } from "./notice.ts";
+import type { NodeIncarnation } from "./notice.ts";
 import { otherOptions, strangersAmong } from "./compatibility.ts";
 
 /** How often somebody who waits looks whether it is time. */
@@ -26,7 +26,7 @@ export interface MaintenanceOptions extends MemberChangesOptions {
   readonly zone: string | null;
   /** Those that the policy has when none are given. */
   readonly usualParameters: PolicyParameters;
-  readonly founders: readonly Life[];
+  readonly founders: readonly NodeIncarnation[];
   readonly node: CacheNode;
   readonly transport: ClusterTransport;
   /** A member that was not seen for so long is removed, if enough others are left. */
@@ -117,7 +117,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
   }
 
   /** The node knows who is there, and of whom it is certain that they are not. */
-  function tellNode({ members, previous }: Configuration): void {
+  function notifyNode({ members, previous }: Configuration): void {
     const parts = nodesOf({ epoch: 0, members, previous }).filter((name) => name !== self.name);
     // This node may never have reached them at their address, and then cannot find it out.
     for (const { notice } of neighbours.linked().values()) notice?.ended?.forEach(mesh.noteEnded);
@@ -138,7 +138,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     const configuration = cache.members();
     const { monoMs } = clock.now();
     memberSinceMs = new Map(configuration.members.map(({ id }) => [id, memberSinceMs.get(id) ?? monoMs]));
-    tellNode(configuration);
+    notifyNode(configuration);
     if (!nodesOf(configuration).every(isSeen)) neighbours.callHeardOf();
     handingOver.takeAll();
     noteLostChange();
@@ -207,13 +207,13 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
         throw otherOptions(...stranger);
       if (previous !== null || !includes(members, self.name)) return "it becomes a member";
       if (!hasCaughtUp()) return "it catches up with the other members";
-      const told = members.flatMap(({ id }) =>
+      const reported = members.flatMap(({ id }) =>
         strangers.has(id) ? [] : (linked.get(id)?.notice?.configuration ?? []),
       );
-      if (told.some((other) => other.epoch > epoch)) return "it learns who belongs to the cluster by now";
+      if (reported.some((other) => other.epoch > epoch)) return "it learns who belongs to the cluster by now";
       // With a journal it may vote at once, and may have missed what became of the cluster.
       const needed = options.isBestEffort ? 1 : majorityOf(members.length);
-      if (told.length + 1 >= needed) return null;
+      if (reported.length + 1 >= needed) return null;
       const alike = strangers.size === 0 ? "" : " with the same options";
       return `${needed} of the members ${members.map(({ id }) => id).join(", ")} must be there${alike}`;
     },

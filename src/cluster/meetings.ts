@@ -77,13 +77,13 @@ export function createMeetings(options: MeetingsOptions): Meetings {
       const address = nameOfEndpoint(endpoint);
       const stream = streamOf(connection, address);
       greet(stream, greeting, {
-        isWanted(name, life) {
+        isWanted(name, incarnation) {
           const known = knownAs(name);
           const link = known?.link ?? null;
-          if (name === self.name && life === self.life) end({ status: "self" });
+          if (name === self.name && incarnation === self.life) end({ status: "self" });
           else if (name === self.name) refuseNamesake(address, name, "this node", end);
           else if (known === undefined || link === null) return true;
-          else if (link.life === life) end({ status: "node", node: name });
+          else if (link.life === incarnation) end({ status: "node", node: name });
           else {
             const where = nameOfEndpoint(known.endpoint);
             link.probe((isAlive) => {

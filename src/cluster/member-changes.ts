@@ -4,7 +4,7 @@ import { ConflictingChangeError, messageOf, StoppedError } from "../base/errors.
 import type { MemberChange } from "../base/configuration.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
 import type { Neighbours } from "./neighbours.ts";
-import type { Life, Terms } from "./notice.ts";
+import type { NodeIncarnation, Terms } from "./notice.ts";
 import type { Problem } from "./problems.ts";
 
 /** A change of members has so long, and is asked for again then. */
@@ -15,7 +15,7 @@ const PAUSE_MS = 500;
 export interface MemberChangesOptions {
   readonly clock: Clock;
   readonly random: () => number;
-  readonly self: Life;
+  readonly self: NodeIncarnation;
   readonly terms: Terms;
   readonly cache: Cache;
   readonly neighbours: Neighbours;

@@ -2,7 +2,7 @@
 import { type Clock, inBackground, ms } from "@phyxius/clock";
 import { type Cache, cacheOf } from "../node/cache.ts";
 import { nodesOf } from "../base/configuration.ts";
-import { createNextLife } from "../replication/membership/incarnation-numbers.ts";
+import { createNextIncarnation } from "../replication/membership/incarnation-numbers.ts";
 import { describe } from "../base/names.ts";
 import { frameBytesMax } from "../wire/frame-bytes.ts";
 import type { CacheNode } from "../node/cache-node.ts";
@@ -92,7 +92,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
   let transport: ClusterTransport | null = null;
   const steps = createSteps(clock);
 
-  const tell = createProblemReport(clock, (problem) => {
+  const notify = createProblemReport(clock, (problem) => {
     const { code, address, message } = problem;
     options.onProblem(problem);
     running?.node.emit({
@@ -106,7 +106,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
 
   function report(problem: Problem): void {
     // Whoever turns this node away is named when it gives up, or tells for whom it waits.
-    if (running !== null || problem.code === "waiting" || problem.code === "clock-off") tell(problem);
+    if (running !== null || problem.code === "waiting" || problem.code === "clock-off") notify(problem);
   }
 
   const { keyBytesMax = DEFAULT_LIMITS.keyBytesMax, valueBytesMax = DEFAULT_LIMITS.valueBytesMax } =
@@ -114,7 +114,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
   const listener = await sockets.listen(options.listen, (connection) => neighbours.mesh.accept(connection));
   const { port } = listener.endpoint;
   const name = options.nameAt(port);
-  const self = { name, life: createNextLife(name, clock)(0) };
+  const self = { name, life: createNextIncarnation(name, clock)(0) };
   const neighbours = createNeighbours(
     {
       sockets,
@@ -204,7 +204,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
       removeAfterMs: options.removeAfterMs,
       graceMs: opened.resolved.timing.graceMs,
       isBestEffort:
-        opened.node.card.handover?.(terms.replication, opened.resolved.parameters).isBestEffort === true,
+        opened.node.guarantees.handover?.(terms.replication, opened.resolved.parameters).isBestEffort === true,
       onProblem: report,
     });
     return { cache, node: opened.node, maintenance };
@@ -258,14 +258,14 @@ async function untilReady(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const startedMs = clock.now().monoMs;
-  let told: string | null = null;
+  let reported: string | null = null;
   for (;;) {
     const why = maintenance.whyNotReady();
     signal?.throwIfAborted();
     if (why === null) return;
     requireWelcome();
-    if (why !== told && clock.now().monoMs - startedMs >= PATIENCE_MS.first) {
-      told = why;
+    if (why !== reported && clock.now().monoMs - startedMs >= PATIENCE_MS.first) {
+      reported = why;
       report({ code: "waiting", address: null, message: `this node cannot be asked yet: ${why}` });
     }
     await clock.sleep(LOOK_MS);

@@ -12,7 +12,7 @@ import type { Identity } from "./identity.ts";
 import { KnownPeer, type Peer } from "./known-peer.ts";
 import { Link, TICK_MS } from "./link.ts";
 import { createMeetings } from "./meetings.ts";
-import type { Life } from "./notice.ts";
+import type { NodeIncarnation } from "./notice.ts";
 import type { Problem } from "./problems.ts";
 import { readNotice, type Said, sayNotice } from "./control-messages.ts";
 import type { Connection, Endpoint, Sockets } from "./sockets.ts";
@@ -59,7 +59,7 @@ export interface Mesh {
   /** A node may be reached there. */
   learn(endpoint: Endpoint): void;
   /** Another node is sure that this life is over. */
-  readonly noteEnded: (life: Life) => void;
+  readonly noteEnded: (incarnation: NodeIncarnation) => void;
   /** The node has no part in the cluster any more. */
   forget(node: string): void;
   stop(): void;

@@ -1,7 +1,7 @@
 /** The other nodes of a cluster, and what each says of itself. */
 import { isLoopback, nameOfEndpoint, readEndpoint } from "./endpoints.ts";
 import { createMesh, type Mesh, type MeshListener, type MeshOptions } from "./mesh.ts";
-import { type Life, type Notice, noticeOf } from "./notice.ts";
+import { type NodeIncarnation, type Notice, noticeOf } from "./notice.ts";
 import type { Endpoint } from "./sockets.ts";
 
 export interface Neighbour {
@@ -21,7 +21,7 @@ export interface Neighbours {
   /** Calls again where linked nodes have met others: an address that is only heard of is given up after a while. */
   callHeardOf(): void;
   /** Whether it is certain that the life has ended. */
-  readonly isOver: (life: Life) => boolean;
+  readonly isOver: (incarnation: NodeIncarnation) => boolean;
   /** The node has no part in the cluster any more. */
   forget(node: string): void;
 }
@@ -50,7 +50,7 @@ export function createNeighbours(options: MeshOptions, listener: NeighboursListe
     onLinked(node) {
       const { life = 0 } = mesh.peers().find(({ name }) => name === node) ?? {};
       if (heard.get(node)?.life !== life) heard.set(node, { life, notice: null });
-      tell([node]);
+      notify([node]);
       listener.onChange();
     },
     onUnlinked: listener.onChange,
@@ -58,17 +58,17 @@ export function createNeighbours(options: MeshOptions, listener: NeighboursListe
   });
 
   function learn(from: string, { addresses }: Notice): void {
-    const teller = mesh.peers().find(({ name }) => name === from);
+    const sender = mesh.peers().find(({ name }) => name === from);
     for (const address of addresses) {
       const endpoint = endpointOf(address);
       if (endpoint === null) continue;
       // Another machine's own address for itself leads to this one.
-      if (!isLoopback(endpoint.host) || isLoopback(teller?.endpoint.host ?? "")) mesh.learn(endpoint);
+      if (!isLoopback(endpoint.host) || isLoopback(sender?.endpoint.host ?? "")) mesh.learn(endpoint);
     }
   }
 
   /** Everybody has to hear of new addresses as well, so each notice has all of them. */
-  function tell(nodes: readonly string[]): void {
+  function notify(nodes: readonly string[]): void {
     if (own === null) return;
     const addresses = mesh
       .peers()
@@ -88,7 +88,7 @@ export function createNeighbours(options: MeshOptions, listener: NeighboursListe
     linked: () => new Map([...heard].filter(([node]) => mesh.isLinked(node))),
     say(notice) {
       own = notice;
-      tell([]);
+      notify([]);
     },
     lastOf: (node) => heard.get(node)?.notice ?? null,
     callHeardOf() {

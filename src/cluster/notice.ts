@@ -3,7 +3,7 @@ import type { Configuration } from "../base/configuration.ts";
 import type { Said } from "./control-messages.ts";
 
 /** One start of one node. */
-export interface Life {
+export interface NodeIncarnation {
   readonly name: string;
   readonly life: number;
 }
@@ -12,10 +12,10 @@ export interface Life {
 export interface Offer {
   /** Counted by its maker. */
   readonly number: number;
-  readonly founders: readonly Life[];
+  readonly founders: readonly NodeIncarnation[];
 }
 
-export interface Acceptance extends Life {
+export interface Acceptance extends NodeIncarnation {
   /** Of the offer. */
   readonly number: number;
 }
@@ -40,7 +40,7 @@ export interface Notice {
   /** Null while seeking. */
   readonly configuration: Configuration | null;
   /** Who has begun the cluster, as long as anybody remembers. */
-  readonly founders: readonly Life[];
+  readonly founders: readonly NodeIncarnation[];
   /** Whether it may vote on every key. */
   readonly hasCaughtUp: boolean;
   readonly terms: Terms;
@@ -49,9 +49,9 @@ export interface Notice {
   /** Members whose last life is over, and who are not back. */
   readonly gone: readonly string[];
   /** Lives of others than members that have ended lately. Earlier releases do not tell. */
-  readonly ended?: readonly Life[];
+  readonly ended?: readonly NodeIncarnation[];
   /** Whoever leaves, and everything that it held is here too. */
-  readonly taken: readonly Life[];
+  readonly taken: readonly NodeIncarnation[];
 }
 
 const STAGES: ReadonlySet<unknown> = new Set(["seeking", "running", "leaving"]);

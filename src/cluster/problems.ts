@@ -25,17 +25,17 @@ const REMEMBERED_MAX = 100;
 /** The same mistake may be made again and again: once in a while is enough. */
 export function createProblemReport(
   clock: Clock,
-  tell: (problem: Problem) => void,
+  report: (problem: Problem) => void,
 ): (problem: Problem) => void {
-  const toldMs = new Map<string, number>();
+  const reportedMs = new Map<string, number>();
   return (problem) => {
     const { code, address, message } = problem;
     const { monoMs } = clock.now();
     // Whoever calls again does so from another port.
     const about = `${code} ${address?.replace(/:\d+$/, "") ?? message}`;
-    if (monoMs - (toldMs.get(about) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS) return;
-    if (toldMs.size >= REMEMBERED_MAX) toldMs.clear();
-    toldMs.set(about, monoMs);
-    tell(problem);
+    if (monoMs - (reportedMs.get(about) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS) return;
+    if (reportedMs.size >= REMEMBERED_MAX) reportedMs.clear();
+    reportedMs.set(about, monoMs);
+    report(problem);
   };
 }

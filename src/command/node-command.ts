@@ -13,7 +13,7 @@ import { createLog, type Log } from "./log.ts";
 import { createMetrics } from "./metrics.ts";
 import type { Settings } from "./settings.ts";
 import { UsageError } from "./usage-error.ts";
-import { whenTold } from "./signals.ts";
+import { whenSignalled } from "./signals.ts";
 import { isAlone, startNode } from "./start-node.ts";
 import { identitiesOf } from "./tls.ts";
 
@@ -149,7 +149,7 @@ export async function runNode(
   const orphaned = new Promise<NodeJS.Signals>((resolve) => {
     if (process.env["PHYXIUS_ENDS_WITH_PARENT"] === "1") process.once("disconnect", () => resolve("SIGTERM"));
   });
-  const told = Promise.race([whenTold(process), orphaned]);
+  const signalled = Promise.race([whenSignalled(process), orphaned]);
   const health = await startHealth(host, httpPort).catch((error: unknown) => {
     throw new UsageError(`--http-port ${httpPort}: ${messageOf(error)}`);
   });
@@ -159,7 +159,7 @@ export async function runNode(
   const note = ({ code, message }: Problem): void => void problems.set(code, message);
   const starting = start(settings, log, note, { signal: ending.signal });
   // Whoever waits for others may be told to end.
-  const started = await Promise.race([starting, told]);
+  const started = await Promise.race([starting, signalled]);
   if (typeof started === "string") {
     health.problem = () => "the node is stopping";
     ending.abort();
@@ -185,7 +185,7 @@ export async function runNode(
   const url = `${tls === undefined ? "redis" : "rediss"}://${host.includes(":") ? `[${host}]` : host}:${server.endpoint.port}`;
   log("info", "ready", { url, http: health.port, node: cache.self, pid: process.pid });
 
-  const signal = await Promise.race([told, failed]);
+  const signal = await Promise.race([signalled, failed]);
   if (typeof signal !== "string") {
     // Whatever runs this process starts it again.
     log("error", `the node has ended its life, since it found a contradiction: ${signal.reason}`);

@@ -5,7 +5,7 @@
 const SAME_MS = 1000;
 
 /** Resolves with the signal that tells the process to end. The same signal later ends the process at once. */
-export function whenTold(process: Pick<NodeJS.Process, "on" | "off">): Promise<NodeJS.Signals> {
+export function whenSignalled(process: Pick<NodeJS.Process, "on" | "off">): Promise<NodeJS.Signals> {
   return new Promise((resolve) => {
     for (const signal of ["SIGTERM", "SIGINT"] as const) {
       const hear = (): void => {

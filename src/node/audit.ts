@@ -27,6 +27,6 @@ export function createEmit(
       // What happened has happened: a log that is full must not turn it into a failure.
       state.swap(countJournalError);
     }
-    subscriptions.tell(event);
+    subscriptions.emit(event);
   };
 }

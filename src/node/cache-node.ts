@@ -24,7 +24,7 @@ export interface CacheNode extends OperationHost {
   readonly onReplaced: (listener: ReplacedListener | null) => void;
   /** How many requests to other nodes have no answer yet. */
   readonly unanswered: () => number;
-  readonly card: PolicyCard;
+  readonly guarantees: PolicyCard;
   readonly reconfiguration: Reconfiguration;
   readonly background: Background;
   readonly failStop: FailStop;

@@ -324,11 +324,11 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
   };
 }
 
-function requireMovable({ card }: CacheNode): void {
-  if (card.hasFixedOwners && card.background.includes("repair")) return;
+function requireMovable({ guarantees }: CacheNode): void {
+  if (guarantees.hasFixedOwners && guarantees.background.includes("repair")) return;
   throw new InvalidArgumentError(
     "invalid-members",
-    `the policy ${card.name} moves no records, so its members cannot change; choose another policy`,
+    `the policy ${guarantees.name} moves no records, so its members cannot change; choose another policy`,
   );
 }
 

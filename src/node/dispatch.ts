@@ -60,7 +60,7 @@ export function createAnswers(options: AnswersOptions): Answer {
   const { answerOnMembers, isRetired } = options;
   const answerPaced = createPacedAnswers(repair);
 
-  function isOwnedHere(key: string): boolean {
+  function isReplicaHere(key: string): boolean {
     return membership.ownersOf(key).includes(self);
   }
 
@@ -74,7 +74,7 @@ export function createAnswers(options: AnswersOptions): Answer {
     switch (request.type) {
       case "store":
         // Given up by somebody else in the meantime: a hint, or a store that waited for the disk.
-        if (membership.epoch > 1 && hasFixedOwners && !isOwnedHere(request.record.key)) return null;
+        if (membership.epoch > 1 && hasFixedOwners && !isReplicaHere(request.record.key)) return null;
         return policy.answer(from, request);
       case "policy":
         if (isBarrier(request)) return onBarrier(request);

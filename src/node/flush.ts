@@ -151,8 +151,8 @@ export class Flusher {
     const { supporters } = this;
     this.supporters = new Map();
     for (const peer of this.kit.state.deref().nodes.keys()) {
-      const told = isObject(answer) ? answer[peer] : null;
-      this.supporters.set(peer, Math.max(supporters?.get(peer) ?? 0, isCount(told) ? told : 0));
+      const reported = isObject(answer) ? answer[peer] : null;
+      this.supporters.set(peer, Math.max(supporters?.get(peer) ?? 0, isCount(reported) ? reported : 0));
     }
   }
 

@@ -2,7 +2,7 @@
 import type { Atom } from "@phyxius/atom";
 import { type CacheState, recordsOf } from "../base/state.ts";
 import type { Insight } from "../base/witness.ts";
-import { countUntold } from "../replication/membership/incarnations.ts";
+import { countUnreported } from "../replication/membership/incarnations.ts";
 import type { NearCopies } from "../replication/near/near-copies.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";
 import type { Knowledge } from "./knowledge.ts";
@@ -36,15 +36,15 @@ export function inspect({ state, knowledge, rpc, near, isRetired }: InspectedPar
       forgotten: store.forgotten(),
       promisedUpTo: store.promisedUpTo(),
     }),
-    awaits: ({ incarnation: life, request }) =>
-      life === rpc.incarnation &&
+    awaits: ({ incarnation, request }) =>
+      incarnation === rpc.incarnation &&
       rpc.unansweredUpTo(request, Infinity) > rpc.unansweredUpTo(request - 1, Infinity),
     ignoredOf: (peer) => rpc.ignoredOf(peer),
     members: () => membership,
     memberVotes: () => state.deref().membership.votes,
     earlyVoteAfter: () =>
       catchUp.isDone() || !catchUp.mayVoteOnMembers() ? null : [...state.deref().catchUp.pulledFrom.keys()],
-    untoldLives: () => countUntold(state.deref(), incarnations),
+    untoldLives: () => countUnreported(state.deref(), incarnations),
     peerOf: (node) => state.deref().nodes.get(node),
     nearCopyOf: (key) => near?.peek(key),
   };

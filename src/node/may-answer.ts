@@ -16,7 +16,7 @@ export function createMayAnswer(
     // A store may be on its way to the disk.
     if (kind !== "get") return true;
     // A read waits for the other owners. Where there are none, it waits for a vote that goes to the disk.
-    const others = membership.ownersOf(key).filter((owner) => owner !== self);
+    const others = membership.ownersOf(key).filter((replica) => replica !== self);
     return others.length === 0 || others.some(isThere);
   };
 }

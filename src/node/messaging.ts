@@ -87,7 +87,7 @@ export function createMessaging(messaging: MessagingOptions): Messaging {
   });
   const link =
     resolved.ttlMode === "relative"
-      ? parts.createRelativeLink({ transport, codec, clock, life: () => rpc.incarnation, clockDriftPpm })
+      ? parts.createRelativeLink({ transport, codec, clock, incarnation: () => rpc.incarnation, clockDriftPpm })
       : { transport, codec };
   const rpc: Rpc = parts.createRpc({
     transport: link.transport,

@@ -169,7 +169,7 @@ export function createNode(
           mayVote: (key) => catchUp.mayVote(key),
           ...resolved.nearCopies,
           acknowledgedBy: policy.acknowledgedBy?.(resolved.replication, parameters) ?? 0,
-          createChannel: parts.createOwnerChannel,
+          createChannel: parts.createReplicaChannel,
           hooks,
         });
   const percentile = parameters["hedge"] ?? 0;
@@ -328,7 +328,7 @@ export function createNode(
   membership.onMove(() => near?.dropAll());
   membership.onFlush(() => {
     store.noteFlush(knowledge.counts.unflushable());
-    hints.keepFor((_owner, key) => !isFlushable(key));
+    hints.keepFor((_replica, key) => !isFlushable(key));
     watches.forgetAll();
     changes.noteAll();
   });
@@ -346,7 +346,7 @@ export function createNode(
     policy: policyNode,
     policyName: policy.name,
     promises: promisesOf(policy.promisesOf?.(parameters, resolved.replication) ?? policy.promises, options),
-    card: policy,
+    guarantees: policy,
     near,
     hints,
     loadTurns,

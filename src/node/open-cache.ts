@@ -18,7 +18,7 @@ import {
   resolveOptions,
 } from "./resolve-options.ts";
 import { createKeptKeys } from "../replication/membership/kept-keys.ts";
-import { createOwnerSets } from "../replication/membership/placement.ts";
+import { createReplicaSets } from "../replication/membership/placement.ts";
 import { abd } from "../policies/abd.ts";
 import { type CacheSetup, completeOptions } from "./setup.ts";
 import { type RecordMap, VALUES } from "../base/records/record-map.ts";
@@ -117,11 +117,11 @@ export async function openNode(
   if (life !== null && life.node !== transport.self) {
     throw invalid("disk", `that of ${life.node}`, `a disk of its own for ${transport.self}`);
   }
-  const resolved = resolveOptions({ ...options, ...nextLife(found, options, clock.now().wallMs) });
+  const resolved = resolveOptions({ ...options, ...nextIncarnation(found, options, clock.now().wallMs) });
   const { incarnation, mustCatchUp, limits, timing } = resolved;
   const membership = life?.membership ?? { configuration: resolved.configuration, votes: NO_VOTES };
-  const ownersOf = createOwnerSets(membership.configuration, resolved.replication);
-  const isOurs = (key: string): boolean => !policy.hasFixedOwners || ownersOf(key).includes(transport.self);
+  const replicasOf = createReplicaSets(membership.configuration, resolved.replication);
+  const isOurs = (key: string): boolean => !policy.hasFixedOwners || replicasOf(key).includes(transport.self);
   // In a change of members the node has dropped what it need not keep, and the log may have kept it. What is past its
   // grace is not left out: only together may owners forget it.
   const { members } = membership.configuration;
@@ -130,7 +130,7 @@ export async function openNode(
   const { forgotten = 0, promised, policyState } = life ?? {};
   const known = life?.known.filter(({ node }) => node !== transport.self) ?? [];
   if (mustCatchUp) await forgetVotes(records, clock);
-  const ownLife = {
+  const ownIncarnation = {
     node: transport.self,
     incarnation,
     isWhole: !mustCatchUp,
@@ -151,12 +151,12 @@ export async function openNode(
       slackBytes: limits.logSlackBytes,
       onWork: options.hooks?.onWork,
     },
-    ownLife,
+    ownIncarnation,
     records,
     found.status === "whole" && found.droppedBytes === 0,
     records.isVoted.bind(records),
   );
-  const log = options.hooks?.journal?.watch(started, ownLife) ?? started;
+  const log = options.hooks?.journal?.watch(started, ownIncarnation) ?? started;
   // A log of the release before does not tell them apart.
   const promisedUpTo = Math.max(forgotten, promised ?? 0);
   const recovered = { records, forgotten, promised, promisedUpTo, known, membership, policyState, log };
@@ -176,7 +176,7 @@ export async function openNode(
  * The number of the life that begins, and whether it must catch up. A journal that is whole speaks for itself;
  * where there is none, `start` says whether there should be.
  */
-function nextLife(
+function nextIncarnation(
   { status, life }: FoundLog,
   { incarnation, start }: CacheOptions,
   wallMs: number,

@@ -40,7 +40,7 @@ export interface OwnIncarnationOptions {
 export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
   const { ttl, resolved, knowledge, rpc, pulls, log, policy, hooks } = options;
   const { self, state, store, membership, incarnations, catchUp } = knowledge;
-  const { timing, nextLife, hasForgotten, replication, parameters } = resolved;
+  const { timing, nextIncarnation, hasForgotten, replication, parameters } = resolved;
   const isBestEffort = policy.handover?.(replication, parameters).isBestEffort === true;
 
   function bury(): void {
@@ -89,7 +89,7 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
   });
 
   incarnations.onOvertaken((later) => {
-    const incarnation = nextLife(later);
+    const incarnation = nextIncarnation(later);
     incarnations.become(incarnation);
     rpc.become(incarnation);
     if (policy.hasFixedOwners) {

@@ -8,7 +8,7 @@ import { createHandover } from "../replication/membership/handover.ts";
 import { createIncarnations } from "../replication/membership/incarnations.ts";
 import { createMemberAnswers } from "../replication/membership/member-answers.ts";
 import { createMembership } from "../replication/membership/membership.ts";
-import { OwnerChannel } from "../replication/near/channel.ts";
+import { ReplicaChannel } from "../replication/near/channel.ts";
 import { createNearCopies } from "../replication/near/near-copies.ts";
 import { createWatches } from "../replication/near/watches.ts";
 import { createClientOperations } from "../operations/client-operations.ts";
@@ -55,7 +55,7 @@ export interface NodeParts {
   readonly createPulls: typeof createPulls;
   readonly createNearCopies: typeof createNearCopies;
   /** What near copies know of one owner. */
-  readonly createOwnerChannel: (onLost: () => void) => OwnerChannel;
+  readonly createReplicaChannel: (onLost: () => void) => ReplicaChannel;
   readonly createHedging: typeof createHedging;
   readonly createOperations: typeof createOperations;
   readonly createMemberAnswers: typeof createMemberAnswers;
@@ -94,7 +94,7 @@ export const PARTS: NodeParts = {
   createSharedRecords,
   createPulls,
   createNearCopies,
-  createOwnerChannel: (onLost) => new OwnerChannel(onLost),
+  createReplicaChannel: (onLost) => new ReplicaChannel(onLost),
   createHedging,
   createOperations,
   createMemberAnswers,

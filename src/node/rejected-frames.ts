@@ -9,14 +9,14 @@ export function createRejectedFrames(
   state: Atom<CacheState>,
   emit: (event: CacheEvent) => void,
 ): RpcOptions["onRejected"] {
-  const told = new Set<string>();
+  const reported = new Set<string>();
   return (nodeId, problem) => {
     state.swap((current) =>
       countRejectedFrame(current, typeof problem === "string" ? problem : problem.kind),
     );
     if (typeof problem === "string" || problem.kind !== "version") return;
-    if (problem.isCurable || told.has(nodeId)) return;
-    told.add(nodeId);
+    if (problem.isCurable || reported.has(nodeId)) return;
+    reported.add(nodeId);
     emit({ type: "cache.node.incompatible", operation: null, nodeId, error: problem.message });
   };
 }

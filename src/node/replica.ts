@@ -98,10 +98,10 @@ export function createReplica(
     async announces(record) {
       const named = namedKeyOf(record.key);
       if (named === null || ttl.remainingMs(record) < -ANNOUNCED_MS_MAX) return null;
-      const owners = membership.ownersOf(record.key);
+      const replicas = membership.ownersOf(record.key);
       const { nodes } = state.deref();
-      const present = owners.filter((owner) => nodes.get(owner)?.isSuspected !== true);
-      if (present[0] !== self || present.length < majorityOf(owners.length)) return null;
+      const present = replicas.filter((replica) => nodes.get(replica)?.isSuspected !== true);
+      if (present[0] !== self || present.length < majorityOf(replicas.length)) return null;
       // The values of a cleared namespace are gone already.
       return record.key.startsWith(await prefixFor(named.namespace)) ? named : null;
     },

@@ -8,7 +8,7 @@ import {
   memberOf,
   nodesOf,
 } from "../base/configuration.ts";
-import { createNextLife, type NextLife } from "../replication/membership/incarnation-numbers.ts";
+import { createNextIncarnation, type NextIncarnation } from "../replication/membership/incarnation-numbers.ts";
 import { DEFAULT_REPLICATION } from "../replication/membership/placement.ts";
 import { describe, requireOptions } from "../base/names.ts";
 import { DEFAULT_HEALTH, type HealthThresholds } from "../base/observe/node-health.ts";
@@ -39,7 +39,7 @@ export interface ResolvedOptions extends OperationSettings {
   readonly replication: number;
   readonly configuration: Configuration;
   readonly incarnation: number;
-  readonly nextLife: NextLife;
+  readonly nextIncarnation: NextIncarnation;
   /** Whether the node must at least find out if there is anything to catch up with. */
   readonly mustCatchUp: boolean;
   /** Whether the node was told that an earlier run confirmed writes that it has forgotten. */
@@ -57,10 +57,10 @@ export interface ResolvedOptions extends OperationSettings {
 /** Fills in the defaults. Throws an `InvalidArgumentError` that names the option and what is expected. */
 export function resolveOptions(options: CacheOptions): ResolvedOptions {
   const { transport, start, clock } = options;
-  const nextLife = createNextLife(transport.self, clock);
+  const nextIncarnation = createNextIncarnation(transport.self, clock);
   const isAlone = transport.peers.length === 0 && transport.onPeers === undefined;
-  const usual = isAlone ? 1 : (transport.starts ?? nextLife(0));
-  const { incarnation = start === "rejoin" ? nextLife(0) : usual } = options;
+  const usual = isAlone ? 1 : (transport.starts ?? nextIncarnation(0));
+  const { incarnation = start === "rejoin" ? nextIncarnation(0) : usual } = options;
   if (transport.peers.includes(transport.self)) {
     throw invalid("transport.peers", transport.self, "every node but this one");
   }
@@ -112,7 +112,7 @@ export function resolveOptions(options: CacheOptions): ResolvedOptions {
     replication,
     configuration,
     incarnation,
-    nextLife,
+    nextIncarnation,
     mustCatchUp: hasForgotten || (mayHaveForgotten && (options.policy ?? abd).hasFixedOwners),
     hasForgotten,
     parameters,

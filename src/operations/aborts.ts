@@ -17,7 +17,7 @@ export interface Aborts {
 
 interface Waiting {
   readonly callers: Set<() => void>;
-  readonly tell: () => void;
+  readonly notify: () => void;
 }
 
 export function createAborts(): Aborts {
@@ -27,9 +27,9 @@ export function createAborts(): Aborts {
     let known = waiting.get(signal);
     if (known === undefined) {
       const callers = new Set<() => void>();
-      known = { callers, tell: () => callers.forEach((each) => each()) };
+      known = { callers, notify: () => callers.forEach((each) => each()) };
       waiting.set(signal, known);
-      signal.addEventListener("abort", known.tell);
+      signal.addEventListener("abort", known.notify);
     }
     known.callers.add(caller);
   }
@@ -40,7 +40,7 @@ export function createAborts(): Aborts {
     known.callers.delete(caller);
     if (known.callers.size > 0) return;
     waiting.delete(signal);
-    signal.removeEventListener("abort", known.tell);
+    signal.removeEventListener("abort", known.notify);
   }
 
   function watch(signal: AbortSignal, key: string): AbortWatch {

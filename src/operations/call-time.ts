@@ -53,9 +53,9 @@ export class CallTime<Deadline extends number | undefined> {
       );
     }
     if (silent.size === 0) return null;
-    const owners = this.parts.ownersOf(key);
-    if (owners.filter((owner) => !silent.has(owner)).length >= needed) return null;
-    const names = owners.filter((owner) => silent.has(owner)).join(", ");
+    const replicas = this.parts.ownersOf(key);
+    if (replicas.filter((replica) => !silent.has(replica)).length >= needed) return null;
+    const names = replicas.filter((replica) => silent.has(replica)).join(", ");
     return new UnavailableError(
       `${keyText(key)} was not asked for: ${names} kept silent when other keys of the call were; try again later`,
     );

@@ -24,7 +24,7 @@ import type { Hit, Lookup, Stale } from "../base/results.ts";
 import { decodeStored, isPlain } from "../storage/store/stored-value.ts";
 import type { Generations } from "./generations.ts";
 import { isDeleted } from "./tags.ts";
-import { toldRemainingMs } from "../storage/ttl/forever.ts";
+import { publicRemainingMs } from "../storage/ttl/forever.ts";
 import type { OperationHost } from "./host.ts";
 
 /** What the audit log says of a write. */
@@ -131,7 +131,7 @@ export function createClientOperations(
   }
 
   /** What is told of a record that was found: it may have been loaded to say that there is no value, or be stale. */
-  function tell<T>(operation: PendingOperation, found: Found, acceptStale: boolean): Lookup<T> | Stale<T> {
+  function reportHit<T>(operation: PendingOperation, found: Found, acceptStale: boolean): Lookup<T> | Stale<T> {
     const { id, key } = operation;
     const { source, version, heldAs = operation.seen, expireAtMs } = found;
     const { json, staleMs, tags } = decodeStored(found.value);
@@ -152,7 +152,7 @@ export function createClientOperations(
     }
     const value = values.decode<T>(json);
     if (expireAtMs !== undefined)
-      operation.remainingMs = toldRemainingMs(ttl.remainingMs({ expireAtMs }) - staleMs);
+      operation.remainingMs = publicRemainingMs(ttl.remainingMs({ expireAtMs }) - staleMs);
     // Nobody calls a copy back when one of its tags is deleted.
     if (near !== null && heldAs !== null && tags === undefined) {
       near.offer(key, json, heldAs, version, staleMs);
@@ -223,7 +223,7 @@ export function createClientOperations(
       return { status: "miss" };
     }
     try {
-      return tell<T>(operation, found, acceptStale);
+      return reportHit<T>(operation, found, acceptStale);
     } catch (error) {
       return failed(operation, error);
     }

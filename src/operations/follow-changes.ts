@@ -85,26 +85,26 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
 
     async function follow(node: string, onBegun: () => void): Promise<void> {
       let position: Json = null;
-      let toldMs = Number.NEGATIVE_INFINITY;
+      let reportedMs = Number.NEGATIVE_INFINITY;
       let wasDown = false;
       while (isFollowed(node)) {
         let pauseMs = 0;
         try {
           const answer = await questions.askAside(node, TOPIC, position, { deadlineMs: SILENCE_MS });
           if (!isFollowed(node)) break;
-          const [life = null, next = null, changes = null] = Array.isArray(answer) ? answer : [];
-          position = [life, next];
-          toldMs = Number.NEGATIVE_INFINITY;
+          const [incarnation = null, next = null, changes = null] = Array.isArray(answer) ? answer : [];
+          position = [incarnation, next];
+          reportedMs = Number.NEGATIVE_INFINITY;
           wasDown = false;
-          if (Array.isArray(changes)) for (const change of changes) tell(change as RecordChange);
+          if (Array.isArray(changes)) for (const change of changes) emit(change as RecordChange);
           else if (hasBegun) hear(null);
           if (changes === null || changes.length > 0) pauseMs = TOGETHER_MS;
         } catch (error) {
           if (error instanceof StoppedError) return;
           const { monoMs } = clock.now();
           const isDown = incarnations.isDown(node);
-          if (!(isDown && wasDown) && monoMs - toldMs >= EVERYTHING_MS) {
-            toldMs = monoMs;
+          if (!(isDown && wasDown) && monoMs - reportedMs >= EVERYTHING_MS) {
+            reportedMs = monoMs;
             wasDown = isDown;
             if (hasBegun) hear(null);
           }
@@ -119,7 +119,7 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
       followed.delete(node);
     }
 
-    function tell([full, version, operation, hasValue]: RecordChange): void {
+    function emit([full, version, operation, hasValue]: RecordChange): void {
       if (isLockKey(full)) return;
       const named = namedKeyOf(full);
       // Whatever has a tag, or is in a namespace, was deleted at once.

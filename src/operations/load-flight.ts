@@ -117,15 +117,15 @@ export function createFlights(
     // A policy that cannot tell when a value expires cannot tell that it is stale either.
     const spareMs = json === null || policy.fill === undefined ? 0 : staleMs;
     const endsStale = ttlMs === 0 && isStale;
-    const lifeMs = endsStale ? STALE_END_MS : ttlMs === 0 ? 0 : ttlMs + spareMs;
+    const lifetimeMs = endsStale ? STALE_END_MS : ttlMs === 0 ? 0 : ttlMs + spareMs;
     const text = encodeStored(
       endsStale ? { json: null, staleMs: 0 } : { json, staleMs: spareMs, tags: tags ?? undefined },
     );
     const isStored =
-      lifeMs > 0 &&
+      lifetimeMs > 0 &&
       met !== undefined &&
       tags !== null &&
-      (await store(operation, text, lifeMs, met, isOutdated));
+      (await store(operation, text, lifetimeMs, met, isOutdated));
     state.swap((current) => countLoading(current, "loads"));
     emit({ type: "cache.load.completed", operation: id, key, isStored, isNegative: json === null });
     return { json, ttlMs, isStored };
@@ -144,7 +144,7 @@ export function createFlights(
   async function store(
     operation: PendingOperation,
     text: string,
-    lifeMs: number,
+    ttlMs: number,
     seen: Version | null,
     isOutdated: () => boolean,
   ): Promise<boolean> {
@@ -152,9 +152,9 @@ export function createFlights(
     operation.untilMonoMs = clock.now().monoMs + operation.deadlineMs;
     try {
       return await operations.run(operation, async (running) => {
-        if (policy.fill !== undefined) return policy.fill(running, text, lifeMs, seen);
+        if (policy.fill !== undefined) return policy.fill(running, text, ttlMs, seen);
         if (isOutdated()) return false;
-        await policy.set(running, text, lifeMs);
+        await policy.set(running, text, ttlMs);
         return true;
       });
     } catch (thrown) {

@@ -54,10 +54,10 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
   /** Who gives the turns of the key, as far as this node knows. */
   function giverOf(key: string): string {
     const { nodes } = state.deref();
-    const owners = membership.ownersOf(key);
-    const isThere = (owner: string): boolean =>
-      nodes.get(owner)?.isSuspected !== true && !incarnations.isDown(owner);
-    return owners.find(isThere) ?? owners[0] ?? self;
+    const replicas = membership.ownersOf(key);
+    const isThere = (replica: string): boolean =>
+      nodes.get(replica)?.isSuspected !== true && !incarnations.isDown(replica);
+    return replicas.find(isThere) ?? replicas[0] ?? self;
   }
 
   function requestOf(kind: string, key: string, body: PolicyRequest["body"]): PolicyRequest {
@@ -69,8 +69,8 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
     return { type: "policy-reply", incarnation, request, requester, known, record: null, body: null };
   }
 
-  function isOver({ holder, incarnation: life, untilMs }: Turn, nowMs: number): boolean {
-    return nowMs >= untilMs || incarnations.latestOf(holder) > life;
+  function isOver({ holder, incarnation, untilMs }: Turn, nowMs: number): boolean {
+    return nowMs >= untilMs || incarnations.latestOf(holder) > incarnation;
   }
 
   function give(key: string, { from, request }: Asker, waiting: Turn["waiting"]): PolicyReply {

@@ -62,7 +62,7 @@ export function createSnapshots(
     const { key, namespace, generation = "", value, untilMs, staleMs = 0 } = entry;
     const leftMs = untilMs - clock.now().wallMs;
     if (leftMs <= 0) return false;
-    const lifeMs = isEndless(leftMs) ? leftMs : Math.min(leftMs, limits.ttlMsMax);
+    const ttlMs = isEndless(leftMs) ? leftMs : Math.min(leftMs, limits.ttlMsMax);
     // The limits may have been others where it was exported.
     requireKey(key, limits);
     requireSize(value, limits);
@@ -84,7 +84,7 @@ export function createSnapshots(
       if (isKnown || looking.forgotten > 0 || store.forgotten() > 0) return false;
       const text = encodeStored({ json: value, staleMs, tags });
       return await operations.run(writing, async (running) => {
-        return (await policy.fill?.(running, text, lifeMs, null)) === true;
+        return (await policy.fill?.(running, text, ttlMs, null)) === true;
       });
     } catch (thrown) {
       throw client.explain(writing.context === undefined ? looking : writing, thrown);

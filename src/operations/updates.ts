@@ -14,7 +14,7 @@ import { decodeStored, encodeStored, type StoredValue, type Tags } from "../stor
 import { describe } from "../base/names.ts";
 import { leave, type PolicyUpdate } from "../policies/policy.ts";
 import { formatVersion, type Version } from "../base/version.ts";
-import { toldRemainingMs } from "../storage/ttl/forever.ts";
+import { publicRemainingMs } from "../storage/ttl/forever.ts";
 import { CallTime } from "./call-time.ts";
 import type { WriteEvents } from "./client-operations.ts";
 import type { KeyCalls } from "./key-calls.ts";
@@ -137,12 +137,12 @@ export function createUpdates(
     result: unknown,
   ): PolicyUpdate<End> {
     const end: End = { kind: "done", result, isChanged: true };
-    const lifeMs = jittered(ttlMs ?? defaultTtlMs);
-    if (json === null) return { value: null, ttlMs: lifeMs, keepsEnd: false, result: end };
+    const lifetimeMs = jittered(ttlMs ?? defaultTtlMs);
+    if (json === null) return { value: null, ttlMs: lifetimeMs, keepsEnd: false, result: end };
     const isKept = ttlMs === undefined;
     const { tags } = held;
     const text = encodeStored({ json, staleMs: isKept ? held.staleMs : 0, ...(tags && { tags }) });
-    return { value: text, ttlMs: lifeMs, keepsEnd: isKept && held.json !== null, result: end };
+    return { value: text, ttlMs: lifetimeMs, keepsEnd: isKept && held.json !== null, result: end };
   }
 
   async function update<T>(
@@ -182,7 +182,7 @@ export function createUpdates(
             ? undefined
             : {
                 value: values.decode<T>(json),
-                remainingMs: toldRemainingMs(leftMs),
+                remainingMs: publicRemainingMs(leftMs),
                 version: version && formatVersion(version),
               };
         const { next, result } = requireAtOnce(change(entry));

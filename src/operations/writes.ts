@@ -35,14 +35,14 @@ export function createWrites(
     full: string,
     expected: string | null,
     text: string,
-    lifeMs: number,
+    ttlMs: number,
     deadlineMs: number,
   ): Promise<PolicySwap> {
     const { compareAndSet = refuseCompareAndSet } = policy;
     const operation = client.begin("compareAndSet", full, deadlineMs);
     const trail = { operation: operation.id, key: full };
     const events: WriteEvents<PolicySwap> = {
-      started: { type: "cache.compare_and_set.started", ...trail, expected, ttlMs: lifeMs },
+      started: { type: "cache.compare_and_set.started", ...trail, expected, ttlMs },
       completed: ({ isSet, version }) => ({
         type: "cache.compare_and_set.completed",
         ...trail,
@@ -51,24 +51,24 @@ export function createWrites(
       }),
       failed: "cache.compare_and_set.error",
     };
-    const work = client.write(operation, events, (running) => compareAndSet(running, expected, text, lifeMs));
+    const work = client.write(operation, events, (running) => compareAndSet(running, expected, text, ttlMs));
     return counted(full, work);
   }
 
   /** @param text what it throws the write fails with */
-  function store(full: string, text: () => string, lifeMs: number, deadlineMs: number): Promise<void> {
+  function store(full: string, text: () => string, ttlMs: number, deadlineMs: number): Promise<void> {
     const operation = client.begin("set", full, deadlineMs);
     const { id } = operation;
     const events: WriteEvents<void> = {
-      started: { type: "cache.set.started", operation: id, key: full, ttlMs: lifeMs },
+      started: { type: "cache.set.started", operation: id, key: full, ttlMs },
       completed: () => ({ type: "cache.set.completed", operation: id, key: full }),
       failed: "cache.set.error",
     };
     const written = client.write(
       operation,
       events,
-      (running) => policy.set(running, text(), lifeMs),
-      () => (policy.alone?.set(operation, text(), lifeMs) === true ? DONE : undefined),
+      (running) => policy.set(running, text(), ttlMs),
+      () => (policy.alone?.set(operation, text(), ttlMs) === true ? DONE : undefined),
     );
     if (written instanceof Promise) return counted(full, written);
     countDone(full);
@@ -79,12 +79,12 @@ export function createWrites(
     full: string,
     json: string,
     tags: readonly string[],
-    lifeMs: number,
+    ttlMs: number,
     deadlineMs: number,
   ): Promise<void> {
     const time = new CallTime(parts, deadlineMs);
     const text = await tagged(generations.now, json, tags, deadlineMs).catch(failWrite);
-    await store(full, text, lifeMs, time.leftMs);
+    await store(full, text, ttlMs, time.leftMs);
   }
 
   return {
@@ -103,9 +103,9 @@ export function createWrites(
       } catch (error) {
         return Promise.reject(error);
       }
-      const lifeMs = jittered(ttlMs);
-      if (tags.length > 0) return storeTagged(full, json, tags, lifeMs, deadlineMs);
-      return store(full, () => json, lifeMs, deadlineMs);
+      const lifetimeMs = jittered(ttlMs);
+      if (tags.length > 0) return storeTagged(full, json, tags, lifetimeMs, deadlineMs);
+      return store(full, () => json, lifetimeMs, deadlineMs);
     },
 
     async compareAndSet<T>(
@@ -123,11 +123,11 @@ export function createWrites(
         encoded = values.encode(value);
         if (policy.compareAndSet === undefined) refuseCompareAndSet();
       });
-      const lifeMs = jittered(ttlMs);
+      const lifetimeMs = jittered(ttlMs);
       const time = new CallTime(parts, deadlineMs);
       let there = expected;
       for (;;) {
-        const { isSet, version, value } = await swap(full, there, encoded, lifeMs, time.leftMs);
+        const { isSet, version, value } = await swap(full, there, encoded, lifetimeMs, time.leftMs);
         if (isSet) return { isSet, version };
         const { json, tags } = value === null ? { json: null } : decodeStored(value);
         if (json === null) {

@@ -99,7 +99,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
   /** An owner had no room lately. Then a load asks for room before it stores, as a set does. */
   let isShortOfRoom = false;
 
-  function askOwners(operation: Operation, wants: "record" | "version"): QuorumCall {
+  function askReplicas(operation: Operation, wants: "record" | "version"): QuorumCall {
     const { key } = operation;
     return kit.gather(operation, {
       needed: majority,
@@ -144,7 +144,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
   async function write(operation: Operation, value: string | null, expireAtMs: number): Promise<void> {
     const { key, number } = operation;
     requireFit(store, operation, value);
-    const versions = askOwners(operation, "version");
+    const versions = askReplicas(operation, "version");
     await versions.ended;
     requireRoom(operation, versions, value);
     const newest = newestVersion(versions.replies);
@@ -172,7 +172,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
   async function touch(operation: Operation, ttlMs: number): Promise<boolean> {
     for (;;) {
       const askedMs = ttl.nowMs();
-      const quorumCall = askOwners(operation, "record");
+      const quorumCall = askReplicas(operation, "record");
       await quorumCall.ended;
       const nowMs = ttl.nowMs();
       const newest = newestRecord(quorumCall.replies);
@@ -218,7 +218,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
   ): Promise<boolean> {
     requireFit(store, operation, value);
     if (isShortOfRoom) {
-      const versions = askOwners(operation, "version");
+      const versions = askReplicas(operation, "version");
       await versions.ended;
       isShortOfRoom = versions.replies.some((reply) => fullWith(reply) !== undefined);
       requireRoom(operation, versions, value);
@@ -230,7 +230,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
   async function get(operation: Operation): Promise<Found | null> {
     for (;;) {
       const askedMs = ttl.nowMs();
-      const quorumCall = askOwners(operation, "record");
+      const quorumCall = askReplicas(operation, "record");
       await quorumCall.ended;
       const newest = newestRecord(quorumCall.replies);
       isShortOfRoom ||= quorumCall.replies.some((reply) => reply?.type === "read-reply" && reply.isFull);

@@ -44,7 +44,7 @@ import type { Json, PolicyReply, PolicyRequest } from "../base/messages.ts";
 import { replyTo } from "../replication/policy-bodies.ts";
 import type { Found, Policy, PolicyNode, PolicyPromise } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
-import { OWNERS_REACH } from "./reach.ts";
+import { REPLICAS_REACH } from "./reach.ts";
 import { keyText } from "../base/key-names.ts";
 
 /** What holds as long as nobody leads a key without the word of the leader before. */
@@ -83,7 +83,7 @@ export const asyncPrimary: Policy = {
   },
   roundTrips: { get: 1, set: 1, delete: 1, touch: 1, fill: 1, compareAndSet: 1, asked: 1 },
   reach: [
-    ...OWNERS_REACH,
+    ...REPLICAS_REACH,
     "read-again",
     "failed-over",
     "handed-over",
@@ -139,7 +139,7 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
   membership.onMove(() => {
     leadership.move();
     stream.move((key) =>
-      leadership.leadOf(key) === null ? null : membership.ownersOf(key).filter((owner) => owner !== self),
+      leadership.leadOf(key) === null ? null : membership.ownersOf(key).filter((replica) => replica !== self),
     );
   });
 

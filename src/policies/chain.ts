@@ -13,7 +13,7 @@ import { createLeases, EXPIRY_MS } from "./chain/leases.ts";
 import { createReplica } from "./chain/replica.ts";
 import { createRequests } from "./chain/requests.ts";
 import type { Policy } from "./policy.ts";
-import { OWNERS_REACH } from "./reach.ts";
+import { REPLICAS_REACH } from "./reach.ts";
 
 export const chain: Policy = {
   name: "chain",
@@ -57,7 +57,7 @@ export const chain: Policy = {
     lossMax: 0.01,
     ownersLost: () => 0,
   },
-  reach: [...OWNERS_REACH, "policy", "policy-reply", "no-vote", "deleted-read", "read-again"],
+  reach: [...REPLICAS_REACH, "policy", "policy-reply", "no-vote", "deleted-read", "read-again"],
   background: ["expiry", "health", "statistics", "repair"],
   durability: ["memory", "journal"],
   ttlModes: ["absolute", "relative"],

@@ -28,7 +28,7 @@ import { createRegister } from "./paxos/register.ts";
 import { createSharedReads } from "./paxos/shared-reads.ts";
 import type { Found, Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
-import { OWNERS_REACH } from "./reach.ts";
+import { REPLICAS_REACH } from "./reach.ts";
 import { requireFit } from "./capacity.ts";
 
 export const paxos: Policy = {
@@ -49,7 +49,7 @@ export const paxos: Policy = {
   // The first ballot of a change may be too low. The answers say so, then the second one is prepared and accepted.
   roundTrips: { get: 1, set: 3, delete: 3, touch: 3, fill: 3, compareAndSet: 3, again: 1, help: 4 },
   reach: [
-    ...OWNERS_REACH,
+    ...REPLICAS_REACH,
     "no-vote",
     "deleted-read",
     "read-again",

@@ -89,12 +89,12 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     const version: Version = { counter: stamps.next(), node: self, incarnation };
     hooks.crashpoint("before-store");
     const record = { key, version, value, expireAtMs, operation: number };
-    const quorumCall = await storeAtOwners(operation, record);
+    const quorumCall = await storeAtReplicas(operation, record);
     const newest = newestHeld(quorumCall);
     return newest === null ? null : { version: newest, quorumCall };
   }
 
-  async function storeAtOwners(operation: Operation, record: CacheRecord): Promise<QuorumCall> {
+  async function storeAtReplicas(operation: Operation, record: CacheRecord): Promise<QuorumCall> {
     operation.mayHaveHappened = true;
     const quorumCall = kit.gather(operation, {
       needed: write,
@@ -126,7 +126,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     requireFit(store, operation, value);
     const version = revisions.after(seen, reason, operation.forgotten);
     const record = { key, version, value, expireAtMs, operation: number };
-    return newestHeld(await storeAtOwners(operation, record)) === null;
+    return newestHeld(await storeAtReplicas(operation, record)) === null;
   }
 
   async function touch(operation: Operation, ttlMs: number): Promise<boolean> {
@@ -140,13 +140,13 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   function hintsFor(operation: Operation, record: CacheRecord, epoch: number): LateListener {
     return {
       onLate() {},
-      onSilent(owners) {
+      onSilent(replicas) {
         if (kit.membership.isFlushed(record.key, epoch)) return;
         // Members may have changed since they were asked.
         const present = kit.placement.ownersOf(record.key);
-        for (const owner of owners) {
-          if (!present.includes(owner)) continue;
-          if (hints.add(owner, record, operation.startedMonoMs)) hooks.sometimes("hint-kept");
+        for (const replica of replicas) {
+          if (!present.includes(replica)) continue;
+          if (hints.add(replica, record, operation.startedMonoMs)) hooks.sometimes("hint-kept");
         }
       },
     };
@@ -210,11 +210,11 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     return ttl.isServable(record, ttl.nowMs());
   }
 
-  function repairAfter({ epoch }: QuorumCall): (owner: string, record: CacheRecord) => void {
-    return (owner, record) => {
+  function repairAfter({ epoch }: QuorumCall): (replica: string, record: CacheRecord) => void {
+    return (replica, record) => {
       if (kit.membership.isFlushed(record.key, epoch)) return;
       hooks.sometimes("read-repaired");
-      handOver(owner, record);
+      handOver(replica, record);
     };
   }
 

@@ -14,7 +14,7 @@ import { requireFit } from "./capacity.ts";
 import type { Policy, PolicyNode } from "./policy.ts";
 import { createClient } from "./raft/client.ts";
 import { Groups } from "./raft/groups.ts";
-import { OWNERS_REACH, type Reach } from "./reach.ts";
+import { REPLICAS_REACH, type Reach } from "./reach.ts";
 import { createChanges, foundIn, REGISTER_PROMISES } from "./register/changes.ts";
 
 const READS = ["index", "lease"];
@@ -67,7 +67,7 @@ export const raft: Policy = {
     ownersLost: (replication) => Math.ceil(replication / 2) - 1,
   },
   reach: [
-    ...OWNERS_REACH.filter((point) => !UNREACHED.has(point)),
+    ...REPLICAS_REACH.filter((point) => !UNREACHED.has(point)),
     "no-vote",
     "deleted-read",
     "outbid",

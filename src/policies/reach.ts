@@ -42,7 +42,7 @@ export const REACH_NEEDS: Readonly<Partial<Record<Reach, string>>> = {
 };
 
 /** What fixed owners bring along, whatever the policy does with them: repair, catching up, changes of members. */
-export const OWNERS_REACH: readonly Reach[] = [
+export const REPLICAS_REACH: readonly Reach[] = [
   "asked-again",
   "outdated-answer",
   "outdated-quorum",
@@ -92,7 +92,7 @@ export const OWNERS_REACH: readonly Reach[] = [
 
 /** What asking owners for records adds. */
 export const QUORUM_REACH: readonly Reach[] = [
-  ...OWNERS_REACH,
+  ...REPLICAS_REACH,
   "no-vote",
   "hedged",
   "deleted-read",

@@ -24,10 +24,10 @@ export class KeyTally {
   readonly groups = new Map<string, KeyGroup>();
 
   add(membership: Ownership, key: string, hash: number, sign: 1 | -1): void {
-    const owners = membership.ownerSetOf(key);
-    const name = membership.commonOwners === null ? owners.join("\n") : "";
+    const replicas = membership.ownerSetOf(key);
+    const name = membership.commonOwners === null ? replicas.join("\n") : "";
     let group = this.groups.get(name);
-    if (group === undefined) this.groups.set(name, (group = [owners, 0, 0]));
+    if (group === undefined) this.groups.set(name, (group = [replicas, 0, 0]));
     group[1] += sign;
     group[2] = (group[2] + sign * hash) | 0;
     if (group[1] === 0) this.groups.delete(name);
@@ -59,7 +59,7 @@ export interface KeyCounts {
   /** The keys that a flush leaves in a large store, if they are few. */
   unflushable(): readonly string[] | null;
   /** Calls back once, when a large store holds a value of any namespace. */
-  onFirstNamespace(told: () => void): void;
+  onFirstNamespace(callback: () => void): void;
   readonly note: NoteChanges;
 }
 
@@ -100,9 +100,9 @@ export function createKeyCounts(state: Atom<CacheState>, membership: Membership,
       const keys = state.deref().records.size > steps.recordsMax ? index.peek()?.unflushable : null;
       return keys ? [...keys] : null;
     },
-    onFirstNamespace(told) {
-      onNamespace = told;
-      if (hasNamespace) told();
+    onFirstNamespace(callback) {
+      onNamespace = callback;
+      if (hasNamespace) callback();
     },
     note(changes, before, after) {
       index.note(changes, before, after);

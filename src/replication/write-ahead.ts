@@ -120,7 +120,7 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
       // After that, so that it is never in neither place.
       for (const { key } of fresh) if (ahead.get(key)?.batch === own) ahead.delete(key);
       if (end === "kept" && !isRefused && !isHeld(owned)) return;
-      for (const told of own.waiting) told(isRefused ? "store-full" : end);
+      for (const callback of own.waiting) callback(isRefused ? "store-full" : end);
     });
   }
 

@@ -103,8 +103,8 @@ export function createMessages(nodes: Nodes, clock: Clock): Messages {
     names: readonly string[] | null,
   ): Promise<ReadonlyMap<string, number>> {
     const counts = new Map(Object.entries(countsHere(topic, names)));
-    for (const told of (await askOthers(nodes, LISTENERS, [topic, names])) as Record<string, number>[]) {
-      for (const [name, count] of Object.entries(told)) counts.set(name, (counts.get(name) ?? 0) + count);
+    for (const reported of (await askOthers(nodes, LISTENERS, [topic, names])) as Record<string, number>[]) {
+      for (const [name, count] of Object.entries(reported)) counts.set(name, (counts.get(name) ?? 0) + count);
     }
     return counts;
   }

@@ -39,14 +39,14 @@ function shown(words: readonly Text[]): readonly Text[] {
   const [name = ""] = words;
   if (optionOf(name) === "AUTH") return [name, ...words.slice(1).map(() => HIDDEN)];
   if (optionOf(name) !== "HELLO") return words;
-  const told = [...words];
-  for (let at = 1; at < told.length; at++) {
-    const option = optionOf(told[at] as Text);
-    if (option === "AUTH") told.fill(HIDDEN, at + 1, at + 3);
+  const reported = [...words];
+  for (let at = 1; at < reported.length; at++) {
+    const option = optionOf(reported[at] as Text);
+    if (option === "AUTH") reported.fill(HIDDEN, at + 1, at + 3);
     // The name may be "auth".
     else if (option === "SETNAME") at++;
   }
-  return told;
+  return reported;
 }
 
 export function createMonitors(clock: Clock): Monitors {

@@ -1,4 +1,4 @@
-import type { Life } from "./wal/log-format.ts";
+import type { IncarnationState } from "./wal/log-format.ts";
 import type { FoundLog } from "./wal/read-log.ts";
 import type { RecordLog } from "./wal/record-log.ts";
 import type { SnapshotFiles } from "./wal/snapshot-file.ts";
@@ -19,5 +19,5 @@ export interface JournalWitness {
   /** What a node has found in its journal. */
   found(log: FoundLog): void;
   /** The journal has been written anew, and begins with this life. Returns what the node is to use in its place. */
-  watch(log: RecordLog, life: Life): RecordLog;
+  watch(log: RecordLog, incarnationState: IncarnationState): RecordLog;
 }

@@ -9,14 +9,14 @@ import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import { type KnownIncarnation, NO_INCARNATIONS } from "../base/messages.ts";
 
-type KnownLives = readonly KnownIncarnation[];
+type KnownIncarnations = readonly KnownIncarnation[];
 
 const SLOTS = 8;
-const written = new WeakMap<KnownLives, Uint8Array>();
-const read: { readonly bytes: Uint8Array; readonly known: KnownLives }[] = [];
+const written = new WeakMap<KnownIncarnations, Uint8Array>();
+const read: { readonly bytes: Uint8Array; readonly known: KnownIncarnations }[] = [];
 let nextSlot = 0;
 
-export function writeKnown(writer: FrameWriter, known: KnownLives): void {
+export function writeKnown(writer: FrameWriter, known: KnownIncarnations): void {
   if (known.length === 0) {
     writer.varint(0);
     return;
@@ -35,7 +35,7 @@ export function writeKnown(writer: FrameWriter, known: KnownLives): void {
   written.set(known, writer.since(start));
 }
 
-export function readKnown(reader: FrameReader): KnownLives {
+export function readKnown(reader: FrameReader): KnownIncarnations {
   if (reader.skips(NONE)) return NO_INCARNATIONS;
   for (let slot = 0; slot < read.length; slot++) {
     const entry = read[slot] as (typeof read)[number];

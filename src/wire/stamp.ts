@@ -9,7 +9,7 @@ import { WireError } from "./wire-error.ts";
 
 /** The peer's clock, for one of its lives. */
 export interface PeerClock {
-  readonly life: number;
+  readonly incarnation: number;
   /** b - k c, in the terms of `src/storage/ttl/peer-clocks.ts`. */
   readonly aheadMs: number;
 }
@@ -35,7 +35,7 @@ export function stamped(frame: Uint8Array, { sentMs, receiver }: Stamp): Uint8Ar
   bytes[0] = STAMP_MARK;
   view.setFloat64(1, sentMs, true);
   // Lives are counted from 1.
-  view.setFloat64(9, receiver?.life ?? 0, true);
+  view.setFloat64(9, receiver?.incarnation ?? 0, true);
   view.setFloat64(17, receiver?.aheadMs ?? 0, true);
   view.setUint32(CHECKED_BYTES, checksumOf(bytes, 0, CHECKED_BYTES), true);
   bytes.set(frame, STAMP_BYTES);
@@ -62,10 +62,10 @@ export function readStamp(bytes: Uint8Array): Stamp {
     throw new WireError("checksum", "the checksum of a stamp does not match");
   }
   const sentMs = view.getFloat64(1, true);
-  const life = view.getFloat64(9, true);
+  const incarnation = view.getFloat64(9, true);
   const aheadMs = view.getFloat64(17, true);
-  if (!Number.isFinite(sentMs) || !Number.isFinite(aheadMs) || !Number.isSafeInteger(life) || life < 0) {
-    throw new WireError("malformed", `a stamp of ${sentMs}, ${life}, ${aheadMs}`);
+  if (!Number.isFinite(sentMs) || !Number.isFinite(aheadMs) || !Number.isSafeInteger(incarnation) || incarnation < 0) {
+    throw new WireError("malformed", `a stamp of ${sentMs}, ${incarnation}, ${aheadMs}`);
   }
-  return { sentMs, receiver: life === 0 ? null : { life, aheadMs } };
+  return { sentMs, receiver: incarnation === 0 ? null : { incarnation, aheadMs } };
 }

@@ -24,7 +24,7 @@ async function failure(promise: Promise<unknown>): Promise<CacheError> {
   );
 }
 
-function ownersOf(key: string, replication = 3): readonly string[] {
+function replicasOf(key: string, replication = 3): readonly string[] {
   return createPlacement({ nodes: cluster.names, replication }).ownersOf(key);
 }
 
@@ -56,10 +56,10 @@ describe("abd, undisturbed", () => {
   test("the key's owners hold the record, all of them the same, and nobody else does", async () => {
     cluster = createCluster(5);
     await cluster.node("n1").set("k", "v");
-    const owners = ownersOf("k");
+    const replicas = replicasOf("k");
     const held = cluster.names.map((name) => cluster.node(name).getStateSnapshot().records.get("k"));
     for (const [place, name] of cluster.names.entries()) {
-      expect(held[place] !== undefined).toBe(owners.includes(name));
+      expect(held[place] !== undefined).toBe(replicas.includes(name));
     }
     expect(
       new Set(held.filter((record) => record !== undefined).map((record) => JSON.stringify(record))).size,
@@ -69,11 +69,11 @@ describe("abd, undisturbed", () => {
   test("says whether this node held the value itself", async () => {
     cluster = createCluster(5);
     await cluster.node("n1").set("k", "v");
-    const owners = ownersOf("k");
+    const replicas = replicasOf("k");
     for (const name of cluster.names) {
       expect(await cluster.node(name).lookup("k")).toMatchObject({
         status: "hit",
-        source: owners.includes(name) ? "local" : "remote",
+        source: replicas.includes(name) ? "local" : "remote",
         version: "1.n1@1",
       });
     }
@@ -183,9 +183,9 @@ describe("abd under partitions", () => {
     const error = await failure(cluster.node("n3").get("k"));
     expect(error).toBeInstanceOf(UnavailableError);
     expect((error as UnavailableError).answers).toEqual({
-      replicas: ownersOf("k").map((node) => ({ node, said: node === "n3" ? { version: "1.n1@1" } : null })),
+      replicas: replicasOf("k").map((node) => ({ node, said: node === "n3" ? { version: "1.n1@1" } : null })),
       answered: ["n3"],
-      silent: ownersOf("k").filter((name) => name !== "n3"),
+      silent: replicasOf("k").filter((name) => name !== "n3"),
       needed: 2,
     });
     expect(error.message).toContain("within 1000 ms");
@@ -255,7 +255,7 @@ describe("abd under partitions", () => {
     cluster.network.heal();
     await cluster.pass(6 * DEFAULT_TIMING.repairMs);
     for (const key of keys) {
-      const held = ownersOf(key).map((name) => {
+      const held = replicasOf(key).map((name) => {
         const record = cluster.node(name).getStateSnapshot().records.get(key);
         return JSON.stringify(record);
       });

@@ -4,9 +4,9 @@ import { type Cache, createCache, createInMemoryNetwork, createPlacement } from 
 import { chain } from "../../src/policies/chain.ts";
 
 const NODES = ["n1", "n2", "n3", "n4"];
-const OWNERS = createPlacement({ nodes: NODES, replication: 3 }).ownersOf("k");
-const [HEAD, MIDDLE, TAIL] = OWNERS as [string, string, string];
-const OTHER = NODES.find((node) => !OWNERS.includes(node)) as string;
+const REPLICAS = createPlacement({ nodes: NODES, replication: 3 }).ownersOf("k");
+const [HEAD, MIDDLE, TAIL] = REPLICAS as [string, string, string];
+const OTHER = NODES.find((node) => !REPLICAS.includes(node)) as string;
 
 /** "k" is "old", and the nodes that answer reads have leases. */
 async function cluster(craq: number) {
@@ -32,7 +32,7 @@ async function cluster(craq: number) {
   }
   onTestFinished(async () => void (await ended(Promise.all(caches.map((cache) => cache.stop())))));
   await ended(at(HEAD).set("k", "old"));
-  for (const node of OWNERS) await ended(at(node).get("k"));
+  for (const node of REPLICAS) await ended(at(node).get("k"));
   sent.length = 0;
   return { at, ended, cutOff, sent };
 }
@@ -56,7 +56,7 @@ test("with CRAQ every replica serves a clean record, and asks the tail about a d
   const { at, ended, sent, cutOff } = await cluster(1);
   await ended(at(HEAD).set("k", "clean"));
   sent.length = 0;
-  for (const node of OWNERS) expect(await ended(at(node).get("k"))).toBe("clean");
+  for (const node of REPLICAS) expect(await ended(at(node).get("k"))).toBe("clean");
   expect(sent).toEqual([]);
   cutOff.add(MIDDLE);
   const writing = at(HEAD).set("k", "dirty");
@@ -64,11 +64,11 @@ test("with CRAQ every replica serves a clean record, and asks the tail about a d
   expect(await ended(at(HEAD).get("k"))).toBe("clean");
   expect(sent).toContainEqual([HEAD, TAIL]);
   expect(await ended(writing.catch((error: Error) => error.message))).toContain(
-    `silent: ${OWNERS.join(", ")}`,
+    `silent: ${REPLICAS.join(", ")}`,
   );
 });
 
-test.each(OWNERS)(
+test.each(REPLICAS)(
   "removing %s, which is cut off, repairs the chain, and it serves no old value",
   async (lost) => {
     const { at, ended, cutOff } = await cluster(1);

@@ -205,9 +205,9 @@ describe("clearing a namespace", () => {
 
   test("that was lost with a primary leaves nobody alone in what it had begun", async () => {
     cluster = createCluster(5, { policy: policyNamed("async-primary"), latencyMs: 10 });
-    const owners = createPlacement({ nodes: cluster.names }).ownersOf(generationKeyOf("users"));
-    const [primary = "", ...followers] = owners;
-    const others = cluster.names.filter((name) => !owners.includes(name));
+    const replicas = createPlacement({ nodes: cluster.names }).ownersOf(generationKeyOf("users"));
+    const [primary = "", ...followers] = replicas;
+    const others = cluster.names.filter((name) => !replicas.includes(name));
     const [here, there] = others.map((name) => cluster.node(name).namespace("users"));
     cluster.network.cut([primary], followers);
     await cluster.await(here!.clear());

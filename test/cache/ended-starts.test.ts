@@ -6,7 +6,7 @@ import { createMachines, type Machine } from "../support/cluster-machines.ts";
 import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
 
 const MEMBERS = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
-const TOLD = new Error("told to end");
+const ASKED_TO_END = new Error("told to end");
 
 test.each([55, 100, 130, 520, 580, 640])(
   "nodes that are told to end before they are ready leave no place behind: after %i ms",
@@ -27,13 +27,13 @@ test.each([55, 100, 130, 520, 580, 640])(
     async function end(machine: Machine): Promise<void> {
       while (machine.cache === null && machine.error === null) await machines.clock.sleep(ms(5));
       // One may have been ready just before.
-      if (machine.cache === null) expect(machine.error).toBe(TOLD);
+      if (machine.cache === null) expect(machine.error).toBe(ASKED_TO_END);
       await machine.cache?.leave();
       machine.kill();
       goneCount++;
     }
     await machines.pass(afterMs);
-    ending.abort(TOLD);
+    ending.abort(ASKED_TO_END);
     for (const machine of comers) void end(machine);
     expect(await machines.until(() => goneCount === comers.length, 10_000)).toBe(true);
     await machines.pass(1000);

@@ -2,13 +2,13 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { counterAt, epochOf, nextEpoch } from "../../src/policies/primary/epochs.ts";
 
-const owners = fc.integer({ min: 1, max: 9 });
+const replicas = fc.integer({ min: 1, max: 9 });
 const epoch = fc.integer({ min: 0, max: 2 ** 20 });
 
 describe("epochs", () => {
   test("the next one is the lowest above that belongs to the owner", () => {
     fc.assert(
-      fc.property(owners, fc.nat(), epoch, (count, place, above) => {
+      fc.property(replicas, fc.nat(), epoch, (count, place, above) => {
         const rank = place % count;
         const next = nextEpoch(above, rank, count);
         expect(next).toBeGreaterThan(above);

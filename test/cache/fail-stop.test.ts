@@ -51,18 +51,18 @@ async function endOf(work: Promise<unknown>): Promise<string> {
 }
 
 test("a state that must never be is told once, with its values", () => {
-  const told: string[] = [];
-  const failStop = createFailStop((problem) => told.push(problem));
+  const reported: string[] = [];
+  const failStop = createFailStop((problem) => reported.push(problem));
   expect(failStop.holds(true, () => "never asked")).toBe(true);
-  expect(told).toEqual([]);
+  expect(reported).toEqual([]);
   expect(failStop.holds(false, () => "1 is not 2")).toBe(false);
   expect(failStop.holds(false, () => "2 is not 3")).toBe(false);
-  expect(told).toEqual(["1 is not 2"]);
+  expect(reported).toEqual(["1 is not 2"]);
 });
 
 describe("a node in such a state", () => {
   /** It counts answers of lives that it knows to be over. */
-  const countsFormerLives: Partial<NodeParts> = {
+  const countsFormerIncarnations: Partial<NodeParts> = {
     createIncarnations(...given) {
       const incarnations = createIncarnations(...given);
       return Object.assign(incarnations, {
@@ -73,7 +73,7 @@ describe("a node in such a state", () => {
   };
 
   test("ends its life rather than confirm a write that may be lost, and the others go on", async () => {
-    const wrong = start("n1", countsFormerLives, { start: "new" });
+    const wrong = start("n1", countsFormerIncarnations, { start: "new" });
     const [second, third] = [start("n2"), start("n3")];
     expect(await endOf(wrong.set("k", "v"))).toBe("unavailable");
     const answers = /2 answers ended with these: .*read-reply in life \d+ of 1000000000000000/;

@@ -26,15 +26,15 @@ let clock: ReturnType<typeof createControlledClock>;
 let network: InMemoryNetwork;
 let caches: Map<string, Cache>;
 
-function boot(name: string, life = 1, health: Partial<HealthThresholds> = {}): Cache {
+function boot(name: string, incarnation = 1, health: Partial<HealthThresholds> = {}): Cache {
   const policy = policyNamed("async-primary") as Policy;
   const cache = createCache({
     transport: network.join(name),
     clock,
     policy,
     health,
-    incarnation: life,
-    start: life === 1 ? "new" : "rejoin",
+    incarnation,
+    start: incarnation === 1 ? "new" : "rejoin",
   });
   caches.set(name, cache);
   return cache;

@@ -23,9 +23,9 @@ describe("who follows changes", () => {
     await cluster.await(cluster.node("n3").get("k"));
     await cluster.pass(50);
     const { version } = await cluster.await(cluster.node("n1").read("k"));
-    const told = { hasValue: true, operation: expect.stringMatching(/^n\d@1#\d+$/) };
+    const reported = { hasValue: true, operation: expect.stringMatching(/^n\d@1#\d+$/) };
     expect(heard.filter((change) => change?.namespace === undefined)).toEqual(
-      Array.from({ length: 3 }, () => ({ key: "k", namespace: undefined, version, ...told })),
+      Array.from({ length: 3 }, () => ({ key: "k", namespace: undefined, version, ...reported })),
     );
     expect(heard.filter((change) => change?.namespace === "shop")).toHaveLength(3);
     heard.length = 0;
@@ -123,7 +123,7 @@ test("a follower keeps nothing of the changes that it has told of", async () => 
   const answers = Array.from({ length: 100 }, (_, index) => [1, index, [["k", "v", "o", true]]]);
   /** What is to be cleaned up when the tasks end that are under way. */
   const open = new Set<() => void>();
-  const told: (KeyChange | null)[] = [];
+  const reported: (KeyChange | null)[] = [];
   const follow = createFollowing({
     clock,
     membership: { configuration: { epoch: 1, members: [{ id: "n1" }], previous: null }, onMove() {} },
@@ -140,12 +140,12 @@ test("a follower keeps nothing of the changes that it has told of", async () => 
     },
     log: { answer() {} },
   } as never);
-  const stop = await follow((change) => told.push(change));
+  const stop = await follow((change) => reported.push(change));
   for (let turn = 0; turn < 1000; turn++) {
     clock.advanceBy(ms(2));
     await Promise.resolve();
   }
-  expect(told).toHaveLength(100);
+  expect(reported).toHaveLength(100);
   expect(open.size).toBeLessThanOrEqual(1);
   stop();
 });

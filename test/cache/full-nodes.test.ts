@@ -106,8 +106,8 @@ test.each(soundPolicies)(
 
 test("full owners of a key are asked before a larger value is written by a node that holds nothing of it", async () => {
   cluster = createCluster(4, { limits: { bytesMax: 2 }, policy: policyNamed("paxos") });
-  const owners = createPlacement({ nodes: cluster.names }).ownersOf("a");
-  const other = cluster.node(cluster.names.find((name) => !owners.includes(name)) as string);
+  const replicas = createPlacement({ nodes: cluster.names }).ownersOf("a");
+  const other = cluster.node(cluster.names.find((name) => !replicas.includes(name)) as string);
   await cluster.await(other.set("a", 1));
   await expect(cluster.await(other.set("a", 22))).rejects.toMatchObject({ code: "store-full" });
   await cluster.await(other.set("a", 3));

@@ -55,7 +55,7 @@ describe("hints", () => {
 
   test("are given up when the key has other owners", () => {
     const hints = createHints(10);
-    for (const owner of ["n2", "n3"]) for (const key of ["a", "b"]) hints.add(owner, record(key, 1), 0);
+    for (const replica of ["n2", "n3"]) for (const key of ["a", "b"]) hints.add(replica, record(key, 1), 0);
     hints.keepFor((node, key) => node === "n2" && key === "b");
     expect([hints.size, hints.owners(), hints.for("n2", 9)]).toEqual([1, ["n2"], [record("b", 1)]]);
   });

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { createIncarnations } from "../../src/replication/membership/incarnations.ts";
 import { createInitialState } from "../../src/base/state.ts";
 
-function createLives(members: Set<string>) {
+function createKnown(members: Set<string>) {
   const configuration = { epoch: 1, members: [{ id: "n1", zone: null }], previous: null };
   const options = { incarnation: 1, mustCatchUp: false, replication: 1, configuration };
   const state = createAtom(createInitialState("n1", [], options), createControlledClock());
@@ -12,23 +12,23 @@ function createLives(members: Set<string>) {
 }
 
 /** The wire gives the same list again while nothing in it changes. */
-const TOLD = [{ node: "n2", incarnation: 5 }];
+const REPORTED = [{ node: "n2", incarnation: 5 }];
 
 test("a node that was forgotten is known again when the same is told of it once more", () => {
-  const lives = createLives(new Set(["n1", "n2"]));
-  lives.learnAll(TOLD);
-  lives.forget("n2");
-  expect(lives.latestOf("n2")).toBe(1);
-  lives.learnAll(TOLD);
-  expect(lives.latestOf("n2")).toBe(5);
+  const incarnations = createKnown(new Set(["n1", "n2"]));
+  incarnations.learnAll(REPORTED);
+  incarnations.forget("n2");
+  expect(incarnations.latestOf("n2")).toBe(1);
+  incarnations.learnAll(REPORTED);
+  expect(incarnations.latestOf("n2")).toBe(5);
 });
 
 test("a stranger is known as soon as it belongs to the cluster", () => {
   const members = new Set(["n1"]);
-  const lives = createLives(members);
-  lives.learnAll(TOLD);
-  expect(lives.latestOf("n2")).toBe(1);
+  const incarnations = createKnown(members);
+  incarnations.learnAll(REPORTED);
+  expect(incarnations.latestOf("n2")).toBe(1);
   members.add("n2");
-  lives.learnAll(TOLD);
-  expect(lives.latestOf("n2")).toBe(5);
+  incarnations.learnAll(REPORTED);
+  expect(incarnations.latestOf("n2")).toBe(5);
 });

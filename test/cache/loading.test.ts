@@ -216,7 +216,7 @@ describe.each(soundPolicies)("what was loaded, with %s", (policyName) => {
     const placement = createPlacement({ nodes: cluster.names, replication: 3 });
     const [first, second, last] = placement.ownersOf("k") as [string, string, string];
     const held = () =>
-      [first, second, last].map((owner) => cluster.node(owner).getStateSnapshot().records.size);
+      [first, second, last].map((replica) => cluster.node(replica).getStateSnapshot().records.size);
     await cluster.await(cluster.node(first).set("k", "old"));
     await cluster.await(cluster.node(first).delete("k"));
     // All have confirmed the delete by now, and are about to be told that they may forget it.

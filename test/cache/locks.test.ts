@@ -142,15 +142,15 @@ describe("a lock", () => {
     cluster = createCluster(4, { latencyMs: 10, policy: policyNamed("paxos") });
     // A node that is no owner leaves nothing of its attempt anywhere.
     const key = "k";
-    const owners = createPlacement({ nodes: cluster.names }).ownersOf(lockKeyOf(key));
-    const holder = cluster.names.find((name) => !owners.includes(name)) as string;
+    const replicas = createPlacement({ nodes: cluster.names }).ownersOf(lockKeyOf(key));
+    const holder = cluster.names.find((name) => !replicas.includes(name)) as string;
     const lock = (await cluster.await(cluster.node(holder).lock(key))) as Lock;
-    cluster.network.cut([holder], owners);
+    cluster.network.cut([holder], replicas);
     await expect(cluster.await(lock.release())).rejects.toMatchObject({ code: "indeterminate" });
     cluster.network.heal();
-    expect(await cluster.await(cluster.node(owners[0] as string).lock(key))).toBeUndefined();
+    expect(await cluster.await(cluster.node(replicas[0] as string).lock(key))).toBeUndefined();
     await cluster.await(lock.release());
-    expect(await cluster.await(cluster.node(owners[0] as string).lock(key))).toBeDefined();
+    expect(await cluster.await(cluster.node(replicas[0] as string).lock(key))).toBeDefined();
   });
 
   test("is renewed for as long as it is held where values have all the bytes that they may", async () => {

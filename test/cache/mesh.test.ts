@@ -15,7 +15,7 @@ beforeEach(() => {
   internet = createMemoryInternet(clock);
 });
 
-interface Told {
+interface Observed {
   readonly mesh: Mesh;
   readonly events: string[];
   readonly problems: Problem[];
@@ -36,7 +36,7 @@ interface Settings {
 }
 
 /** A node at 10.0.0.N, called nN. */
-async function start(number: number, settings: Settings = {}): Promise<Told> {
+async function start(number: number, settings: Settings = {}): Promise<Observed> {
   const {
     name = `n${number}`,
     life = 1,

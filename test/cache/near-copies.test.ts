@@ -1,12 +1,12 @@
 import { afterEach, describe, expect, test } from "vitest";
 import { type Cache, createPlacement, InvalidArgumentError, policyNamed } from "../../src/index.ts";
-import { OwnerChannel } from "../../src/replication/near/channel.ts";
+import { ReplicaChannel } from "../../src/replication/near/channel.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
 
 const STALE_MS_MAX = 500;
 const names = ["n1", "n2", "n3", "n4", "n5"];
-const owners = createPlacement({ nodes: names, replication: 3 }).ownersOf("k");
-const [holder = "", other = ""] = names.filter((name) => !owners.includes(name));
+const replicas = createPlacement({ nodes: names, replication: 3 }).ownersOf("k");
+const [holder = "", other = ""] = names.filter((name) => !replicas.includes(name));
 
 let cluster: Cluster;
 afterEach(() => cluster.stop());
@@ -121,10 +121,10 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await copy("k");
-    const told = owners.slice(0, confirmed);
-    const untold = owners.slice(confirmed);
-    cluster.network.cut([holder], told);
-    cluster.network.cut([other, ...told], untold);
+    const notified = replicas.slice(0, confirmed);
+    const unnotified = replicas.slice(confirmed);
+    cluster.network.cut([holder], notified);
+    cluster.network.cut([other, ...notified], unnotified);
     await cluster.await(cluster.node(other).set("k", 2));
     await cluster.pass(STALE_MS_MAX);
     expect(cache.peek("k")).toBeUndefined();
@@ -142,7 +142,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     }
     const { expireAtMs = Number.NaN } =
       cluster
-        .node(owners[0] as string)
+        .node(replicas[0] as string)
         .getStateSnapshot()
         .records.get("k") ?? {};
     expect(lastMs).toBeLessThan(expireAtMs);
@@ -175,9 +175,9 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await copy("k");
-    for (const owner of owners.slice(0, confirmed)) {
-      cluster.crash(owner);
-      cluster.restart(owner);
+    for (const replica of replicas.slice(0, confirmed)) {
+      cluster.crash(replica);
+      cluster.restart(replica);
     }
     await cluster.pass(STALE_MS_MAX);
     expect(cache.peek("k")).toBeUndefined();
@@ -253,24 +253,24 @@ test("near copies of values that were evicted make room for others at their owne
 });
 
 describe("a channel", () => {
-  const isValid = (channel: OwnerChannel, monoMs: number): boolean => monoMs < channel.validUntilMs;
-  const at = (sequence: number, channel = 1, owner = 1) => ({ owner, channel, sequence });
+  const isValid = (channel: ReplicaChannel, monoMs: number): boolean => monoMs < channel.validUntilMs;
+  const at = (sequence: number, channel = 1, incarnation = 1) => ({ incarnation, channel, sequence });
 
   test("is valid for as long as an answer says, and loses all when one is missing", () => {
-    const channel = new OwnerChannel();
+    const channel = new ReplicaChannel();
     expect(isValid(channel, 0)).toBe(false);
     expect(channel.answered(at(0), 100)).toBe(true);
     const { epoch } = channel;
     expect([isValid(channel, 99), isValid(channel, 100)]).toEqual([true, false]);
-    expect(channel.told(at(1))).toBe(true);
-    expect(channel.told(at(1))).toBe(true);
+    expect(channel.noteInvalidation(at(1))).toBe(true);
+    expect(channel.noteInvalidation(at(1))).toBe(true);
     expect(channel.epoch).toBe(epoch);
-    expect(channel.told(at(3))).toBe(false);
+    expect(channel.noteInvalidation(at(3))).toBe(false);
     expect([channel.epoch, isValid(channel, 50)]).toEqual([epoch + 1, false]);
   });
 
   test("takes an answer that counts more than came for a loss, and an older one for nothing", () => {
-    const channel = new OwnerChannel();
+    const channel = new ReplicaChannel();
     channel.answered(at(0), 100);
     const { epoch } = channel;
     expect(channel.answered(at(2), 200)).toBe(true);
@@ -280,7 +280,7 @@ describe("a channel", () => {
   });
 
   test("of another life, or one that the owner had forgotten, is another one", () => {
-    const channel = new OwnerChannel();
+    const channel = new ReplicaChannel();
     channel.answered(at(5), 100);
     const { epoch } = channel;
     channel.answered(at(5, 2), 200);
@@ -288,7 +288,7 @@ describe("a channel", () => {
     expect(channel.answered(at(5), 300)).toBe(false);
     channel.answered(at(0, 1, 2), 300);
     expect(channel.epoch).toBe(epoch + 2);
-    expect(channel.told(at(1, 2, 1))).toBe(false);
+    expect(channel.noteInvalidation(at(1, 2, 1))).toBe(false);
     expect(isValid(channel, 299)).toBe(true);
   });
 });
@@ -300,7 +300,7 @@ test("a near copy is made later, if an owner cannot be heard when the key is rea
   const cache = cluster.node(holder);
   await cluster.await(cluster.node(other).set("k", 1));
   await cluster.pass(50);
-  cluster.network.cut([holder], owners.slice(-1));
+  cluster.network.cut([holder], replicas.slice(-1));
   await copy("k");
   expect(cache.peek("k")).toBeUndefined();
   cluster.network.heal();

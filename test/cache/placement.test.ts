@@ -8,7 +8,7 @@ fc.configureGlobal({ seed: 20_251_122 });
 const KEYS = Array.from({ length: 20_000 }, (_, index) => `user:${index}`);
 const nodeNames = (count: number) => Array.from({ length: count }, (_, index) => `n${index + 1}`);
 
-function ownersByKey(nodes: readonly string[], replication: number): Map<string, readonly string[]> {
+function replicasByKey(nodes: readonly string[], replication: number): Map<string, readonly string[]> {
   const placement = createPlacement({ nodes, replication });
   return new Map(KEYS.map((key) => [key, placement.ownersOf(key)]));
 }
@@ -29,9 +29,9 @@ describe("placement", () => {
       const nodes = nodeNames(count);
       const owned = new Map<string, number>();
       const first = new Map<string, number>();
-      for (const owners of ownersByKey(nodes, 3).values()) {
-        for (const owner of owners) owned.set(owner, (owned.get(owner) ?? 0) + 1);
-        first.set(owners[0] as string, (first.get(owners[0] as string) ?? 0) + 1);
+      for (const replicas of replicasByKey(nodes, 3).values()) {
+        for (const replica of replicas) owned.set(replica, (owned.get(replica) ?? 0) + 1);
+        first.set(replicas[0] as string, (first.get(replicas[0] as string) ?? 0) + 1);
       }
       for (const node of nodes) {
         const share = (KEYS.length * 3) / count;
@@ -44,8 +44,8 @@ describe("placement", () => {
 
   test("spreads pairs of owners evenly, so that a lost node's load falls on all others", () => {
     const pairs = new Map<string, number>();
-    for (const owners of ownersByKey(nodeNames(5), 2).values()) {
-      const pair = owners.join();
+    for (const replicas of replicasByKey(nodeNames(5), 2).values()) {
+      const pair = replicas.join();
       pairs.set(pair, (pairs.get(pair) ?? 0) + 1);
     }
     expect(pairs.size).toBe(20);
@@ -54,8 +54,8 @@ describe("placement", () => {
 
   test("a node that joins n others takes over 1/(n+1) of the keys, and no key moves elsewhere", () => {
     for (const count of [3, 4, 9]) {
-      const before = ownersByKey(nodeNames(count), 1);
-      const after = ownersByKey(nodeNames(count + 1), 1);
+      const before = replicasByKey(nodeNames(count), 1);
+      const after = replicasByKey(nodeNames(count + 1), 1);
       let moved = 0;
       for (const key of KEYS) {
         const from = before.get(key)?.[0];
@@ -126,12 +126,12 @@ describe("placement with zones", () => {
       fc.property(cluster, ({ count, zoneCount, replication, key, zoneless }) => {
         const nodes = nodeNames(count);
         const zones = zonesOf(nodes.slice(zoneless), zoneCount);
-        const owners = createPlacement({ nodes, replication, zones }).ownersOf(key);
+        const replicas = createPlacement({ nodes, replication, zones }).ownersOf(key);
         // A node without a zone fails by itself.
-        const places = new Set(owners.map((owner) => zones.get(owner) ?? owner));
+        const places = new Set(replicas.map((replica) => zones.get(replica) ?? replica));
         const allPlaces = new Set(nodes.map((node) => zones.get(node) ?? node));
-        expect(new Set(owners).size).toBe(Math.min(replication, count));
-        expect(places.size).toBe(Math.min(owners.length, allPlaces.size));
+        expect(new Set(replicas).size).toBe(Math.min(replication, count));
+        expect(places.size).toBe(Math.min(replicas.length, allPlaces.size));
       }),
       { numRuns: 500 },
     );
@@ -144,9 +144,9 @@ describe("placement with zones", () => {
         const zones = zonesOf(nodes, zoneCount);
         const before = createPlacement({ nodes: nodeNames(count), replication, zones }).ownersOf(key);
         const after = createPlacement({ nodes, replication, zones }).ownersOf(key);
-        const came = after.filter((owner) => !before.includes(owner));
-        expect(came.every((owner) => owner === `n${count + 1}`)).toBe(true);
-        expect(before.filter((owner) => !after.includes(owner)).length).toBeLessThanOrEqual(1);
+        const came = after.filter((replica) => !before.includes(replica));
+        expect(came.every((replica) => replica === `n${count + 1}`)).toBe(true);
+        expect(before.filter((replica) => !after.includes(replica)).length).toBeLessThanOrEqual(1);
       }),
       { numRuns: 500 },
     );
@@ -157,7 +157,7 @@ describe("placement with zones", () => {
     const owned = new Map<string, number>();
     const placement = createPlacement({ nodes, replication: 3, zones: zonesOf(nodes, 3) });
     for (const key of KEYS) {
-      for (const owner of placement.ownersOf(key)) owned.set(owner, (owned.get(owner) ?? 0) + 1);
+      for (const replica of placement.ownersOf(key)) owned.set(replica, (owned.get(replica) ?? 0) + 1);
     }
     const share = (KEYS.length * 3) / 9;
     for (const node of nodes) expect(Math.abs((owned.get(node) ?? 0) - share) / share).toBeLessThan(0.06);

@@ -44,8 +44,8 @@ async function costsOf(policy: Policy): Promise<string[]> {
       return [name, createCache({ transport: { ...transport, send }, clock, policy, timing: QUIET })];
     }),
   );
-  const owners = createPlacement({ nodes: NODES, replication: 3 }).ownersOf("k");
-  const cache = caches.get(NODES.find((name) => !owners.includes(name)) as string) as Cache;
+  const replicas = createPlacement({ nodes: NODES, replication: 3 }).ownersOf("k");
+  const cache = caches.get(NODES.find((name) => !replicas.includes(name)) as string) as Cache;
 
   async function measured(operation: (cache: Cache) => Promise<unknown>): Promise<string> {
     await pass(60);

@@ -140,9 +140,9 @@ describe("quorum repairs", () => {
 
   test("a stale owner whose answer comes when the read is over", async () => {
     start(5, still);
-    const owners = createPlacement({ nodes: cluster.names, replication: 3 }).ownersOf("k");
-    const [first, second, third] = owners as [string, string, string];
-    const other = cluster.names.find((name) => !owners.includes(name)) as string;
+    const replicas = createPlacement({ nodes: cluster.names, replication: 3 }).ownersOf("k");
+    const [first, second, third] = replicas as [string, string, string];
+    const other = cluster.names.find((name) => !replicas.includes(name)) as string;
     await cluster.node(other).set("k", "old");
     cluster.network.cut(
       [third],

@@ -72,8 +72,8 @@ describe("a node that restarts with an empty memory", () => {
     cluster.restart("n4");
     await cluster.pass(5000);
     for (const key of keys) {
-      const owners = placement.ownersOf(key);
-      const isLost = owners.includes("n2") && owners.includes("n3");
+      const replicas = placement.ownersOf(key);
+      const isLost = replicas.includes("n2") && replicas.includes("n3");
       const found = await cluster.await(cluster.node("n1").lookup(key, { deadlineMs: 300 }));
       expect([key, found.status]).toEqual([key, isLost ? "unavailable" : "hit"]);
     }
@@ -232,8 +232,8 @@ describe("an acknowledgement of a former life", () => {
 
   test("a reply to a question of a former life is not taken for one's own", async () => {
     const key = keyOwnedByTheOthers();
-    const owner = caches.get("a");
-    void owner?.get(key, { deadlineMs: 1_000_000 }).catch(() => {});
+    const replica = caches.get("a");
+    void replica?.get(key, { deadlineMs: 1_000_000 }).catch(() => {});
     await clock.flush();
     const codec = createCodec({ frameBytesMax: 10_000 });
     const asked = network.inFlight.find(({ from, message }) => from === "a" && message.type === "read");
@@ -256,6 +256,6 @@ describe("an acknowledgement of a former life", () => {
     });
     network.inject("b", "a", forged);
     await clock.flush();
-    expect(owner?.getStats()).toMatchObject({ hits: 0, misses: 0 });
+    expect(replica?.getStats()).toMatchObject({ hits: 0, misses: 0 });
   });
 });

@@ -253,13 +253,13 @@ describe("when too many have forgotten", () => {
 
 describe("lives", () => {
   test("have numbers that nobody chose, each above the one before", async () => {
-    const life = (): number => node("n2").getStateSnapshot().incarnations.get("n2") ?? 1;
-    const first = life();
+    const incarnation = (): number => node("n2").getStateSnapshot().incarnations.get("n2") ?? 1;
+    const first = incarnation();
     expect(first).toBeGreaterThan(1_700_000_000_000);
     expect(Number.isSafeInteger(first)).toBe(true);
     await pass(10);
     restart("n2");
-    expect(life()).toBeGreaterThan(first);
+    expect(incarnation()).toBeGreaterThan(first);
   });
 
   test("one whose clock was set back takes a number above the life that others know", async () => {

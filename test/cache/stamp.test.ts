@@ -7,7 +7,7 @@ import { messageTypeOf } from "../../src/wire/message-kind.ts";
 import { WireError } from "../../src/wire/wire-error.ts";
 
 const frame = createCodec({ frameBytesMax: 1000 }).encode({ type: "ping", incarnation: 1, request: 7 }, 300);
-const stamp: Stamp = { sentMs: 12_345.678, receiver: { life: 3, aheadMs: -1e9 } };
+const stamp: Stamp = { sentMs: 12_345.678, receiver: { incarnation: 3, aheadMs: -1e9 } };
 
 function kindOf(bytes: Uint8Array): string {
   try {
@@ -44,8 +44,8 @@ test("a stamp with any bit flipped, or cut off, is refused", () => {
 
 test("numbers that are none are refused", () => {
   expect(kindOf(stamped(frame, { sentMs: Number.NaN, receiver: null }))).toBe("malformed");
-  expect(kindOf(stamped(frame, { sentMs: 1, receiver: { life: 0.5, aheadMs: 0 } }))).toBe("malformed");
-  expect(kindOf(stamped(frame, { sentMs: 1, receiver: { life: 1, aheadMs: Infinity } }))).toBe("malformed");
+  expect(kindOf(stamped(frame, { sentMs: 1, receiver: { incarnation: 0.5, aheadMs: 0 } }))).toBe("malformed");
+  expect(kindOf(stamped(frame, { sentMs: 1, receiver: { incarnation: 1, aheadMs: Infinity } }))).toBe("malformed");
 });
 
 test("of the messages of one life the best counts, and of lives the last", () => {
@@ -64,5 +64,5 @@ test("of the messages of one life the best counts, and of lives the last", () =>
   peers.note("p", 2, 10);
   expect(ahead()).toBe(-1990);
   peers.note("p", 1, 9000);
-  expect([ahead(), peers.of("p")?.life]).toEqual([-1990, 2]);
+  expect([ahead(), peers.of("p")?.incarnation]).toEqual([-1990, 2]);
 });

@@ -88,7 +88,7 @@ describe("a tombstone", () => {
       await cluster.await(cluster.node("n1").setMany(entries, 100));
       let before = 3000;
       let largest = 0;
-      const evictionsTold = (): number =>
+      const reportedEvictions = (): number =>
         cluster
           .node("n1")
           .getAuditLog({ type: "cache.cleanup.completed" })
@@ -99,7 +99,7 @@ describe("a tombstone", () => {
         largest = Math.max(largest, before - size);
         before = size;
         // However many steps it takes, each of them tells of what it has dropped.
-        expect(evictionsTold()).toBe(3000 - size);
+        expect(reportedEvictions()).toBe(3000 - size);
       }
       expect(sizes()).toEqual(Array(count).fill(0));
       expect(largest).toBeLessThanOrEqual(count * 512);

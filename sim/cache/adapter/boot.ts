@@ -47,13 +47,13 @@ type Ending = ReturnType<typeof createEnding>;
 export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts): SystemNode {
   const holdings = createHoldings(plan.network.duplicate > 0 ? 2 : 1);
   const machine = withProcessClock(env, plan, holdings);
-  const life = incarnationOf(machine, plan, policy);
-  const watches = watchIncarnation(life, holdings);
+  const incarnation = incarnationOf(machine, plan, policy);
+  const watches = watchIncarnation(incarnation, holdings);
   const { witness, journal } = watches;
   const ending = createEnding(machine, plan.cluster.transport === "connections");
   const files = sharedFiles(plan, machine);
-  const given = optionsOf(life, watches, ending, files);
-  const { options, contents } = withLargeStore(life, given, contentsOf(life, watches, ending, given));
+  const given = optionsOf(incarnation, watches, ending, files);
+  const { options, contents } = withLargeStore(incarnation, given, contentsOf(incarnation, watches, ending, given));
   const performerFor = createPerformers(machine, plan, policy, {
     // Other releases may know only those of the computer.
     files: machine.release === PRESENT ? files : null,
@@ -64,7 +64,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     return performerFor(cache);
   };
   // The node does not know this, but its memory is lost whether it finds out or not.
-  if (!life.isKept && machine.incarnation > 1 && policy.promisesUntil?.["memory-lost"] !== undefined) {
+  if (!incarnation.isKept && machine.incarnation > 1 && policy.promisesUntil?.["memory-lost"] !== undefined) {
     machine.hooks.sometimes("memory-lost");
   }
   if (isJoining(plan, policy)) {
@@ -81,29 +81,29 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     };
   }
   if (journal !== null) {
-    const requireAll = requireKept(machine, plan, life.graceMs);
+    const requireAll = requireKept(machine, plan, incarnation.graceMs);
     const performerAfter = (cache: Cache) => {
       // The node goes on, and the run breaks `no-unhandled-rejection`.
-      void requireAll(cache, life.nowMs());
+      void requireAll(cache, incarnation.nowMs());
       void journal.folder?.requireOwn();
       return performerOf(cache);
     };
     const open = (): Promise<Cache> => openFromDisk(journal.disk, machine.disk.number, options, starts);
     return lateNode(machine, plan, contents, performerAfter, () => journal.fullStarts?.tried(open) ?? open());
   }
-  const isToldNew = plan.thresholds?.["toldNew"] !== undefined && machine.incarnation === 1;
-  const cache = starts.createCache(isToldNew ? { ...options, start: "new" } : options);
+  const isStartedAsNew = plan.thresholds?.["toldNew"] !== undefined && machine.incarnation === 1;
+  const cache = starts.createCache(isStartedAsNew ? { ...options, start: "new" } : options);
   return nodeOf(plan, contents, () => cache, performerOf(cache));
 }
 
 function optionsOf(
-  life: Incarnation,
+  incarnation: Incarnation,
   watches: Watches,
   ending: Ending,
   files: ReturnType<typeof sharedFiles>,
 ): CacheOptions {
-  const { machine, plan, timing, ttlMode, hasNear } = life;
-  const { health, sizes, limits, eviction, parameters } = life.settings;
+  const { machine, plan, timing, ttlMode, hasNear } = incarnation;
+  const { health, sizes, limits, eviction, parameters } = incarnation.settings;
   const { clockSkewMs = 0, clockDriftPpm = 0 } = plan;
   const network = watches.witness?.listenTo(ending.network) ?? ending.network;
   return {
@@ -133,8 +133,8 @@ function optionsOf(
   };
 }
 
-function contentsOf(life: Incarnation, watches: Watches, ending: Ending, options: CacheOptions): Contents {
-  const { plan, policy, ttlMode, graceMs, nowMs } = life;
+function contentsOf(incarnation: Incarnation, watches: Watches, ending: Ending, options: CacheOptions): Contents {
+  const { plan, policy, ttlMode, graceMs, nowMs } = incarnation;
   const { changes, gauges, leftovers, cutOff } = watches;
   const fingerprintOf = policy.hasFixedOwners
     ? (record: CacheRecord) => fingerprint(record, ttlMode)
@@ -156,6 +156,6 @@ function contentsOf(life: Incarnation, watches: Watches, ending: Ending, options
 /** Reads the disk first, like a service does before it listens. */
 function openFromDisk(disk: Disk, number: number, options: CacheOptions, starts: Starts): Promise<Cache> {
   // Whoever replaces a disk knows that the last one had a journal.
-  const told = number === 1 ? {} : ({ start: "rejoin" } as const);
-  return starts.openCache({ durability: "journal", disk, ...options, ...told });
+  const start = number === 1 ? {} : ({ start: "rejoin" } as const);
+  return starts.openCache({ durability: "journal", disk, ...options, ...start });
 }

@@ -31,7 +31,7 @@ const TIMED = {
   update: ["cache.update.completed", "cache.update.error"],
 } as const;
 /** Kinds of failures that say how a client's operation has ended. */
-const TOLD_KINDS = ["unavailable", "indeterminate", "store-full"] as const;
+const ERROR_KINDS = ["unavailable", "indeterminate", "store-full"] as const;
 
 function isRead({ kind, expected = null }: Operation): boolean {
   return kind === "get" || (kind === "compareAndSet" && expected === null);
@@ -120,7 +120,7 @@ export function talliesOf(cache: Cache, { protocol }: Pick<Plan, "protocol"> = {
     const { count } = latencies?.[kind as keyof typeof TIMED] ?? { count: 0 };
     tallies.push({ name: `durations of "${kind}"`, count, entries });
   }
-  for (const kind of TOLD_KINDS) {
+  for (const kind of ERROR_KINDS) {
     // Other protocols have error codes of their own.
     if (failuresByKind === undefined || protocol !== undefined) break;
     // A load that is given up has not failed to read or write by then.

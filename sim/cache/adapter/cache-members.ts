@@ -51,9 +51,9 @@ export async function administer(
   if (change.add.length + change.drain.length + change.remove.length === 0) {
     return previous === null ? null : "under way";
   }
-  const expectTold = watch.expect(change.drain);
+  const expectReported = watch.expect(change.drain);
   try {
-    expectTold(await cache.changeMembers(change, { deadlineMs: Math.ceil(withinMs) }));
+    expectReported(await cache.changeMembers(change, { deadlineMs: Math.ceil(withinMs) }));
     return null;
   } catch (error) {
     return error instanceof Error ? error.message : String(error);

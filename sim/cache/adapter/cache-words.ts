@@ -12,14 +12,14 @@ type Data = Readonly<Record<string, unknown>>;
  * The rest of a sentence that begins with "n2 receives from n1" or "n2". Null for events that explain
  * nothing.
  */
-export function tellCache(told: Told): string | null {
-  const data: Data = typeof told.data === "object" && told.data !== null ? (told.data as Data) : {};
+export function describeCacheEvent(event: Told): string | null {
+  const data: Data = typeof event.data === "object" && event.data !== null ? (event.data as Data) : {};
   if (data["garbage"] !== undefined) return "a message that is too damaged to read";
-  const known: Readonly<Record<string, Words>> = told.kind === "message" ? MESSAGES : EVENTS;
+  const known: Readonly<Record<string, Words>> = event.kind === "message" ? MESSAGES : EVENTS;
   const type = String(data["type"]);
   const words = Object.hasOwn(known, type) ? known[type] : undefined;
   if (words !== undefined) return words(data);
-  return told.kind === "message" ? `a message "${type}"` : null;
+  return event.kind === "message" ? `a message "${type}"` : null;
 }
 
 type Words = (data: Data) => string | null;

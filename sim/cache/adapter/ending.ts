@@ -20,7 +20,7 @@ export function createEnding(machine: MachineEnv, hasConnections: boolean): Endi
   let sent = 0;
 
   /** The run then breaks `no-unhandled-rejection`. */
-  function tell(survived: string): void {
+  function report(survived: string): void {
     machine.journal({
       type: "ended",
       operation: null,
@@ -39,7 +39,7 @@ export function createEnding(machine: MachineEnv, hasConnections: boolean): Endi
         network.send(to, frame);
       },
       onFrame: (receive) => network.onFrame(receive),
-      onReset: (told) => network.onReset(told),
+      onReset: (callback) => network.onReset(callback),
     },
     async end(cache) {
       await cache.stop();
@@ -47,8 +47,8 @@ export function createEnding(machine: MachineEnv, hasConnections: boolean): Endi
       // Loaders of the program may need so long.
       await clock.sleep(ms(OTHER_THINGS_MS));
       const left = hasConnections ? 0 : timers.count();
-      if (left > 0) tell(`a cache had ${left} timers after it had been stopped`);
-      if (sent > 0) tell(`a cache sent ${sent} messages after it had been stopped`);
+      if (left > 0) report(`a cache had ${left} timers after it had been stopped`);
+      if (sent > 0) report(`a cache sent ${sent} messages after it had been stopped`);
     },
   };
 }

@@ -28,6 +28,6 @@ export function withInnerFrames(network: NetworkPort): NetworkPort {
     peers: network.peers,
     send: (to, frame) => network.send(to, frame),
     onFrame: (receive) => network.onFrame((from, frame) => receive(from, inChunk(frame))),
-    onReset: (told) => network.onReset(told),
+    onReset: (callback) => network.onReset(callback),
   };
 }

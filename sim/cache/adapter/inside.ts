@@ -25,10 +25,10 @@ export interface InsideSettings {
 
 export function insideOf(plan: Plan, machine: string): InsideSettings {
   const { detours = {}, clockDriftPpm = 0, cluster, faults, policy } = plan;
-  const card = policyNamed(policyName(policy));
-  const { health, sizes, limits, eviction, parameters } = settingsOf(plan, card);
-  const isRelative = cluster.ttlMode === "relative" && card?.ttlModes?.includes("relative") === true;
-  const hasNear = card !== undefined && usesNearCopies(plan, card);
+  const guarantees = policyNamed(policyName(policy));
+  const { health, sizes, limits, eviction, parameters } = settingsOf(plan, guarantees);
+  const isRelative = cluster.ttlMode === "relative" && guarantees?.ttlModes?.includes("relative") === true;
+  const hasNear = guarantees !== undefined && usesNearCopies(plan, guarantees);
   return {
     options: {
       policyOptions: parameters,
@@ -45,7 +45,7 @@ export function insideOf(plan: Plan, machine: string): InsideSettings {
       ...(fault.kind === "crash-point" && fault.machine === machine ? [fault.point] : []),
       ...(fault.when?.machine === machine ? (fault.when.reaches ?? []) : []),
     ]),
-    refusesApiOperations: hasApiOperations(plan) ? card === undefined || !findsAll(plan, card) : null,
+    refusesApiOperations: hasApiOperations(plan) ? guarantees === undefined || !findsAll(plan, guarantees) : null,
     needsFuzzEntry: needsFuzzEntry(plan),
   };
 }

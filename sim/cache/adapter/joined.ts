@@ -32,7 +32,7 @@ export function createRelay({ network: { self, peers } }: MachineEnv): Relay {
     },
     send: (to, frame) => transport?.send(to, frame),
     onFrame: (receive) => transport?.onFrame(receive),
-    onReset: (told) => transport?.onReset(told),
+    onReset: (callback) => transport?.onReset(callback),
   };
 }
 
@@ -106,7 +106,7 @@ export function join(
         ...transport,
         send: (to, frame) => relay.send(to, frame),
         onFrame: (receive) => relay.onFrame(receive),
-        onReset: (told) => relay.onReset(told),
+        onReset: (callback) => relay.onReset(callback),
       };
     },
   });

@@ -13,7 +13,7 @@ export function createLinks(machine: MachineEnv): NetworkPort {
   const { self, peers } = machine.network;
   const sockets = createSimulatedSockets(machine.sockets);
   let receive: (from: string, frame: Uint8Array) => void = () => {};
-  let tellReset: (peer: string) => void = () => {};
+  let notifyReset: (peer: string) => void = () => {};
 
   const mesh = createMesh(
     {
@@ -37,7 +37,7 @@ export function createLinks(machine: MachineEnv): NetworkPort {
       onNotice() {},
       onLinked() {},
       onUnlinked() {},
-      onGone: (node) => tellReset(node),
+      onGone: (node) => notifyReset(node),
       onProblem() {},
       onCalls() {},
     },
@@ -48,11 +48,11 @@ export function createLinks(machine: MachineEnv): NetworkPort {
     self,
     peers,
     send: (to, frame) => mesh.send(to, frame),
-    onFrame(told) {
-      receive = told;
+    onFrame(callback) {
+      receive = callback;
     },
-    onReset(told) {
-      tellReset = told;
+    onReset(callback) {
+      notifyReset = callback;
     },
   };
 }

@@ -132,10 +132,10 @@ function tapped(port: NetworkPort, note: (traffic: Traffic) => void): NetworkPor
         note({ kind: "arrival", peer, frame });
         receive(peer, frame);
       }),
-    onReset: (told) =>
+    onReset: (callback) =>
       port.onReset((peer) => {
         note({ kind: "reset", peer, frame: null });
-        told(peer);
+        callback(peer);
       }),
   };
 }

@@ -31,7 +31,7 @@ import type { CacheRequest } from "../workload/cache-request.ts";
 const LEAVE_MS = 3_600_000;
 const CHANGE_MS = 2500;
 
-type Tell = (message: FromInside) => void;
+type Send = (message: FromInside) => void;
 
 async function serve({ CACHE_SIM_LINK = "", CACHE_SIM_INSIDE = "" }: NodeJS.ProcessEnv): Promise<void> {
   const settings = JSON.parse(CACHE_SIM_INSIDE) as InsideSettings;
@@ -43,7 +43,7 @@ async function serve({ CACHE_SIM_LINK = "", CACHE_SIM_INSIDE = "" }: NodeJS.Proc
     else if (message.kind === "fail") cache?.background.fail(message.process);
     else if (message.kind === "perform") {
       const { id, request } = message;
-      void answerTo(request as CacheRequest, cache, settings, tell).then((answer) =>
+      void answerTo(request as CacheRequest, cache, settings, send).then((answer) =>
         tellMessage(socket, { kind: "answer", id, answer }),
       );
     } else if (message.kind === "remove") {
@@ -51,12 +51,12 @@ async function serve({ CACHE_SIM_LINK = "", CACHE_SIM_INSIDE = "" }: NodeJS.Proc
       void remove(members, cache).then((problem) => tellMessage(socket, { kind: "changed", id, problem }));
     }
   });
-  const tell: Tell = (message) => {
+  const send: Send = (message) => {
     tellMessage(socket, message);
     if (message.waits) readSync(GO_ON, Buffer.alloc(1));
   };
   await main(process, async (given, log, onProblem, { signal } = {}) => {
-    const further = { ...settings.options, ...hooksOf(settings, tell, () => isCalm), signal };
+    const further = { ...settings.options, ...hooksOf(settings, send, () => isCalm), signal };
     const node = await startNode(given, log, onProblem, further);
     ({ cache } = node);
     if (settings.refusesApiOperations !== null) answerPeers(cache, createSystemClock());
@@ -67,7 +67,7 @@ async function serve({ CACHE_SIM_LINK = "", CACHE_SIM_INSIDE = "" }: NodeJS.Proc
 
 function hooksOf(
   { awaited, detours, sizes }: InsideSettings,
-  tell: Tell,
+  send: Send,
   isCalm: () => boolean,
 ): Pick<FurtherOptions, "hooks" | "onEvent"> {
   const reached = new Set<string>();
@@ -77,11 +77,11 @@ function hooksOf(
       maybe: (detour) => !isCalm() && Math.random() < (detours[detour] ?? 0),
       sometimes(name) {
         const waits = awaited.includes(name);
-        if (waits || !reached.has(name)) tell({ kind: "hook", point: "probe", name, waits });
+        if (waits || !reached.has(name)) send({ kind: "hook", point: "probe", name, waits });
         reached.add(name);
       },
       crashpoint(name) {
-        if (awaited.includes(name)) tell({ kind: "hook", point: "crashpoint", name, waits: true });
+        if (awaited.includes(name)) send({ kind: "hook", point: "crashpoint", name, waits: true });
       },
     },
     onEvent(event) {
@@ -89,7 +89,7 @@ function hooksOf(
       const survived = mistakeIn(event);
       if (becomes === undefined && survived === undefined) return;
       const note = { type: event.type, operation: null, edge: null, data: event, becomes, survived };
-      tell({ kind: "note", note, waits: becomes !== undefined && awaited.includes(stateName(becomes)) });
+      send({ kind: "note", note, waits: becomes !== undefined && awaited.includes(stateName(becomes)) });
     },
   };
 }
@@ -99,7 +99,7 @@ async function answerTo(
   request: CacheRequest,
   cache: Cache | null,
   { options, refusesApiOperations }: InsideSettings,
-  tell: Tell,
+  send: Send,
 ): Promise<OperationAnswer> {
   const isApiOperation = request.kind === "call";
   if (cache === null || (isApiOperation && refusesApiOperations === null))
@@ -125,7 +125,7 @@ async function answerTo(
     // An answer of the cache was wrong.
     const survived = `an operation threw ${String(error)}`;
     const note = { type: "mistake", operation: null, edge: null, data: {}, survived };
-    tell({ kind: "note", note, waits: false });
+    send({ kind: "note", note, waits: false });
     return { result: "indeterminate", error: survived };
   }
 }

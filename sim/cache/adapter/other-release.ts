@@ -14,7 +14,7 @@ export interface Starts {
 }
 
 /** The most incarnations that may begin within a millisecond. */
-const LIVES_PER_MS = 1024;
+const INCARNATIONS_PER_MS = 1024;
 
 interface Exports extends Starts {
   readonly CacheError: typeof CacheError;
@@ -32,20 +32,20 @@ export type StartsOn = (machine: Pick<MachineEnv, "incarnation" | "clock">) => S
  * @param findsOut whether a node without a journal finds out by itself
  */
 export function amongReleases({ createCache, openCache }: Starts, findsOut: boolean): StartsOn {
-  return ({ clock, incarnation: life }) => {
-    const nextLife = (): number => Math.trunc(clock.now().wallMs) * LIVES_PER_MS;
+  return ({ clock, incarnation }) => {
+    const nextIncarnation = (): number => Math.trunc(clock.now().wallMs) * INCARNATIONS_PER_MS;
     return {
       createCache: (options) =>
-        findsOut || life === 1
+        findsOut || incarnation === 1
           ? createCache(options)
-          : createCache({ ...options, start: "rejoin", incarnation: nextLife() }),
+          : createCache({ ...options, start: "rejoin", incarnation: nextIncarnation() }),
       async openCache(options) {
         try {
           return await openCache({ ...options, incarnation: undefined });
         } catch (error) {
           if (!(error instanceof CacheError)) throw error;
           // There is no journal, or it has lost the number.
-          return openCache({ ...options, incarnation: nextLife() });
+          return openCache({ ...options, incarnation: nextIncarnation() });
         }
       },
     };

@@ -57,16 +57,16 @@ function createProcessClock(
     turnMs: 0,
     atOnce,
   };
-  const tell = (mistake: string): void => machine.journal(mistakeNote(mistake));
+  const report = (mistake: string): void => machine.journal(mistakeNote(mistake));
 
   return createSystemClock({
     time,
     standsStill: true,
     emit(event) {
       if (event.type === "time:interval:error") {
-        tell(`a timer called back, which threw ${String(event.error)}`);
+        report(`a timer called back, which threw ${String(event.error)}`);
       } else if (event.type === "time:sleep:end" && event.actualMs < event.durationMs - ROUNDING_MS) {
-        tell(`a sleep of ${event.durationMs} ms was over after ${event.actualMs} ms`);
+        report(`a sleep of ${event.durationMs} ms was over after ${event.actualMs} ms`);
       }
     },
   });

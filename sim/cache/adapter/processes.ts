@@ -49,25 +49,25 @@ export const cachePrograms: Programs = {
     const input = { ...(operation.input as object), ttlMs: Math.max(1, Math.round(ttlMs)) };
     return { ...operation, input };
   },
-  async start(life, plan) {
+  async start(incarnation, plan) {
     const { replication, durability, zones = {} } = plan.cluster;
     const members = membersAtFirst(plan);
-    const { machine } = life;
-    const clusterPort = await life.port("cluster");
+    const { machine } = incarnation;
+    const clusterPort = await incarnation.port("cluster");
     const zone = Object.keys(zones).find((name) => zones[name]?.includes(machine) === true);
     const settings: Readonly<Record<string, string | number | undefined>> = {
       name: machine,
-      port: await life.port("clients"),
-      "http-port": await life.port("http"),
+      port: await incarnation.port("clients"),
+      "http-port": await incarnation.port("http"),
       listen: `127.0.0.1:${clusterPort}`,
       advertise: `${machine}:${CLUSTER_PORT}`,
       members: members.map((name) => `${name}:${CLUSTER_PORT}`).join(),
-      proxy: life.proxy,
+      proxy: incarnation.proxy,
       secret: SECRET,
       expect: members.length,
       replication,
       policy: plan.policy,
-      journal: durability === "journal" ? join(life.folder, "journal") : undefined,
+      journal: durability === "journal" ? join(incarnation.folder, "journal") : undefined,
       zone,
       log: "text",
     };
@@ -79,23 +79,23 @@ export const cachePrograms: Programs = {
       args: [fileURLToPath(builtModule("cache-node")), ...flags],
       env: {
         ...withoutSettings(),
-        CACHE_SIM_LINK: life.link.address,
+        CACHE_SIM_LINK: incarnation.link.address,
         CACHE_SIM_INSIDE: JSON.stringify(insideOf(plan, machine)),
       },
       listens: { [CLUSTER_PORT]: clusterPort },
     };
   },
-  async isReady(life) {
+  async isReady(incarnation) {
     const { isAnswering } = await import("./real-clients.ts");
-    return isAnswering(await life.port("clients"));
+    return isAnswering(await incarnation.port("clients"));
   },
   /** Clients use Redis, or embed the cache if the plan asks for more. A version of one is none of the other. */
-  async clients(life, { operations, policy }) {
+  async clients(incarnation, { operations, policy }) {
     const known = ofRedis(policy);
-    if (!operations.every(({ f }) => known.includes(f))) return life.link.perform;
+    if (!operations.every(({ f }) => known.includes(f))) return incarnation.link.perform;
     // Loaded late, because simulated runs need no real sockets.
     const { createRealClients } = await import("./real-clients.ts");
-    return createRealClients(await life.port("clients"));
+    return createRealClients(await incarnation.port("clients"));
   },
 };
 

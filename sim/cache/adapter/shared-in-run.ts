@@ -7,7 +7,7 @@ export type SharedInRun<Shared> = (plan: Plan, machine: Pick<MachineEnv, "id" | 
 
 interface Run<Shared> {
   /** The latest incarnation of each machine. */
-  readonly lives: Map<string, number>;
+  readonly incarnations: Map<string, number>;
   readonly shared: Shared;
 }
 
@@ -17,11 +17,11 @@ export function sharedInRun<Shared>(create: (plan: Plan) => Shared): SharedInRun
   return (plan, { id, incarnation }) => {
     let run = latest.get(plan);
     // The same plan may have run before. The first incarnations of its machines may have had another release.
-    if (run === undefined || incarnation <= (run.lives.get(id) ?? 0)) {
-      run = { lives: new Map(), shared: create(plan) };
+    if (run === undefined || incarnation <= (run.incarnations.get(id) ?? 0)) {
+      run = { incarnations: new Map(), shared: create(plan) };
       latest = new WeakMap([[plan, run]]);
     }
-    run.lives.set(id, incarnation);
+    run.incarnations.set(id, incarnation);
     return run.shared;
   };
 }

@@ -22,9 +22,9 @@ export function usesNearCopies({ operations }: Plan, { acknowledgedBy }: Policy)
 }
 
 /** Whether near copies can be judged: what was replaced must not come back, at least until the policy is excused. */
-export function promisesNearCopies(plan: Plan, card: Policy): boolean {
+export function promisesNearCopies(plan: Plan, guarantees: Policy): boolean {
   return (
-    usesNearCopies(plan, card) && (isRegular(plan, card) || promisedUntil(card).includes("linearizable"))
+    usesNearCopies(plan, guarantees) && (isRegular(plan, guarantees) || promisedUntil(guarantees).includes("linearizable"))
   );
 }
 
@@ -44,17 +44,17 @@ export function isCalmAt(plan: Plan, nowMs: number): boolean {
 }
 
 /** Whether a read finds every write that was confirmed before, whatever happens. */
-export function findsAll(plan: Plan, card: Policy): boolean {
+export function findsAll(plan: Plan, guarantees: Policy): boolean {
   const isUndisturbed = plan.faults.length === 0 && plan.changes === undefined;
-  const isPromised = isUndisturbed && promisedUntil(card).includes("linearizable");
-  return (isPromised || isRegular(plan, card)) && !evicts(plan);
+  const isPromised = isUndisturbed && promisedUntil(guarantees).includes("linearizable");
+  return (isPromised || isRegular(plan, guarantees)) && !evicts(plan);
 }
 
 /** Whether no read finds anything older than what was confirmed before, whatever happens. */
-export function isRegular({ policy, cluster }: Plan, card: Policy): boolean {
+export function isRegular({ policy, cluster }: Plan, guarantees: Policy): boolean {
   return promisesOf(
-    card,
-    parsePolicy(policy, card.parameters)?.parameters ?? {},
+    guarantees,
+    parsePolicy(policy, guarantees.parameters)?.parameters ?? {},
     cluster.replication,
   ).includes("regular");
 }

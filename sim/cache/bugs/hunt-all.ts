@@ -51,7 +51,7 @@ export async function huntAll(options: HuntAllOptions): Promise<readonly BugRepo
   });
   const left = tasks.values();
   let done = 0;
-  let told = 0;
+  let reportedCount = 0;
 
   const isComplete = (row: Row | undefined): row is Row =>
     row !== undefined && reportOf(row).hunts.length === ranges;
@@ -63,7 +63,7 @@ export async function huntAll(options: HuntAllOptions): Promise<readonly BugRepo
       const scenario = { ...scenarioOf(bug), ...(strategy !== undefined && { strategy }) };
       row.hunts[range] = await hunters.hunt({ bug: bug.name, scenario, seeds: rangeOf(range, seedsMax) });
       options.onHunt?.(++done, tasks.length);
-      for (let next = rows[told]; isComplete(next); next = rows[++told]) options.onBug?.(reportOf(next));
+      for (let next = rows[reportedCount]; isComplete(next); next = rows[++reportedCount]) options.onBug?.(reportOf(next));
     }
   }
 

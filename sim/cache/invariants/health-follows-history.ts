@@ -39,22 +39,22 @@ export const healthFollowsHistory: Invariant = {
   check: ({ health = [], plan }) => {
     const thresholds = { ...USUAL, ...plan.thresholds };
     const mayForget = movesMachines(plan);
-    return health.flatMap((life) => checkLife(life, thresholds, mayForget));
+    return health.flatMap((incarnation) => checkIncarnation(incarnation, thresholds, mayForget));
   },
 };
 
-function checkLife(life: HealthLife, thresholds: Thresholds, mayForget: boolean): Violation[] {
+function checkIncarnation(incarnation: HealthLife, thresholds: Thresholds, mayForget: boolean): Violation[] {
   const byPeer = new Map<string, HealthNote[]>();
-  for (const note of life.notes) {
+  for (const note of incarnation.notes) {
     const notes = byPeer.get(note.peer);
     if (notes === undefined) byPeer.set(note.peer, [note]);
     else notes.push(note);
   }
-  return [...byPeer].flatMap(([peer, notes]) => checkPeer(life, peer, notes, thresholds, mayForget) ?? []);
+  return [...byPeer].flatMap(([peer, notes]) => checkPeer(incarnation, peer, notes, thresholds, mayForget) ?? []);
 }
 
 function checkPeer(
-  life: HealthLife,
+  incarnation: HealthLife,
   peer: string,
   notes: readonly HealthNote[],
   thresholds: Thresholds,
@@ -67,7 +67,7 @@ function checkPeer(
       next(opinion, note.latencyMs, thresholds),
     );
     const right = possible.filter(({ status, meanMs }) => status === note.status && meanMs === note.meanMs);
-    if (right.length === 0) return describe(life, peer, notes.slice(0, index + 1), possible[0] as Opinion);
+    if (right.length === 0) return describe(incarnation, peer, notes.slice(0, index + 1), possible[0] as Opinion);
     opinions = mayForget ? withoutEqual(right) : right;
   }
   return null;

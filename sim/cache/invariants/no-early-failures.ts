@@ -30,7 +30,7 @@ export const noEarlyFailures: Invariant = {
     // A policy that does not say how long it needs does not say how long it waits either.
     if (roundTrips === undefined || plan.protocol !== undefined || mayBeFull(plan)) return [];
     const early = history
-      .filter((operation) => isGivenUpEarly(operation, run) && !wasToldToEnd(operation, run))
+      .filter((operation) => isGivenUpEarly(operation, run) && !wasAskedToEnd(operation, run))
       .sort(compareByTime);
     const [first] = early;
     if (first === undefined) return [];
@@ -57,11 +57,11 @@ function isGivenUpEarly(
 }
 
 /** Whether the machine was told to end: its cache then ends what is under way, and the program follows soon. */
-function wasToldToEnd({ machine, returnUs }: Operation, { plan, crashedAtUs }: RunRecord): boolean {
+function wasAskedToEnd({ machine, returnUs }: Operation, { plan, crashedAtUs }: RunRecord): boolean {
   const graceMs = plan.faults.map((fault) => (fault.kind === "rolling-restart" ? (fault.graceMs ?? 0) : 0));
   const graceUs = 1000 * Math.max(0, ...graceMs);
   return [...crashedAtUs].some(
-    ([life, atUs]) => life.startsWith(`${machine}@`) && atUs >= returnUs && atUs <= returnUs + graceUs,
+    ([incarnation, atUs]) => incarnation.startsWith(`${machine}@`) && atUs >= returnUs && atUs <= returnUs + graceUs,
   );
 }
 

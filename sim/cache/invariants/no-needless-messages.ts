@@ -66,5 +66,5 @@ export const noNeedlessMessages: Invariant = {
 
 /** How many other machines own the key; null if that is not known. */
 function othersOf({ key, machine }: Operation, { owners }: RunRecord): number | null {
-  return owners(key)?.filter((owner) => owner !== machine).length ?? null;
+  return owners(key)?.filter((replica) => replica !== machine).length ?? null;
 }

@@ -8,7 +8,7 @@ import { evicts, parametersOf, refuses } from "../adapter/cache-settings.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 
 /** The incarnations of all nodes, with what they hold or held. */
-const livesIn = sharedInRun((): Pick<PolicyKit, "state" | "membership">[] => []);
+const incarnationsIn = sharedInRun((): Pick<PolicyKit, "state" | "membership">[] => []);
 
 /**
  * The same policy, which reports a write that fewer owners store than `acknowledgedBy` says. Near copies rely on that number: they
@@ -18,21 +18,21 @@ export function countingHolders(
   policy: Policy,
   machine: Pick<MachineEnv, "id" | "incarnation">,
   plan: Plan,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): Policy {
   const { replication } = plan.cluster;
   const needed = policy.acknowledgedBy?.(replication, parametersOf(plan, policy.parameters) ?? {}) ?? 0;
   // Owners change, or forget what they have stored. Those of other releases do not tell what they hold.
   const isStored = plan.changes === undefined && !evicts(plan) && !refuses(plan);
   if (needed === 0 || !isStored || plan.releases !== undefined) return policy;
-  const lives = livesIn(plan, machine);
+  const incarnations = incarnationsIn(plan, machine);
   // Clients may have clusters of their own, with nodes of the same names.
   const keys = new Set(plan.operations.map(({ key }) => key));
   return {
     ...policy,
     create(kit) {
       const node = policy.create(kit);
-      lives.push(kit);
+      incarnations.push(kit);
       return {
         ...node,
         set(operation, value, ttlMs) {
@@ -41,10 +41,10 @@ export function countingHolders(
           if (!keys.has(operation.key)) return setting;
           setting.then(
             () => {
-              if (lives.some(({ membership }) => membership.isFlushed(operation.key, epoch))) return;
-              const count = holdersOf(lives, operation, value);
+              if (incarnations.some(({ membership }) => membership.isFlushed(operation.key, epoch))) return;
+              const count = holdersOf(incarnations, operation, value);
               if (count === null || count >= needed) return;
-              tell(
+              report(
                 `${kit.self} confirmed a write of "${operation.key}" that ${count} of ${needed} owners store`,
               );
             },
@@ -59,11 +59,11 @@ export function countingHolders(
 
 /** How many nodes hold this value, or something newer. Null if none has the value any more. */
 function holdersOf(
-  lives: readonly Pick<PolicyKit, "state">[],
+  incarnations: readonly Pick<PolicyKit, "state">[],
   { key }: Pick<Operation, "key">,
   value: string,
 ): number | null {
-  const records = lives.flatMap(({ state }) => state.deref().records.get(key) ?? []);
+  const records = incarnations.flatMap(({ state }) => state.deref().records.get(key) ?? []);
   // A touch has given it a newer version on some of them.
   const [oldest] = records
     .filter((record) => record.value === value)

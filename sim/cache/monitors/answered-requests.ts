@@ -18,9 +18,9 @@ export function createAnswerWatch(self: string): AnswerWatch {
   const asked = new Map<string, Map<number, Set<number>>>();
   return {
     heard(peer, { incarnation, request }) {
-      const lives = asked.get(peer) ?? new Map<number, Set<number>>();
-      const requests = lives.get(incarnation) ?? new Set<number>();
-      asked.set(peer, lives.set(incarnation, requests.add(request)));
+      const incarnations = asked.get(peer) ?? new Map<number, Set<number>>();
+      const requests = incarnations.get(incarnation) ?? new Set<number>();
+      asked.set(peer, incarnations.set(incarnation, requests.add(request)));
     },
     answers(peer, { type, requester, request }) {
       if (request === UNASKED || asked.get(peer)?.get(requester)?.has(request) === true) return null;

@@ -9,15 +9,15 @@ export interface AuditTail {
 
 /** @param entriesMax how many entries the node keeps: the last ones */
 export function createAuditTail(entriesMax: number): AuditTail {
-  let told: CacheEvent[] = [];
+  let reported: CacheEvent[] = [];
   return {
     note(event) {
-      told.push(event);
+      reported.push(event);
       // Not every time, as that would take longer than the log itself.
-      if (told.length >= 2 * entriesMax) told = told.slice(-entriesMax);
+      if (reported.length >= 2 * entriesMax) reported = reported.slice(-entriesMax);
     },
     gauge(cache) {
-      const last = told.slice(-entriesMax);
+      const last = reported.slice(-entriesMax);
       const kept = cache.getAuditLog();
       const wrong = last.filter(
         ({ type, operation }, place) => kept[place]?.type !== type || kept[place].operation !== operation,

@@ -28,26 +28,26 @@ export interface Backing {
   /** Until when the node may serve its copy of the key, by its monotonic clock. Infinity if nobody else needs to agree. */
   untilMs(key: string): number;
   /** The owners whose word still counts for the copy, and how much each has told. */
-  reliedOn(key: string): ReadonlyMap<string, Told>;
+  reliedOn(key: string): ReadonlyMap<string, Position>;
 }
 
 /** How much an owner has told, by its own count. */
-export interface Told {
+export interface Position {
   /** The incarnation of the owner, and the number of the channel in it. */
   readonly life: number;
   readonly channel: number;
   readonly sequence: number;
 }
 
-interface Owner {
+interface Replica {
   /** When it was asked a question that it has answered, the latest. */
   askedMs: number;
-  latest: Told | null;
+  latest: Position | null;
   /**
    * The same without answers that the node may not have waited for any more. On a network that changes the order of messages, such an
    * answer may come before what was told earlier.
    */
-  latestHeard: Told | null;
+  latestHeard: Position | null;
   /** What has arrived of the things that it tells without being asked. */
   readonly heard: Set<string>;
 }
@@ -58,7 +58,7 @@ interface Watch {
   readonly atMs: number;
   readonly asked: Set<string>;
   /** Those that agreed, and how much each had told by then. */
-  readonly backed: Map<string, Told>;
+  readonly backed: Map<string, Position>;
 }
 
 /** @param onWatch told when the node asks an owner to back a copy */
@@ -71,7 +71,7 @@ export function createBacking(
   const needed = replication - holders + 1;
   /** The node gives up a round of questions when the next one begins. */
   const roundMs = Math.floor(staleMsMax / 3);
-  const owners = new Map<string, Owner>();
+  const replicas = new Map<string, Replica>();
   const watches = new Map<string, Watch>();
   /** By the number of a request. */
   const watched = new Map<number, Watch>();
@@ -89,35 +89,35 @@ export function createBacking(
     watches.set(key, watch);
   }
 
-  function noteTold(from: string, told: Told, askedMs: number, isHeard: boolean): Owner {
-    const owner = owners.get(from) ?? { askedMs, latest: null, latestHeard: null, heard: new Set() };
-    owners.set(from, owner);
-    owner.askedMs = Math.max(owner.askedMs, askedMs);
-    owner.latest = laterOf(told, owner.latest);
-    if (isHeard) owner.latestHeard = laterOf(told, owner.latestHeard);
-    return owner;
+  function notePosition(from: string, position: Position, askedMs: number, isHeard: boolean): Replica {
+    const replica = replicas.get(from) ?? { askedMs, latest: null, latestHeard: null, heard: new Set() };
+    replicas.set(from, replica);
+    replica.askedMs = Math.max(replica.askedMs, askedMs);
+    replica.latest = laterOf(position, replica.latest);
+    if (isHeard) replica.latestHeard = laterOf(position, replica.latestHeard);
+    return replica;
   }
 
   function noteArrived(from: string, message: Message): void {
     if (message.type !== "watch-reply" && message.type !== "renew-reply" && message.type !== "invalidate")
       return;
-    const told = { life: message.incarnation, channel: message.channel, sequence: message.sequence };
+    const position = { life: message.incarnation, channel: message.channel, sequence: message.sequence };
     if (message.type === "invalidate") {
-      noteTold(from, told, Number.NEGATIVE_INFINITY, true).heard.add(nameOf(told));
+      notePosition(from, position, Number.NEGATIVE_INFINITY, true).heard.add(nameOf(position));
       return;
     }
     const watch = message.type === "watch-reply" ? watched.get(message.request) : undefined;
     const askedMs = watch?.atMs ?? renewedMs.get(message.request);
     // Perhaps a former incarnation has asked.
     if (askedMs === undefined) return;
-    noteTold(from, told, askedMs, watch === undefined && clock.now().monoMs - askedMs < roundMs);
+    notePosition(from, position, askedMs, watch === undefined && clock.now().monoMs - askedMs < roundMs);
     if (message.type === "watch-reply" && message.isWatched && watch?.backed.has(from) === false) {
-      watch.backed.set(from, told);
+      watch.backed.set(from, position);
     }
   }
 
   /** Whether the node has heard of everything that the owner has told since it agreed, up to the latest. */
-  function hasHeardAll(heard: ReadonlySet<string>, since: Told, latest: Told | null): boolean {
+  function hasHeardAll(heard: ReadonlySet<string>, since: Position, latest: Position | null): boolean {
     if (latest === null || !isLater(latest, since)) return true;
     if (latest.life !== since.life || latest.channel !== since.channel) return false;
     for (let sequence = since.sequence + 1; sequence <= latest.sequence; sequence++) {
@@ -140,25 +140,25 @@ export function createBacking(
             read(frame, (message) => noteArrived(from, message));
             receive(from, frame);
           }),
-        onReset: (told) => network.onReset(told),
+        onReset: (callback) => network.onReset(callback),
       };
     },
     reliedOn(key) {
-      const told = new Map<string, Told>();
+      const positions = new Map<string, Position>();
       for (const [name, since] of watches.get(key)?.backed ?? []) {
-        const owner = owners.get(name);
-        if (owner?.latest && hasHeardAll(owner.heard, since, owner.latest)) told.set(name, owner.latest);
+        const replica = replicas.get(name);
+        if (replica?.latest && hasHeardAll(replica.heard, since, replica.latest)) positions.set(name, replica.latest);
       }
-      return told;
+      return positions;
     },
     untilMs(key) {
       const watch = watches.get(key);
       // The only owner asks nobody when it makes a copy.
       if (watch === undefined || replication === 1) return Number.POSITIVE_INFINITY;
       const ends = [...watch.backed].flatMap(([name, since]) => {
-        const owner = owners.get(name);
-        const isBacked = owner !== undefined && hasHeardAll(owner.heard, since, owner.latestHeard);
-        return isBacked ? [owner.askedMs + staleMsMax] : [];
+        const replica = replicas.get(name);
+        const isBacked = replica !== undefined && hasHeardAll(replica.heard, since, replica.latestHeard);
+        return isBacked ? [replica.askedMs + staleMsMax] : [];
       });
       if (watch.asked.size < replication) ends.push(Number.POSITIVE_INFINITY);
       return ends.sort((a, b) => b - a)[needed - 1] ?? 0;
@@ -178,14 +178,14 @@ function read(frame: Uint8Array, take: (message: Message) => void): void {
   take(message);
 }
 
-function isLater(a: Told, b: Told): boolean {
+function isLater(a: Position, b: Position): boolean {
   return a.life - b.life > 0 || (a.life === b.life && (a.channel - b.channel || a.sequence - b.sequence) > 0);
 }
 
-function laterOf(told: Told, latest: Told | null): Told {
-  return latest === null || isLater(told, latest) ? told : latest;
+function laterOf(position: Position, latest: Position | null): Position {
+  return latest === null || isLater(position, latest) ? position : latest;
 }
 
-function nameOf({ life, channel, sequence }: Told): string {
+function nameOf({ life, channel, sequence }: Position): string {
   return `${life} ${channel} ${sequence}`;
 }

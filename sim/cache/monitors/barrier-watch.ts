@@ -19,7 +19,7 @@ export function noteBarrier(
   const last = barriers.get(link);
   if (last?.incarnation === incarnation && last.request > request) return;
   if (last !== undefined && last.incarnation > incarnation) return;
-  barriers.set(link, { incarnation, request, isTold: body !== null });
+  barriers.set(link, { incarnation, request, isReported: body !== null });
 }
 
 /** The node that runs a barrier is a replica too: it must not take what it tells others to drop. Returns what is wrong, if anything. */
@@ -43,11 +43,11 @@ export function exemptsItself({ nodes }: ClusterView, peer: string, heard: Reque
 /** The node has passed a barrier. Returns what is wrong, if anything. */
 export function passedTooEarly({ barriers }: ClusterView, self: SeenNode): string | null {
   const own = ask(self, ({ standing }) => standing?.());
-  const untold = own?.others.find((id) => {
+  const unreported = own?.others.find((id) => {
     const last = barriers.get(`${self.id} ${id}`);
-    return last?.incarnation === own.incarnation && !last.isTold;
+    return last?.incarnation === own.incarnation && !last.isReported;
   });
-  return untold === undefined
+  return unreported === undefined
     ? null
-    : `${self.id} forgets records early, and has not told ${untold} which requests are over`;
+    : `${self.id} forgets records early, and has not told ${unreported} which requests are over`;
 }

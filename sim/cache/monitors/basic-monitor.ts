@@ -25,13 +25,13 @@ export function createBasicMonitor(machine: MachineEnv, plan: Plan, options: Mon
   /** These keys are checked at the node's next event, when its store is no longer in the middle of a change. */
   const dropped: string[] = [];
 
-  function tell(contradiction: string | null): void {
+  function report(contradiction: string | null): void {
     if (contradiction !== null) machine.journal(contradictionNote(contradiction));
   }
 
   function lookAtAllKeys(): void {
     for (const key of view.confirmed.keys()) {
-      tell(missedWrite(view, key, readers) ?? (recoversAll ? votesTooEarly(view, key) : null));
+      report(missedWrite(view, key, readers) ?? (recoversAll ? votesTooEarly(view, key) : null));
     }
   }
 
@@ -39,18 +39,18 @@ export function createBasicMonitor(machine: MachineEnv, plan: Plan, options: Mon
   function lookAtRead(key: string, version: string): void {
     const newest = view.confirmed.get(key)?.record;
     if (newest === undefined || formatVersion(newest.version) !== version) {
-      tell(missedRead(view, key, version, readers));
+      report(missedRead(view, key, version, readers));
     }
   }
 
   return {
     end,
     note(event) {
-      while (dropped.length > 0) tell(missedWrite(view, dropped.pop() as string, readers));
+      while (dropped.length > 0) report(missedWrite(view, dropped.pop() as string, readers));
       if (event.type === "cache.get.hit") {
         if (writesBack && event.version !== null) lookAtRead(event.key, event.version);
       } else if (event.type === "cache.membership.changed") lookAtAllKeys();
-      else tell(failedByItself(event));
+      else report(failedByItself(event));
     },
     reached(probe) {
       if (probe === "caught-up") lookAtAllKeys();
@@ -62,11 +62,11 @@ export function createBasicMonitor(machine: MachineEnv, plan: Plan, options: Mon
       },
       confirmed(record) {
         noteConfirmed(view, record, machine.trueUs());
-        tell(missedWrite(view, record.key, readers));
+        report(missedWrite(view, record.key, readers));
       },
       changed(before, after) {
         if (before === undefined || after !== undefined) return;
-        tell(forgottenTooEarly(view, self, before));
+        report(forgottenTooEarly(view, self, before));
         dropped.push(before.key);
       },
       compares: () => ignore,

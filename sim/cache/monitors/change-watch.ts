@@ -34,7 +34,7 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
   const stableEpochs = stableEpochsOf(plan, machine);
   const changes = (plan.changes ?? []).map(changeOf);
 
-  function tell(contradiction: string): void {
+  function report(contradiction: string): void {
     machine.journal(contradictionNote(contradiction));
   }
 
@@ -49,7 +49,7 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
       const gone = previous.filter((id) => !members.includes(id));
       if (come.length + gone.length === 0) {
         const isFlush = plan.protocol === "flushes" && stableEpochs.has(epoch + 1 - FLUSH_EPOCHS);
-        if (!isFlush) tell(`the members have agreed in epoch ${epoch} to change nothing`);
+        if (!isFlush) report(`the members have agreed in epoch ${epoch} to change nothing`);
         return;
       }
       if (!isByOperators) return;
@@ -59,7 +59,7 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
       });
       if (isWanted) return;
       const what = [...come.map((id) => `add ${id}`), ...gone.map((id) => `remove ${id}`)].join(", ");
-      tell(`the members have agreed in epoch ${epoch} to ${what}, and no operator has asked for that`);
+      report(`the members have agreed in epoch ${epoch} to ${what}, and no operator has asked for that`);
     },
     expect(drained) {
       const before = new Map(caches);
@@ -73,7 +73,7 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
           return known.epoch < epoch && hasPart(known, id);
         });
         if (behind.length === 0) return;
-        tell(`a change was reported as made, and ${behind.join(", ")} had not heard of it`);
+        report(`a change was reported as made, and ${behind.join(", ")} had not heard of it`);
       };
     },
   };

@@ -46,7 +46,7 @@ export interface ClusterView {
   /** By sender and receiver: the latest request of a barrier that has arrived, in any incarnation of the receiver. */
   readonly barriers: Map<
     string,
-    { readonly incarnation: number; readonly request: number; readonly isTold: boolean }
+    { readonly incarnation: number; readonly request: number; readonly isReported: boolean }
   >;
   /** By token and key: a lock as its owners keep it, and when the first of them did. Some were only proposed. */
   readonly locks: Map<string, { readonly text: string; readonly atUs: number }>;
@@ -75,7 +75,7 @@ export const createView = (): ClusterView => ({
 export const viewOf = sharedInRun(createView);
 
 /** By machine: in which configuration its last incarnation ended, and the number of the disk that it had. */
-const lastLivesOf = sharedInRun(() => new Map<string, { readonly epoch: number; readonly disk: number }>());
+const lastIncarnationsOf = sharedInRun(() => new Map<string, { readonly epoch: number; readonly disk: number }>());
 
 /** Adds a new incarnation to the view. Call `end` when it is over. @param isKept whether the node has a write-ahead log */
 export function enterView(
@@ -86,8 +86,8 @@ export function enterView(
   backing: Backing | null,
 ): { readonly self: SeenNode; readonly end: () => void } {
   const { id, clock } = machine;
-  const lastLives = lastLivesOf(plan, machine);
-  const last = lastLives.get(id);
+  const lastIncarnations = lastIncarnationsOf(plan, machine);
+  const last = lastIncarnations.get(id);
   const isEmpty = last !== undefined && !(isKept && last.disk === machine.disk.number);
   const emptied = isEmpty ? { atUs: machine.trueUs(), epoch: last.epoch } : undefined;
   const self: SeenNode = { id, insights: [], clock, backing, isUp: true, emptied };
@@ -97,7 +97,7 @@ export function enterView(
     end() {
       self.isUp = false;
       const present = ask(self, ({ standing }) => standing?.());
-      if (present !== null) lastLives.set(id, { epoch: present.epoch, disk: machine.disk.number });
+      if (present !== null) lastIncarnations.set(id, { epoch: present.epoch, disk: machine.disk.number });
       view.endedUs.set(id, machine.trueUs());
       if (!isKept) view.nodes.delete(id);
     },

@@ -40,7 +40,7 @@ export function createComparisonWatch(view: ClusterView, self: SeenNode): Compar
     if (own === null || present === null) return null;
     const isShared = (key: string): boolean => {
       const vote = ask(self, ({ voteOn }) => voteOn?.(key)) ?? ask(other, ({ voteOn }) => voteOn?.(key));
-      return vote !== null && [self.id, other.id].every((owner) => vote.owners.nodes.includes(owner));
+      return vote !== null && [self.id, other.id].every((replica) => vote.owners.nodes.includes(replica));
     };
     const orderOf = (key: string): number =>
       compareMaybeVersions(own.get(key)?.version ?? null, before.get(key)?.version ?? null);

@@ -76,7 +76,7 @@ export function createEvictionWatch(
       confirmed: (record) => witness?.confirmed(record),
       compares: (peer) => witness?.compares(peer) ?? (() => {}),
       takesOver: (peer, goesOn) => witness?.takesOver(peer, goesOn) ?? (() => {}),
-      heard: (...told) => witness?.heard?.(...told),
+      heard: (...reported) => witness?.heard?.(...reported),
       answers: (peer, reply) => witness?.answers?.(peer, reply),
       ignored: (peer, request) => witness?.ignored(peer, request),
       spared: (asked, others) => witness?.spared(asked, others),

@@ -35,16 +35,16 @@ export function watchFailovers(
   stateOf: StateOf,
 ): FailoverWatch {
   const { takeovers, states } = sharedBy(plan, { id, incarnation });
-  const told = new Set<string>();
-  const hasSameOwners = plan.changes === undefined;
+  const reported = new Set<string>();
+  const hasSameReplicas = plan.changes === undefined;
   // What is on its way to a disk is held later. And whoever was no owner before has nobody's word.
-  const isSimple = hasSameOwners && plan.cluster.durability !== "journal";
+  const isSimple = hasSameReplicas && plan.cluster.durability !== "journal";
   let isHandedOver = false;
   states.set(id, stateOf);
 
   function isAgain(event: string): boolean {
-    const { size } = told;
-    return told.add(event).size === size;
+    const { size } = reported;
+    return reported.add(event).size === size;
   }
 
   /** All owners have said what they hold, and follow nobody before this primary. So it holds the newest. */
@@ -74,13 +74,13 @@ export function watchFailovers(
       const before = takeovers.get(place);
       takeovers.set(place, { node: id, base: held });
       // The epochs of an owner depend on who the others are.
-      if (before !== undefined && before.node !== id && hasSameOwners) {
+      if (before !== undefined && before.node !== id && hasSameReplicas) {
         return `${before.node} and ${id} both took "${key}" over in epoch ${epoch}`;
       }
       return isHandedOver && isSimple ? missedBy(held, key, epoch) : null;
     }
     const takeover = takeovers.get(place);
-    if (takeover !== undefined && takeover.node !== event.nodeId && hasSameOwners) {
+    if (takeover !== undefined && takeover.node !== event.nodeId && hasSameReplicas) {
       return `${id} said that ${event.nodeId} had taken "${key}" over in epoch ${epoch}, and that was ${takeover.node}`;
     }
     if (takeover?.node !== event.nodeId || held === null) return null;

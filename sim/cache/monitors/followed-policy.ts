@@ -9,9 +9,9 @@ import { keepingOrder } from "./primary-watch.ts";
 import { bringingUp } from "./quorum-watch.ts";
 import { heedingRoom } from "./room-watch.ts";
 import { promisingSafely } from "./safe-promises.ts";
-import { tellingAnswers } from "./told-answers.ts";
-import { namingLives } from "./reported-incarnations.ts";
-import { tellingSources } from "./told-sources.ts";
+import { checkingAnswers } from "./reported-answers.ts";
+import { namingIncarnations } from "./reported-incarnations.ts";
+import { checkingSources } from "./reported-sources.ts";
 
 /**
  * The same policy. If it promises anything at all, this reports nodes that tell something untrue, or do not do what they have said
@@ -26,11 +26,11 @@ export function followed(
   safe: Pick<SafeJournal, "life"> | null,
 ): Policy {
   if (policy.promises.length === 0) return policy;
-  const tell = (contradiction: string): void => machine.journal(contradictionNote(contradiction));
-  const counting = countingHolders(namingLives(policy, tell), machine, plan, tell);
-  const telling = askingAgain(tellingSources(tellingAnswers(counting, tell), plan, tell), plan, tell);
-  if (policy.name === "paxos" && safe !== null) return promisingSafely(telling, safe, tell);
-  if (policy.name === "abd") return heedingRoom(telling, tell);
-  if (policy.name === "quorum") return heedingRoom(bringingUp(telling, tell), tell);
-  return policy.name === "async-primary" ? keepingOrder(telling, plan, tell) : telling;
+  const report = (contradiction: string): void => machine.journal(contradictionNote(contradiction));
+  const counting = countingHolders(namingIncarnations(policy, report), machine, plan, report);
+  const checking = askingAgain(checkingSources(checkingAnswers(counting, report), plan, report), plan, report);
+  if (policy.name === "paxos" && safe !== null) return promisingSafely(checking, safe, report);
+  if (policy.name === "abd") return heedingRoom(checking, report);
+  if (policy.name === "quorum") return heedingRoom(bringingUp(checking, report), report);
+  return policy.name === "async-primary" ? keepingOrder(checking, plan, report) : checking;
 }

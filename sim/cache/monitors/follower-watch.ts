@@ -21,7 +21,7 @@ export interface FollowerWatch {
 /** A node that follows a primary no longer follows an earlier one, and answers no reads in its place. */
 export function watchFollowers(
   { self, hooks, membership, state }: Pick<PolicyKit, "self" | "hooks" | "membership" | "state">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): FollowerWatch {
   /** By key: the highest epoch in which it has followed somebody, and in which it has led. */
   const followed = new Map<string, number>();
@@ -37,7 +37,7 @@ export function watchFollowers(
     const last = followed.get(key) ?? 0;
     // With many keys, it forgets whom it followed where nobody holds anything.
     if (asked < last && keys.size < keysMax) {
-      tell(`${self} follows ${from} in epoch ${asked} of "${key}", and had followed in epoch ${last}`);
+      report(`${self} follows ${from} in epoch ${asked} of "${key}", and had followed in epoch ${last}`);
     }
     followed.set(key, Math.max(last, asked));
   }
@@ -45,16 +45,16 @@ export function watchFollowers(
   function read(key: string): void {
     const [last, own] = [followed.get(key) ?? 0, led.get(key) ?? 0];
     if (last <= own) return;
-    tell(`${self} answered a read of "${key}", and follows another primary in epoch ${last}`);
+    report(`${self} answered a read of "${key}", and follows another primary in epoch ${last}`);
   }
 
   /** Whoever sends a client on names an owner that seems to be there. */
   function sendsTo(leader: string, key: string): void {
-    const owners = leadersAmong(membership.quorumsOf(key));
+    const replicas = leadersAmong(membership.quorumsOf(key));
     const isThere = state.deref().nodes.get(leader)?.isSuspected !== true;
-    if (owners.includes(leader) && (isThere || !owners.includes(self))) return;
+    if (replicas.includes(leader) && (isThere || !replicas.includes(self))) return;
     const who = isThere ? "may not lead it" : "it suspects to be gone";
-    tell(`${self} sent a request for "${key}" on to ${leader}, which ${who}`);
+    report(`${self} sent a request for "${key}" on to ${leader}, which ${who}`);
   }
 
   function said(from: string, request: DataRequest, reply: ReplyMessage): void {
@@ -76,9 +76,9 @@ export function watchFollowers(
       handed.add(operation);
       const { key } = operation;
       const isGone = (node: string): boolean => state.deref().nodes.get(node)?.isSuspected === true;
-      const leader = leadersAmong(membership.quorumsOf(key)).find((owner) => !isGone(owner));
+      const leader = leadersAmong(membership.quorumsOf(key)).find((replica) => !isGone(replica));
       if (leader === undefined || leader === to) return;
-      tell(`${self} took ${to} for the primary of "${key}", and that was ${leader}`);
+      report(`${self} took ${to} for the primary of "${key}", and that was ${leader}`);
     },
     asked(from, request) {
       if (request.type !== "policy") return;

@@ -9,12 +9,12 @@ export function forgottenTooEarly(
   self: SeenNode,
   { key, version }: CacheRecord,
 ): string | null {
-  const owners = ask(self, ({ voteOn }) => voteOn?.(key))?.owners.nodes ?? [];
-  for (const owner of owners) {
-    const node = nodes.get(owner);
+  const replicas = ask(self, ({ voteOn }) => voteOn?.(key))?.owners.nodes ?? [];
+  for (const replica of replicas) {
+    const node = nodes.get(replica);
     const held = node && ask(node, ({ heldOf }) => heldOf?.(key));
     if (!held || compareVersions(held.version, version) >= 0) continue;
-    const kept = `${owner} still had ${formatVersion(held.version)}`;
+    const kept = `${replica} still had ${formatVersion(held.version)}`;
     return `${self.id} forgot ${formatVersion(version)} of "${key}", and ${kept}`;
   }
   return null;
@@ -38,20 +38,20 @@ export interface ForgettingWatch {
 export function createForgettingWatch({ firstHeld }: ClusterView, self: SeenNode): ForgettingWatch {
   /** By key: what was forgotten last, and how many records any node had held by then. */
   const forgotten = new Map<string, { readonly version: Version; readonly heldBefore: number }>();
-  let life: number | null = null;
+  let incarnation: number | null = null;
 
   function lastOf(key: string) {
     const present = ask(self, ({ standing }) => standing?.())?.incarnation ?? null;
-    if (present !== life) forgotten.clear();
-    life = present;
+    if (present !== incarnation) forgotten.clear();
+    incarnation = present;
     return forgotten.get(key);
   }
 
   return {
     forgot({ key, version }) {
       const last = lastOf(key);
-      const isOwner = ask(self, ({ voteOn }) => voteOn?.(key))?.owners.nodes.includes(self.id) === true;
-      if (!isOwner || (last !== undefined && compareVersions(version, last.version) <= 0)) return;
+      const isReplica = ask(self, ({ voteOn }) => voteOn?.(key))?.owners.nodes.includes(self.id) === true;
+      if (!isReplica || (last !== undefined && compareVersions(version, last.version) <= 0)) return;
       forgotten.set(key, { version, heldBefore: firstHeld.size });
     },
     holds({ key, version }) {
@@ -79,10 +79,10 @@ export function watchForgottenCounter(
 ): () => string | null {
   const forgottenBy = (node: SeenNode): number => ask(node, ({ standing }) => standing?.())?.forgotten ?? 0;
   const other = nodes.get(peer);
-  const told = other === undefined ? 0 : forgottenBy(other);
+  const reported = other === undefined ? 0 : forgottenBy(other);
   return () => {
     const heard = forgottenBy(self);
-    if (nodes.get(peer) !== other || heard >= told) return null;
-    return `${self.id} has taken over everything from ${peer}, which had forgotten ${told}, and knows of ${heard} only`;
+    if (nodes.get(peer) !== other || heard >= reported) return null;
+    return `${self.id} has taken over everything from ${peer}, which had forgotten ${reported}, and knows of ${heard} only`;
   };
 }

@@ -9,21 +9,21 @@ export function forgottenWatch({ nodes }: ClusterView, key: string): string | nu
     const { id, backing, clock, isUp } = node;
     const copy = isUp && backing !== null ? ask(node, ({ nearCopyOf }) => nearCopyOf?.(key)) : null;
     if (backing === null || copy === null || copy.untilMs <= clock.now().monoMs) continue;
-    const owners = ask(node, ({ members }) => members?.().ownersOf(key));
+    const replicas = ask(node, ({ members }) => members?.().ownersOf(key));
     // The only owner asks nobody when it makes a copy, so what others have agreed to was for an earlier one.
-    if (owners?.length === 1 && owners[0] === id && ask(node, ({ heldOf }) => heldOf?.(key)) !== null)
+    if (replicas?.length === 1 && replicas[0] === id && ask(node, ({ heldOf }) => heldOf?.(key)) !== null)
       continue;
     const epoch = ask(node, ({ standing }) => standing?.().epoch);
-    for (const [name, told] of backing.reliedOn(key)) {
-      const owner = nodes.get(name);
-      if (owner?.isUp !== true) continue;
-      const there = ask(owner, ({ standing }) => standing?.());
+    for (const [name, reported] of backing.reliedOn(key)) {
+      const replica = nodes.get(name);
+      if (replica?.isUp !== true) continue;
+      const there = ask(replica, ({ standing }) => standing?.());
       // Whoever has other owners from now on gives up all copies.
       if (there === null || there.isChanging || there.epoch !== epoch) continue;
-      const watch = ask(owner, ({ watchOf }) => watchOf?.(id, key));
+      const watch = ask(replica, ({ watchOf }) => watchOf?.(id, key));
       if (watch === null || watch.isWatched) continue;
       const hasHeardAll =
-        watch.life === told.life && watch.channel === told.channel && watch.sequence === told.sequence;
+        watch.life === reported.life && watch.channel === reported.channel && watch.sequence === reported.sequence;
       if (hasHeardAll)
         return `${name} would not tell ${id} if "${key}" changed, of which that has a near copy`;
     }

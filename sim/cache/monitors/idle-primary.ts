@@ -12,7 +12,7 @@ export interface IdleWatch {
 /** A read waits only for a write on its way to the disk, or while the node takes the key over. Otherwise it would wait in vain. */
 export function watchIdle(
   { self, keep, rpc }: Pick<PolicyKit, "self" | "keep" | "rpc">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): IdleWatch {
   /** By key: how many records are on their way to the disk. */
   const writing = new Map<string, number>();
@@ -41,7 +41,7 @@ export function watchIdle(
       const takeover = leading.get(key);
       const isLeading = takeover !== undefined && rpc.awaits(takeover);
       if (isLeading || (writing.get(key) ?? 0) > 0) return;
-      tell(`${self} lets a read of "${key}" wait, and does nothing for which it could wait`);
+      report(`${self} lets a read of "${key}" wait, and does nothing for which it could wait`);
     },
   };
 }

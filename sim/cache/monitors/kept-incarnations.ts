@@ -1,5 +1,5 @@
 /** What a journal has promised to keep must be on the disk at once, and in it when the next incarnation of its node begins. */
-import type { Life } from "../../../src/storage/wal/log-format.ts";
+import type { IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import type { FoundLog } from "../../../src/storage/wal/read-log.ts";
 import type { LogOwner } from "../../../src/storage/wal/record-log.ts";
 import type { JournalWitness } from "../../../src/storage/simulation-hooks.ts";
@@ -15,7 +15,7 @@ import { sharedInRun } from "../adapter/shared-in-run.ts";
 interface Kept {
   /** Of the disk. */
   readonly number: number;
-  readonly life: Life;
+  readonly life: IncarnationState;
 }
 
 /** By machine. */
@@ -28,24 +28,24 @@ export function watchKeptIncarnations(
   safe: Pick<SafeJournal, "found" | "life">,
   standing: () => Standing | null = () => null,
 ): JournalWitness & { readonly leftovers: () => readonly Gauge[] } {
-  const lives = keptIn(plan, machine);
+  const incarnations = keptIn(plan, machine);
   const { number } = machine.disk;
   const mayBeDamaged = plan.faults.some(({ kind }) => kind === "bit-rot");
 
   /** What its journal should tell of the node. */
-  let lifeNow = (): Life | null => null;
+  let incarnationStateNow = (): IncarnationState | null => null;
   let found: FoundLog | null = null;
   /** What the disk would not take last, though the node had something to keep. */
-  let refused: Life | null = null;
+  let refused: IncarnationState | null = null;
 
-  function keep(life: Life): void {
-    const before = lives.get(machine.id);
+  function keep(incarnationState: IncarnationState): void {
+    const before = incarnations.get(machine.id);
     const isSame = before?.number === number;
-    lives.set(machine.id, { number, life: isSame ? newer(before.life, life) : life });
+    incarnations.set(machine.id, { number, life: isSame ? newer(before.life, incarnationState) : incarnationState });
   }
 
-  function requireIn(log: Pick<FoundLog, "status" | "life" | "problem">, life: Life): void {
-    const lost = lostOf(life, log);
+  function requireIn(log: Pick<FoundLog, "status" | "life" | "problem">, incarnationState: IncarnationState): void {
+    const lost = lostOf(incarnationState, log);
     if (lost !== null) {
       machine.journal(contradictionNote(`the journal of ${machine.id} had to keep ${lost}`));
     }
@@ -58,8 +58,8 @@ export function watchKeptIncarnations(
     if (lost !== null) machine.journal(contradictionNote(`${machine.id} has read in its journal ${lost}`));
   }
 
-  function unknownOf(lifeFound: Life, life: Life): string | null {
-    const { forgotten, promised = 0 } = lifeFound;
+  function unknownOf(incarnationStateFound: IncarnationState, life: IncarnationState): string | null {
+    const { forgotten, promised = 0 } = incarnationStateFound;
     if (life.forgotten < forgotten) {
       return `that versions up to ${forgotten} were forgotten, and knows it up to ${life.forgotten}`;
     }
@@ -67,39 +67,39 @@ export function watchKeptIncarnations(
     if (promisedUpTo < promised) {
       return `a promise up to ${promised}, and heeds one up to ${promisedUpTo}`;
     }
-    return lostOf(lifeFound, { status: "whole", life, problem: null });
+    return lostOf(incarnationStateFound, { status: "whole", life, problem: null });
   }
 
   /** The disk took something later, or will when it has room. Nodes that have left since need not be in it. */
   function isStillRefused(): boolean {
     if (refused === null) return false;
-    const known = new Set(lifeNow()?.known.map(({ node }) => node));
-    const life = { ...refused, known: refused.known.filter(({ node }) => known.has(node)) };
-    return lostOf(life, { status: "whole", life: safe.life(), problem: null }) !== null;
+    const known = new Set(incarnationStateNow()?.known.map(({ node }) => node));
+    const incarnationState = { ...refused, known: refused.known.filter(({ node }) => known.has(node)) };
+    return lostOf(incarnationState, { status: "whole", life: safe.life(), problem: null }) !== null;
   }
 
   return {
     watch(log, first) {
       keep(first);
-      lifeNow = () => first;
+      incarnationStateNow = () => first;
       return {
         write: (records, done) => log.write(records, done),
         writeVotes: (votes) => log.writeVotes(votes),
         shrink: () => log.shrink?.() ?? true,
         close: () => log.close(),
         follow(owner) {
-          lifeNow = owner.life;
+          incarnationStateNow = owner.life;
           requireTakenOver(owner);
           found = null;
           log.follow(owner);
         },
         keepLife(done) {
-          const life = lifeNow() ?? first;
+          const incarnationState = incarnationStateNow() ?? first;
           log.keepLife((end) => {
             if (end === "kept") {
-              requireIn({ status: "whole", life: safe.life(), problem: null }, life);
-              keep(life);
-            } else refused = life;
+              requireIn({ status: "whole", life: safe.life(), problem: null }, incarnationState);
+              keep(incarnationState);
+            } else refused = incarnationState;
             done(end);
           });
         },
@@ -108,14 +108,14 @@ export function watchKeptIncarnations(
     found(log) {
       safe.found(log);
       found = log;
-      const kept = lives.get(machine.id);
+      const kept = incarnations.get(machine.id);
       if (!mayBeDamaged && kept?.number === number) requireIn(log, kept.life);
     },
     leftovers() {
       // Whatever went wrong with the disk, it is told again until it is there. Otherwise the next incarnation catches up in vain.
-      const isUntold = lifeNow()?.isWhole === true && safe.life()?.isWhole === false;
+      const isUnreported = incarnationStateNow()?.isWhole === true && safe.life()?.isWhole === false;
       return [
-        { name: "journals that do not say that all is there", level: isUntold ? 1 : 0, max: 0 },
+        { name: "journals that do not say that all is there", level: isUnreported ? 1 : 0, max: 0 },
         { name: "journals that lack what a disk had refused", level: isStillRefused() ? 1 : 0, max: 0 },
       ];
     },
@@ -123,12 +123,12 @@ export function watchKeptIncarnations(
 }
 
 /** They may be told in another order than that in which they were true. */
-function newer(before: Life, after: Life): Life {
+function newer(before: IncarnationState, after: IncarnationState): IncarnationState {
   const isBefore = before.incarnation > after.incarnation || (before.promised ?? 0) > (after.promised ?? 0);
   return isBefore || epochOf(before) > epochOf(after) ? before : after;
 }
 
-const epochOf = ({ membership }: Life): number => membership?.configuration.epoch ?? 0;
+const epochOf = ({ membership }: IncarnationState): number => membership?.configuration.epoch ?? 0;
 
 /** A node need not catch up if nothing is missing in its journal. Then it knows for what it has voted, or others write that again. */
 function unvotedOf({ status, life, votes }: FoundLog, { live, isVote }: LogOwner): string | null {
@@ -138,7 +138,7 @@ function unvotedOf({ status, life, votes }: FoundLog, { live, isVote }: LogOwner
 }
 
 function lostOf(
-  kept: Life,
+  kept: IncarnationState,
   { status, life, problem }: Pick<FoundLog, "status" | "life" | "problem">,
 ): string | null {
   if (status !== "whole" || life === null) return `what it was given, and is ${problem ?? "empty"}`;

@@ -4,7 +4,7 @@
  */
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { watchOwner } from "./owner-watch.ts";
+import { watchReplica } from "./replica-watch.ts";
 import { watchProposals } from "./proposal-watch.ts";
 import { watchProposer } from "./proposer-watch.ts";
 import { watchWaitingReads } from "./waiting-reads.ts";
@@ -13,15 +13,15 @@ import { watchWaitingReads } from "./waiting-reads.ts";
 export function keepingPromises(
   policy: Policy,
   plan: Pick<Plan, "faults">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): Policy {
   return {
     ...policy,
     create(kit) {
-      const owner = watchOwner(kit, tell);
-      const proposer = watchProposer(kit, tell);
-      const proposals = watchProposals(kit, tell);
-      const reads = watchWaitingReads(kit, plan, tell);
+      const replica = watchReplica(kit, report);
+      const proposer = watchProposer(kit, report);
+      const proposals = watchProposals(kit, report);
+      const reads = watchWaitingReads(kit, plan, report);
       const node = policy.create({
         ...kit,
         gather(operation, options) {
@@ -31,15 +31,15 @@ export function keepingPromises(
           return call;
         },
         reply(to, reply) {
-          owner.saidLater(to, reply);
+          replica.saidLater(to, reply);
           kit.reply(to, reply);
         },
       });
-      kit.membership.onMove(owner.moved);
+      kit.membership.onMove(replica.moved);
       const { compareAndSet, touch } = node;
       return {
         ...node,
-        answer: (from, request) => owner.answer(from, request, () => node.answer(from, request)),
+        answer: (from, request) => replica.answer(from, request, () => node.answer(from, request)),
         get(operation) {
           reads.began(operation);
           return heard(node.get(operation), (found) => {

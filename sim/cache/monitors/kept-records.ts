@@ -9,7 +9,7 @@ import { PRESENT } from "../../engine/world/machines/release.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 
 /** The latest incarnation of each machine that had read its journal, in a run. */
-const livesIn = sharedInRun(() => new Map<string, Cache>());
+const incarnationsIn = sharedInRun(() => new Map<string, Cache>());
 
 /**
  * Call this when an incarnation begins, and what it returns when the node has read its journal.
@@ -21,7 +21,7 @@ export function requireKept(
   plan: Plan,
   graceMs: number,
 ): (cache: Cache, nowMs: number) => Promise<void> {
-  const latest = livesIn(plan, { id, incarnation });
+  const latest = incarnationsIn(plan, { id, incarnation });
   // Other releases write some versions in other words.
   if (release !== PRESENT) latest.delete(id);
   return async (cache, nowMs) => {

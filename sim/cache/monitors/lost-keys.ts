@@ -24,8 +24,8 @@ export function buriedTooEarly(
     const vote = node.isUp ? ask(node, ({ voteOn }) => voteOn?.(key)) : null;
     return vote === null ? [] : [{ id: node.id, owners: vote.owners }];
   });
-  const owners = votes[0]?.owners.nodes ?? [];
-  const able = votes.map(({ id }) => id).filter((id) => owners.includes(id));
-  if (able.length < majorityOf(owners.length)) return null;
+  const replicas = votes[0]?.owners.nodes ?? [];
+  const able = votes.map(({ id }) => id).filter((id) => replicas.includes(id));
+  if (able.length < majorityOf(replicas.length)) return null;
   return `${self.id} gave up the value of "${key}", which ${able.join(" and ")} had not lost`;
 }

@@ -10,8 +10,8 @@ export function votesTooEarly({ nodes, confirmed }: ClusterView, key: string): s
   const newest = confirmed.get(key);
   if (newest === undefined) return null;
   const { record, atUs } = newest;
-  const holds = (owner: string): boolean => {
-    const other = nodes.get(owner);
+  const holds = (replica: string): boolean => {
+    const other = nodes.get(replica);
     const held = other?.isUp === true ? ask(other, ({ heldOf }) => heldOf?.(key)) : null;
     return held !== null && compareVersions(held.version, record.version) >= 0;
   };
@@ -22,9 +22,9 @@ export function votesTooEarly({ nodes, confirmed }: ClusterView, key: string): s
     const { nodes: asked, groups } = vote.owners;
     // A new owner need not have everything: others have taken over what it owns. While members change, the old owners count.
     if (vote.epoch - emptied.epoch >= groups.length) continue;
-    const owners = (groups[0] ?? []).map((place) => asked[place] as string);
-    if (!owners.includes(id) || owners.length === 1) continue;
-    if (owners.every((owner) => owner === id || holds(owner))) {
+    const replicas = (groups[0] ?? []).map((place) => asked[place] as string);
+    if (!replicas.includes(id) || replicas.length === 1) continue;
+    if (replicas.every((replica) => replica === id || holds(replica))) {
       return `${id} had lost its memory, and votes on "${key}" without ${formatVersion(record.version)}, which the others hold`;
     }
   }

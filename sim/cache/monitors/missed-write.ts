@@ -11,9 +11,9 @@ import { ask, type ClusterView } from "./cluster-view.ts";
  */
 export function missedWrite({ nodes, confirmed }: ClusterView, key: string, readers: number): string | null {
   const record = confirmed.get(key)?.record;
-  const owners = record && enoughOf(nodes, key, readers, (vote) => isOutdated(vote, record));
-  if (!owners) return null;
-  const said = [...owners].map(([owner, vote]) => sayVote(owner, vote));
+  const replicas = record && enoughOf(nodes, key, readers, (vote) => isOutdated(vote, record));
+  if (!replicas) return null;
+  const said = [...replicas].map(([replica, vote]) => sayVote(replica, vote));
   return `a read can miss ${formatVersion(record.version)} of "${key}", which was confirmed: ${said.join(", ")}`;
 }
 
@@ -30,9 +30,9 @@ export function missedRead(
   readers: number,
 ): string | null {
   const record = heldIn(nodes, key, version);
-  const owners = record && enoughOf(nodes, key, readers, (vote) => isOutdated(vote, record));
-  if (!owners) return null;
-  const said = [...owners].map(([owner, vote]) => sayVote(owner, vote));
+  const replicas = record && enoughOf(nodes, key, readers, (vote) => isOutdated(vote, record));
+  if (!replicas) return null;
+  const said = [...replicas].map(([replica, vote]) => sayVote(replica, vote));
   return `a read has returned ${version} of "${key}", and the next one can miss it: ${said.join(", ")}`;
 }
 
@@ -58,12 +58,12 @@ export function tooFarAhead(
   const { node, counter } = version;
   // Nobody has written what such a load follows.
   if (node !== "") return null;
-  const owners = enoughOf(nodes, key, writers, ({ record, forgotten, forgottenEver = forgotten }) => {
+  const replicas = enoughOf(nodes, key, writers, ({ record, forgotten, forgottenEver = forgotten }) => {
     const heldNothing = record === null || (record.version.node === "" && record.version.counter === counter);
     return heldNothing && forgottenEver < counter - 1;
   });
-  if (owners === null) return null;
-  const said = [...owners].map(([owner, { forgotten }]) => `${owner} had forgotten ${forgotten}`);
+  if (replicas === null) return null;
+  const said = [...replicas].map(([replica, { forgotten }]) => `${replica} had forgotten ${forgotten}`);
   return `a load of "${key}" got the version ${formatVersion(version)}, and a write may get a lower one: ${said.join(", ")}`;
 }
 
@@ -80,16 +80,16 @@ function enoughOf(
     if (vote !== null && vote.owners.nodes.includes(node.id) && meets(vote)) votes.push([node.id, vote]);
   }
   if (votes.length < needed) return null;
-  const byOwner = new Map(votes);
+  const byReplica = new Map(votes);
   const byEpoch = new Map(votes.map(([, vote]) => [vote.epoch, vote.owners]));
-  for (const [epoch, { nodes: owners, groups }] of byEpoch) {
+  for (const [epoch, { nodes: replicas, groups }] of byEpoch) {
     const meeting = new Map<string, Vote>();
-    for (const owner of owners) {
-      const vote = byOwner.get(owner);
-      if (vote?.epoch === epoch) meeting.set(owner, vote);
+    for (const replica of replicas) {
+      const vote = byReplica.get(replica);
+      if (vote?.epoch === epoch) meeting.set(replica, vote);
     }
     const isEnough = (places: readonly number[]): boolean =>
-      places.filter((place) => meeting.has(owners[place] as string)).length >= needed;
+      places.filter((place) => meeting.has(replicas[place] as string)).length >= needed;
     if (groups.every(isEnough)) return meeting;
   }
   return null;
@@ -99,6 +99,6 @@ export function isOutdated({ record, forgotten }: Vote, { version }: CacheRecord
   return record === null ? forgotten < version.counter : compareVersions(record.version, version) < 0;
 }
 
-function sayVote(owner: string, { record }: Vote): string {
-  return `${owner} has ${record === null ? "nothing" : formatVersion(record.version)}`;
+function sayVote(replica: string, { record }: Vote): string {
+  return `${replica} has ${record === null ? "nothing" : formatVersion(record.version)}`;
 }

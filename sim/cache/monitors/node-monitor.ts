@@ -31,7 +31,7 @@ import { type Change, createWriteOrder, type Times } from "./write-order.ts";
 import { forgottenWatch } from "./forgotten-watch.ts";
 import { copiesOutdated } from "./outdated-copy.ts";
 import { outlivedLease } from "./outlived-lease.ts";
-import { toldOtherMembers } from "./told-members.ts";
+import { reportsOtherMembers } from "./reported-members.ts";
 
 const MILLION = 1_000_000;
 const CHANGES: { readonly [Type in CacheEvent["type"]]?: Change } = {
@@ -69,7 +69,7 @@ export interface NodeMonitor {
   /** Compares what nodes know of a key. */
   readonly look: (key: string) => void;
   /** Told of what cannot be. The run then breaks `no-contradiction`. */
-  readonly tell: (contradiction: string | null) => void;
+  readonly report: (contradiction: string | null) => void;
   /** Told of each event of the node. */
   readonly note: (event: CacheEvent) => void;
   /** Told of each probe that the node reaches. */
@@ -90,7 +90,7 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
     holders === null
       ? null
       : createBacking(machine, { replication, holders, staleMsMax: NEAR_STALE_MS }, (key, version) =>
-          tell(copiesOutdated(self, key, version)),
+          report(copiesOutdated(self, key, version)),
         );
   const view = viewOf(plan, machine);
   const begunUs = machine.trueUs();
@@ -119,25 +119,25 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
 
   const standing = () => ask(self, (insight) => insight.standing?.());
 
-  function tell(contradiction: string | null): void {
+  function report(contradiction: string | null): void {
     if (contradiction === null) return;
     machine.journal(contradictionNote(contradiction));
   }
 
   function lookAtMembers(): void {
-    const untold = ask(self, ({ untoldLives }) => untoldLives?.()) ?? 0;
-    if (untold > 0) tell(`${id} does not tell others of ${untold} of the lives that it knows`);
+    const unreported = ask(self, ({ untoldLives }) => untoldLives?.()) ?? 0;
+    if (unreported > 0) report(`${id} does not tell others of ${unreported} of the lives that it knows`);
     const known = ask(self, ({ members }) => members?.());
-    if (known !== null) tell(placement.judge(id, known) ?? decidedTwice(view, self));
+    if (known !== null) report(placement.judge(id, known) ?? decidedTwice(view, self));
   }
 
   function look(key: string): void {
-    tell(
+    report(
       missedWrite(view, key, readers) ??
         outlivedLease(view, key, machine.trueUs(), limits) ??
         (holders === null ? null : forgottenWatch(view, key)),
     );
-    if (recoversAll) tell(votesTooEarly(view, key));
+    if (recoversAll) report(votesTooEarly(view, key));
   }
 
   return {
@@ -145,24 +145,24 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
     standing,
     follow(policy) {
       const followed = notingAuthors(policy, view);
-      return policy.name === "paxos" ? keepingPromises(followed, plan, tell) : followed;
+      return policy.name === "paxos" ? keepingPromises(followed, plan, report) : followed;
     },
     listenTo: (network) => backing?.listenTo(network) ?? network,
-    tell,
+    report,
     note(event) {
       const { type, operation } = event;
-      tell(lookAtVotes());
-      tell(lookAtRhythm(event));
-      tell(failedByItself(event));
-      if (type === "cache.cluster.joined") tell(beginsAnother(view, self, event));
+      report(lookAtVotes());
+      report(lookAtRhythm(event));
+      report(failedByItself(event));
+      if (type === "cache.cluster.joined") report(beginsAnother(view, self, event));
       if (type === "cache.membership.changed" && removeAfterMs !== null) {
-        tell(removedTooEarly(view, event, plan, machine.trueUs(), removeAfterMs));
+        report(removedTooEarly(view, event, plan, machine.trueUs(), removeAfterMs));
       }
       // From now on, others answer reads, who must have taken over what was confirmed.
       if (type === "cache.membership.changed") {
         if (event.previous?.join() === event.members.join())
           view.flushedIn = Math.max(view.flushedIn, event.epoch);
-        tell(toldOtherMembers(self, event));
+        report(reportsOtherMembers(self, event));
         lookAtMembers();
         for (const key of view.confirmed.keys()) look(key);
       }
@@ -173,31 +173,31 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
         refusals?.began(operation, event.key);
       }
       if (edge === "end") {
-        tell(order.ended(operation, CHANGES[type] ?? null));
-        tell(refusals?.ended(operation, event.key, "code" in event && event.code === "store-full") ?? null);
+        report(order.ended(operation, CHANGES[type] ?? null));
+        report(refusals?.ended(operation, event.key, "code" in event && event.code === "store-full") ?? null);
       }
       if (event.type === "cache.get.hit" && event.version !== null && options.writesBack) {
-        tell(missedRead(view, event.key, event.version, readers));
+        report(missedRead(view, event.key, event.version, readers));
       }
       look(event.key);
     },
     reached(probe) {
       beginsWithout ||= probe === "began-blank" || probe === "began-anew";
-      if (probe === "caught-up" && !beginsWithout) tell(caughtUpUndecided(self));
-      if (probe === "forgotten-early") tell(passedTooEarly(view, self));
+      if (probe === "caught-up" && !beginsWithout) report(caughtUpUndecided(self));
+      if (probe === "forgotten-early") report(passedTooEarly(view, self));
     },
-    ready: (members) => tell(readyTooEarly(view, id, members, begunUs)),
+    ready: (members) => report(readyTooEarly(view, id, members, begunUs)),
     end,
     hooks: {
       meet(insight) {
         self.insights.push(insight);
         if (insight.members !== undefined) lookAtMembers();
       },
-      ...recordHooks({ machine, plan, view, self, order, refusals, takesAll, nowMs: options.nowMs, tell }),
-      ...requestHooks(view, self, plan, tell),
+      ...recordHooks({ machine, plan, view, self, order, refusals, takesAll, nowMs: options.nowMs, report }),
+      ...requestHooks(view, self, plan, report),
       confirmed(record) {
         noteConfirmed(view, record, machine.trueUs());
-        tell(order.confirmed(record) ?? tooFarAhead(view, record, writers));
+        report(order.confirmed(record) ?? tooFarAhead(view, record, writers));
         look(record.key);
       },
     },

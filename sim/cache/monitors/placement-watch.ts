@@ -22,7 +22,7 @@ export interface PlacementWatch {
 interface Placed {
   readonly members: readonly string[];
   /** By sample key. */
-  readonly owners: readonly (readonly string[])[];
+  readonly replicas: readonly (readonly string[])[];
 }
 
 /** That of the run in which the machine begins an incarnation. */
@@ -43,9 +43,9 @@ export function createPlacementWatch(
   let last: Placed | null = null;
   const zoneOf = (node: string): string => zones.get(node) ?? `that of ${node}`;
 
-  function problemOf({ members, owners }: Placed): string | null {
+  function problemOf({ members, replicas }: Placed): string | null {
     const zonesMin = Math.min(replication, new Set(members.map(zoneOf)).size);
-    for (const [index, nodes] of owners.entries()) {
+    for (const [index, nodes] of replicas.entries()) {
       const spread = new Set(nodes.map(zoneOf)).size;
       if (spread < zonesMin) {
         return `the owners of "${SAMPLE[index]}" are ${nodes.join(", ")}, in fewer zones than possible`;
@@ -53,7 +53,7 @@ export function createPlacementWatch(
     }
     if (members.length > JUDGED_MAX) return null;
     const least = (SHARE_MIN * SAMPLE.length) / members.length;
-    const idle = members.find((member) => owners.filter(([first]) => first === member).length < least);
+    const idle = members.find((member) => replicas.filter(([first]) => first === member).length < least);
     return idle === undefined
       ? null
       : `${idle} is the first owner of hardly any key, so that others do its work`;
@@ -61,8 +61,8 @@ export function createPlacementWatch(
 
   /** Only keys of nodes that go find new owners among those who stay. Zones may make an exception. */
   function needlessMove(before: Placed, after: Placed): string | null {
-    for (const [index, nodes] of after.owners.entries()) {
-      const old = before.owners[index] as readonly string[];
+    for (const [index, nodes] of after.replicas.entries()) {
+      const old = before.replicas[index] as readonly string[];
       const moved = nodes.filter((node) => before.members.includes(node) && !old.includes(node));
       const gone = old.filter((node) => !after.members.includes(node));
       if (moved.length > gone.length)
@@ -76,9 +76,9 @@ export function createPlacementWatch(
     const { epoch, previous } = membership.configuration;
     const before = placed.get(`${epoch - 1} ${previous?.map(({ id }) => id).join()}`);
     for (const [index, key] of SAMPLE.slice(0, COMPARED).entries()) {
-      const owner = before?.owners[index]?.find((old) => !membership.ownersOf(key).includes(old));
-      if (owner !== undefined)
-        return `members change in epoch ${epoch}, and ${node} no longer asks ${owner} for "${key}"`;
+      const replica = before?.replicas[index]?.find((old) => !membership.ownersOf(key).includes(old));
+      if (replica !== undefined)
+        return `members change in epoch ${epoch}, and ${node} no longer asks ${replica} for "${key}"`;
     }
     return null;
   }
@@ -92,12 +92,12 @@ export function createPlacementWatch(
       const known = placed.get(name);
       if (known !== undefined) {
         const differing = SAMPLE.slice(0, COMPARED).find(
-          (key, index) => membership.ownersOf(key).join() !== known.owners[index]?.join(),
+          (key, index) => membership.ownersOf(key).join() !== known.replicas[index]?.join(),
         );
         if (differing === undefined) return null;
         return `${node} finds other owners of "${differing}" in epoch ${epoch} than other nodes do`;
       }
-      const found = { members: ids, owners: SAMPLE.map((key) => membership.ownersOf(key)) };
+      const found = { members: ids, replicas: SAMPLE.map((key) => membership.ownersOf(key)) };
       const before = last;
       last = found;
       placed.set(name, found);

@@ -16,18 +16,18 @@ import { watchTakeovers } from "./takeover-watch.ts";
 export function keepingOrder(
   policy: Policy,
   plan: Pick<Plan, "faults">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): Policy {
   return {
     ...policy,
     create(kit) {
-      const stream = watchStream(kit, tell);
-      const pace = watchPace(kit, plan, tell);
-      const takeovers = watchTakeovers(kit, tell);
+      const stream = watchStream(kit, report);
+      const pace = watchPace(kit, plan, report);
+      const takeovers = watchTakeovers(kit, report);
       kit.membership.onMove(() => takeovers.moved());
-      const followers = watchFollowers(kit, tell);
-      const idle = watchIdle(kit, tell);
-      const writes = watchSingleWrites(kit.self, tell);
+      const followers = watchFollowers(kit, report);
+      const idle = watchIdle(kit, report);
+      const writes = watchSingleWrites(kit.self, report);
       const rpc = overheard(kit.rpc, {
         sent(to, message) {
           stream.sent(to, message);

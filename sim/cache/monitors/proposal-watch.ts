@@ -50,7 +50,7 @@ export function watchProposals(
   }: Pick<PolicyKit, "self" | "clock"> & {
     readonly membership: Pick<PolicyKit["membership"], "epoch">;
   },
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): ProposalWatch {
   const operations = new WeakMap<Operation, Asked>();
   /** By key. */
@@ -67,10 +67,10 @@ export function watchProposals(
     const last = proposals.get(key);
     if (last === undefined || !isSame(nextBallot(last.record.version), version)) return undefined;
     if (leadNowMs() < last.leadMs - STEP_BACK_MS) {
-      tell(`${self} changed "${key}" from what it knew before its clock was set back`);
+      report(`${self} changed "${key}" from what it knew before its clock was set back`);
     }
     if (membership.epoch !== last.epoch) {
-      tell(`${self} changed "${key}" from what it knew before its members changed`);
+      report(`${self} changed "${key}" from what it knew before its members changed`);
     }
     return last.record;
   }
@@ -89,12 +89,12 @@ export function watchProposals(
     const { key, version } = record;
     const name = `${formatVersion(version)} of "${key}"`;
     if (base !== null && !goesOnFrom(base, record)) {
-      tell(`${self} proposed ${name}, which leaves out a change of ${formatVersion(base.version)}`);
+      report(`${self} proposed ${name}, which leaves out a change of ${formatVersion(base.version)}`);
     }
     if (isSame(ballotOf(record), version)) {
       const contained = base === null ? [] : sameChanges(base);
       if (asked.attempts.some((attempt) => contained.some((change) => isBallotOf(change, attempt)))) {
-        tell(`${self} proposed ${name}, though ${formatVersion(base?.version as Version)} has that change`);
+        report(`${self} proposed ${name}, though ${formatVersion(base?.version as Version)} has that change`);
       }
       asked.attempts.push(version);
     }
@@ -117,7 +117,7 @@ export function watchProposals(
       if (kind === "accept" && record !== null) {
         const isVote = (reply: ReplyMessage | null) => reply === null || hasVoted(reply, record);
         if (granted?.replies.every(isVote) === false) {
-          tell(`${self} counted a copy of ${formatVersion(record.version)} of "${key}" as a vote`);
+          report(`${self} counted a copy of ${formatVersion(record.version)} of "${key}" as a vote`);
         }
         propose(record, asked);
       }
@@ -127,7 +127,7 @@ export function watchProposals(
     answered(operation) {
       const asked = operations.get(operation);
       if (asked === undefined || isDecided(asked.call)) return;
-      tell(`${self} ended a ${operation.kind} of "${operation.key}" by what was not decided`);
+      report(`${self} ended a ${operation.kind} of "${operation.key}" by what was not decided`);
     },
   };
 }

@@ -36,7 +36,7 @@ interface Asked {
 /** Watches one incarnation of a node. */
 export function watchProposer(
   { self, gather, store, ttl }: Pick<PolicyKit, "self" | "gather" | "store" | "ttl">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): ProposerWatch {
   const operations = new WeakMap<Operation, Asked>();
   /** By key, the last change of this node that its owners were asked to accept. */
@@ -55,9 +55,9 @@ export function watchProposer(
   function begins(record: CacheRecord, own: QuorumCall | null): void {
     const heard = own ?? accepted.get(record.key);
     if (own === null && !store.hasRoomFor(record)) {
-      tell(`${self} had no room for "${record.key}", and wrote it without asking its owners for theirs`);
+      report(`${self} had no room for "${record.key}", and wrote it without asking its owners for theirs`);
     } else if (heard?.isBlockedBy((reply) => hasNoRoom(reply, heard, record)) === true) {
-      tell(`${self} wrote "${record.key}", though its owners had said that they had no room`);
+      report(`${self} wrote "${record.key}", though its owners had said that they had no room`);
     }
   }
 
@@ -68,7 +68,7 @@ export function watchProposer(
   /** Each ballot is above all that was used before, so that none is used for two records. */
   function begin(key: string, ballot: Version): void {
     if (highest !== null && ballot.counter <= highest.counter) {
-      tell(`${self} began the ballot ${formatVersion(ballot)} of "${key}" after ${formatVersion(highest)}`);
+      report(`${self} began the ballot ${formatVersion(ballot)} of "${key}" after ${formatVersion(highest)}`);
     }
     use(ballot);
   }
@@ -85,7 +85,7 @@ export function watchProposer(
     asked.hasMetEnd = false;
     if (ballot !== null) asked.prepared = call;
     void call.ended.then((end) => {
-      if (end === "refused") tell(`${self} took what the owners of "${key}" hold for a refusal`);
+      if (end === "refused") report(`${self} took what the owners of "${key}" hold for a refusal`);
       const found = newestRecord(call.replies);
       if (found !== null && found.value !== null) asked.hasMetEnd = !ttl.isServable(found, ttl.nowMs());
     });
@@ -121,12 +121,12 @@ export function watchProposer(
     },
     foundNothing(operation) {
       if (operations.get(operation)?.hasMetEnd !== true) return;
-      tell(`${self} found nothing under "${operation.key}", where a value had ended, and left it there`);
+      report(`${self} found nothing under "${operation.key}", where a value had ended, and left it there`);
     },
     changedNothing(operation) {
       const asked = operations.get(operation);
       if (asked?.hasWritten !== true || asked.kind === "accept") return;
-      tell(`${self} said that "${operation.key}" was not changed, and an owner may have kept the change`);
+      report(`${self} said that "${operation.key}" was not changed, and an owner may have kept the change`);
     },
   };
 }

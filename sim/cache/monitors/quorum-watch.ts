@@ -12,7 +12,7 @@ import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts"
 import type { ReplyMessage } from "../../../src/base/messages.ts";
 import { overheard } from "./overheard.ts";
 
-type Tell = (contradiction: string) => void;
+type Report = (contradiction: string) => void;
 
 /** What owners have said to one question, those that answered late included. */
 interface Question {
@@ -23,22 +23,22 @@ interface Question {
 }
 
 /** The same policy, which reports nodes that leave an owner behind. */
-export function bringingUp(policy: Policy, tell: Tell): Policy {
+export function bringingUp(policy: Policy, report: Report): Policy {
   return {
     ...policy,
     create(kit) {
-      const watch = watchOwners(kit, tell);
+      const watch = watchReplicas(kit, report);
       return policy.create({ ...kit, ...watch });
     },
   };
 }
 
-export function watchOwners(
+export function watchReplicas(
   kit: Pick<
     PolicyKit,
     "self" | "membership" | "placement" | "gather" | "handOver" | "hints" | "rpc" | "clock" | "timing"
   >,
-  tell: Tell,
+  report: Report,
 ): Pick<PolicyKit, "gather" | "handOver" | "hints" | "rpc"> {
   const { self, placement, hints, clock, timing } = kit;
   const questions = new Map<number, Question>();
@@ -50,33 +50,33 @@ export function watchOwners(
   /** Who has just answered a read too late: what it tells may have been deleted and forgotten since. */
   let tooLate: string | null = null;
 
-  function note(records: Map<string, CacheRecord>, owner: string, record: CacheRecord): void {
-    const name = `${owner} ${record.key}`;
+  function note(records: Map<string, CacheRecord>, replica: string, record: CacheRecord): void {
+    const name = `${replica} ${record.key}`;
     const before = records.get(name);
     if (before === undefined || compareVersions(record.version, before.version) > 0)
       records.set(name, record);
   }
 
-  function has(records: Map<string, CacheRecord>, owner: string, { key, version }: CacheRecord): boolean {
-    return compareMaybeVersions(records.get(`${owner} ${key}`)?.version ?? null, version) >= 0;
+  function has(records: Map<string, CacheRecord>, replica: string, { key, version }: CacheRecord): boolean {
+    return compareMaybeVersions(records.get(`${replica} ${key}`)?.version ?? null, version) >= 0;
   }
 
   /** Called when the node acts. */
   function refuseTooLate(): void {
     if (tooLate !== null)
-      tell(`${self} acted on an answer of ${tooLate} to a read that was over too long ago`);
+      report(`${self} acted on an answer of ${tooLate} to a read that was over too long ago`);
   }
 
   /** Whoever has told of something older than another owner was given the newest. */
   function lookAtRead({ call, answers }: Question): void {
     const newest = newestRecord([...answers.values()]);
     if (newest === null || kit.membership.isFlushed(newest.key, call.epoch)) return;
-    for (const [owner, reply] of answers) {
+    for (const [replica, reply] of answers) {
       if (reply.type !== "read-reply") continue;
       const held = reply.record?.version ?? null;
-      if (compareMaybeVersions(held, newest.version) >= 0 || has(given, owner, newest)) continue;
+      if (compareMaybeVersions(held, newest.version) >= 0 || has(given, replica, newest)) continue;
       const missed = `${formatVersion(newest.version)} of "${newest.key}"`;
-      tell(`${self} read ${missed}, and did not give it to ${owner}, which had answered without it`);
+      report(`${self} read ${missed}, and did not give it to ${replica}, which had answered without it`);
     }
   }
 
@@ -85,12 +85,12 @@ export function watchOwners(
     if (call.request.type !== "store") return;
     const { record } = call.request;
     if (kit.membership.isFlushed(record.key, call.epoch)) return;
-    const owners = placement.ownersOf(record.key);
-    for (const owner of call.targets) {
-      if (owner === self || answers.has(owner) || !owners.includes(owner) || has(kept, owner, record))
+    const replicas = placement.ownersOf(record.key);
+    for (const replica of call.targets) {
+      if (replica === self || answers.has(replica) || !replicas.includes(replica) || has(kept, replica, record))
         continue;
       const missed = `${formatVersion(record.version)} of "${record.key}"`;
-      tell(`${self} wrote ${missed}, and kept nothing for ${owner}, which had not answered`);
+      report(`${self} wrote ${missed}, and kept nothing for ${replica}, which had not answered`);
     }
   }
 
@@ -121,9 +121,9 @@ export function watchOwners(
       return kit.handOver(to, record);
     },
     hints: Object.assign(Object.create(hints) as PolicyKit["hints"], {
-      add(owner: string, record: CacheRecord, writtenMs: number) {
-        note(kept, owner, record);
-        return hints.add(owner, record, writtenMs);
+      add(replica: string, record: CacheRecord, writtenMs: number) {
+        note(kept, replica, record);
+        return hints.add(replica, record, writtenMs);
       },
     }),
     rpc: overheard(kit.rpc, {

@@ -24,11 +24,11 @@ interface Watched {
   /** Whether nodes take every record that a peer names. */
   readonly takesAll: boolean;
   readonly nowMs: () => number;
-  readonly tell: (contradiction: string | null) => void;
+  readonly report: (contradiction: string | null) => void;
 }
 
 export function recordHooks(watched: Watched): Pick<Witness, "changed" | "compares" | "takesOver"> {
-  const { machine, plan, view, self, order, refusals, takesAll, nowMs, tell } = watched;
+  const { machine, plan, view, self, order, refusals, takesAll, nowMs, report } = watched;
   const comparisons = takesAll ? createComparisonWatch(view, self) : null;
   const forgetting = createForgettingWatch(view, self);
   const turns = createTurnWatch(self, plan.timing?.["repairMs"] ?? DEFAULT_TIMING.repairMs);
@@ -40,7 +40,7 @@ export function recordHooks(watched: Watched): Pick<Witness, "changed" | "compar
     if (view.heldLocks.has(`${value} ${key}`)) return;
     view.heldLocks.add(`${value} ${key}`);
     view.locks.set(`${readLock(value).token} ${key}`, { text: value, atUs: machine.trueUs() });
-    tell(endsTooSoon(record, nowMs()));
+    report(endsTooSoon(record, nowMs()));
   }
 
   return {
@@ -48,27 +48,27 @@ export function recordHooks(watched: Watched): Pick<Witness, "changed" | "compar
       refusals?.changed();
       if (after !== undefined) {
         order.held(after);
-        tell(namesAnother(view, after));
-        tell(revisedTwice(view, after));
-        tell(buriedTooEarly(view, self, after));
+        report(namesAnother(view, after));
+        report(revisedTwice(view, after));
+        report(buriedTooEarly(view, self, after));
         noteLock(after);
-        if (!isLockKey(after.key)) tell(endsTooSoon(after, nowMs()));
-        tell(forgetting.holds(after));
+        if (!isLockKey(after.key)) report(endsTooSoon(after, nowMs()));
+        report(forgetting.holds(after));
       } else if (before !== undefined) {
         comparisons?.dropped(before.key);
-        tell(forgottenTooEarly(view, self, before));
+        report(forgottenTooEarly(view, self, before));
         forgetting.forgot(before);
       }
     },
     compares(peer) {
-      tell(turns.began(peer));
+      report(turns.began(peer));
       const done = comparisons?.began(peer);
-      return (isNamed) => tell(done?.(isNamed) ?? null);
+      return (isNamed) => report(done?.(isNamed) ?? null);
     },
     takesOver(peer, goesOn) {
       const hasAll = comparisons?.beganToTakeOver(peer, goesOn);
       const knowsAll = watchForgottenCounter(view, self, peer);
-      return () => tell(hasAll?.() ?? knowsAll());
+      return () => report(hasAll?.() ?? knowsAll());
     },
   };
 }

@@ -29,13 +29,13 @@ export function createRefusalWatch(
 
   /** Some owners may be silent. They refuse nothing. */
   function hadRoom(key: string, sinceUs: number): boolean {
-    const owners = [...view.nodes.values()].flatMap((node) => {
+    const replicas = [...view.nodes.values()].flatMap((node) => {
       const vote = node.isUp ? ask(node, ({ voteOn }) => voteOn?.(key)) : null;
       return vote === null ? [] : [{ node, record: vote.record }];
     });
-    const hasRoom = ({ node, record }: (typeof owners)[number]): boolean =>
+    const hasRoom = ({ node, record }: (typeof replicas)[number]): boolean =>
       record !== null && (record.value !== null || ((node.fullUs ?? -1) < sinceUs && !isFull(node)));
-    return owners.length > 0 && owners.every(hasRoom);
+    return replicas.length > 0 && replicas.every(hasRoom);
   }
 
   return {

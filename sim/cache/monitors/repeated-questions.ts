@@ -19,7 +19,7 @@ const SHORTEST = 1 / 2;
 export function askingAgain(
   policy: Policy,
   plan: Pick<Plan, "faults">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): Policy {
   if (!isPrompt(plan)) return policy;
   return {
@@ -29,7 +29,7 @@ export function askingAgain(
         ...kit,
         gather(operation, options) {
           const call = kit.gather(operation, options);
-          if (!call.isOver) follow(call, operation, kit, tell);
+          if (!call.isOver) follow(call, operation, kit, report);
           return call;
         },
       }),
@@ -40,7 +40,7 @@ function follow(
   call: QuorumCall,
   operation: Operation,
   { self, clock, timing }: Pick<PolicyKit, "self" | "clock" | "timing">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): void {
   const { retryMs, retryMsMax, graceMs } = timing;
   /** What is stored later may have been forgotten. */
@@ -60,7 +60,7 @@ function follow(
       return null;
     }
     if (monoMs < untilMs && passedMs > longestMs + LATE_MS) {
-      tell(`${self} lacked answers to ${operation.id}, and did not ask again for ${passedMs} ms`);
+      report(`${self} lacked answers to ${operation.id}, and did not ask again for ${passedMs} ms`);
     }
     return passedMs;
   }
@@ -70,7 +70,7 @@ function follow(
     if (!call.isOver) {
       const passedMs = look();
       if (hasRepeated && passedMs !== null && passedMs < retryMs * SHORTEST - 1) {
-        tell(`${self} asked again for answers to ${operation.id} after no more than ${passedMs} ms`);
+        report(`${self} asked again for answers to ${operation.id} after no more than ${passedMs} ms`);
       }
       hasRepeated = true;
       longestMs = Math.max(retryMs, Math.min(2 * longestMs, retryMsMax));

@@ -5,7 +5,7 @@ import type { ReplyMessage } from "../../../src/base/messages.ts";
  * The same policy, which reports answers that leave out a restart that the node knows of. Whoever asks may count the vote of a
  * incarnation that is over.
  */
-export function namingLives(policy: Policy, tell: (contradiction: string) => void): Policy {
+export function namingIncarnations(policy: Policy, report: (contradiction: string) => void): Policy {
   return {
     ...policy,
     create(kit) {
@@ -17,7 +17,7 @@ export function namingLives(policy: Policy, tell: (contradiction: string) => voi
             !reply.known.some((known) => known.node === node && known.incarnation >= incarnation),
         );
         if (missing === undefined) return;
-        tell(
+        report(
           `${self} did not tell ${to} that ${missing.node} had restarted, as it answered with a "${reply.type}"`,
         );
       }

@@ -9,13 +9,13 @@ import { votesUninformed } from "./decisions.ts";
 import { createGivenVoteWatch } from "./given-votes.ts";
 import { ignoredTooEarly } from "./ignored-requests.ts";
 import { oversized } from "./message-sizes.ts";
-import { sparedTheNearest } from "./nearest-owners.ts";
+import { sparedTheNearest } from "./nearest-replicas.ts";
 
 export function requestHooks(
   view: ClusterView,
   self: SeenNode,
   plan: Plan,
-  tell: (contradiction: string | null) => void,
+  report: (contradiction: string | null) => void,
 ): Pick<Witness, "heard" | "answers" | "ignored" | "spared" | "asksInVain"> {
   const { id } = self;
   const answered = createAnswerWatch(id);
@@ -24,16 +24,16 @@ export function requestHooks(
   return {
     heard(peer, request, epoch) {
       votes.heard(peer, request, epoch);
-      tell(oversized(peer, request, plan));
+      report(oversized(peer, request, plan));
       answered.heard(peer, request);
       noteBarrier(view, self, peer, request);
-      tell(lookAtBallot(peer, request) ?? votesUninformed(self) ?? exemptsItself(view, peer, request));
+      report(lookAtBallot(peer, request) ?? votesUninformed(self) ?? exemptsItself(view, peer, request));
     },
     answers(peer, reply) {
-      tell(answered.answers(peer, reply) ?? votes.answers(peer, reply) ?? oversized(id, reply, plan));
+      report(answered.answers(peer, reply) ?? votes.answers(peer, reply) ?? oversized(id, reply, plan));
     },
-    ignored: (peer, request) => tell(ignoredTooEarly(view, self, peer, request)),
-    spared: (asked, others) => tell(sparedTheNearest(self, asked, others)),
-    asksInVain: (peer, type) => tell(`${id} sent a "${type}" to ${peer}, and nobody waited for the answer`),
+    ignored: (peer, request) => report(ignoredTooEarly(view, self, peer, request)),
+    spared: (asked, others) => report(sparedTheNearest(self, asked, others)),
+    asksInVain: (peer, type) => report(`${id} sent a "${type}" to ${peer}, and nobody waited for the answer`),
   };
 }

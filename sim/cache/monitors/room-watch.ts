@@ -7,13 +7,13 @@ import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts"
 import type { ReplyMessage } from "../../../src/base/messages.ts";
 
 /** The same policy, which reports nodes that write a value after an owner said that it has no room. They should refuse the write. */
-export function heedingRoom(policy: Policy, tell: (contradiction: string) => void): Policy {
-  return { ...policy, create: (kit) => policy.create({ ...kit, gather: watchRoom(kit, tell) }) };
+export function heedingRoom(policy: Policy, report: (contradiction: string) => void): Policy {
+  return { ...policy, create: (kit) => policy.create({ ...kit, gather: watchRoom(kit, report) }) };
 }
 
 export function watchRoom(
   { self, gather }: Pick<PolicyKit, "self" | "gather">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): PolicyKit["gather"] {
   /** What each operation has asked the owners before it writes. */
   const questions = new WeakMap<Operation, QuorumCall>();
@@ -25,7 +25,7 @@ export function watchRoom(
     if (request.type === "store" && operation.kind === "set" && request.record.value !== null) {
       const { record } = request;
       if (question?.isBlockedBy((reply) => hasNoRoom(reply, question, record)) === true) {
-        tell(`${self} wrote "${record.key}", though its owners had said that they had no room`);
+        report(`${self} wrote "${record.key}", though its owners had said that they had no room`);
       }
     }
     const call = gather(operation, options);

@@ -6,7 +6,7 @@ import type { SafeJournal } from "./synced-wal.ts";
 export function promisingSafely(
   policy: Policy,
   safe: Pick<SafeJournal, "life">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): Policy {
   return {
     ...policy,
@@ -17,7 +17,7 @@ export function promisingSafely(
           kit.keepPromise(counter, () => {
             const { promised = 0 } = safe.life() ?? {};
             if (promised < counter)
-              tell(`${kit.self} promised ${counter}, and its disk has promises up to ${promised}`);
+              report(`${kit.self} promised ${counter}, and its disk has promises up to ${promised}`);
             done();
           }),
       }),

@@ -7,7 +7,7 @@ export interface SingleWriteWatch {
 }
 
 /** However often it is asked for a write, it carries it out once, and always says the same of it. No two writes have one version. */
-export function watchSingleWrites(self: string, tell: (contradiction: string) => void): SingleWriteWatch {
+export function watchSingleWrites(self: string, report: (contradiction: string) => void): SingleWriteWatch {
   /** By write: what was said of it. */
   const answers = new Map<string, string>();
   /** By key and version. */
@@ -26,12 +26,12 @@ export function watchSingleWrites(self: string, tell: (contradiction: string) =>
       const said = "version" in answer ? `${answer.outcome} ${answer.version}` : answer.outcome;
       const before = answers.get(write) ?? said;
       answers.set(write, said);
-      if (before !== said) tell(`${self} said "${said}" of ${write}, and had said "${before}"`);
+      if (before !== said) report(`${self} said "${said}" of ${write}, and had said "${before}"`);
       if (answer.outcome !== "done") return;
       const version = `${answer.version} ${key}`;
       const other = writes.get(version) ?? write;
       writes.set(version, write);
-      if (other !== write) tell(`${self} said "${said}" of ${write}, and that was ${other}`);
+      if (other !== write) report(`${self} said "${said}" of ${write}, and that was ${other}`);
     },
   };
 }

@@ -85,7 +85,7 @@ export function createFigures(
         return `it does not understand ${event.nodeId}: ${event.error}`;
       if (event.type !== "cache.stats.snapshot" || cache === null) return null;
       const stats: Readonly<Record<string, unknown>> = { ...cache.getStats() };
-      const wrong = Object.entries(event.stats).find(([name, told]) => !isDeepStrictEqual(told, stats[name]));
+      const wrong = Object.entries(event.stats).find(([name, reported]) => !isDeepStrictEqual(reported, stats[name]));
       return wrong === undefined
         ? null
         : `its audit log has ${JSON.stringify(wrong)}, and its statistics ${JSON.stringify(stats[wrong[0]])}`;
@@ -112,8 +112,8 @@ export function createFigures(
       for (const kind of KIND_NAMES) {
         if (!isPossible(stats, kind)) pairs.push([`durations of "${kind}" that cannot be`, 1, 0]);
       }
-      return pairs.flatMap(([name, told, real]) => {
-        const level = Math.abs(told - real);
+      return pairs.flatMap(([name, reported, real]) => {
+        const level = Math.abs(reported - real);
         return level < 1e-6 ? [] : [{ name: `too many or too few, as it told of ${name}`, level, max: 0 }];
       });
     },

@@ -27,7 +27,7 @@ export interface StreamPace {
 export function watchPace(
   { self, clock, timing, hooks }: Pick<PolicyKit, "self" | "clock" | "timing" | "hooks">,
   plan: Pick<Plan, "faults">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): StreamPace {
   const { retryMs, repairMs } = timing;
   const writes = new Map<number, Pace>();
@@ -40,7 +40,7 @@ export function watchPace(
     const passedMs = clock.now().monoMs - lastMs;
     const isLate = passedMs > mostMs + LATE_MS && crowdedMs < lastMs;
     if (!isLate && (!isSent || passedMs >= leastMs - LATE_MS)) return;
-    tell(
+    report(
       `${self} had a write on its way, and ${isSent ? "sent it again" : "did not send it again"} after ` +
         `${Math.round(passedMs)} ms, and not after ${leastMs} to ${mostMs} ms`,
     );

@@ -24,7 +24,7 @@ export interface StreamWatch {
 /** All other owners are sent what is acknowledged, until they have confirmed it. */
 export function watchStream(
   { self, membership }: Pick<PolicyKit, "self" | "membership">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): StreamWatch {
   const writes = new Map<number, Write>();
   /** By key and version. */
@@ -57,9 +57,9 @@ export function watchStream(
       const write = writes.get(request);
       writes.delete(request);
       if (write === undefined || request !== confirmed) return;
-      const missing = [...write.sentTo].filter((owner) => !write.confirmedBy.has(owner));
+      const missing = [...write.sentTo].filter((replica) => !write.confirmedBy.has(replica));
       if (missing.length === 0) return;
-      tell(
+      report(
         `${self} no longer sends ${write.version} of "${write.key}", which ${missing.join(", ")} did not confirm`,
       );
     },
@@ -72,10 +72,10 @@ export function watchStream(
       // Who asks again is told again, perhaps when there are other owners.
       if (acknowledged.has(write)) return;
       acknowledged.add(write);
-      const owners = membership.ownersOf(key).filter((owner) => owner !== self);
-      const left = owners.filter((owner) => sent.get(write)?.sentTo.has(owner) !== true);
+      const replicas = membership.ownersOf(key).filter((replica) => replica !== self);
+      const left = replicas.filter((replica) => sent.get(write)?.sentTo.has(replica) !== true);
       if (left.length === 0) return;
-      tell(`${self} acknowledged ${answer.version} of "${key}", and did not send it to ${left.join(", ")}`);
+      report(`${self} acknowledged ${answer.version} of "${key}", and did not send it to ${left.join(", ")}`);
     },
   };
 }

@@ -4,7 +4,7 @@
  */
 import { tapped } from "../../../src/base/iterables.ts";
 import { type CacheRecord, type CacheState, type Disk } from "../../../src/index.ts";
-import { createLogFormat, type Life } from "../../../src/storage/wal/log-format.ts";
+import { createLogFormat, type IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import type { FoundLog } from "../../../src/storage/wal/read-log.ts";
 import { isNewer } from "../../../src/base/record.ts";
 import type { Gauge } from "../../engine/contract/accounts.ts";
@@ -15,7 +15,7 @@ export interface SafeJournal {
   /** What a node has found when it started. */
   found(log: Pick<FoundLog, "life" | "records">): void;
   /** The last incarnation that is safe; null before there is one. */
-  life(): Life | null;
+  life(): IncarnationState | null;
   gauges(held: CacheState["records"]): readonly Gauge[];
 }
 
@@ -28,7 +28,7 @@ interface Piece {
 export function watchSafeJournal(disk: Disk): SafeJournal {
   const format = createLogFormat();
   let records = new Map<string, CacheRecord>();
-  let life: Life | null = null;
+  let life: IncarnationState | null = null;
   const pieces = new Set<Piece>();
   /** After a failed sync nothing becomes safe until the file is replaced. */
   let isDoubtful = false;
@@ -49,10 +49,10 @@ export function watchSafeJournal(disk: Disk): SafeJournal {
   }
 
   /** Hears how the work ended before whoever asked for it, and changes nothing of when they hear. */
-  function heard(work: Promise<void>, tell: (isDone: boolean) => void): Promise<void> {
+  function heard(work: Promise<void>, report: (isDone: boolean) => void): Promise<void> {
     work.then(
-      () => tell(true),
-      () => tell(false),
+      () => report(true),
+      () => report(false),
     );
     return work;
   }

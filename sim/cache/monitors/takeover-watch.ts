@@ -30,7 +30,7 @@ export interface TakeoverWatch {
  */
 export function watchTakeovers(
   { self, state, clock, timing }: Pick<PolicyKit, "self" | "state" | "clock" | "timing">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): TakeoverWatch {
   /** By key and epoch. */
   const takeovers = new Map<string, Takeover>();
@@ -40,20 +40,20 @@ export function watchTakeovers(
   function problemOf(key: string, { asked, answers, sinceMs }: Takeover): string | null {
     const { nodes, records } = state.deref();
     const held = records.get(key)?.version ?? null;
-    for (const [owner, reply] of answers) {
+    for (const [replica, reply] of answers) {
       const { record } = reply;
-      if (readFollowing(reply)?.outcome === "refuses") return `though ${owner} had refused`;
+      if (readFollowing(reply)?.outcome === "refuses") return `though ${replica} had refused`;
       if (record !== null && compareMaybeVersions(record.version, held) > 0) {
-        return `without ${formatVersion(record.version)}, which ${owner} had told of`;
+        return `without ${formatVersion(record.version)}, which ${replica} had told of`;
       }
     }
-    const silent = [...asked].filter((owner) => !answers.has(owner));
+    const silent = [...asked].filter((replica) => !answers.has(replica));
     if (isHandedOver !== (silent.length === 0)) {
       const who = silent.length === 0 ? "nobody" : silent.join(", ");
       return `${isHandedOver ? "as if all had agreed" : "as if not all had agreed"}, and ${who} had not answered`;
     }
     const isLate = clock.now().monoMs - sinceMs >= WAITS * timing.retryMs;
-    const ignored = silent.find((owner) => nodes.get(owner)?.isSuspected !== true);
+    const ignored = silent.find((replica) => nodes.get(replica)?.isSuspected !== true);
     return isLate || ignored === undefined ? null : `without waiting for ${ignored}`;
   }
 
@@ -81,7 +81,7 @@ export function watchTakeovers(
       const takeover = takeovers.get(`${epoch} ${key}`);
       // The only owner asks nobody.
       const problem = takeover === undefined ? null : problemOf(key, takeover);
-      if (problem !== null) tell(`${self} took "${key}" over in epoch ${epoch}, ${problem}`);
+      if (problem !== null) report(`${self} took "${key}" over in epoch ${epoch}, ${problem}`);
     },
   };
 }

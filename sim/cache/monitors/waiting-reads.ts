@@ -35,7 +35,7 @@ export interface WaitingReads {
 export function watchWaitingReads(
   { self, clock, timing }: Pick<PolicyKit, "self" | "clock" | "timing">,
   plan: Pick<Plan, "faults">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): WaitingReads {
   const isJudged = isPrompt(plan);
   /** By key: who waits, and since when. */
@@ -43,7 +43,7 @@ export function watchWaitingReads(
 
   function look(key: string, sinceMs: number): void {
     if (clock.now().monoMs - sinceMs <= 2 * timing.retryMs) return;
-    tell(`${self} let a read of "${key}" wait for the answers to others, and did not ask anew`);
+    report(`${self} let a read of "${key}" wait for the answers to others, and did not ask anew`);
   }
 
   return {
@@ -55,7 +55,7 @@ export function watchWaitingReads(
       waiting.set(key, all.set(operation, beganMs));
       context.defer(() => {
         if (operation.gather === null && clock.now().monoMs - beganMs > 2 * timing.retryMs) {
-          tell(`${self} waited for owners with a read of "${key}", and could not say for whom`);
+          report(`${self} waited for owners with a read of "${key}", and could not say for whom`);
         }
         const sinceMs = all.get(operation);
         if (sinceMs !== undefined) look(key, sinceMs);

@@ -15,10 +15,10 @@ export interface JournalWatch {
 }
 
 /** Tells how the work ended, before whoever asked for it hears of that, and changes nothing of when they hear. */
-function heard(work: Promise<void>, tell: (isDone: boolean) => void): Promise<void> {
+function heard(work: Promise<void>, report: (isDone: boolean) => void): Promise<void> {
   work.then(
-    () => tell(true),
-    () => tell(false),
+    () => report(true),
+    () => report(false),
   );
   return work;
 }

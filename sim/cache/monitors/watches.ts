@@ -51,21 +51,21 @@ interface WatchedDisk {
 
 interface DiskWatches extends WatchedDisk {
   readonly safe: ReturnType<typeof watchSafeJournal> | null;
-  readonly keptLives: ReturnType<typeof watchKeptIncarnations> | null;
+  readonly keptIncarnations: ReturnType<typeof watchKeptIncarnations> | null;
   readonly size: ReturnType<typeof watchJournal>;
   readonly fullStarts: FullStarts;
 }
 
-export function watchIncarnation(life: Incarnation, holdings: Holdings): Watches {
-  return life.plan.monitors === "basic" ? basicWatches(life, holdings) : allWatches(life, holdings);
+export function watchIncarnation(incarnation: Incarnation, holdings: Holdings): Watches {
+  return incarnation.plan.monitors === "basic" ? basicWatches(incarnation, holdings) : allWatches(incarnation, holdings);
 }
 
 /** Wraps neither the policy, nor the network, nor the disk. */
-function basicWatches(life: Incarnation, holdings: Holdings): Watches {
-  const { machine, plan, policy, isKept } = life;
+function basicWatches(incarnation: Incarnation, holdings: Holdings): Watches {
+  const { machine, plan, policy, isKept } = incarnation;
   // A load that has found nothing may replace what was evicted.
-  const isMonitored = isRegular(plan, policy) && life.settings.eviction === "refuse";
-  const monitor = isMonitored ? createBasicMonitor(machine, plan, monitorOptionsOf(life)) : null;
+  const isMonitored = isRegular(plan, policy) && incarnation.settings.eviction === "refuse";
+  const monitor = isMonitored ? createBasicMonitor(machine, plan, monitorOptionsOf(incarnation)) : null;
   const folder = isKept ? openFolder(plan, machine.disk) : null;
   const changes = createChangeWatch(machine, plan, !isJoining(plan, policy));
   const keeping = keepingOf(plan, policy);
@@ -101,14 +101,14 @@ function basicWatches(life: Incarnation, holdings: Holdings): Watches {
   };
 }
 
-function allWatches(life: Incarnation, holdings: Holdings): Watches {
-  const { machine, plan, policy, isKept, nowMs } = life;
-  const { limits, eviction } = life.settings;
-  const witness = isRegular(plan, policy) ? createNodeMonitor(machine, plan, monitorOptionsOf(life)) : null;
-  const journal = isKept ? watchDisk(life, witness) : null;
+function allWatches(incarnation: Incarnation, holdings: Holdings): Watches {
+  const { machine, plan, policy, isKept, nowMs } = incarnation;
+  const { limits, eviction } = incarnation.settings;
+  const witness = isRegular(plan, policy) ? createNodeMonitor(machine, plan, monitorOptionsOf(incarnation)) : null;
+  const journal = isKept ? watchDisk(incarnation, witness) : null;
   // Nobody tells what a node reads from its disk.
-  const isTold = !isKept || machine.incarnation === 1;
-  const evictions = eviction === "lru" && isTold ? createEvictionWatch(limits, nowMs) : null;
+  const isObserved = !isKept || machine.incarnation === 1;
+  const evictions = eviction === "lru" && isObserved ? createEvictionWatch(limits, nowMs) : null;
   const auditTail = createAuditTail(JOURNAL_ENTRIES_MAX);
   const trailProblemOf = createTrailWatch();
   const changes = createChangeWatch(machine, plan, !isJoining(plan, policy));
@@ -162,7 +162,7 @@ function allWatches(life: Incarnation, holdings: Holdings): Watches {
     leftovers: (cache) => [
       ...leftoversOf(cache, holdings, machine.timers, keeping),
       auditTail.gauge(cache),
-      ...(journal?.keptLives?.leftovers() ?? []),
+      ...(journal?.keptIncarnations?.leftovers() ?? []),
     ],
     cutOff() {
       witness?.end();
@@ -208,22 +208,22 @@ function watchDisk({ machine, plan, settings }: Incarnation, witness: Witness | 
   const folder = openFolder(plan, machine.disk);
   // Other releases do not say what they have found.
   const safe = machine.release === PRESENT ? watchSafeJournal(folder?.disk ?? machine.disk) : null;
-  const keptLives = safe === null ? null : watchKeptIncarnations(machine, plan, safe, witness?.standing);
+  const keptIncarnations = safe === null ? null : watchKeptIncarnations(machine, plan, safe, witness?.standing);
   const fullStarts = watchFullStarts(async () => folder?.hasSpareRoom() ?? false);
   const size = watchJournal(
     safe?.disk ?? folder?.disk ?? machine.disk,
     settings.limits["logSlackBytes"] ?? LOG_SLACK_BYTES,
   );
-  return { disk: size.disk, folder, safe, keptLives, size, fullStarts };
+  return { disk: size.disk, folder, safe, keptIncarnations, size, fullStarts };
 }
 
-function journalHooksOf({ keptLives, fullStarts }: DiskWatches): Pick<Hooks, "journal"> {
-  if (keptLives === null) return {};
+function journalHooksOf({ keptIncarnations, fullStarts }: DiskWatches): Pick<Hooks, "journal"> {
+  if (keptIncarnations === null) return {};
   return {
     journal: {
-      watch: (log, life) => keptLives.watch(log, life),
+      watch: (log, incarnationState) => keptIncarnations.watch(log, incarnationState),
       found(log) {
-        keptLives.found(log);
+        keptIncarnations.found(log);
         fullStarts.found(log);
       },
     },

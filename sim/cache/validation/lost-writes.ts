@@ -127,9 +127,9 @@ function planOf(system: System, { policy, adding, isPartitioned }: Mechanism, se
     invariants: [],
   };
   if (!isPartitioned) return plan;
-  const owners = system.owners(KEY, plan) ?? [];
-  const others = MACHINES.filter((machine) => !owners.includes(machine));
-  const left = [owners[0], others[seed % others.length]].filter((machine) => machine !== undefined);
+  const replicas = system.owners(KEY, plan) ?? [];
+  const others = MACHINES.filter((machine) => !replicas.includes(machine));
+  const left = [replicas[0], others[seed % others.length]].filter((machine) => machine !== undefined);
   const right = MACHINES.filter((machine) => !left.includes(machine));
   return {
     ...plan,

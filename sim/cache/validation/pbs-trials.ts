@@ -100,8 +100,8 @@ function operationsOf(system: System, plan: Plan, trial: number, waitMs: number)
 function keyOf(system: System, plan: Plan, trial: number): string {
   for (let attempt = 0; ; attempt++) {
     const key = `k${trial}.${attempt}`;
-    const owners = system.owners(key, plan);
-    if (owners === null) throw new Error(`validation: ${plan.policy} has no fixed owners`);
-    if (!owners.includes(COORDINATOR)) return key;
+    const replicas = system.owners(key, plan);
+    if (replicas === null) throw new Error(`validation: ${plan.policy} has no fixed owners`);
+    if (!replicas.includes(COORDINATOR)) return key;
   }
 }

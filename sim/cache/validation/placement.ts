@@ -13,9 +13,9 @@ const NODES = [3, 10, 30];
  */
 export function validatePlacement(system: System): Comparison[] {
   return NODES.flatMap((nodes) => {
-    const before = ownersOf(system, nodes);
-    const after = ownersOf(system, nodes + 1);
-    const moved = before.filter((owner, key) => owner !== after[key]).length;
+    const before = replicasOf(system, nodes);
+    const after = replicasOf(system, nodes + 1);
+    const moved = before.filter((replica, key) => replica !== after[key]).length;
     return [
       balance(nodes, before),
       judged({
@@ -30,9 +30,9 @@ export function validatePlacement(system: System): Comparison[] {
   });
 }
 
-function balance(nodes: number, owners: readonly string[]): Comparison {
+function balance(nodes: number, replicas: readonly string[]): Comparison {
   const counts = new Map<string, number>();
-  for (const owner of owners) counts.set(owner, (counts.get(owner) ?? 0) + 1);
+  for (const replica of replicas) counts.set(replica, (counts.get(replica) ?? 0) + 1);
   const mean = KEYS / nodes;
   const squares = machineNames(nodes).reduce((sum, node) => {
     const off = (counts.get(node) ?? 0) - mean;
@@ -48,7 +48,7 @@ function balance(nodes: number, owners: readonly string[]): Comparison {
   return judged({ table: "placement", what, published, ours, interval, by: "cache" });
 }
 
-function ownersOf(system: System, nodes: number): string[] {
+function replicasOf(system: System, nodes: number): string[] {
   const plan = quietPlan(system, {
     policy: "quorum",
     cluster: { machines: machineNames(nodes), replication: 1 },

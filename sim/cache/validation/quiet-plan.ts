@@ -41,9 +41,9 @@ export function foreignKeys(system: System, plan: Plan, machine: string, count: 
   const keys: string[] = [];
   for (let attempt = 0; keys.length < count; attempt++) {
     const key = `k${attempt}`;
-    const owners = system.owners(key, plan);
-    if (owners === null) throw new Error(`validation: ${plan.policy} has no fixed owners`);
-    if (!owners.includes(machine)) keys.push(key);
+    const replicas = system.owners(key, plan);
+    if (replicas === null) throw new Error(`validation: ${plan.policy} has no fixed owners`);
+    if (!replicas.includes(machine)) keys.push(key);
   }
   return keys;
 }

@@ -42,9 +42,9 @@ function probability(nodes: number, failed: number): number {
 }
 
 async function canWrite(system: System, nodes: number, failed: number): Promise<boolean> {
-  const owners = machineNames(nodes);
-  const down = owners.filter((_, node) => ((failed >> node) & 1) === 1);
-  const up = owners.filter((machine) => !down.includes(machine));
+  const replicas = machineNames(nodes);
+  const down = replicas.filter((_, node) => ((failed >> node) & 1) === 1);
+  const up = replicas.filter((machine) => !down.includes(machine));
   const [coordinator] = up;
   // All nodes have failed.
   if (coordinator === undefined) return false;
@@ -54,7 +54,7 @@ async function canWrite(system: System, nodes: number, failed: number): Promise<
   ];
   const plan = quietPlan(system, {
     policy: "quorum",
-    cluster: { machines: owners, replication: nodes },
+    cluster: { machines: replicas, replication: nodes },
     clients: [{ id: "c", machine: coordinator }],
     deadlineMs: DEADLINE_MS,
     phases,

@@ -11,7 +11,7 @@ export interface Subscriptions {
   /** Returns a way to end it. The same listener may subscribe several times. */
   subscribe(listener: EventListener, filters?: EventFilters): () => void;
   /** Never throws: watching must not change what is watched. */
-  tell(event: CacheEvent): void;
+  emit(event: CacheEvent): void;
 }
 
 interface Subscription {
@@ -36,13 +36,13 @@ export function createSubscriptions(first: EventListener | undefined): Subscript
         subscriptions = subscriptions.filter((other) => other !== subscription);
       };
     },
-    tell(event) {
+    emit(event) {
       for (const { listener, filters } of subscriptions) {
         if (!isOf(event, filters)) continue;
         try {
-          const told: unknown = listener(event);
+          const reported: unknown = listener(event);
           // A rejection that nobody handles ends the process.
-          if (told instanceof Promise) told.catch(() => {});
+          if (reported instanceof Promise) reported.catch(() => {});
         } catch {
           // A listener that fails must not keep the others from hearing, nor the cache from working.
         }

@@ -69,11 +69,11 @@ export function answerListings(node: OperationHost, generations: Generations, de
   }
 
   /** For earlier releases: the keys here, by the owners that have to count them before this node does. O(records). */
-  async function countByOwners(held: HeldKeys, question: Question) {
+  async function countByReplicas(held: HeldKeys, question: Question) {
     const nodes = namesIn(question["nodes"]);
     const counts = new Map<string, readonly [before: readonly string[], count: number]>();
     for (const [, key] of await held.all()) {
-      const tellers = membership.ownersOf(held.prefix + key).filter((owner) => nodes.includes(owner));
+      const tellers = membership.ownersOf(held.prefix + key).filter((replica) => nodes.includes(replica));
       const before = tellers.includes(self) ? tellers.slice(0, tellers.indexOf(self)) : tellers;
       const name = before.join("\n");
       counts.set(name, [before, (counts.get(name)?.[1] ?? 0) + 1]);
@@ -88,7 +88,7 @@ export function answerListings(node: OperationHost, generations: Generations, de
   questions.onAsk(COUNT, async (body) => {
     const question = isObject(body) ? body : {};
     if (question["isIndexed"] === true) return (await inOneEpoch<object>(question, countOf)) as Json;
-    const { counts, epoch = 0 } = await inOneEpoch(question, countByOwners);
+    const { counts, epoch = 0 } = await inOneEpoch(question, countByReplicas);
     if (question["hasEpoch"] === true) return { counts, epoch };
     return question["isDetailed"] === true
       ? counts

@@ -36,10 +36,10 @@ export async function countKeys(
     if (count <= FEW) break;
     const disputed = views.filter((view) => agreeingIn(view) < quorumOf(view, node.membership.replication));
     if (disputed.length === 0) return count;
-    const told = JSON.stringify(disputed);
-    if (told === before || disputed.some(isFarApart)) break;
+    const reported = JSON.stringify(disputed);
+    if (reported === before || disputed.some(isFarApart)) break;
     if (before !== null) return count;
-    before = told;
+    before = reported;
   }
   return countByListing(node, survey, onProgress);
 }
@@ -57,19 +57,19 @@ async function countByListing(node: OperationHost, survey: Survey, onProgress: (
 
 /** For each set of owners, what each of them has counted, ascending. Null if a node cannot tell. */
 function viewsOf(answers: ReadonlyMap<string, CountAnswer>): KeyGroup[][] | null {
-  const byOwners = new Map<string, Map<string, KeyGroup>>();
+  const byReplicas = new Map<string, Map<string, KeyGroup>>();
   for (const [name, { groups }] of answers) {
     if (groups === undefined) return null;
     for (const group of groups) {
-      const [owners] = group;
-      const id = JSON.stringify(owners);
-      const told =
-        byOwners.get(id) ?? new Map(owners.map((owner): [string, KeyGroup] => [owner, [owners, 0, 0]]));
-      byOwners.set(id, told.set(name, group));
+      const [replicas] = group;
+      const id = JSON.stringify(replicas);
+      const reported =
+        byReplicas.get(id) ?? new Map(replicas.map((replica): [string, KeyGroup] => [replica, [replicas, 0, 0]]));
+      byReplicas.set(id, reported.set(name, group));
     }
   }
-  const views = [...byOwners.values()].map((told) =>
-    [...told]
+  const views = [...byReplicas.values()].map((reported) =>
+    [...reported]
       .filter(([name]) => answers.get(name)?.isBehind === false)
       .map(([, group]) => group)
       .sort((one, other) => one[1] - other[1] || one[2] - other[2]),
@@ -79,8 +79,8 @@ function viewsOf(answers: ReadonlyMap<string, CountAnswer>): KeyGroup[][] | null
 
 /** While members change, a key has more owners. One newcomer cannot outvote those who hold it, but two could. */
 function quorumOf(view: readonly KeyGroup[], replication: number): number {
-  const owners = medianOf(view)[0].length;
-  return owners > replication + 1 ? owners : majorityOf(Math.max(replication, view.length));
+  const replicas = medianOf(view)[0].length;
+  return replicas > replication + 1 ? replicas : majorityOf(Math.max(replication, view.length));
 }
 
 function medianOf(view: readonly KeyGroup[]): KeyGroup {

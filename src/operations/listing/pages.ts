@@ -37,11 +37,11 @@ export async function listPage(
     }
   }
   if (!hasEarlier && node.policy.fill !== undefined) {
-    const owners = Math.min(
+    const replicas = Math.min(
       node.membership.replication,
       pages.filter(({ isBehind }) => isBehind !== true).length,
     );
-    const disputed = [...holders.keys()].filter((key) => (holders.get(key) ?? 0) < owners);
+    const disputed = [...holders.keys()].filter((key) => (holders.get(key) ?? 0) < replicas);
     for (const keys of inMessages(disputed))
       for (const key of await deletedAmong(survey, keys)) holders.delete(key);
   }

@@ -25,11 +25,11 @@ export function createCoordinator(kit: PolicyKit, { ask, commit }: Requests): Om
     (chain) => {
       if (chain.includes(self) && kit.catchUp.mayVote(key)) return self;
       const { nodes } = kit.state.deref();
-      const distanceMs = (owner: string): number => {
-        const node = nodes.get(owner);
+      const distanceMs = (replica: string): number => {
+        const node = nodes.get(replica);
         return node === undefined || node.isSuspected ? Infinity : (node.avgLatencyMs ?? Number.MAX_VALUE);
       };
-      return chain.reduce((best, owner) => (distanceMs(owner) < distanceMs(best) ? owner : best));
+      return chain.reduce((best, replica) => (distanceMs(replica) < distanceMs(best) ? replica : best));
     };
 
   /** The newest committed record at some time during the call. */

@@ -89,7 +89,7 @@ export function createReplica(kit: PolicyKit, leases: Leases, onEnd: Requests["o
     const record = store.get(key);
     // An owner that has restarted since may have caught up from this one before the write was here.
     const isLost = write.passed.some(
-      (life, place) => life < kit.incarnations.latestOf(chain[place] as string),
+      (incarnation, place) => incarnation < kit.incarnations.latestOf(chain[place] as string),
     );
     if (record === undefined || isLost) return;
     const isSame =
@@ -104,8 +104,8 @@ export function createReplica(kit: PolicyKit, leases: Leases, onEnd: Requests["o
     if (version !== null) noteCommitted(key, version);
     messages.send(origin, { kind: "commit", key, body: [version, incarnation, request] });
     if (version === null || kit.parameters["craq"] !== 1) return;
-    for (const owner of chainOf(membership, key)) {
-      if (owner !== self && owner !== origin) messages.send(owner, { kind: "commit", key, body: [version] });
+    for (const replica of chainOf(membership, key)) {
+      if (replica !== self && replica !== origin) messages.send(replica, { kind: "commit", key, body: [version] });
     }
   }
 

@@ -34,7 +34,7 @@ export function createAcceptor(
   }
 
   /** What holds now, or nothing if the node may not vote. */
-  function tell(request: PolicyRequest): PolicyReply | null {
+  function answerHeld(request: PolicyRequest): PolicyReply | null {
     const { key } = request;
     if (!mayVote(key)) return null;
     const record = store.get(key);
@@ -81,7 +81,7 @@ export function createAcceptor(
     const counter = promises.obstacle(key, ballot);
     if (counter !== null) return answerWith(request, { outcome: "refuses", counter });
     promises.make(key, ballot);
-    return whenKept(from, (done) => kit.keepPromise(ballot.counter, () => done(() => tell(request))));
+    return whenKept(from, (done) => kit.keepPromise(ballot.counter, () => done(() => answerHeld(request))));
   }
 
   function accept(from: string, request: PolicyRequest, asked: CacheRecord): PolicyReply | null {
@@ -122,7 +122,7 @@ export function createAcceptor(
     const { kind, key, record, body } = request;
     switch (kind) {
       case "look":
-        return tell(request);
+        return answerHeld(request);
       case "prepare": {
         const ballot = readWriteVersion(body);
         if (ballot === null) return null;

@@ -21,7 +21,7 @@ import { isFull } from "./capacity.ts";
 import { isVoteFor } from "./votes.ts";
 
 /** What a majority of the owners has told. */
-export interface Told {
+export interface MajorityAnswer {
   readonly quorumCall: QuorumCall;
   /** The newest; null when none of them holds anything. */
   readonly record: CacheRecord | null;
@@ -30,7 +30,7 @@ export interface Told {
 }
 
 export interface Proposer {
-  look(operation: Operation): Promise<Told>;
+  look(operation: Operation): Promise<MajorityAnswer>;
   /**
    * Until it has the promise of a majority.
    *
@@ -40,7 +40,7 @@ export interface Proposer {
   prepare(
     operation: Operation,
     isSettled?: () => Promise<boolean>,
-  ): Promise<(Told & { readonly ballot: Version }) | null>;
+  ): Promise<(MajorityAnswer & { readonly ballot: Version }) | null>;
   /**
    * False when an owner was promised to a higher ballot: the record may be decided on all the same, or later.
    * @param votes from an earlier question
@@ -104,7 +104,7 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
     return highest;
   }
 
-  function told(quorumCall: QuorumCall): Told {
+  function majorityAnswerOf(quorumCall: QuorumCall): MajorityAnswer {
     const record = newestRecord(quorumCall.replies);
     const isDecided = quorumCall.replies.every((reply) => reply === null || isVoteFor(reply, record));
     if (record !== null) ballots.note(record.version.counter + 1);
@@ -125,14 +125,14 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
 
   return {
     giveWay,
-    look: async (operation) => told(await ask(operation, "look", null, null)),
+    look: async (operation) => majorityAnswerOf(await ask(operation, "look", null, null)),
     async prepare(operation, isSettled) {
       ballots.note(lowest(operation.key));
       for (let attempt = 0; ; attempt++) {
         if (hooks.maybe("skip-counters")) ballots.note(ballots.next() + 1000);
         const ballot = { counter: ballots.next(), node: self, incarnation };
         const quorumCall = await ask(operation, "prepare", null, writeWriteVersion(ballot));
-        if (outbidBy(quorumCall) === null) return { ...told(quorumCall), ballot };
+        if (outbidBy(quorumCall) === null) return { ...majorityAnswerOf(quorumCall), ballot };
         // At first it could not know how high to go.
         if (attempt === 0 && isSettled === undefined) continue;
         if (await giveWay(operation, attempt, isSettled)) return null;

@@ -17,7 +17,7 @@ import { requireFit } from "../capacity.ts";
 import { sameChanges, touchOf } from "../../base/record-changes.ts";
 import type { Next } from "./own-records.ts";
 import type { PaxosParts } from "./parts.ts";
-import type { Proposer, Told } from "./proposer.ts";
+import type { Proposer, MajorityAnswer } from "./proposer.ts";
 import { isShortOfRoom, requireRoom } from "./capacity.ts";
 import { createTurns } from "../register/turns.ts";
 import type { Change, Decide } from "../register/changes.ts";
@@ -26,7 +26,7 @@ import { keyText } from "../../base/key-names.ts";
 
 export interface Register {
   /** What a majority of the owners holds, live or not. */
-  read(operation: Operation): Promise<Told>;
+  read(operation: Operation): Promise<MajorityAnswer>;
   /** Resolves when the change is decided on, or when it is certain that there is none to make. */
   change<Result>(operation: Operation, decide: Decide<Result>): Promise<Result>;
   /** Nobody is changing the key through this node. */
@@ -49,19 +49,19 @@ export function createRegister(
   const turns = createTurns(hooks);
   const own = createOwnRecords(clock, lowest, (key) => store.get(key), hooks);
   membership.onMove(() => own.clear());
-  let knownLives = incarnations.restarted;
+  let knownIncarnations = incarnations.restarted;
 
   /**
    * If most owners restart empty, they forget later changes, and accept an outdated guess. So this node prepares a ballot when it
    * has heard of a restart, or suspects most owners and may have missed one.
    */
   function guessAt(key: string): Next | null {
-    if (knownLives !== incarnations.restarted) own.clear();
-    knownLives = incarnations.restarted;
+    if (knownIncarnations !== incarnations.restarted) own.clear();
+    knownIncarnations = incarnations.restarted;
     const guess = own.take(key);
     if (guess === null) return null;
     const { nodes } = state.deref();
-    const silent = membership.ownersOf(key).filter((owner) => nodes.get(owner)?.isSuspected === true);
+    const silent = membership.ownersOf(key).filter((replica) => nodes.get(replica)?.isSuspected === true);
     return silent.length > membership.replication - majorityOf(membership.replication) ? null : guess;
   }
 
@@ -142,27 +142,27 @@ export function createRegister(
   }
 
   /** What is held, and whether it was decided on, if need be with the votes that this node has asked for. */
-  async function lookAndHelp(operation: Operation): Promise<Told> {
-    const told = await proposer.look(operation);
-    const { isDecided, quorumCall, record } = told;
-    if (record === null) return told;
+  async function lookAndHelp(operation: Operation): Promise<MajorityAnswer> {
+    const answer = await proposer.look(operation);
+    const { isDecided, quorumCall, record } = answer;
+    if (record === null) return answer;
     if (isOver(record)) {
       hooks.sometimes("expired-read");
-      return { ...told, isDecided: false };
+      return { ...answer, isDecided: false };
     }
-    if (isDecided && !hooks.maybe("write-back")) return told;
+    if (isDecided && !hooks.maybe("write-back")) return answer;
     if (!isDecided) hooks.sometimes("answers-differ");
     // Most of the time its proposer is about to succeed, and asking for the same votes helps it.
     const votes = isDecided ? undefined : quorumCall.grant((reply) => isVoteFor(reply, record));
-    return { ...told, isDecided: await proposer.accept(operation, record, votes) };
+    return { ...answer, isDecided: await proposer.accept(operation, record, votes) };
   }
 
   return {
     change,
     isFree: turns.isFree,
     async read(operation) {
-      const told = await lookAndHelp(operation);
-      if (told.isDecided) return told;
+      const answer = await lookAndHelp(operation);
+      if (answer.isDecided) return answer;
       const record = await change(
         operation,
         (held) => ({ next: null, result: held !== null && isOver(held) ? ended(held, operation) : held }),
@@ -171,7 +171,7 @@ export function createRegister(
           return seen.isDecided ? { result: seen.record } : null;
         },
       );
-      return { ...told, record, isDecided: true };
+      return { ...answer, record, isDecided: true };
     },
   };
 }

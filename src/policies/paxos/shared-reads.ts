@@ -11,18 +11,18 @@ import type { Hooks } from "../../base/hooks.ts";
 import type { Operation } from "../../replication/operation.ts";
 import { after } from "../../base/timers.ts";
 
-interface Reader<Told> {
+interface Reader<Answer> {
   /** Null once it has given up. */
   operation: Operation | null;
-  readonly resolve: (told: Told) => void;
+  readonly resolve: (answer: Answer) => void;
   readonly reject: (error: unknown) => void;
 }
 
 /** Questions about one key. */
-interface Line<Told> {
+interface Line<Answer> {
   /** How many are under way. */
   asking: number;
-  waiting: Reader<Told>[];
+  waiting: Reader<Answer>[];
   /** Ends the wait for an answer that does not come. */
   patience: TimerHandle | null;
 }
@@ -31,20 +31,20 @@ interface Line<Told> {
  * @param ask what each would do by itself
  * @param patienceMs nobody waits longer than that for the answer to others
  */
-export function createSharedReads<Told>(
+export function createSharedReads<Answer>(
   clock: Clock,
   patienceMs: number,
-  ask: (operation: Operation) => Promise<Told>,
+  ask: (operation: Operation) => Promise<Answer>,
   hooks: Pick<Hooks, "holds"> = {},
-): (operation: Operation) => Promise<Told> {
+): (operation: Operation) => Promise<Answer> {
   const timers = inBackground(clock);
-  const lines = new Map<string, Line<Told>>();
+  const lines = new Map<string, Line<Answer>>();
   hooks.holds?.("keys that are being read", () => lines.size);
 
-  function wait(operation: Operation, line: Line<Told>): Promise<Told> {
+  function wait(operation: Operation, line: Line<Answer>): Promise<Answer> {
     line.patience ??= after(timers, patienceMs, () => askForAll(operation.key, line));
     return new Promise((resolve, reject) => {
-      const reader: Reader<Told> = { operation, resolve, reject };
+      const reader: Reader<Answer> = { operation, resolve, reject };
       line.waiting.push(reader);
       operation.context.defer(() => {
         reader.operation = null;
@@ -53,7 +53,7 @@ export function createSharedReads<Told>(
   }
 
   /** One of those who wait asks for all of them. */
-  function askForAll(key: string, line: Line<Told>): void {
+  function askForAll(key: string, line: Line<Answer>): void {
     line.patience?.cancel();
     line.patience = null;
     const readers = line.waiting.filter(({ operation }) => operation !== null);
@@ -66,17 +66,17 @@ export function createSharedReads<Told>(
 
   async function askFor(
     operation: Operation,
-    line: Line<Told>,
-    others: readonly Reader<Told>[],
-  ): Promise<Told> {
+    line: Line<Answer>,
+    others: readonly Reader<Answer>[],
+  ): Promise<Answer> {
     let isOver = false;
     /** Without an answer, the others still need one. */
-    const end = (told: Told | null): void => {
+    const end = (finish: Answer | null): void => {
       if (isOver) return;
       isOver = true;
       line.asking--;
-      if (told === null) line.waiting.unshift(...others);
-      else for (const { resolve } of others) resolve(told);
+      if (finish === null) line.waiting.unshift(...others);
+      else for (const { resolve } of others) resolve(finish);
       askForAll(operation.key, line);
     };
     line.asking++;
@@ -85,9 +85,9 @@ export function createSharedReads<Told>(
     try {
       const asked = ask(operation);
       for (const other of others) if (other.operation !== null) showAsked(other.operation, operation);
-      const told = await asked;
-      end(told);
-      return told;
+      const answer = await asked;
+      end(answer);
+      return answer;
     } catch (error) {
       end(null);
       throw error;
@@ -99,7 +99,7 @@ export function createSharedReads<Told>(
     if (!operation.waitsForGone) return ask(operation);
     const line = lines.get(operation.key);
     if (line !== undefined) return wait(operation, line);
-    const first: Line<Told> = { asking: 0, waiting: [], patience: null };
+    const first: Line<Answer> = { asking: 0, waiting: [], patience: null };
     lines.set(operation.key, first);
     return askFor(operation, first, []);
   };

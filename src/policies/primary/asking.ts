@@ -14,7 +14,7 @@ import { leadersAmong } from "./rights.ts";
 import { keyText } from "../../base/key-names.ts";
 
 /** No life has this number, so nobody carries out a write that is for it. The answer tells the right one. */
-const UNKNOWN_LIFE = 0;
+const UNKNOWN_INCARNATION = 0;
 
 /** What came of it, but for where else it was sent on the way. */
 export type FinalAnswer = Exclude<Answer, { readonly outcome: "elsewhere" | "unknown" }>;
@@ -45,7 +45,7 @@ export function createAsking(kit: PolicyKit): AskPrimary {
   function firstChoice(key: string): string {
     const { nodes } = state.deref();
     const leaders = leadersAmong(membership.quorumsOf(key));
-    return leaders.find((owner) => nodes.get(owner)?.isSuspected !== true) ?? leaders[0] ?? self;
+    return leaders.find((replica) => nodes.get(replica)?.isSuspected !== true) ?? leaders[0] ?? self;
   }
 
   return async (operation, kind, record, expected = null) => {
@@ -54,16 +54,16 @@ export function createAsking(kit: PolicyKit): AskPrimary {
     open.add(number);
     operation.context.defer(() => void open.delete(number));
     /** The life of each node that was asked, as far as it was known then. */
-    const lives = new Map<string, number>();
+    const incarnationByNode = new Map<string, number>();
     // Where this node is in life 1, lives are counted, and so is the first one of whoever was not heard of yet.
-    const lifeOf = (node: string): number =>
+    const incarnationOf = (node: string): number =>
       node === self || incarnation === 1 || incarnations.isMet(node)
         ? incarnations.latestOf(node)
-        : UNKNOWN_LIFE;
+        : UNKNOWN_INCARNATION;
     let primary = firstChoice(key);
     for (let attempt = 1; ; attempt++) {
-      const life = lives.get(primary) ?? lifeOf(primary);
-      lives.set(primary, life);
+      const life = incarnationByNode.get(primary) ?? incarnationOf(primary);
+      incarnationByNode.set(primary, life);
       const [oldestOpen = number] = open;
       const request = rpc.nextRequest();
       const quorumCall = kit.gather(operation, {
@@ -89,8 +89,8 @@ export function createAsking(kit: PolicyKit): AskPrimary {
           ? new IndeterminateError(problem, quorumCall.answers())
           : new UnavailableError(problem, quorumCall.answers());
       }
-      if (answer.outcome === "unknown" && life === UNKNOWN_LIFE) {
-        lives.set(primary, reply.incarnation);
+      if (answer.outcome === "unknown" && life === UNKNOWN_INCARNATION) {
+        incarnationByNode.set(primary, reply.incarnation);
         continue;
       }
       if (answer.outcome === "unknown") {

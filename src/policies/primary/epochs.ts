@@ -20,7 +20,7 @@ export function counterAt(epoch: number): number {
 }
 
 /** The first epoch above `above` that belongs to the owner with this rank. */
-export function nextEpoch(above: number, rank: number, owners: number): number {
-  const epoch = above - (above % owners) + rank;
-  return epoch > above ? epoch : epoch + owners;
+export function nextEpoch(above: number, rank: number, replicas: number): number {
+  const epoch = above - (above % replicas) + rank;
+  return epoch > above ? epoch : epoch + replicas;
 }

@@ -64,7 +64,7 @@ export interface LeadershipHost {
 
 /** A change of members is applied to each key when that is used next, since there may be millions. */
 interface Move {
-  readonly isFirstOwner: (key: string) => boolean;
+  readonly isFirstReplica: (key: string) => boolean;
   next: Move | null;
 }
 
@@ -84,7 +84,7 @@ export function createLeadership(host: LeadershipHost): Leadership {
   const rights = createRights(kit);
   const keys = new Map<string, KeyState>();
   const takeovers = new Set<Takeover>();
-  let lastMove: Move = { isFirstOwner: () => true, next: null };
+  let lastMove: Move = { isFirstReplica: () => true, next: null };
   hooks.holds?.(
     "keys that are being taken over",
     () => [...keys.values()].filter(({ takeover, move }) => takeover !== null && move === lastMove).length,
@@ -112,7 +112,7 @@ export function createLeadership(host: LeadershipHost): Leadership {
     while (state.move.next !== null) {
       state.move = state.move.next;
       state.takeover = null;
-      if (state.lead !== null && !state.move.isFirstOwner(key)) state.lead = null;
+      if (state.lead !== null && !state.move.isFirstReplica(key)) state.lead = null;
     }
     return state;
   }
@@ -178,13 +178,13 @@ export function createLeadership(host: LeadershipHost): Leadership {
   }
 
   function begin(key: string): Takeover {
-    const owners = membership.quorumsOf(key);
-    const leaders = leadersAmong(owners);
+    const replicas = membership.quorumsOf(key);
+    const leaders = leadersAmong(replicas);
     const floor = floorOf(key);
     // The node may reuse the epoch of what it has forgotten. Otherwise each new key would use up an epoch.
     const above = Math.max(epochHeard(key), epochOf(counterFloor), epochOf(floor) - 1);
     const takeover = new Takeover(kit, host.isSuspected, key, {
-      others: owners.nodes.filter((owner) => owner !== self),
+      others: replicas.nodes.filter((replica) => replica !== self),
       epoch: nextEpoch(above, leaders.indexOf(self), leaders.length),
       onEnd: (end) => ended(takeover, floor, end),
     });
@@ -280,7 +280,7 @@ export function createLeadership(host: LeadershipHost): Leadership {
       takeovers.clear();
       const placement = createConfiguredPlacement(membership.configuration, membership.replication, 1);
       lastMove.next = {
-        isFirstOwner: (key) => leadersAmong(placement.quorumsOf(key))[0] === self,
+        isFirstReplica: (key) => leadersAmong(placement.quorumsOf(key))[0] === self,
         next: null,
       };
       lastMove = lastMove.next;

@@ -13,9 +13,9 @@ export interface RequestLedger<Outcome> {
    * life, so drop it. `refused`: it was refused, and is carried out somewhere else by now. Otherwise it was carried out,
    * and this is what came of it.
    */
-  look(from: string, life: number, request: NumberedRequest): "fresh" | "over" | "refused" | Outcome;
+  look(from: string, incarnation: number, request: NumberedRequest): "fresh" | "over" | "refused" | Outcome;
   /** Does nothing if the operation is over by then: a later life of the node uses the same numbers for others. */
-  note(from: string, life: number, number: number, outcome: Outcome): void;
+  note(from: string, incarnation: number, number: number, outcome: Outcome): void;
   /** It is not carried out here, and neither is an earlier attempt at the same operation that is still to come. */
   refuse(from: string, request: NumberedRequest): void;
   /** How much is left of operations that are known to be over. */
@@ -32,7 +32,7 @@ export interface NumberedRequest {
 }
 
 interface Account<Outcome> {
-  readonly life: number;
+  readonly incarnation: number;
   oldestOpen: number;
   readonly outcomes: Map<number, Outcome>;
   /** The latest attempt of each operation that was refused. */
@@ -42,18 +42,18 @@ interface Account<Outcome> {
 export function createRequestLedger<Outcome extends object>(): RequestLedger<Outcome> {
   const accounts = new Map<string, Account<Outcome>>();
 
-  function accountOf(from: string, life: number): Account<Outcome> {
+  function accountOf(from: string, incarnation: number): Account<Outcome> {
     const known = accounts.get(from);
-    if (known !== undefined && known.life >= life) return known;
-    const account: Account<Outcome> = { life, oldestOpen: 0, outcomes: new Map(), refused: new Map() };
+    if (known !== undefined && known.incarnation >= incarnation) return known;
+    const account: Account<Outcome> = { incarnation, oldestOpen: 0, outcomes: new Map(), refused: new Map() };
     accounts.set(from, account);
     return account;
   }
 
   return {
-    look(from, life, { number, oldestOpen, attempt }) {
-      const account = accountOf(from, life);
-      if (account.life > life) return "over";
+    look(from, incarnation, { number, oldestOpen, attempt }) {
+      const account = accountOf(from, incarnation);
+      if (account.incarnation > incarnation) return "over";
       if (oldestOpen > account.oldestOpen) {
         account.oldestOpen = oldestOpen;
         for (const done of account.outcomes.keys()) if (done < oldestOpen) account.outcomes.delete(done);
@@ -64,9 +64,9 @@ export function createRequestLedger<Outcome extends object>(): RequestLedger<Out
         account.outcomes.get(number) ?? (attempt <= (account.refused.get(number) ?? 0) ? "refused" : "fresh")
       );
     },
-    note(from, life, number, outcome) {
+    note(from, incarnation, number, outcome) {
       const account = accounts.get(from);
-      if (account?.life === life && number >= account.oldestOpen) account.outcomes.set(number, outcome);
+      if (account?.incarnation === incarnation && number >= account.oldestOpen) account.outcomes.set(number, outcome);
     },
     refuse(from, { number, attempt }) {
       accounts.get(from)?.refused.set(number, attempt);

@@ -54,9 +54,9 @@ export function createRights({ self, catchUp, membership, handover, hooks }: Pol
   return {
     holds(key) {
       if (!isWhole || !catchUp.isFirst()) return false;
-      const owners = membership.quorumsOf(key);
+      const replicas = membership.quorumsOf(key);
       // While members change, the first of all is the first of before.
-      return owners.nodes[0] === self && leadersAmong(owners)[0] === self;
+      return replicas.nodes[0] === self && leadersAmong(replicas)[0] === self;
     },
   };
 }

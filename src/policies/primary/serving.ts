@@ -60,7 +60,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     const leaders = leadersAmong(membership.quorumsOf(key));
     const place = leaders.indexOf(self);
     if (place < 0) return leaders[0];
-    return leaders.slice(0, place).find((owner) => nodes.get(owner)?.isSuspected !== true);
+    return leaders.slice(0, place).find((replica) => nodes.get(replica)?.isSuspected !== true);
   }
 
   function serve(from: string, request: PolicyRequest, kind: AskKind, asked: Ask): PolicyReply | null {
@@ -154,16 +154,16 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     kind: Write,
     asked: Ask,
     lead: Lead,
-    tell: (answer: Answer, held?: CacheRecord | null) => void,
+    notify: (answer: Answer, held?: CacheRecord | null) => void,
   ): void {
     const { key, record } = request;
     if (record === null || record.key !== key) return;
     const held = store.get(key);
     const differs = differsFrom(held, kind, asked, lead);
     if (differs !== null || !store.hasRoomFor(contentOf(record, kind, held))) {
-      if (differs === null) tell({ outcome: "full" });
+      if (differs === null) notify({ outcome: "full" });
       // Whoever compares and sets may try again with what is there.
-      else tell(differs, kind === "swap" && differs.version !== null ? held : null);
+      else notify(differs, kind === "swap" && differs.version !== null ? held : null);
       return;
     }
     const version = leadership.nextVersion(key, lead);
@@ -181,13 +181,13 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
       if (end === "kept") {
         hooks.crashpoint("after-own-store");
         // Whoever leads now may have asked what this node holds before it held this.
-        if (leadership.leadOf(key) !== lead || membership.isFlushed(key, epoch)) tell({ outcome: "unknown" });
+        if (leadership.leadOf(key) !== lead || membership.isFlushed(key, epoch)) notify({ outcome: "unknown" });
         else {
-          const others = membership.ownersOf(key).filter((owner) => owner !== self);
+          const others = membership.ownersOf(key).filter((replica) => replica !== self);
           stream.push(others, ordered, lead.base, operationId(from, request.incarnation, record.operation));
-          tell({ outcome: "done", version: formatVersion(version) });
+          notify({ outcome: "done", version: formatVersion(version) });
         }
-      } else if (end === "full") tell({ outcome: "full" });
+      } else if (end === "full") notify({ outcome: "full" });
       for (const then of waiting) then();
     });
   }

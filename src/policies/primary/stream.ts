@@ -25,7 +25,7 @@ export interface WriteStream {
   /** The key was somebody else's to lead in this epoch. What is written since this node leads it again stays on its way. */
   drop(key: string, epoch: number): void;
   /** Members have changed. @param ownersOf the other owners of a key that this node leads; null if it does not */
-  move(ownersOf: (key: string) => readonly string[] | null): void;
+  move(replicasOf: (key: string) => readonly string[] | null): void;
 }
 
 export interface WriteStreamHost {
@@ -105,11 +105,11 @@ export function createWriteStream({ kit, onRefused }: WriteStreamHost): WriteStr
       const write = writes.get(key);
       if (write !== undefined && epochOf(write.record.version.counter) < epoch) forget(write);
     },
-    move(ownersOf) {
+    move(replicasOf) {
       const before = [...writes.values()];
       for (const write of before) {
         forget(write);
-        const to = ownersOf(write.record.key);
+        const to = replicasOf(write.record.key);
         if (to !== null) stream.push(to, write.record, write.base, write.operation);
       }
     },
@@ -162,7 +162,7 @@ class StreamedWrite implements PendingCall {
   }
 
   send(): void {
-    for (const owner of this.silent) this.kit.rpc.send(owner, this.frame);
+    for (const replica of this.silent) this.kit.rpc.send(replica, this.frame);
   }
 
   onReply(from: string, reply: ReplyMessage): void {

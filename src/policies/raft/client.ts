@@ -16,18 +16,18 @@ import type { Request } from "./group.ts";
 import type { Groups } from "./groups.ts";
 import { sequenceAfter } from "./sessions.ts";
 
-export interface Changed<Told> {
-  readonly result: Told;
+export interface Changed<Outcome> {
+  readonly result: Outcome;
   /** Null if nothing was written. */
   readonly version: Version | null;
 }
 
 export interface Client {
   /** @param see gets the committed record, and must not wait. Its value, if it has one, is live. */
-  readonly read: <Told>(operation: Operation, see: (record: CacheRecord | null) => Told) => Promise<Told>;
+  readonly read: <Outcome>(operation: Operation, see: (record: CacheRecord | null) => Outcome) => Promise<Outcome>;
   readonly put: Put;
   /** The counter that `decide` gets is not that of the write, but for an `update` it is above those of all earlier writes. */
-  readonly change: <Told>(operation: Operation, decide: Decide<Told>) => Promise<Changed<Told>>;
+  readonly change: <Outcome>(operation: Operation, decide: Decide<Outcome>) => Promise<Changed<Outcome>>;
 }
 
 export function createClient(kit: PolicyKit, groups: Groups): Client {

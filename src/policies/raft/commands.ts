@@ -102,9 +102,9 @@ export function readResults(
 ): void {
   let next = 0;
   for (const row of listOf(rows)) {
-    const [id, code, told] = listOf(row);
-    const record = told === null ? (records[next++] ?? null) : null;
-    const counter = record?.version.counter ?? told;
+    const [id, code, reported] = listOf(row);
+    const record = reported === null ? (records[next++] ?? null) : null;
+    const counter = record?.version.counter ?? reported;
     const outcome = isCount(code) ? OUTCOMES[code] : undefined;
     if (isCount(id) && outcome !== undefined && isCount(counter)) take(id, { outcome, record, counter });
   }

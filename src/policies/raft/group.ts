@@ -111,7 +111,7 @@ export class Group implements ReplicaOwner {
     this.via = leader;
     this.outbox = [];
     this.voter()?.defer(leader, term);
-    for (const node of this.askers) this.tell(node);
+    for (const node of this.askers) this.announceLeader(node);
     this.hear();
     for (const request of this.requests.values()) this.dispatch(request);
   }
@@ -122,7 +122,7 @@ export class Group implements ReplicaOwner {
 
   /** Looks for a leader if one is needed and may be gone. */
   review(): void {
-    const { kit, owners } = this.shared;
+    const { kit, replicas } = this.shared;
     const nowMs = kit.clock.now().monoMs;
     const replica = this.voter();
     if (this.isClosed || replica?.leader || !this.isNeeded(nowMs)) return;
@@ -139,13 +139,13 @@ export class Group implements ReplicaOwner {
         replica.run();
     } else if (isGone && this.requests.size > 0 && nowMs - this.soughtMs >= kit.timing.retryMs) {
       this.soughtMs = nowMs;
-      this.forward(owners.nodes, []);
+      this.forward(replicas.nodes, []);
     }
   }
 
   /** Returns whether the group is still busy. */
   tick(nowMs: number): boolean {
-    const { kit, owners } = this.shared;
+    const { kit, replicas } = this.shared;
     this.replica?.tick(nowMs);
     const rows: Row[] = [];
     let waitedMs = 0;
@@ -167,7 +167,7 @@ export class Group implements ReplicaOwner {
       if (isOverdue) this.stalls.note(this.view.term);
       this.relayedMs = nowMs;
       this.forward(
-        owners.nodes.filter((node) => node !== kit.self),
+        replicas.nodes.filter((node) => node !== kit.self),
         rows,
         isOverdue,
       );
@@ -196,9 +196,9 @@ export class Group implements ReplicaOwner {
   }
 
   private voter(): Replica | null {
-    const { kit, key, owners } = this.shared;
+    const { kit, key, replicas } = this.shared;
     if (this.standing.isRetired || this.isClosed) return null;
-    if (!owners.nodes.includes(kit.self) || !kit.catchUp.mayVote(key)) return null;
+    if (!replicas.nodes.includes(kit.self) || !kit.catchUp.mayVote(key)) return null;
     return (this.replica ??= new Replica(this.shared, this, this.standing.quietUntilMs()));
   }
 
@@ -209,9 +209,9 @@ export class Group implements ReplicaOwner {
 
   /** False for a request that must not be sent any more. Ends its operation, unless the deadline is about to. */
   private mayGoOn({ operation, epoch, command }: Request, nowMs: number): boolean {
-    const { kit, owners } = this.shared;
+    const { kit, replicas } = this.shared;
     const isFlushed = epoch !== undefined && isWrite(command) && kit.membership.isFlushed(command.key, epoch);
-    if (isFlushed || (!operation.waitsForGone && !isQuorum(owners, (node) => isThere(kit, node)))) {
+    if (isFlushed || (!operation.waitsForGone && !isQuorum(replicas, (node) => isThere(kit, node)))) {
       operation.context.timeout(0);
       return false;
     }
@@ -275,7 +275,7 @@ export class Group implements ReplicaOwner {
     else inBatches(all, post);
   }
 
-  private tell(node: string): void {
+  private announceLeader(node: string): void {
     const { kit, key } = this.shared;
     kit.messages.send(node, { kind: "leader", key, body: { ...this.view } });
   }
@@ -297,7 +297,7 @@ export class Group implements ReplicaOwner {
     this.askedUntilMs = kit.clock.now().monoMs + DEMAND * kit.timing.retryMs;
     const { view } = this;
     const leader = this.replica?.leader;
-    if (term < view.term && this.hasRoute()) this.tell(from);
+    if (term < view.term && this.hasRoute()) this.announceLeader(from);
     else if (leader?.log.term === term) this.serve(leader, from, { term, node, life }, body, message);
     else if (
       term === view.term &&
@@ -326,9 +326,9 @@ export class Group implements ReplicaOwner {
     { rows: commands, follows }: Body,
     { records = [] }: PolicyRequest,
   ): void {
-    const { kit, key, owners } = this.shared;
+    const { kit, key, replicas } = this.shared;
     const isConfirmed =
-      follows === true && isQuorum(owners, (node) => node === kit.self || node === head.node);
+      follows === true && isQuorum(replicas, (node) => node === kit.self || node === head.node);
     const results: Row[] = [];
     const flush = (): void =>
       inBatches(results.splice(0), (rows, found) => {

@@ -40,13 +40,13 @@ export class Groups implements Standing {
   of(key: string): Group {
     if (this.only !== null) return this.only;
     const { kit, leaseMs, byName } = this;
-    const owners = kit.membership.quorumsOf(key);
+    const replicas = kit.membership.quorumsOf(key);
     const name = JSON.stringify(
-      owners.groups.map((places) => places.map((place) => owners.nodes[place] as string).sort()),
+      replicas.groups.map((places) => places.map((place) => replicas.nodes[place] as string).sort()),
     );
     const group: Group =
       byName.get(name) ??
-      new Group({ kit, key, owners, leaseMs, commits: new Commits(), wake: () => this.wake(group) }, this);
+      new Group({ kit, key, replicas, leaseMs, commits: new Commits(), wake: () => this.wake(group) }, this);
     byName.set(name, group);
     if (kit.membership.commonOwners !== null) this.only = group;
     return group;

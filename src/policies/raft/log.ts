@@ -100,8 +100,8 @@ export class Log {
 
   /** Renews it when half of it is used. */
   hasLease(): boolean {
-    const { kit, leaseMs, owners } = this.group;
-    if (owners.nodes.length === 1) return true;
+    const { kit, leaseMs, replicas } = this.group;
+    if (replicas.nodes.length === 1) return true;
     if (leaseMs === 0) return false;
     const { monoMs, wallMs } = kit.clock.now();
     // The monotonic clock may stop while the machine sleeps.
@@ -113,13 +113,13 @@ export class Log {
   /** Whether too many followers have said last that they have no room: for a new key, or for a larger value. */
   isBlocked(lack: "isFull" | "isShort"): boolean {
     const { reports } = this;
-    return reports.size > 0 && !isQuorum(this.group.owners, (node) => reports.get(node)?.[lack] !== true);
+    return reports.size > 0 && !isQuorum(this.group.replicas, (node) => reports.get(node)?.[lack] !== true);
   }
 
   /** Whether the followers that have said last that they have room are a quorum by themselves. */
   haveFollowersRoom(): boolean {
-    const { owners, kit } = this.group;
-    return isQuorum(owners, (node) => this.heard.has(node) && !this.reports.has(node) && isThere(kit, node));
+    const { replicas, kit } = this.group;
+    return isQuorum(replicas, (node) => this.heard.has(node) && !this.reports.has(node) && isThere(kit, node));
   }
 
   hear(from: string, { body }: Answer): void {
@@ -140,10 +140,10 @@ export class Log {
 
   /** CheckQuorum: whether what has waited since then is still worth waiting for. */
   isAlive(sinceMs: number, nowMs: number): boolean {
-    const { kit, owners } = this.group;
+    const { kit, replicas } = this.group;
     const { deadlineMs, graceMs } = kit.timing;
     if (nowMs - sinceMs > graceMs * IN_FLIGHT.operation) return false;
-    if (owners.nodes.length === 1) return true;
+    if (replicas.nodes.length === 1) return true;
     return (
       nowMs - Math.max(sinceMs, this.heardMs) < this.silenceMsMax &&
       nowMs - sinceMs < this.silenceMsMax + deadlineMs

@@ -18,9 +18,9 @@ export class Recovery {
 
   /** @param followers a quorum that has accepted this term, and so acknowledges no earlier one any more */
   advance(followers: ReadonlyMap<string, Answer>): void {
-    const { kit, owners } = this.group;
+    const { kit, replicas } = this.group;
     // While members change, the handover copies records, and the group ends when that is done.
-    if (this.isComplete || this.copying > 0 || owners.groups.length > 1) return;
+    if (this.isComplete || this.copying > 0 || replicas.groups.length > 1) return;
     if (kit.clock.now().monoMs < this.notBeforeMs) return;
     for (const [node, answer] of followers) {
       if (node === kit.self || answer.body["isEmpty"] === true) this.note(node, answer);
@@ -40,8 +40,8 @@ export class Recovery {
   }
 
   private note(node: string, answer: Answer): void {
-    const { kit, owners } = this.group;
+    const { kit, replicas } = this.group;
     this.copied.set(node, answer);
-    this.isComplete ||= isQuorum(owners, (each) => hasAnswered(kit, this.copied, each));
+    this.isComplete ||= isQuorum(replicas, (each) => hasAnswered(kit, this.copied, each));
   }
 }

@@ -15,7 +15,7 @@ export interface GroupKit {
   readonly kit: PolicyKit;
   /** Any of its keys, which names it in messages. */
   readonly key: string;
-  readonly owners: Owners;
+  readonly replicas: Owners;
   readonly commits: Commits;
   /** For how long a follower elects nobody else after an append. 0 without leases. */
   readonly leaseMs: number;
@@ -93,8 +93,8 @@ export class Round {
 
   /** To the peers that have not agreed. */
   send(): void {
-    const { kit, owners } = this.group;
-    for (const node of owners.nodes) {
+    const { kit, replicas } = this.group;
+    for (const node of replicas.nodes) {
       if (node === kit.self || hasAnswered(kit, this.answers, node)) continue;
       this.call.send(node);
       if (kit.hooks.maybe("send-twice")) this.call.send(node);
@@ -120,10 +120,10 @@ export class Round {
   }
 
   private take(from: string, answer: Answer): void {
-    const { kit, owners } = this.group;
+    const { kit, replicas } = this.group;
     if (answer.body["ok"] === true) {
       this.answers.set(from, answer);
-      this.isAgreed ||= isQuorum(owners, (node) => hasAnswered(kit, this.answers, node));
+      this.isAgreed ||= isQuorum(replicas, (node) => hasAnswered(kit, this.answers, node));
     }
     this.onAnswer(from, answer);
   }

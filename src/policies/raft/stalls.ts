@@ -20,9 +20,9 @@ export class Stalls {
 
   /** Judged by the distance of the other replicas, since one of them would take over. */
   isOverdue(waitedMs: number, leader: string | null): boolean {
-    const { kit, owners } = this.group;
+    const { kit, replicas } = this.group;
     const { nodes } = kit.state.deref();
-    const pingsMs = owners.nodes.map((node) => (node === leader ? 0 : (nodes.get(node)?.avgLatencyMs ?? 0)));
+    const pingsMs = replicas.nodes.map((node) => (node === leader ? 0 : (nodes.get(node)?.avgLatencyMs ?? 0)));
     return waitedMs >= Math.max(TIMES.overdue * kit.timing.retryMs, ROUND_TRIPS * Math.max(...pingsMs));
   }
 

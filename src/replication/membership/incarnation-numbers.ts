@@ -9,14 +9,14 @@ const END = PER_MS - 1;
 const TIMED_MIN = 1e12;
 
 /** Gives the number of a life that begins now: a later one than the given one in any case. */
-export type NextLife = (above: number) => number;
+export type NextIncarnation = (above: number) => number;
 
 /**
  * Numbers of lives that nobody has to choose or remember: by the wall clock, so that a later life has a higher one, and
  * by what a monotonic clock shows of fractions, for wall clocks that were set back. A number that is too low all the same
  * is found out when peers know a later life.
  */
-export function createNextLife(node: string, clock: Clock): NextLife {
+export function createNextIncarnation(node: string, clock: Clock): NextIncarnation {
   return (above) => {
     const { wallMs, monoMs } = clock.now();
     const number = Math.max(0, Math.trunc(wallMs)) * PER_MS + (hashText(`${node} ${monoMs}`) % END);

@@ -38,9 +38,9 @@ export interface Incarnations {
   /** The node is silent, and everybody else goes on without it: if it lives it must begin another life. */
   declareOver(node: string, end: number): void;
   /** Told when a life has spoken for the first time, and when a node is down. */
-  onChange(told: () => void): void;
+  onChange(callback: () => void): void;
   /** Told of a later life of this node than the present one, which must then take a number above that: see `become`. */
-  onOvertaken(told: (later: number) => void): void;
+  onOvertaken(callback: (later: number) => void): void;
   /**
    * The number of this node's own life from now on. What it declared in the one that is over is taken back: nobody listened, and
    * the others may have gone on with whom it found silent.
@@ -60,11 +60,11 @@ export function createIncarnations(
   self: string | null = null,
   isSure = false,
 ): Incarnations {
-  return new KnownLives(state, members, self, isSure);
+  return new IncarnationTable(state, members, self, isSure);
 }
 
 /** A class, since it has a property that changes: as an accessor of a literal that would cost a shape for each node. */
-class KnownLives implements Incarnations {
+class IncarnationTable implements Incarnations {
   restarted: readonly KnownIncarnation[];
   /** What was learnt last. */
   private learnt: readonly KnownIncarnation[] = NO_INCARNATIONS;
@@ -78,7 +78,7 @@ class KnownLives implements Incarnations {
   private readonly met: Map<string, number>;
   private readonly down = new Set<string>();
   /** The lives that this node has declared over, by node. */
-  private readonly declared = new Map<string, { readonly life: number; readonly end: number }>();
+  private readonly declared = new Map<string, { readonly incarnation: number; readonly end: number }>();
   private overtaken: ((later: number) => void) | null = null;
   private changed: (() => void) | null = null;
 
@@ -138,13 +138,13 @@ class KnownLives implements Incarnations {
   }
 
   declareOver(node: string, end: number): void {
-    this.declared.set(node, { life: this.latestOf(node), end });
+    this.declared.set(node, { incarnation: this.latestOf(node), end });
     this.learn(node, end);
   }
 
   become(incarnation: number): void {
-    for (const [node, { life, end }] of this.declared)
-      if (this.latestOf(node) === end) this.revive(node, life);
+    for (const [node, { incarnation, end }] of this.declared)
+      if (this.latestOf(node) === end) this.revive(node, incarnation);
     this.declared.clear();
     if (this.self !== null) this.note(this.self, incarnation);
   }
@@ -161,8 +161,8 @@ class KnownLives implements Incarnations {
     );
   }
 
-  private revive(node: string, life: number): void {
-    this.latest.set(node, life);
+  private revive(node: string, incarnation: number): void {
+    this.latest.set(node, incarnation);
     this.down.delete(node);
     this.learnt = NO_INCARNATIONS;
     this.restarted = list(
@@ -171,7 +171,7 @@ class KnownLives implements Incarnations {
         // The first of lives that are counted is told by its absence.
         return {
           ...current,
-          incarnations: life === 1 ? incarnations.delete(node) : incarnations.set(node, life),
+          incarnations: incarnation === 1 ? incarnations.delete(node) : incarnations.set(node, incarnation),
         };
       }),
     );
@@ -218,22 +218,22 @@ class KnownLives implements Incarnations {
     }
   }
 
-  onChange(told: () => void): void {
-    this.changed = told;
+  onChange(callback: () => void): void {
+    this.changed = callback;
   }
 
-  onOvertaken(told: (later: number) => void): void {
-    this.overtaken = told;
+  onOvertaken(callback: (later: number) => void): void {
+    this.overtaken = callback;
   }
 }
 
 /** How many of the lives that the node knows it does not tell others, or does not go by. */
-export function countUntold(
+export function countUnreported(
   { incarnations }: CacheState,
   known: Pick<Incarnations, "restarted" | "latestOf">,
 ): number {
-  const told = new Map(known.restarted.map(({ node, incarnation }) => [node, incarnation]));
-  return [...incarnations].filter(([node, life]) => told.get(node) !== life || known.latestOf(node) !== life)
+  const reported = new Map(known.restarted.map(({ node, incarnation }) => [node, incarnation]));
+  return [...incarnations].filter(([node, incarnation]) => reported.get(node) !== incarnation || known.latestOf(node) !== incarnation)
     .length;
 }
 

@@ -8,7 +8,7 @@
  * A flush changes no owners, and ends the keys that it deletes.
  */
 import { type KeptKeys, includes, epochsBetween, FLUSH_EPOCHS } from "../../base/configuration.ts";
-import { createOwnerSets } from "./placement.ts";
+import { createReplicaSets } from "./placement.ts";
 import { isFlushable } from "../../base/key-names.ts";
 
 /** @param hasFixedOwners false for a policy in which any node may hold any key */
@@ -27,15 +27,15 @@ export function createKeptKeys(replication: number, hasFixedOwners: boolean): Ke
     };
     if (!hasFixedOwners || last.epoch <= from.epoch) return null;
     if (epochsBetween(from, to) === FLUSH_EPOCHS) {
-      const isOwned = keptKeys(self, from, first);
-      return (key) => !isFlushable(key) && isOwned?.(key) !== false;
+      const isReplicaHere = keptKeys(self, from, first);
+      return (key) => !isFlushable(key) && isReplicaHere?.(key) !== false;
     }
     if (last.epoch > first.epoch + 2) return () => false;
     const between = last.epoch === first.epoch ? [last] : [first, last];
     // It owns every key.
     if (between.every(({ members }) => members.length <= replication && includes(members, self))) return null;
-    const placements = between.map((each) => createOwnerSets(each, replication));
-    return (key) => placements.every((ownersOf) => ownersOf(key).includes(self));
+    const placements = between.map((each) => createReplicaSets(each, replication));
+    return (key) => placements.every((replicasOf) => replicasOf(key).includes(self));
   };
   return keptKeys;
 }

@@ -33,7 +33,7 @@ export function createMemberAnswers(
     return { incarnation, request, requester, known: incarnations.restarted };
   }
 
-  function tell(request: MembershipRequest): MembershipReply {
+  function replyTo(request: MembershipRequest): MembershipReply {
     return { type: "configuration", ...headOf(request), configuration: membership.configuration };
   }
 
@@ -53,13 +53,13 @@ export function createMemberAnswers(
   return (request) => {
     if (request.type === "inform") {
       membership.adopt(request.configuration);
-      return tell(request);
+      return replyTo(request);
     }
-    if (request.epoch < membership.epoch) return tell(request);
+    if (request.epoch < membership.epoch) return replyTo(request);
     // Whoever asks is ahead: this node is about to learn of it.
     if (request.epoch > membership.epoch) return null;
     if (request.type === "vote") return vote(request);
-    if (handover.hasTakenOver() && options.mayComplete?.() !== false) return tell(request);
+    if (handover.hasTakenOver() && options.mayComplete?.() !== false) return replyTo(request);
     onAwaited();
     return null;
   };

@@ -12,7 +12,7 @@ import {
   FLUSH_EPOCHS,
 } from "../../base/configuration.ts";
 import { createKeptKeys } from "./kept-keys.ts";
-import { createConfiguredPlacement, type Placement, createOwnerSets } from "./placement.ts";
+import { createConfiguredPlacement, type Placement, createReplicaSets } from "./placement.ts";
 import { NO_VOTES } from "../../base/votes.ts";
 import { type CacheState, recordsOf } from "../../base/state.ts";
 import type { Steps } from "../../base/steps.ts";
@@ -41,7 +41,7 @@ export interface Membership extends Placement {
   /** Whether a flush has deleted the key after that epoch. What was read or sent until then must not be stored any more. */
   isFlushed(key: string, sinceEpoch: number): boolean;
   /** Tells of a move across a flush, before `onLeave`. */
-  onFlush(told: () => void): void;
+  onFlush(callback: () => void): void;
   /** Moves on to a configuration that was decided. False when it is no newer. */
   adopt(configuration: Configuration): boolean;
   /**
@@ -50,14 +50,14 @@ export interface Membership extends Placement {
    */
   renew(): void;
   /** Tells of every move, in the order of asking. */
-  onMove(told: (configuration: Configuration) => void): void;
+  onMove(callback: (configuration: Configuration) => void): void;
   /** Tells just before every move, to which configuration it is. */
-  onLeave(told: (next: Configuration) => void): void;
+  onLeave(callback: (next: Configuration) => void): void;
   /**
    * Tells which records a move has dropped, because others own them now. Readers miss them at once. A small store frees them before it
    * tells of the move, and a large one in steps afterwards.
    */
-  onDropped(told: (records: readonly CacheRecord[]) => void): void;
+  onDropped(callback: (records: readonly CacheRecord[]) => void): void;
 }
 
 export interface MembershipOptions {
@@ -84,14 +84,14 @@ class MovingMembership implements Membership {
   commonOwners: readonly string[] | null;
   /** The epoch in which this incarnation learned of a flush last. */
   private flushedIn = 0;
-  private readonly toldOfFlush: (() => void)[] = [];
-  private ownerSets: Membership["ownerSetOf"] | null = null;
+  private readonly flushCallbacks: (() => void)[] = [];
+  private replicaSets: Membership["ownerSetOf"] | null = null;
   private placement: Placement;
   private readonly ownersKnown: number;
   private readonly options: MembershipOptions;
-  private readonly told: ((configuration: Configuration) => void)[] = [];
-  private readonly toldBefore: ((next: Configuration) => void)[] = [];
-  private readonly toldOfDropped: ((records: readonly CacheRecord[]) => void)[] = [];
+  private readonly moveCallbacks: ((configuration: Configuration) => void)[] = [];
+  private readonly leaveCallbacks: ((next: Configuration) => void)[] = [];
+  private readonly dropCallbacks: ((records: readonly CacheRecord[]) => void)[] = [];
 
   constructor(options: MembershipOptions) {
     const { state, replication, hooks = {} } = options;
@@ -101,7 +101,7 @@ class MovingMembership implements Membership {
     this.configuration = state.deref().membership.configuration;
     this.epoch = this.configuration.epoch;
     this.others = this.othersOf(this.configuration);
-    this.commonOwners = commonOwnersOf(this.configuration, replication);
+    this.commonOwners = commonReplicasOf(this.configuration, replication);
     this.placement = createConfiguredPlacement(this.configuration, replication, this.ownersKnown);
   }
 
@@ -114,7 +114,7 @@ class MovingMembership implements Membership {
   }
 
   ownerSetOf(key: string): readonly string[] {
-    return (this.ownerSets ??= createOwnerSets(this.configuration, this.replication))(key);
+    return (this.replicaSets ??= createReplicaSets(this.configuration, this.replication))(key);
   }
 
   mayHold(key: string): boolean {
@@ -132,15 +132,15 @@ class MovingMembership implements Membership {
     const { state, replication } = this.options;
     if (epochsBetween(this.configuration, configuration) >= FLUSH_EPOCHS) {
       this.flushedIn = configuration.epoch;
-      for (const told of this.toldOfFlush) told();
+      for (const callback of this.flushCallbacks) callback();
     }
-    for (const told of this.toldBefore) told(configuration);
+    for (const callback of this.leaveCallbacks) callback(configuration);
     const isKept = this.keptIn(configuration);
     this.configuration = configuration;
     this.epoch = configuration.epoch;
-    this.ownerSets = null;
+    this.replicaSets = null;
     this.others = this.othersOf(configuration);
-    this.commonOwners = commonOwnersOf(configuration, replication);
+    this.commonOwners = commonReplicasOf(configuration, replication);
     this.placement = createConfiguredPlacement(configuration, replication, this.ownersKnown);
     const before = recordsOf(state);
     const records = isKept === null ? before : before.keepOnly(isKept);
@@ -152,7 +152,7 @@ class MovingMembership implements Membership {
       catchUp: { ...current.catchUp, pulledFrom: Map() },
     }));
     if (records.hasHidden && !before.hasHidden) this.options.steps.run(() => this.sweep());
-    for (const told of this.told) told(configuration);
+    for (const callback of this.moveCallbacks) callback(configuration);
     return true;
   }
 
@@ -160,31 +160,31 @@ class MovingMembership implements Membership {
     return sinceEpoch < this.flushedIn && isFlushable(key);
   }
 
-  onFlush(told: () => void): void {
-    this.toldOfFlush.push(told);
+  onFlush(callback: () => void): void {
+    this.flushCallbacks.push(callback);
   }
 
   renew(): void {
-    for (const told of this.told) told(this.configuration);
+    for (const callback of this.moveCallbacks) callback(this.configuration);
   }
 
-  onMove(told: (configuration: Configuration) => void): void {
-    this.told.push(told);
+  onMove(callback: (configuration: Configuration) => void): void {
+    this.moveCallbacks.push(callback);
   }
 
-  onLeave(told: (next: Configuration) => void): void {
-    this.toldBefore.push(told);
+  onLeave(callback: (next: Configuration) => void): void {
+    this.leaveCallbacks.push(callback);
   }
 
-  onDropped(told: (records: readonly CacheRecord[]) => void): void {
-    this.toldOfDropped.push(told);
+  onDropped(callback: (records: readonly CacheRecord[]) => void): void {
+    this.dropCallbacks.push(callback);
   }
 
   /** Returns whether there is more to do. */
   private sweep(): boolean {
     const { state, steps } = this.options;
     const { swept, dropped } = recordsOf(state).sweep(steps.recordsMax);
-    if (dropped.length > 0) for (const told of this.toldOfDropped) told(dropped);
+    if (dropped.length > 0) for (const callback of this.dropCallbacks) callback(dropped);
     state.swap((current) => ({ ...current, records: swept }));
     return swept.hasHidden;
   }
@@ -197,7 +197,7 @@ class MovingMembership implements Membership {
   }
 }
 
-function commonOwnersOf(configuration: Configuration, replication: number): readonly string[] | null {
+function commonReplicasOf(configuration: Configuration, replication: number): readonly string[] | null {
   const { members, previous } = configuration;
   return Math.max(members.length, previous?.length ?? 0) <= replication ? nodesOf(configuration) : null;
 }

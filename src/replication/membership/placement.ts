@@ -73,21 +73,21 @@ export function createConfiguredPlacement(
   const memo = new Map<string, Owners>();
 
   function compute(key: string): Owners {
-    const owners = rank(key);
-    if (rankBefore === null) return { nodes: owners, groups: usualGroups };
+    const replicas = rank(key);
+    if (rankBefore === null) return { nodes: replicas, groups: usualGroups };
     const before = rankBefore(key);
-    const nodes = [...before, ...owners.filter((node) => !before.includes(node))];
+    const nodes = [...before, ...replicas.filter((node) => !before.includes(node))];
     const placesOf = (group: readonly string[]): number[] => group.map((node) => nodes.indexOf(node));
-    return { nodes, groups: [placesOf(before), placesOf(owners)] };
+    return { nodes, groups: [placesOf(before), placesOf(replicas)] };
   }
 
   function quorumsOf(key: string): Owners {
     const known = memo.get(key);
     if (known !== undefined) return known;
     if (memo.size >= keysMax) memo.clear();
-    const owners = compute(key);
-    memo.set(key, owners);
-    return owners;
+    const replicas = compute(key);
+    memo.set(key, replicas);
+    return replicas;
   }
 
   return { replication, quorumsOf, ownersOf: (key) => quorumsOf(key).nodes };
@@ -97,7 +97,7 @@ export function createConfiguredPlacement(
  * The owners of a key, sorted by name, for work on all keys. It remembers no keys, and mostly allocates nothing: keys with the same
  * owners share one array.
  */
-export function createOwnerSets(
+export function createReplicaSets(
   configuration: Configuration,
   replication: number,
 ): (key: string) => readonly string[] {
@@ -115,11 +115,11 @@ export function createOwnerSets(
   const sets = new Map<number, readonly string[]>();
   return (key) => {
     score(scores, hashes, key);
-    let owners = 0;
-    for (const zones of masks) owners |= bestAcross(scores, zones, replication);
-    let set = sets.get(owners);
+    let replicas = 0;
+    for (const zones of masks) replicas |= bestAcross(scores, zones, replication);
+    let set = sets.get(replicas);
     if (set === undefined)
-      sets.set(owners, (set = names.filter((_, index) => ((owners >> index) & 1) === 1)));
+      sets.set(replicas, (set = names.filter((_, index) => ((replicas >> index) & 1) === 1)));
     return set;
   };
 }

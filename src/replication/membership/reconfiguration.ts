@@ -141,7 +141,7 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
   ) {
     const voters = members.map(({ id }) => id);
     const majority = (): number => majorityOf(voters.length);
-    const knownLives = host.incarnations.restarted;
+    const knownIncarnations = host.incarnations.restarted;
     let mayWait = isNew;
     while (membership.epoch === epoch) {
       const ballot = nextBallot();
@@ -150,7 +150,7 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
       if (asked.end === "complete") {
         const configuration = mustPropose(votesOf(asked.quorumCall), own);
         // The voters may have told of restarts that this node had missed.
-        if (mayWait && configuration === own && host.incarnations.restarted !== knownLives) {
+        if (mayWait && configuration === own && host.incarnations.restarted !== knownIncarnations) {
           await untilWhole(context, epoch);
           if (membership.epoch !== epoch) return;
         }
@@ -203,12 +203,12 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
    * keeps silent.
    */
   function adoptWithAll(configuration: Configuration, nodes?: readonly string[]): void {
-    if (configuration.epoch > membership.epoch) tell(configuration, nodes);
+    if (configuration.epoch > membership.epoch) announce(configuration, nodes);
     membership.adopt(configuration);
   }
 
   /** Once, to whom it concerns. Whoever misses it learns of it from the next message of anybody. */
-  function tell(configuration: Configuration, nodes = nodesOf(configuration)): void {
+  function announce(configuration: Configuration, nodes = nodesOf(configuration)): void {
     const frame = rpc.encode({ type: "inform", ...head(), configuration });
     for (const node of nodes) if (node !== self) rpc.send(node, frame);
   }

@@ -39,7 +39,7 @@ const SILENCE_MS_MAX = 30_000;
 /** @param life of this node */
 export function createChangeLog(
   clock: Clock,
-  life: number,
+  incarnationNumber: number,
   valueBytesMax: number,
   hooks: Pick<Hooks, "sizes" | "holds"> = {},
 ): ChangeLog {
@@ -124,18 +124,18 @@ export function createChangeLog(
     async answer(position) {
       askedMs = clock.now().monoMs;
       log.isFollowed = true;
-      const [knownLife, from] = Array.isArray(position) ? position : [];
-      if (knownLife !== life || typeof from !== "number" || from < first || from > next()) {
-        return [life, next(), null];
+      const [knownIncarnation, from] = Array.isArray(position) ? position : [];
+      if (knownIncarnation !== incarnationNumber || typeof from !== "number" || from < first || from > next()) {
+        return [incarnationNumber, next(), null];
       }
       if (from === next()) {
         await new Promise<void>((resolve) => {
           waiting.set(resolve, after(inBackground(clock), HOLD_MS, wake));
         });
       }
-      if (from < first) return [life, next(), null];
+      if (from < first) return [incarnationNumber, next(), null];
       const changes = changesFrom(from);
-      return [life, from + changes.length, changes];
+      return [incarnationNumber, from + changes.length, changes];
     },
     stop: wake,
   };

@@ -4,13 +4,13 @@
  */
 export interface ChannelState {
   /** The life of the owner, and the number that it has given the channel. */
-  readonly owner: number;
+  readonly incarnation: number;
   readonly channel: number;
   /** How many invalidations the owner has sent. */
   readonly sequence: number;
 }
 
-export class OwnerChannel {
+export class ReplicaChannel {
   /** Whatever was backed in an earlier epoch is not backed any more. */
   epoch = 0;
   /** Its word may be relied on before then, by the monotonic clock, in milliseconds. */
@@ -29,7 +29,7 @@ export class OwnerChannel {
    */
   answered(now: ChannelState, validUntilMs: number): boolean {
     const { heard } = this;
-    const isSame = heard !== null && heard.owner === now.owner && heard.channel === now.channel;
+    const isSame = heard !== null && heard.incarnation === now.incarnation && heard.channel === now.channel;
     if (isSame && now.sequence < heard.sequence) return false;
     if (heard !== null && !isSame && isOlder(now, heard)) return false;
     if (!isSame || now.sequence > heard.sequence) this.lose();
@@ -39,9 +39,9 @@ export class OwnerChannel {
   }
 
   /** An invalidation came: true when none before it is missing. */
-  told(now: ChannelState): boolean {
+  noteInvalidation(now: ChannelState): boolean {
     const { heard } = this;
-    if (heard === null || heard.owner !== now.owner || heard.channel !== now.channel) return false;
+    if (heard === null || heard.incarnation !== now.incarnation || heard.channel !== now.channel) return false;
     if (now.sequence <= heard.sequence) return true;
     const isNext = now.sequence === heard.sequence + 1;
     if (!isNext) this.lose();
@@ -58,5 +58,5 @@ export class OwnerChannel {
 }
 
 function isOlder(a: ChannelState, b: ChannelState): boolean {
-  return a.owner < b.owner || (a.owner === b.owner && a.channel < b.channel);
+  return a.incarnation < b.incarnation || (a.incarnation === b.incarnation && a.channel < b.channel);
 }

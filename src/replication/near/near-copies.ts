@@ -30,7 +30,7 @@ import type { TtlClock } from "../../storage/ttl/ttl-clock.ts";
 import { WallWatch } from "../../storage/ttl/wall-watch.ts";
 import { compareVersions, type Version } from "../../base/version.ts";
 import type { InvalidateMessage, ReplyMessage } from "../../base/messages.ts";
-import type { OwnerChannel } from "./channel.ts";
+import type { ReplicaChannel } from "./channel.ts";
 import { hitOf, type NearCopy, Watch } from "./watch.ts";
 import { heapBytesOf } from "../../base/records/record-bytes.ts";
 import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
@@ -74,7 +74,7 @@ export interface NearCopiesParts {
   /** How many owners hold a write when it is acknowledged. */
   readonly acknowledgedBy: number;
   /** @param onLost told whenever the word of the owner is lost */
-  readonly createChannel: (onLost: () => void) => OwnerChannel;
+  readonly createChannel: (onLost: () => void) => ReplicaChannel;
   readonly hooks: Pick<Hooks, "sizes" | "holds">;
 }
 
@@ -93,7 +93,7 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
   const { self, clock, ttl, values, rpc, placement, store, mayVote, recordsMax, staleMsMax } = options;
   const needed = placement.replication - options.acknowledgedBy + 1;
   const copies = new RecencyMap<NearCopy>();
-  const channels = new Map<string, OwnerChannel>();
+  const channels = new Map<string, ReplicaChannel>();
   const watches = new Map<string, Watch>();
   options.hooks.holds?.("near copies in the making", () => watches.size);
   options.hooks.holds?.("near copies out of order", () => copies.misplaced());
@@ -128,11 +128,11 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
     for (let key = copies.oldest(); key !== undefined; key = copies.oldest()) remove(key);
   }
 
-  function channelTo(owner: string): OwnerChannel {
-    let channel = channels.get(owner);
+  function channelTo(replica: string): ReplicaChannel {
+    let channel = channels.get(replica);
     if (channel === undefined) {
       channel = options.createChannel(() => servedUntilMs.fill(0));
-      channels.set(owner, channel);
+      channels.set(replica, channel);
     }
     return channel;
   }
@@ -159,8 +159,8 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
   }
 
   /** Until when a copy may be served if nothing is lost: to its end, and as long as enough owners back it. */
-  function findServedUntil({ deadlineMs, backing, isOwnedHere }: NearCopy): number {
-    const ends = isOwnedHere ? [Number.POSITIVE_INFINITY] : [];
+  function findServedUntil({ deadlineMs, backing, isReplicaHere }: NearCopy): number {
+    const ends = isReplicaHere ? [Number.POSITIVE_INFINITY] : [];
     for (const { channel, epoch } of backing) if (channel.epoch === epoch) ends.push(channel.validUntilMs);
     const backedUntilMs = ends.sort((a, b) => b - a)[needed - 1] ?? 0;
     return Math.min(deadlineMs, backedUntilMs);
@@ -191,14 +191,14 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
       onReply(from, reply) {
         awakeMs();
         if (reply.type !== "renew-reply" || renewal !== reply.request) return;
-        const { incarnation: owner, channel, sequence } = reply;
-        channels.get(from)?.answered({ owner, channel, sequence }, validUntilMs);
+        const { incarnation, channel, sequence } = reply;
+        channels.get(from)?.answered({ incarnation, channel, sequence }, validUntilMs);
       },
       onReset: (peer) => channels.get(peer)?.lose(),
     };
     rpc.expect(renewal, call);
     const frame = rpc.encode({ type: "renew", incarnation: rpc.incarnation, request: renewal });
-    for (const owner of channels.keys()) rpc.send(owner, frame);
+    for (const replica of channels.keys()) rpc.send(replica, frame);
   }
 
   function install(key: string, copy: NearCopy): void {
@@ -253,12 +253,12 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
       if (known !== undefined && compareVersions(known.version, version) >= 0) return;
       // An owner backs one version only, and what was newer once must not be older again.
       drop(key);
-      const { nodes: owners, groups } = placement.quorumsOf(key);
+      const { nodes: replicas, groups } = placement.quorumsOf(key);
       // While members change, who holds a write is another question; soon it is the usual one again.
       if (groups.length > 1) return;
-      const others = owners.filter((owner) => owner !== self);
-      const isOwnedHere = others.length < owners.length && mayVote(key);
-      const held = isOwnedHere ? store.get(key) : undefined;
+      const others = replicas.filter((replica) => replica !== self);
+      const isReplicaHere = others.length < replicas.length && mayVote(key);
+      const held = isReplicaHere ? store.get(key) : undefined;
       if (held !== undefined && compareVersions(held.version, version) > 0) return;
       const watch = new Watch({
         request: rpc.nextRequest(),
@@ -269,7 +269,7 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
         versionName,
         staleMs,
         needed,
-        isOwnedHere,
+        isReplicaHere,
         staleMsMax,
         channelTo,
         onBacked: (copy) => install(key, copy),
@@ -297,7 +297,7 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
       });
       const { incarnation } = rpc;
       const frame = rpc.encode({ type: "watch", incarnation, request: watch.request, key, version });
-      for (const owner of others) rpc.send(owner, frame);
+      for (const replica of others) rpc.send(replica, frame);
       watch.settle();
       if (others.length === 0) endWatch(key);
       // It may get no answer, and no copy may ever come of it. Then it must be given up all the same.
@@ -311,9 +311,9 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
       if (known !== undefined && compareVersions(version, known.version) > 0) drop(key);
     },
 
-    onInvalidate(from, { incarnation: owner, holder, channel, sequence, key }) {
+    onInvalidate(from, { incarnation, holder, channel, sequence, key }) {
       if (holder !== rpc.incarnation) return;
-      channels.get(from)?.told({ owner, channel, sequence });
+      channels.get(from)?.noteInvalidation({ incarnation, channel, sequence });
       drop(key);
     },
 

@@ -2,11 +2,11 @@ import type { WatchReply } from "../../base/messages.ts";
 import type { Hit } from "../../base/results.ts";
 import type { Values } from "../../storage/store/serializer.ts";
 import type { Version } from "../../base/version.ts";
-import type { OwnerChannel } from "./channel.ts";
+import type { ReplicaChannel } from "./channel.ts";
 
 /** An owner's word that it will tell of whatever replaces the copy. */
 interface Backing {
-  readonly channel: OwnerChannel;
+  readonly channel: ReplicaChannel;
   readonly epoch: number;
 }
 
@@ -22,7 +22,7 @@ export interface NearCopy {
   deadlineMs: number;
   readonly backing: Backing[];
   /** This node is one of the owners, and backs the copy itself. */
-  readonly isOwnedHere: boolean;
+  readonly isReplicaHere: boolean;
 }
 
 export interface WatchOptions {
@@ -35,9 +35,9 @@ export interface WatchOptions {
   /** For how long before its end the record is stale. */
   readonly staleMs: number;
   readonly needed: number;
-  readonly isOwnedHere: boolean;
+  readonly isReplicaHere: boolean;
   readonly staleMsMax: number;
-  readonly channelTo: (owner: string) => OwnerChannel;
+  readonly channelTo: (replica: string) => ReplicaChannel;
   readonly onBacked: (copy: NearCopy) => void;
   /** The copy's time ends earlier than was known. */
   readonly onShorter: () => void;
@@ -55,12 +55,12 @@ export class Watch {
   private isInstalled = false;
 
   constructor(options: WatchOptions) {
-    const { request, sentMs, json, values, version, versionName, isOwnedHere, staleMsMax } = options;
+    const { request, sentMs, json, values, version, versionName, isReplicaHere, staleMsMax } = options;
     this.options = options;
     this.request = request;
     this.sentMs = sentMs;
     this.version = version;
-    const head = { json, version, versionName, staleMsMax, isOwnedHere };
+    const head = { json, version, versionName, staleMsMax, isReplicaHere };
     const shared = isPrimitive(json) ? Object.freeze(hitOf<unknown>(head, values)) : null;
     this.copy = { ...head, shared, deadlineMs: Number.POSITIVE_INFINITY, backing: [] };
   }
@@ -72,13 +72,13 @@ export class Watch {
     this.options.onShorter();
   }
 
-  take(owner: string, reply: WatchReply): void {
-    if (this.answered.has(owner)) return;
-    this.answered.add(owner);
+  take(replica: string, reply: WatchReply): void {
+    if (this.answered.has(replica)) return;
+    this.answered.add(replica);
     this.replies++;
-    const channel = this.options.channelTo(owner);
+    const channel = this.options.channelTo(replica);
     const { incarnation, sequence } = reply;
-    const state = { owner: incarnation, channel: reply.channel, sequence };
+    const state = { incarnation, channel: reply.channel, sequence };
     if (!channel.answered(state, this.sentMs + this.options.staleMsMax) || !reply.isWatched) return;
     if (reply.remainingMs !== null) this.noteRemaining(reply.remainingMs);
     this.copy.backing.push({ channel, epoch: channel.epoch });
@@ -88,7 +88,7 @@ export class Watch {
   /** Hands the copy over once enough back it and its time is known; whoever backs it later still counts. */
   settle(): void {
     const { copy, options } = this;
-    const backed = copy.backing.length + (copy.isOwnedHere ? 1 : 0);
+    const backed = copy.backing.length + (copy.isReplicaHere ? 1 : 0);
     if (this.isInstalled || backed < options.needed || copy.deadlineMs === Number.POSITIVE_INFINITY) return;
     this.isInstalled = true;
     options.onBacked(copy);

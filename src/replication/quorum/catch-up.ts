@@ -67,7 +67,7 @@ export interface CatchUpWatch {
   /** Whether it may vote, and nobody remembers an earlier life of it. */
   isFirst(): boolean;
   /** Told whenever it was given something, and when it begins. */
-  onProgress(told: () => void): void;
+  onProgress(callback: () => void): void;
   /** Whatever was given counts no more, and it votes on nothing. */
   startOver(): void;
   /**
@@ -182,8 +182,8 @@ export function createCatchUp(
     return gift === undefined || gift.known.some(({ node }) => node === self);
   }
 
-  function tellProgress(): void {
-    for (const told of progressed) told();
+  function notifyProgress(): void {
+    for (const callback of progressed) callback();
   }
 
   function take(peer: string, pulled: Pulled, votes: Votes): void {
@@ -223,8 +223,8 @@ export function createCatchUp(
       if (held.votes.accepted !== null || !knowsVotes(catchUp.pulledFrom)) return false;
       const { nodes, groups } = membership.quorumsOf(key);
       return groups.every((places) => {
-        const owners = places.map((place) => nodes[place] as string);
-        return !owners.includes(self) || relies(owners, needed, catchUp.pulledFrom);
+        const replicas = places.map((place) => nodes[place] as string);
+        return !replicas.includes(self) || relies(replicas, needed, catchUp.pulledFrom);
       });
     },
     mayVoteOnMembers() {
@@ -245,7 +245,7 @@ export function createCatchUp(
       gifts.set(peer, pulled);
       take(peer, pulled, votes);
       if (!isFirst && state.deref().catchUp.isDone) isFirst = !membership.others.some(mayRemember);
-      tellProgress();
+      notifyProgress();
     },
     isBlank,
     reserves: () => (isBlank() ? [self, ...membership.others] : missingOf(state.deref())),
@@ -254,10 +254,10 @@ export function createCatchUp(
       isFirst = asFirst;
       if (state.deref().catchUp.isDone) return;
       state.swap((current) => ({ ...current, catchUp: { ...current.catchUp, isDone: true } }));
-      tellProgress();
+      notifyProgress();
     },
     isFirst: () => isFirst,
-    onProgress: (told) => void progressed.push(told),
+    onProgress: (callback) => void progressed.push(callback),
     startOver() {
       isFirst = false;
       gifts.clear();
@@ -275,7 +275,7 @@ export function neededOf(groupSize: number): number {
 function isReliable(giver: string, { missing }: Pulled, group: readonly string[], enough: number): boolean {
   if (missing.length === 0) return true;
   let relied = 0;
-  for (const owner of group) if (owner !== giver && !missing.includes(owner)) relied++;
+  for (const replica of group) if (replica !== giver && !missing.includes(replica)) relied++;
   return relied >= enough;
 }
 

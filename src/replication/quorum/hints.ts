@@ -15,11 +15,11 @@ export interface Hints {
    * False when there is no room: repair has to find out then.
    * @param writtenMs monotonic time at which the write began
    */
-  add(owner: string, record: CacheRecord, writtenMs: number): boolean;
+  add(replica: string, record: CacheRecord, writtenMs: number): boolean;
   /** For whom there is something. */
   owners(): readonly string[];
   /** What waits for the owner, the oldest first, at most that many. */
-  for(owner: string, countMax: number): readonly CacheRecord[];
+  for(replica: string, countMax: number): readonly CacheRecord[];
   /** When the first of the writes began whose records wait; Infinity for none. */
   oldestMs(): number;
   /** How many were written then or later. */
@@ -27,13 +27,13 @@ export interface Hints {
   /** Gives up what was written before that. */
   dropOlder(oldestMs: number): void;
   /** Gives up what is for others than the owners of its key, as after a change of members. */
-  keepFor(isOwner: (node: string, key: string) => boolean): void;
+  keepFor(isReplica: (node: string, key: string) => boolean): void;
   /** The owner holds this record, or a newer one. */
-  settle(owner: string, record: CacheRecord): void;
+  settle(replica: string, record: CacheRecord): void;
 }
 
 export function createHints(countMax: number, bytesMax = COPIES_HEAP_BYTES): Hints {
-  return new HintsByOwner(countMax, bytesMax);
+  return new HintsByReplica(countMax, bytesMax);
 }
 
 interface Hint {
@@ -42,77 +42,77 @@ interface Hint {
 }
 
 /** A class: each literal with an accessor has a shape of its own, and nodes are looked at after every operation. */
-class HintsByOwner implements Hints {
+class HintsByReplica implements Hints {
   size = 0;
   private bytesLeft: number;
   private readonly countMax: number;
-  private readonly byOwner = new Map<string, Map<string, Hint>>();
+  private readonly byReplica = new Map<string, Map<string, Hint>>();
 
   constructor(countMax: number, bytesMax: number) {
     this.bytesLeft = bytesMax;
     this.countMax = countMax;
   }
 
-  add(owner: string, record: CacheRecord, writtenMs: number): boolean {
-    const records = this.byOwner.get(owner) ?? new Map<string, Hint>();
+  add(replica: string, record: CacheRecord, writtenMs: number): boolean {
+    const records = this.byReplica.get(replica) ?? new Map<string, Hint>();
     const held = records.get(record.key);
     if (held !== undefined && !isNewer(record, held.record)) return true;
     const bytes = heapBytesOf(record) - (held === undefined ? 0 : heapBytesOf(held.record));
     if (bytes > this.bytesLeft || (held === undefined && this.size >= this.countMax)) return false;
     if (held === undefined) this.size++;
     this.bytesLeft -= bytes;
-    this.byOwner.set(owner, records.set(record.key, { record, writtenMs }));
+    this.byReplica.set(replica, records.set(record.key, { record, writtenMs }));
     return true;
   }
 
   owners(): readonly string[] {
-    return [...this.byOwner.keys()];
+    return [...this.byReplica.keys()];
   }
 
-  for(owner: string, countMax: number): readonly CacheRecord[] {
+  for(replica: string, countMax: number): readonly CacheRecord[] {
     const records: CacheRecord[] = [];
-    for (const { record } of this.byOwner.get(owner)?.values() ?? []) {
+    for (const { record } of this.byReplica.get(replica)?.values() ?? []) {
       if (records.length === countMax) break;
       records.push(record);
     }
     return records;
   }
 
-  settle(owner: string, { key, version }: CacheRecord): void {
-    const records = this.byOwner.get(owner);
+  settle(replica: string, { key, version }: CacheRecord): void {
+    const records = this.byReplica.get(replica);
     const held = records?.get(key);
     if (records === undefined || held === undefined || compareVersions(held.record.version, version) > 0)
       return;
-    this.drop(owner, records, key);
+    this.drop(replica, records, key);
   }
 
   oldestMs(): number {
-    return oldestOf(this.byOwner.values(), (records) =>
+    return oldestOf(this.byReplica.values(), (records) =>
       oldestOf(records.values(), ({ writtenMs }) => writtenMs),
     );
   }
 
   countSince(sinceMs: number): number {
-    const hints = [...this.byOwner.values()].flatMap((records) => [...records.values()]);
+    const hints = [...this.byReplica.values()].flatMap((records) => [...records.values()]);
     return hints.filter(({ writtenMs }) => writtenMs >= sinceMs).length;
   }
 
   dropOlder(oldestMs: number): void {
-    for (const [owner, records] of this.byOwner) {
-      for (const [key, { writtenMs }] of records) if (writtenMs < oldestMs) this.drop(owner, records, key);
+    for (const [replica, records] of this.byReplica) {
+      for (const [key, { writtenMs }] of records) if (writtenMs < oldestMs) this.drop(replica, records, key);
     }
   }
 
-  keepFor(isOwner: (node: string, key: string) => boolean): void {
-    for (const [owner, records] of this.byOwner) {
-      for (const key of records.keys()) if (!isOwner(owner, key)) this.drop(owner, records, key);
+  keepFor(isReplica: (node: string, key: string) => boolean): void {
+    for (const [replica, records] of this.byReplica) {
+      for (const key of records.keys()) if (!isReplica(replica, key)) this.drop(replica, records, key);
     }
   }
 
-  private drop(owner: string, records: Map<string, Hint>, key: string): void {
+  private drop(replica: string, records: Map<string, Hint>, key: string): void {
     this.bytesLeft += heapBytesOf((records.get(key) as Hint).record);
     records.delete(key);
     this.size--;
-    if (records.size === 0) this.byOwner.delete(owner);
+    if (records.size === 0) this.byReplica.delete(replica);
   }
 }

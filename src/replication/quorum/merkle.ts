@@ -117,8 +117,8 @@ function placeOf(depth: number, bits: number): number {
 /** @param hash that of its key */
 function digestOf({ version }: CacheRecord, hash: number): Digest {
   const { counter, node, incarnation, revision } = version;
-  const life = mix32(hashText(node) ^ mix32(incarnation));
-  const writer = revision === undefined ? life : mix32(life + digestOfRevision(revision));
+  const incarnationNumber = mix32(hashText(node) ^ mix32(incarnation));
+  const writer = revision === undefined ? incarnationNumber : mix32(incarnationNumber + digestOfRevision(revision));
   const time = mix32((counter >>> 0) ^ mix32(Math.floor(counter / LOW_VALUES) ^ writer));
   const low = mix32(hash ^ time);
   return { low, high: mix32(low ^ mix32(time + 1)) & HIGH_MASK };

@@ -119,10 +119,10 @@ export class QuorumCall implements PendingCall {
   constructor(host: QuorumCallHost, options: QuorumCallOptions) {
     const { membership } = host;
     const { targets, request, granted } = options;
-    const owners = targets === undefined ? membership.quorumsOf(keyOf(request)) : allOf(targets);
+    const replicas = targets === undefined ? membership.quorumsOf(keyOf(request)) : allOf(targets);
     this.host = host;
-    this.targets = owners.nodes;
-    this.groups = owners.groups;
+    this.targets = replicas.nodes;
+    this.groups = replicas.groups;
     this.hasOwnTargets = targets !== undefined;
     this.needed = options.needed;
     this.request = request;

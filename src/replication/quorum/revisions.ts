@@ -82,8 +82,8 @@ export function createRevisions(self: string, incarnation: number): Revisions {
       const isNext = seen === null || (reason === "fill" && fills >= FILLS_MAX);
       const write = isNext ? { counter: (seen?.counter ?? forgotten) + 1, ...NOBODY } : seen;
       const revision = reason === "fill" ? fillAfter(write.revision) : touchAfter(write.revision);
-      const { counter, node, incarnation: life } = write;
-      return { counter, node, incarnation: life, revision };
+      const { counter, node, incarnation } = write;
+      return { counter, node, incarnation, revision };
     },
   };
 }

@@ -58,9 +58,9 @@ export function createSharedTrees(
       with: treeOf,
       replace(before, after, hash) {
         if (commonOwners !== null) return common?.replace(before, after, hash);
-        const owners = membership.ownerSetOf(((after ?? before) as CacheRecord).key);
-        if (!owners.includes(self)) return;
-        for (const owner of owners) if (owner !== self) treeOf(owner).replace(before, after, hash);
+        const replicas = membership.ownerSetOf(((after ?? before) as CacheRecord).key);
+        if (!replicas.includes(self)) return;
+        for (const replica of replicas) if (replica !== self) treeOf(replica).replace(before, after, hash);
       },
     };
   }
@@ -102,8 +102,8 @@ export function isShared(
   one: string,
   other: string,
 ): boolean {
-  const owners = placement.commonOwners ?? placement.ownerSetOf(key);
-  return owners.includes(one) && owners.includes(other);
+  const replicas = placement.commonOwners ?? placement.ownerSetOf(key);
+  return replicas.includes(one) && replicas.includes(other);
 }
 
 function isSame(one: MerkleTree, other: MerkleTree): boolean {

@@ -74,7 +74,7 @@ export class Barrier implements PendingCall {
     if (monoMs < this.askedMs + this.pauseMs) return;
     this.askedMs = monoMs;
     this.pauseMs = Math.min(this.pauseMs === 0 ? retryMs : 2 * this.pauseMs, retryMsMax);
-    this.forgetFormerLives();
+    this.forgetFormerIncarnations();
     this.note(kit.self, kit.rpc.incarnation, standingOf(kit));
     const over = this.over();
     if (over !== null) heed(kit, over);
@@ -132,7 +132,7 @@ export class Barrier implements PendingCall {
   }
 
   /** Who has restarted since it confirmed has to be asked anew. */
-  private forgetFormerLives(): void {
+  private forgetFormerIncarnations(): void {
     for (const [node, { incarnation }] of this.marks) {
       if (incarnation >= this.kit.incarnations.latestOf(node)) continue;
       this.marks.delete(node);

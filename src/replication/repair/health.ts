@@ -22,7 +22,7 @@ export function createHealthProcess(
   function conclude({ peers, latencies, failures, request }: PingRound): void {
     rpc.forget(request);
     const { wallMs } = clock.now();
-    const { nodes: told } = state.swap((current) => {
+    const { nodes: reported } = state.swap((current) => {
       // Not `update`, which costs several times as much.
       const nodes = current.nodes.withMutations((draft) => {
         for (const [peer, latencyMs] of latencies) {
@@ -38,16 +38,16 @@ export function createHealthProcess(
     });
     // Who has left the cluster meanwhile is of no interest any more.
     for (const [nodeId, error] of failures) {
-      if (!told.has(nodeId)) continue;
+      if (!reported.has(nodeId)) continue;
       kit.emit({ type: "cache.health_check.failure", operation: null, nodeId, error });
     }
     kit.emit({
       type: "cache.health_check.completed",
       operation: null,
       nodes: peers
-        .filter((peer) => told.has(peer))
+        .filter((peer) => reported.has(peer))
         .map((nodeId) => {
-          const node = told.get(nodeId);
+          const node = reported.get(nodeId);
           return {
             nodeId,
             latencyMs: latencies.get(nodeId) ?? null,

@@ -30,9 +30,9 @@ export function createHintsProcess(kit: BackgroundKit): BackgroundProcess {
   });
   membership.onMove(() => hints.keepFor((node, key) => membership.ownersOf(key).includes(node)));
 
-  function isDue(owner: string, record: CacheRecord): boolean {
+  function isDue(replica: string, record: CacheRecord): boolean {
     if (!isForgotten(record, ttl.nowMs(), timing.graceMs)) return true;
-    hints.settle(owner, record);
+    hints.settle(replica, record);
     return false;
   }
 
@@ -56,14 +56,14 @@ export function createHintsProcess(kit: BackgroundKit): BackgroundProcess {
       });
       round = current;
       for (const [request, hint] of arriving) current.expect(request, hint);
-      for (const owner of hints.owners()) {
+      for (const replica of hints.owners()) {
         // An owner that has not confirmed one lately gets one, to find out.
-        const countMax = before?.confirmed.has(owner) === true ? sizeOf(hooks, "hintsPerRound") : 1;
-        for (const record of hints.for(owner, countMax)) {
-          if (!isDue(owner, record) || current.isArriving(owner, record)) continue;
+        const countMax = before?.confirmed.has(replica) === true ? sizeOf(hooks, "hintsPerRound") : 1;
+        for (const record of hints.for(replica, countMax)) {
+          if (!isDue(replica, record) || current.isArriving(replica, record)) continue;
           hooks.sometimes("hint-sent");
           const sentMs = kit.clock.now().monoMs;
-          current.expect(kit.handOver(owner, record), { owner, record, sentMs });
+          current.expect(kit.handOver(replica, record), { replica, record, sentMs });
         }
       }
     },
@@ -71,7 +71,7 @@ export function createHintsProcess(kit: BackgroundKit): BackgroundProcess {
 }
 
 interface SentHint {
-  readonly owner: string;
+  readonly replica: string;
   readonly record: CacheRecord;
   readonly sentMs: number;
 }
@@ -94,13 +94,13 @@ class HintRound implements PendingCall {
     this.sent.set(request, hint);
   }
 
-  isArriving(owner: string, record: CacheRecord): boolean {
-    return [...this.sent.values()].some((hint) => hint.owner === owner && hint.record === record);
+  isArriving(replica: string, record: CacheRecord): boolean {
+    return [...this.sent.values()].some((hint) => hint.replica === replica && hint.record === record);
   }
 
   onReply(from: string, reply: ReplyMessage): void {
     const hint = this.sent.get(reply.request);
-    if (hint?.owner !== from || reply.type !== "store-reply") return;
+    if (hint?.replica !== from || reply.type !== "store-reply") return;
     this.forget(reply.request);
     // An owner without room for it gets it from repair, when it has room again.
     const { hints } = this.kit;
@@ -125,9 +125,9 @@ class HintRound implements PendingCall {
     const nowMs = this.kit.clock.now().monoMs;
     const hints = [...this.sent];
     for (const [request] of hints) this.forget(request);
-    return hints.filter(([, { owner, record, sentMs }]) => {
+    return hints.filter(([, { replica, record, sentMs }]) => {
       const length = record.value?.length ?? 0;
-      const isLong = length > LONG_VALUE && !this.gone.has(owner);
+      const isLong = length > LONG_VALUE && !this.gone.has(replica);
       return isLong && nowMs - sentMs < length / CHARACTERS_PER_MS_MIN;
     });
   }

@@ -15,7 +15,7 @@ export class SettleBatch implements PendingCall {
   readonly answers = new Map<string, SettleReply>();
   private readonly kit: BackgroundKit;
   private readonly onAnswered: () => void;
-  private readonly byOwner = new Map<string, CacheRecord[]>();
+  private readonly byReplica = new Map<string, CacheRecord[]>();
   private readonly asked = new Map<number, string>();
 
   constructor(
@@ -31,18 +31,18 @@ export class SettleBatch implements PendingCall {
     this.onAnswered = onAnswered;
     for (const record of records) {
       // A value is of no use to anybody. What else there is may be: somebody who asks whether its change was made, say.
-      for (const owner of othersOf(record.key)) push(this.byOwner, owner, { ...record, value: null });
+      for (const replica of othersOf(record.key)) push(this.byReplica, replica, { ...record, value: null });
     }
   }
 
   /** False when there is nobody to ask. */
   start(): boolean {
     const { rpc, incarnation } = this.kit;
-    for (const [owner, records] of this.byOwner) {
+    for (const [replica, records] of this.byReplica) {
       const request = rpc.nextRequest();
-      this.asked.set(request, owner);
+      this.asked.set(request, replica);
       rpc.expect(request, this);
-      rpc.send(owner, rpc.encode({ type: "settle", incarnation, request, records }));
+      rpc.send(replica, rpc.encode({ type: "settle", incarnation, request, records }));
     }
     return this.asked.size > 0;
   }
@@ -85,8 +85,8 @@ export function firstOf(
 }
 
 /** Adds to what there is for the owner. */
-export function push<T>(byOwner: Map<string, T[]>, owner: string, item: T): void {
-  const items = byOwner.get(owner);
-  if (items === undefined) byOwner.set(owner, [item]);
+export function push<T>(byReplica: Map<string, T[]>, replica: string, item: T): void {
+  const items = byReplica.get(replica);
+  if (items === undefined) byReplica.set(replica, [item]);
   else items.push(item);
 }

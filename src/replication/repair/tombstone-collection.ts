@@ -66,7 +66,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
   hooks.holds?.("records past their use", countLate);
 
   const othersOf = (key: string): readonly string[] =>
-    membership.ownersOf(key).filter((owner) => owner !== self);
+    membership.ownersOf(key).filter((replica) => replica !== self);
 
   function isDue(record: CacheRecord, nowMs: number): boolean {
     const { key, version, expireAtMs } = record;
@@ -135,9 +135,9 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     batch = null;
     const { monoMs } = clock.now();
     for (const { key, version } of records) {
-      const isHeldByAll = othersOf(key).every((owner) => {
-        const answer = answers.get(owner);
-        if (answer === undefined || answer.incarnation < incarnations.latestOf(owner)) return false;
+      const isHeldByAll = othersOf(key).every((replica) => {
+        const answer = answers.get(replica);
+        if (answer === undefined || answer.incarnation < incarnations.latestOf(replica)) return false;
         return !answer.refused.includes(key);
       });
       if (!isHeldByAll) continue;
@@ -185,17 +185,17 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     }
     settled.trim();
     if (dropped.length === 0) return { dropped: 0, isMore };
-    const byOwner = new Map<string, HeldVersion[]>();
+    const byReplica = new Map<string, HeldVersion[]>();
     for (const { key, version } of dropped) {
-      for (const owner of othersOf(key)) push(byOwner, owner, { key, version });
+      for (const replica of othersOf(key)) push(byReplica, replica, { key, version });
     }
     hooks.sometimes("forgotten-together");
     const { incarnation } = kit;
-    for (const [owner, held] of byOwner) {
+    for (const [replica, held] of byReplica) {
       for (let start = 0; start < held.length; start += pageLength) {
         const page = held.slice(start, start + pageLength);
         const request = rpc.nextRequest();
-        rpc.send(owner, rpc.encode({ type: "forget", incarnation, request, held: page }));
+        rpc.send(replica, rpc.encode({ type: "forget", incarnation, request, held: page }));
       }
     }
     return { dropped: store.drop(dropped), isMore };

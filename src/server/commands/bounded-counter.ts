@@ -95,18 +95,18 @@ export const boundedCounter: KeyCommand = {
     const options = optionsOf(words);
     const { expiry, isWhole } = options;
     if (expiry?.time !== undefined) ttlMsOf("increx", expiry, nowMs);
-    const told = (text: string): Reply => (isWhole ? BigInt(text) : new Decimal(text));
+    const toReply = (text: string): Reply => (isWhole ? BigInt(text) : new Decimal(text));
     return (slot) => {
       const held = slot.text ?? "0";
       if (isWhole) integerOf(held);
       const next = nextOf(held, options);
-      if (next === null) return [told(decimalSumOf(held, "0")), told("0")];
+      if (next === null) return [toReply(decimalSumOf(held, "0")), toReply("0")];
       const change = decimalSumOf(next, opposite(decimalSumOf(held, "0")));
       if (isWhole && !isInteger(change)) throw new Failure("ERR increment or decrement would overflow");
       if (isWhole) putCount(slot, BigInt(next));
       else slot.put("incrbyfloat", next);
       expire(slot, options, nowMs);
-      return [told(next), told(change)];
+      return [toReply(next), toReply(change)];
     };
   },
 };

@@ -118,12 +118,12 @@ export async function runTogether(
   guard: ((slot: Slot) => void) | null = null,
 ): Promise<Reply[]> {
   const replies: Reply[][] = commands.map(() => []);
-  const byKey = new Map<string, { readonly part: Part; readonly tell: (reply: Reply) => void }[]>();
+  const byKey = new Map<string, { readonly part: Part; readonly emit: (reply: Reply) => void }[]>();
   for (const [place, { parts }] of commands.entries()) {
     for (const [index, part] of parts.entries()) {
       const steps = byKey.get(part.key) ?? [];
       byKey.set(part.key, steps);
-      steps.push({ part, tell: (reply) => void ((replies[place] as Reply[])[index] = reply) });
+      steps.push({ part, emit: (reply) => void ((replies[place] as Reply[])[index] = reply) });
     }
   }
   await eachOf([...byKey], CONCURRENCY, async ([key, steps]) => {
@@ -134,11 +134,11 @@ export async function runTogether(
     try {
       const isRead = guard === null && steps.every(({ part }) => part.kind === "read");
       const results = await (isRead ? read : change)(database, key, runAll);
-      for (const [place, { tell }] of steps.entries()) tell(results[place] as Reply);
+      for (const [place, { emit }] of steps.entries()) emit(results[place] as Reply);
       if (!isRead && steps.some(({ part }) => !isWrite(part))) database.keyed.giveUp?.(key);
     } catch (error) {
       if (guard !== null) throw error;
-      for (const { tell } of steps) tell(failureOf(error));
+      for (const { emit } of steps) emit(failureOf(error));
     }
   });
   return commands.map(({ parts, join }, place) => {

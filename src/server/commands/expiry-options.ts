@@ -16,7 +16,7 @@ const UNITS: Readonly<Record<string, Unit>> = {
 /** What 64 bits do not hold is no time. */
 const INT64_END = 9_223_372_036_854_775_808;
 /** What would live longer never ends: 475 years, the longest time to live that nodes take. */
-const LIFE_MS_MAX = 15_000_000_000_000;
+const TTL_MS_MAX = 15_000_000_000_000;
 
 export interface ExpiryOption {
   readonly name: string;
@@ -47,17 +47,17 @@ export function expiryOptionAt(
 /** @returns for how long from now on; 0 or less when it is past. @throws Failure */
 export function ttlMsOf(command: string, { name, time = "" }: ExpiryOption, nowMs: number): number {
   const unit = UNITS[name] as Unit;
-  const ttlMs = lifeMsOf(command, time, unit, nowMs);
+  const ttlMs = lifetimeMsOf(command, time, unit, nowMs);
   if (countOf(time) <= 0) throw invalidExpiry(command);
   return ttlMs;
 }
 
 /** The same where a time may be past. */
-export function lifeMsOf(command: string, time: Text, [unitMs, isPoint]: Unit, nowMs: number): number {
+export function lifetimeMsOf(command: string, time: Text, [unitMs, isPoint]: Unit, nowMs: number): number {
   const givenMs = countOf(time) * unitMs;
   // Near the limit a double is too coarse.
   const isTooEarly = givenMs < 0 && integerOf(time) * BigInt(unitMs) < -INT64_END;
   if (isTooEarly || givenMs + (isPoint ? 0 : nowMs) > INT64_END) throw invalidExpiry(command);
   const ttlMs = isPoint ? givenMs - nowMs : givenMs;
-  return ttlMs > LIFE_MS_MAX ? Number.POSITIVE_INFINITY : ttlMs;
+  return ttlMs > TTL_MS_MAX ? Number.POSITIVE_INFINITY : ttlMs;
 }

@@ -36,11 +36,11 @@ const OVERHEAD_BYTES = 200;
 
 /** Answers about the value of a key, if it has one. */
 function about(
-  tell: (value: Text | Collection, key: Text, host: Host) => string | number,
+  describe: (value: Text | Collection, key: Text, host: Host) => string | number,
 ): PlainCommand["run"] {
   return async (host: Host, client: Client, [, , key = ""]: readonly Text[]) => {
     const value = await read(host.databaseOf(client), keyOf(key), ({ content }) => content);
-    return value === null ? null : tell(value, key, host);
+    return value === null ? null : describe(value, key, host);
   };
 }
 

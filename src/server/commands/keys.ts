@@ -2,7 +2,7 @@
 import { typeOf } from "../collection.ts";
 import { Failure } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
-import { lifeMsOf } from "./expiry-options.ts";
+import { lifetimeMsOf } from "./expiry-options.ts";
 import { type KeyCommand, type KeyCommands, sum } from "./key-command.ts";
 import type { Slot } from "./slot.ts";
 
@@ -56,7 +56,7 @@ function expire(unitMs: number, isPoint: boolean): KeyCommand {
     kind: "write",
     plan([name = "", , time = "", ...options], nowMs) {
       const conditions = conditionsOf(options);
-      const ttlMs = lifeMsOf(wordOf(name), time, [unitMs, isPoint], nowMs);
+      const ttlMs = lifetimeMsOf(wordOf(name), time, [unitMs, isPoint], nowMs);
       return (slot) => {
         if (slot.isEmpty || !conditions.every((isMet) => isMet(slot.remainingMs, ttlMs))) return 0;
         slot.expire(ttlMs);
@@ -67,13 +67,13 @@ function expire(unitMs: number, isPoint: boolean): KeyCommand {
 }
 
 /** @param tell what is said of a value that ends after so long */
-function remaining(tell: (leftMs: number, nowMs: number) => number): KeyCommand {
+function remaining(format: (leftMs: number, nowMs: number) => number): KeyCommand {
   return {
     arity: 2,
     kind: "time",
     plan: (_words, nowMs) => (slot: Slot) => {
       if (slot.isEmpty) return -2;
-      return slot.remainingMs === Number.POSITIVE_INFINITY ? -1 : tell(slot.remainingMs, nowMs);
+      return slot.remainingMs === Number.POSITIVE_INFINITY ? -1 : format(slot.remainingMs, nowMs);
     },
   };
 }

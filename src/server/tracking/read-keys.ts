@@ -10,7 +10,7 @@ import { TUNABLES } from "../tunables.ts";
 
 export interface ReadKeysParts<Reader> {
   /** Has a reader give up what it knows of a key. */
-  readonly tell: (reader: Reader, key: string) => void;
+  readonly notify: (reader: Reader, key: string) => void;
   /** Whether a reader knows of the change, or does not want to. */
   readonly ignores: (reader: Reader, change: KeyChange) => boolean;
 }
@@ -51,7 +51,7 @@ const TICK_MS = 100;
 /** @param tell has a reader give up what it knows of a key */
 export function createReadKeys<Reader>(
   clock: Clock,
-  { tell, ignores }: ReadKeysParts<Reader>,
+  { notify, ignores }: ReadKeysParts<Reader>,
 ): ReadKeys<Reader> {
   const readers = new Map<string, Map<Reader, Seen<Reader>>>();
   const names = new Map<Reader, Set<string>>();
@@ -86,7 +86,7 @@ export function createReadKeys<Reader>(
 
   function outdate(reader: Reader, name: string): void {
     forget(reader, name);
-    tell(reader, keyOf(name));
+    notify(reader, keyOf(name));
   }
 
   function trim(): void {

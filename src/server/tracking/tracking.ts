@@ -76,7 +76,7 @@ export function createTracking(
   clients: ReadonlyMap<number, Client>,
 ): Tracking {
   const keys = createReadKeys<Client>(clock, {
-    tell: (client, key) => tell(client, [clientKeyOf(key)]),
+    notify: (client, key) => invalidate(client, [clientKeyOf(key)]),
     ignores: isOwn,
   });
   const trackers = new Set<Client>();
@@ -90,7 +90,7 @@ export function createTracking(
   /** Who is about to be told that everything may have changed, and whether it is certain. */
   const flushed = new Map<Client, boolean>();
 
-  function tell(client: Client, told: readonly Text[] | null): void {
+  function invalidate(client: Client, keys: readonly Text[] | null): void {
     const { tracker, writer } = client;
     if (tracker === null) return;
     const { redirect } = tracker;
@@ -98,50 +98,50 @@ export function createTracking(
     if (target === undefined || (target !== client && target.hasEnded)) {
       tracker.isBroken = true;
       if (writer.protocol === 3) client.pushAfterReplies(new Push(["tracking-redir-broken", redirect]));
-    } else if (target.writer.protocol === 3) target.pushAfterReplies(new Push(["invalidate", told]));
-    else if (target !== client && isSubscriber(target)) target.push(new Push(["message", CHANNEL, told]));
+    } else if (target.writer.protocol === 3) target.pushAfterReplies(new Push(["invalidate", keys]));
+    else if (target !== client && isSubscriber(target)) target.push(new Push(["message", CHANNEL, keys]));
   }
 
-  function tellAll(client: Client, isCertain: boolean): void {
+  function invalidateAll(client: Client, isCertain: boolean): void {
     const hadRead = keys.dropAll(client);
-    if (isCertain || hadRead || listeners.has(client)) tell(client, null);
+    if (isCertain || hadRead || listeners.has(client)) invalidate(client, null);
   }
 
   /** @param isCertain otherwise only those are told who may keep something */
-  function tellEverybody(isCertain: boolean): void {
+  function invalidateEverybody(isCertain: boolean): void {
     const isWaiting = flushed.size > 0;
     for (const client of trackers) flushed.set(client, isCertain || flushed.get(client) === true);
     if (isWaiting || flushed.size === 0) return;
     // Emptying all databases changes everything many times.
     void clock.sleep(ms(TOGETHER_MS)).then(() => {
       if ([...listeners].every((client) => flushed.has(client))) changed = [];
-      for (const [client, wasCertain] of flushed) tellAll(client, wasCertain);
+      for (const [client, wasCertain] of flushed) invalidateAll(client, wasCertain);
       flushed.clear();
     });
   }
 
-  function tellChanged(): void {
-    const told = changed.map((change) => {
+  function invalidateChanged(): void {
+    const reported = changed.map((change) => {
       const text = clientKeyOf(change.key);
       return { ...change, text, beginning: beginningOf(text) };
     });
     changed = [];
-    told.sort((a, b) => (a.beginning < b.beginning ? -1 : 1));
+    reported.sort((a, b) => (a.beginning < b.beginning ? -1 : 1));
     for (const client of listeners) {
       const { prefixes } = client.tracker ?? {};
       for (const prefix of prefixes ?? []) {
-        const ofPrefix = told.filter(
+        const ofPrefix = reported.filter(
           (change) => change.beginning.startsWith(prefix) && !isOwn(client, change),
         );
         const texts = [...new Map(ofPrefix.map(({ beginning, text }) => [beginning, text])).values()];
-        if (texts.length > 0) tell(client, texts);
+        if (texts.length > 0) invalidate(client, texts);
       }
     }
   }
 
   function onChange(change: KeyChange | null): void {
     if (change === null) {
-      tellEverybody(false);
+      invalidateEverybody(false);
       return;
     }
     const database = databaseOf(change.namespace);
@@ -149,11 +149,11 @@ export function createTracking(
     keys.change(database, change.key, change);
     if (listeners.size === 0) return;
     changed.push(change);
-    if (changed.length === 1) void clock.sleep(ms(TOGETHER_MS)).then(tellChanged);
+    if (changed.length === 1) void clock.sleep(ms(TOGETHER_MS)).then(invalidateChanged);
   }
 
   const endFlushed = cache.onAsk(FLUSHED, () => {
-    tellEverybody(true);
+    invalidateEverybody(true);
     return null;
   });
 
@@ -180,14 +180,14 @@ export function createTracking(
       if (tracker.prefixes !== null) listeners.add(client);
     },
     end,
-    giveUp: (client, key) => tell(client, [clientKeyOf(key)]),
+    giveUp: (client, key) => invalidate(client, [clientKeyOf(key)]),
     noteOwn(client, database, key, isCertain) {
       const { tracker } = client;
       if (tracker === null) return;
       const text = clientKeyOf(key);
       const wantsIt = !(isCertain && tracker.isDeafToItself);
       if (tracker.prefixes === null) {
-        if (keys.drop(client, database, key) && wantsIt) tell(client, [text]);
+        if (keys.drop(client, database, key) && wantsIt) invalidate(client, [text]);
       } else if (wantsIt) {
         const texts = written.get(client) ?? [];
         written.set(client, texts);
@@ -200,13 +200,13 @@ export function createTracking(
       written.delete(client);
       for (const prefix of client.tracker?.prefixes ?? []) {
         const ofPrefix = texts.filter((text) => beginningOf(text).startsWith(prefix));
-        if (ofPrefix.length > 0) tell(client, ofPrefix);
+        if (ofPrefix.length > 0) invalidate(client, ofPrefix);
       }
     },
     noteFlush(client) {
       // It must not read what it keeps from before.
-      tellAll(client, false);
-      tellEverybody(true);
+      invalidateAll(client, false);
+      invalidateEverybody(true);
       for (const { id } of cache.members().members) {
         // Whoever does not hear of it hears of the keys.
         if (id !== cache.self) void cache.ask(id, FLUSHED, null).catch(() => {});

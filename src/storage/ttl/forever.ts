@@ -10,7 +10,7 @@ export function recordedTtlMs(ttlMs: number): number {
 }
 
 /** What is told of the time that a record has left. */
-export function toldRemainingMs(remainingMs: number): number {
+export function publicRemainingMs(remainingMs: number): number {
   return remainingMs > FOREVER_MS / 2 ? Number.POSITIVE_INFINITY : remainingMs;
 }
 

@@ -21,7 +21,7 @@ export interface PeerClocks {
   /** Null while nothing was heard of the peer. */
   of(peer: string): PeerClock | null;
   /** A message from that life of the peer is handled now. */
-  note(peer: string, life: number, sentMs: number): void;
+  note(peer: string, incarnation: number, sentMs: number): void;
 }
 
 /** @param nowMs this node's monotonic time in milliseconds */
@@ -30,14 +30,14 @@ export function createPeerClocks(nowMs: () => number, clockDriftPpm: number): Pe
   const clocks = new Map<string, PeerClock>();
   return {
     of: (peer) => clocks.get(peer) ?? null,
-    note(peer, life, sentMs) {
+    note(peer, incarnation, sentMs) {
       // What this node's clock shows may be rounded down.
       const aheadMs = sentMs - slowest * (nowMs() + TICK_MS);
       const known = clocks.get(peer);
       // Another life may count from another beginning.
-      if (known !== undefined && (life < known.life || (life === known.life && aheadMs <= known.aheadMs)))
+      if (known !== undefined && (incarnation < known.incarnation || (incarnation === known.incarnation && aheadMs <= known.aheadMs)))
         return;
-      clocks.set(peer, { life, aheadMs });
+      clocks.set(peer, { incarnation, aheadMs });
     },
   };
 }

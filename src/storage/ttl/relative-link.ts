@@ -22,7 +22,7 @@ export interface RelativeLinkOptions {
   readonly codec: Codec;
   readonly clock: Pick<Clock, "now">;
   /** The life in which this node is now. */
-  readonly life: () => number;
+  readonly incarnation: () => number;
   readonly clockDriftPpm: number;
 }
 
@@ -33,13 +33,13 @@ export interface RelativeLink {
 
 /** Transport and codec belong together: a frame must be decoded before the next one is received. */
 export function createRelativeLink(options: RelativeLinkOptions): RelativeLink {
-  const { transport, codec, clock, life, clockDriftPpm } = options;
+  const { transport, codec, clock, incarnation, clockDriftPpm } = options;
   const nowMs = (): number => clock.now().monoMs;
   const peers = createPeerClocks(nowMs, clockDriftPpm);
   const relative = new RelativeCodec(codec, {
     peers,
     nowMs,
-    life,
+    incarnation,
     slowest: slowestRate(clockDriftPpm),
   });
   return {
@@ -47,8 +47,8 @@ export function createRelativeLink(options: RelativeLinkOptions): RelativeLink {
     transport: {
       self: transport.self,
       peers: transport.peers,
-      onPeers: (told) => transport.onPeers?.(told),
-      onReset: (told) => transport.onReset(told),
+      onPeers: (callback) => transport.onPeers?.(callback),
+      onReset: (callback) => transport.onReset(callback),
       send(to, frame) {
         transport.send(to, stamped(frame, { sentMs: nowMs(), receiver: peers.of(to) }));
       },
@@ -65,7 +65,7 @@ export function createRelativeLink(options: RelativeLinkOptions): RelativeLink {
 interface Times {
   readonly peers: PeerClocks;
   readonly nowMs: () => number;
-  readonly life: () => number;
+  readonly incarnation: () => number;
   readonly slowest: number;
 }
 
@@ -101,11 +101,11 @@ class RelativeCodec implements Codec {
 }
 
 function restatingOf({ sentMs, receiver }: Stamp, sender: string, times: Times): Restating {
-  const { nowMs, life, slowest } = times;
+  const { nowMs, incarnation, slowest } = times;
   return {
     span: (spanMs) => slowest * spanMs,
     deadline(deadlineMs) {
-      if (receiver === null || receiver.life !== life()) {
+      if (receiver === null || receiver.incarnation !== incarnation()) {
         throw new WireError(
           "clock",
           `a deadline by the clock of ${sender}, which does not know the clock of this life`,

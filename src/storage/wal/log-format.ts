@@ -32,7 +32,7 @@ const LOG_VERSION_MEMBERS = 2;
 const LOG_VERSION_FIRST = 1;
 
 /** What a node must know of itself and of others after a crash. A log begins with it; a later one replaces it. */
-export interface Life {
+export interface IncarnationState {
   readonly node: string;
   readonly incarnation: number;
   /** The log holds all that this node ever confirmed. False while it has to catch up. */
@@ -52,13 +52,13 @@ export interface Life {
 }
 
 export type LogEntry =
-  { readonly type: "life"; readonly life: Life } | { readonly type: "record"; readonly record: CacheRecord };
+  { readonly type: "life"; readonly life: IncarnationState } | { readonly type: "record"; readonly record: CacheRecord };
 
 /** Where an entry starts in a piece of the file: how long it is, or why that cannot be told. */
 export type EntrySize = number | "incomplete" | "damaged";
 
 export interface LogFormat {
-  life(life: Life): Uint8Array;
+  life(incarnationState: IncarnationState): Uint8Array;
   record(record: CacheRecord): Uint8Array;
   /** How many bytes the entry at `start` takes, its prefix included. */
   sizeAt(bytes: Uint8Array, start: number): EntrySize;
@@ -70,7 +70,7 @@ export interface LogFormat {
 }
 
 /** In the log; never renumber. */
-const LIFE = 1;
+const INCARNATION = 1;
 const RECORD = 2;
 
 const PREFIX_BYTES = 8;
@@ -103,7 +103,7 @@ export function createLogFormat(): LogFormat {
     reader.open(frame);
     const type = reader.byte();
     if (type === RECORD) return { type: "record", record: decodeRecord(frame) };
-    if (type !== LIFE) throw new WireError("type", `log entry type ${type} is unknown`);
+    if (type !== INCARNATION) throw new WireError("type", `log entry type ${type} is unknown`);
     version = reader.varint();
     if (version < LOG_VERSION_FIRST || version > LOG_VERSION) {
       throw new InvalidArgumentError(
@@ -112,7 +112,7 @@ export function createLogFormat(): LogFormat {
           "start the release that wrote it",
       );
     }
-    const life: Life = {
+    const incarnationState: IncarnationState = {
       node: reader.text(),
       incarnation: reader.varint(),
       isWhole: reader.flag(),
@@ -122,7 +122,7 @@ export function createLogFormat(): LogFormat {
       ...(version > LOG_VERSION_PROMISED && { policyState: reader.text() }),
     };
     reader.close();
-    return { type: "life", life: withPromised(life) };
+    return { type: "life", life: withPromised(incarnationState) };
   }
 
   return {
@@ -141,17 +141,17 @@ export function createLogFormat(): LogFormat {
       const withCounter = promised === 0 ? LOG_VERSION_FORGOTTEN : LOG_VERSION_PROMISED;
       const withMembers = counter === 0 ? LOG_VERSION_REVISIONS : withCounter;
       writer.begin();
-      writer.byte(LIFE);
+      writer.byte(INCARNATION);
       writer.varint(
         membership === null ? LOG_VERSION_FIRST : policyState === undefined ? withMembers : LOG_VERSION,
       );
       writer.text(node);
       writer.varint(incarnation);
       writer.byte(isWhole ? 1 : 0);
-      const lives =
+      const incarnations =
         promised === 0 || membership === null ? known : [...known, ...apart(node, forgotten, votes)];
-      writer.varint(lives.length);
-      for (const entry of lives) {
+      writer.varint(incarnations.length);
+      for (const entry of incarnations) {
         writer.text(entry.node);
         writer.varint(entry.incarnation);
       }
@@ -221,14 +221,14 @@ function apart(node: string, forgotten: number, votes: readonly number[]): reado
   return [...votes, votes.length, forgotten].map((incarnation) => ({ node, incarnation }));
 }
 
-function withPromised(life: Life): Life {
-  const { node, known, forgotten } = life;
+function withPromised(incarnationState: IncarnationState): IncarnationState {
+  const { node, known, forgotten } = incarnationState;
   const [count, last] = known.slice(-2);
-  if (count?.node !== node || last?.node !== node) return life;
+  if (count?.node !== node || last?.node !== node) return incarnationState;
   const start = known.length - 2 - count.incarnation;
   const votes = known.slice(start, -2).map(({ incarnation }) => incarnation);
   const apart = { forgotten: last.incarnation, promised: forgotten, ...(votes.length > 0 && { votes }) };
-  return { ...life, known: known.slice(0, start), ...apart };
+  return { ...incarnationState, known: known.slice(0, start), ...apart };
 }
 
 function readMembership(reader: FrameReader): MembershipState {

@@ -16,7 +16,7 @@ import type { Clock } from "@phyxius/clock";
 import { type Disk, UnopenedError } from "./disk.ts";
 import type { KeptKeys } from "../../base/configuration.ts";
 import { SIZES } from "../../base/sizes.ts";
-import type { Life, LogFormat } from "./log-format.ts";
+import type { IncarnationState, LogFormat } from "./log-format.ts";
 import type { RecordMap } from "../../base/records/record-map.ts";
 import { ReplayedRecords } from "./replayed-records.ts";
 
@@ -24,7 +24,7 @@ export interface FoundLog {
   /** `none`: no file, or an empty one. `damaged`: it may have held more than it does. */
   readonly status: "none" | "whole" | "damaged";
   /** As far as it can be told. */
-  readonly life: Life | null;
+  readonly life: IncarnationState | null;
   /** The newest of each key; of the same version the last one in the log. Known votes are marked. */
   readonly records: RecordMap;
   /** The keys of those, as they are marked now. O(records). */
@@ -52,7 +52,7 @@ export async function readLog(
   giveWay?: Clock["giveWay"],
 ): Promise<FoundLog> {
   const replayed = new ReplayedRecords();
-  let life = null as Life | null;
+  let life = null as IncarnationState | null;
   let offset = 0;
   /** What was read and not yet understood. */
   let rest: Uint8Array = NO_BYTES;
@@ -78,7 +78,7 @@ export async function readLog(
     problem,
   });
 
-  async function moveOn(next: Life): Promise<void> {
+  async function moveOn(next: IncarnationState): Promise<void> {
     const [from, to] = [life?.membership?.configuration, next.membership?.configuration];
     life = next;
     const isKept =

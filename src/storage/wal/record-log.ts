@@ -18,13 +18,13 @@ import { Backoff } from "../../base/backoff.ts";
 import type { Hooks } from "../../base/hooks.ts";
 import { tapped } from "../../base/iterables.ts";
 import type { CacheRecord } from "../../base/record.ts";
-import type { Life, LogFormat } from "./log-format.ts";
+import type { IncarnationState, LogFormat } from "./log-format.ts";
 import { signOf, VOTES_MAX } from "./vote-log.ts";
 
 /** What the log is kept for. */
 export interface LogOwner {
   /** What must survive, at any time. */
-  readonly life: () => Life;
+  readonly life: () => IncarnationState;
   readonly live: () => Iterable<CacheRecord>;
   /** About how much room those take. A long log is not rewritten while it takes less. */
   readonly liveBytes?: () => number;
@@ -90,7 +90,7 @@ const ASIDE_RECORDS_MIN = 20_000;
 
 interface Write {
   readonly bytes: Uint8Array;
-  readonly life: Life | null;
+  readonly incarnationState: IncarnationState | null;
   readonly epoch: number;
   readonly records: readonly CacheRecord[];
   readonly waiting: ((end: WriteEnd) => void)[];
@@ -103,19 +103,19 @@ interface Write {
  */
 export async function startRecordLog(
   options: RecordLogOptions,
-  life: Life,
+  incarnationState: IncarnationState,
   records: { readonly size: number; values(): Iterable<CacheRecord> },
   mayGoOn: boolean,
   isVote?: LogOwner["isVote"],
 ): Promise<RecordLog> {
   const log = new DiskLog(options, {
-    life: () => life,
+    life: () => incarnationState,
     live: () => records.values(),
     isVote,
     onFailure() {},
     onRewritten() {},
   });
-  if (mayGoOn && life.isWhole && records.size > ASIDE_RECORDS_MIN && options.disk.compact !== undefined) {
+  if (mayGoOn && incarnationState.isWhole && records.size > ASIDE_RECORDS_MIN && options.disk.compact !== undefined) {
     await log.goOn();
     log.isDue = true;
     return log;
@@ -136,8 +136,8 @@ class DiskLog implements RecordLog {
   private owner: LogOwner;
   /** In the order in which they were asked for. */
   private readonly unsettled = new Set<Write>();
-  private keptLife: Life | null = null;
-  private lifeWrite: Write | null = null;
+  private keptIncarnation: IncarnationState | null = null;
+  private incarnationWrite: Write | null = null;
   private bytes = 0;
   private rewriteAtBytes = 0;
   private isBroken = false;
@@ -162,7 +162,7 @@ class DiskLog implements RecordLog {
     const entries = records.map((record) => format.record(record));
     // Whoever reads the log must know in which configuration they came, and a full disk may have refused that.
     const epoch = this.owner.epoch?.();
-    if (epoch !== undefined && epoch !== this.keptLife?.membership?.configuration.epoch)
+    if (epoch !== undefined && epoch !== this.keptIncarnation?.membership?.configuration.epoch)
       entries.unshift(format.life(this.owner.life()));
     this.start(
       entries.length === 1 ? (entries[0] as Uint8Array) : Buffer.concat(entries),
@@ -173,15 +173,15 @@ class DiskLog implements RecordLog {
   }
 
   keepLife(done: (end: WriteEnd) => void): void {
-    const life = this.owner.life();
-    if (isSame(life, this.keptLife)) done("kept");
-    else if (this.lifeWrite !== null && isSame(life, this.lifeWrite.life)) this.lifeWrite.waiting.push(done);
-    else this.lifeWrite = this.start(this.options.format.life(life), life, done);
+    const incarnationState = this.owner.life();
+    if (isSame(incarnationState, this.keptIncarnation)) done("kept");
+    else if (this.incarnationWrite !== null && isSame(incarnationState, this.incarnationWrite.incarnationState)) this.incarnationWrite.waiting.push(done);
+    else this.incarnationWrite = this.start(this.options.format.life(incarnationState), incarnationState, done);
   }
 
   writeVotes(votes: readonly number[]): void {
-    const life = this.owner.life();
-    this.start(this.options.format.life({ ...life, votes }), life, () => {});
+    const incarnationState = this.owner.life();
+    this.start(this.options.format.life({ ...incarnationState, votes }), incarnationState, () => {});
   }
 
   async startOver(): Promise<boolean> {
@@ -216,7 +216,7 @@ class DiskLog implements RecordLog {
    */
   async rewrite(isAside = false): Promise<void> {
     const { disk, format } = this.options;
-    const life = this.owner.life();
+    const incarnationState = this.owner.life();
     const records = this.owner.live();
     const { isVote = () => false, mayHold = () => true } = this.owner;
     // A life on its way is older than the one at the beginning, or the same.
@@ -225,7 +225,7 @@ class DiskLog implements RecordLog {
     );
     this.isRewriting = true;
     this.bytes = 0;
-    const parts = partsOf(format, life, records, isVote, underWay);
+    const parts = partsOf(format, incarnationState, records, isVote, underWay);
     try {
       const counted = tapped(parts, ({ length }) => (this.bytes += length));
       await (isAside ? disk.compact?.(counted) : disk.replace(counted));
@@ -235,7 +235,7 @@ class DiskLog implements RecordLog {
     if (this.isClosed) return;
     // Otherwise a later life may have been kept meanwhile, or a write may have failed.
     if (!isAside) {
-      this.keptLife = life;
+      this.keptIncarnation = incarnationState;
       this.isBroken = false;
     }
     this.rewriteAtBytes = this.bytes * GROWTH_MAX + this.options.slackBytes;
@@ -245,18 +245,18 @@ class DiskLog implements RecordLog {
   /** Begins a life at the end of the log of the one before. */
   async goOn(): Promise<void> {
     const { disk, format, slackBytes } = this.options;
-    const life = this.owner.life();
-    const bytes = format.life(life);
+    const incarnationState = this.owner.life();
+    const bytes = format.life(incarnationState);
     await (disk.appendFirst?.(bytes) ?? disk.append(bytes));
     await disk.sync();
-    this.keptLife = life;
+    this.keptIncarnation = incarnationState;
     // `bytes` is what was to be written: the live part. The next rewrite may find room.
     this.rewriteAtBytes = this.bytes * GROWTH_MAX + slackBytes;
   }
 
   private start(
     bytes: Uint8Array,
-    life: Life | null,
+    incarnationState: IncarnationState | null,
     done: (end: WriteEnd) => void,
     records: readonly CacheRecord[] = [],
   ): Write | null {
@@ -265,7 +265,7 @@ class DiskLog implements RecordLog {
       done("failed");
       return null;
     }
-    const write: Write = { bytes, life, epoch: this.owner.epoch?.() ?? 0, records, waiting: [done] };
+    const write: Write = { bytes, incarnationState, epoch: this.owner.epoch?.() ?? 0, records, waiting: [done] };
     this.unsettled.add(write);
     this.options.onWork?.(0, bytes.length);
     this.bytes += bytes.length;
@@ -303,11 +303,11 @@ class DiskLog implements RecordLog {
 
   private settle(write: Write, end: WriteEnd): void {
     this.unsettled.delete(write);
-    if (write === this.lifeWrite) this.lifeWrite = null;
-    if (write.life !== null && end === "kept") this.keptLife = write.life;
+    if (write === this.incarnationWrite) this.incarnationWrite = null;
+    if (write.incarnationState !== null && end === "kept") this.keptIncarnation = write.incarnationState;
     for (const done of write.waiting) done(end);
     // Nobody may ask again, yet it must become known some time.
-    if (write.life !== null && end === "full") this.startMending();
+    if (write.incarnationState !== null && end === "full") this.startMending();
   }
 
   private fail(error: unknown): void {
@@ -368,7 +368,7 @@ function failureOf(work: Promise<unknown>): Promise<{ readonly reason: unknown }
 }
 
 /** Of one node: everything but its name and number may change. */
-function isSame(a: Life, b: Life | null): boolean {
+function isSame(a: IncarnationState, b: IncarnationState | null): boolean {
   // A change of membership makes a new object.
   if (b === null || a.membership !== b.membership || a.policyState !== b.policyState) return false;
   if (a.isWhole !== b.isWhole || a.promised !== b.promised || a.known.length !== b.known.length) return false;
@@ -381,21 +381,21 @@ function isSame(a: Life, b: Life | null): boolean {
 /** The entries of a rewritten log. */
 function* partsOf(
   format: LogFormat,
-  life: Life,
+  incarnationState: IncarnationState,
   records: Iterable<CacheRecord>,
   isVote: (record: CacheRecord) => boolean,
   underWay: readonly CacheRecord[],
 ): Generator<Uint8Array> {
-  yield format.life(life);
+  yield format.life(incarnationState);
   let votes: number[] = [];
   let written = 0;
   for (const record of records) {
     yield format.record(record);
     if (isVote(record)) votes.push(signOf(record));
     if (++written % VOTES_MAX !== 0 || votes.length === 0) continue;
-    yield format.life({ ...life, votes });
+    yield format.life({ ...incarnationState, votes });
     votes = [];
   }
-  if (votes.length > 0) yield format.life({ ...life, votes });
+  if (votes.length > 0) yield format.life({ ...incarnationState, votes });
   for (const record of underWay) yield format.record(record);
 }

@@ -69,7 +69,7 @@ export function createInMemoryNetwork(options: InMemoryNetworkOptions): InMemory
     cutLinks.set(from, cut.add(to));
   }
 
-  function tellReset(node: string, peer: string): void {
+  function notifyReset(node: string, peer: string): void {
     const endpoint = endpoints.get(node);
     later(() => {
       if (endpoints.get(node) === endpoint && !isCut(peer, node)) endpoint?.reset?.(peer);
@@ -84,7 +84,7 @@ export function createInMemoryNetwork(options: InMemoryNetworkOptions): InMemory
       const receiver = endpoints.get(to);
       if (receiver !== undefined) {
         if (addressee === undefined || addressee === receiver) receiver.receive?.(from, frame);
-      } else if (endpoints.get(from) === sender) tellReset(from, to);
+      } else if (endpoints.get(from) === sender) notifyReset(from, to);
     });
   }
 
@@ -115,15 +115,15 @@ export function createInMemoryNetwork(options: InMemoryNetworkOptions): InMemory
         onFrame(receive) {
           endpoint.receive = receive;
         },
-        onReset(told) {
-          endpoint.reset = told;
+        onReset(callback) {
+          endpoint.reset = callback;
         },
       };
     },
     leave(node) {
       requireNode(node);
       endpoints.delete(node);
-      for (const other of endpoints.keys()) tellReset(other, node);
+      for (const other of endpoints.keys()) notifyReset(other, node);
     },
     cut(group, others) {
       requireNodes(group);

@@ -94,7 +94,7 @@ interface RpcMembership {
   readonly configuration: Configuration;
   readonly epoch: number;
   adopt(configuration: Configuration): boolean;
-  onMove(told: () => void): void;
+  onMove(callback: () => void): void;
 }
 
 export interface RpcOptions {
@@ -144,7 +144,7 @@ export function createRpc(options: RpcOptions): Rpc {
     if (witness !== undefined && !isReply(message)) witness.heard?.(from, message, epoch);
     // Before anything else: an answer must not be given, nor counted, in ignorance of a life it comes from.
     if (!incarnations.hear(from, message.incarnation)) {
-      refuseFormerLife(from, message);
+      refuseFormerIncarnation(from, message);
       return;
     }
     spoken.set(from, codec.spoken);
@@ -184,7 +184,7 @@ export function createRpc(options: RpcOptions): Rpc {
    * What is under way from a life that is over is as good as lost. If the sender is alive all the same, it has taken too
    * low a number, and learns so from the refusal.
    */
-  function refuseFormerLife(from: string, message: Message): void {
+  function refuseFormerIncarnation(from: string, message: Message): void {
     onRejected(from, "former-life");
     if (isReply(message)) {
       if (message.requester === rpc.incarnation) pending.get(message.request)?.onOutdated?.(from);

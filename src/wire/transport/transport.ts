@@ -11,7 +11,7 @@ export interface Transport {
    * Only if nodes may come and go: calls back when they do, before the first frame of a new one. There may be
    * several listeners.
    */
-  onPeers?(told: (peers: readonly string[]) => void): void;
+  onPeers?(callback: (peers: readonly string[]) => void): void;
   /**
    * How often this node has joined, including this time. Only for a transport that has existed all the time,
    * like one within a process. The number then identifies the life of the node, and a node that joins for the
@@ -30,5 +30,5 @@ export interface Transport {
    * Calls back when a peer is known to be gone, because its connections were reset (it crashed) or refused
    * (it is down), and again whenever something is sent to it. A partition causes no call.
    */
-  onReset(told: (peer: string) => void): void;
+  onReset(callback: (peer: string) => void): void;
 }

@@ -87,7 +87,7 @@ test("a node that is told to end while it joins others leaves them first", async
   const ended = runNode(
     { ...SETTINGS, members: ["127.0.0.1:1"] },
     process,
-    (_settings, _log, _tell, further) => {
+    (_settings, _log, _report, further) => {
       return new Promise((_resolve, reject) => {
         further?.signal?.addEventListener("abort", () => {
           order.push("told");

@@ -46,9 +46,9 @@ function writeAndDie(first: number): Promise<number> {
 
 test("a node that is killed, again and again, has every write that it confirmed", async () => {
   let last = 0;
-  for (let life = 1; life <= 3; life++) {
+  for (let incarnation = 1; incarnation <= 3; incarnation++) {
     last = await writeAndDie(last + 1);
-    expect(last).toBeGreaterThan(100 * life);
+    expect(last).toBeGreaterThan(100 * incarnation);
   }
   const disk = createFileDisk(folder);
   const cache = await openCache({

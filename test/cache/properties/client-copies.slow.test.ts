@@ -45,7 +45,7 @@ async function startClient(cluster: Cluster): Promise<{
     const [word, keys] = reply instanceof Push ? reply.parts : [];
     expect(word).toBe("invalidate");
     if (keys === null) kept.clear();
-    else for (const told of keys as readonly string[]) kept.delete(told);
+    else for (const reported of keys as readonly string[]) kept.delete(reported);
   };
   const client = { database: 0, tracker: null, writer, push, pushAfterReplies: push } as unknown as Client;
   const tracking = createTracking(cache, cluster.clock, new Map([[1, client]]));

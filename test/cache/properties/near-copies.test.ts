@@ -8,26 +8,26 @@ fc.configureGlobal({ seed: 20_251_122 });
 const STALE_MS_MAX = 100;
 const TTL_MS = 2000;
 const names = ["n1", "n2", "n3", "n4", "n5"];
-const owners = createPlacement({ nodes: names, replication: 3 }).ownersOf("k");
+const replicas = createPlacement({ nodes: names, replication: 3 }).ownersOf("k");
 /** Neither owns the key. */
-const [holder = "", writer = ""] = names.filter((name) => !owners.includes(name));
+const [holder = "", writer = ""] = names.filter((name) => !replicas.includes(name));
 
-const owner = fc.constantFrom(...owners);
+const replica = fc.constantFrom(...replicas);
 const end = fc.constantFrom(holder, writer);
 const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ act: fc.constant("set" as const) }) },
   {
     weight: 3,
-    arbitrary: fc.record({ act: fc.constant("get" as const), node: fc.constantFrom(holder, ...owners) }),
+    arbitrary: fc.record({ act: fc.constant("get" as const), node: fc.constantFrom(holder, ...replicas) }),
   },
   {
     weight: 2,
     arbitrary: fc.record({ act: fc.constant("pass" as const), ms: fc.constantFrom(20, 60, 300) }),
   },
-  { weight: 5, arbitrary: fc.record({ act: fc.constant("cut" as const), end, owner }) },
+  { weight: 5, arbitrary: fc.record({ act: fc.constant("cut" as const), end, replica }) },
   { weight: 2, arbitrary: fc.record({ act: fc.constant("isolate" as const) }) },
   { weight: 1, arbitrary: fc.record({ act: fc.constant("heal" as const) }) },
-  { weight: 1, arbitrary: fc.record({ act: fc.constant("restart" as const), owner }) },
+  { weight: 1, arbitrary: fc.record({ act: fc.constant("restart" as const), replica }) },
 );
 
 interface Write {
@@ -103,12 +103,12 @@ describe.each(WAYS)("what near copies say, with $name", ({ name: policyName, res
           await pass(40);
         } else if (each.act === "pass") await pass(each.ms);
         else if (each.act === "heal") network.heal();
-        else if (each.act === "isolate") network.cut([holder], owners);
-        else if (each.act === "cut") network.cut([each.end], [each.owner]);
+        else if (each.act === "isolate") network.cut([holder], replicas);
+        else if (each.act === "cut") network.cut([each.end], [each.replica]);
         else if (restarts++ < restartsMax) {
           // One only, as many as these policies bear without time to catch up.
-          cluster.crash(each.owner);
-          cluster.restart(each.owner);
+          cluster.crash(each.replica);
+          cluster.restart(each.replica);
         }
       }
       network.heal();

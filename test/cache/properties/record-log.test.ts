@@ -1,7 +1,7 @@
 import { fc, test } from "@fast-check/vitest";
 import { createControlledClock } from "@phyxius/clock";
 import { describe, expect } from "vitest";
-import { createLogFormat, type Life } from "../../../src/storage/wal/log-format.ts";
+import { createLogFormat, type IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import { readLog } from "../../../src/storage/wal/read-log.ts";
 import { type RecordLog, startRecordLog, type WriteEnd } from "../../../src/storage/wal/record-log.ts";
 import { type CacheRecord, DiskError } from "../../../src/index.ts";
@@ -54,7 +54,7 @@ const write: Step = { act: "write", keys: [0] };
 const work = (count: number): Step => ({ act: "work", count });
 
 /** Found by search: a rewrite while an older life is on its way, which must not come after the newer one. */
-const OLD_LIFE_UNDER_WAY: Step[] = [
+const OLD_INCARNATION_UNDER_WAY: Step[] = [
   [write, write, work(1), work(1), work(1), work(1), write, write],
   [{ act: "learn", isAsked: true } as const, { act: "learn", isAsked: false } as const],
   [write, work(2), work(2), write, work(2), work(3)],
@@ -65,27 +65,27 @@ const OLD_LIFE_UNDER_WAY: Step[] = [
 class Node {
   readonly log: RecordLog;
   readonly held: Map<string, CacheRecord>;
-  known: Life["known"];
+  known: IncarnationState["known"];
   /** Of each key, the newest that was told to be kept: what no crash may take. */
   readonly kept: Map<string, CacheRecord>;
-  keptKnown: Life["known"];
+  keptKnown: IncarnationState["known"];
   failures = 0;
 
-  constructor(log: RecordLog, life: Life, records: ReadonlyMap<string, CacheRecord>) {
+  constructor(log: RecordLog, incarnationState: IncarnationState, records: ReadonlyMap<string, CacheRecord>) {
     this.log = log;
     this.held = new Map(records);
     this.kept = new Map(records);
-    this.known = life.known;
-    this.keptKnown = life.known;
+    this.known = incarnationState.known;
+    this.keptKnown = incarnationState.known;
     log.follow({
-      life: () => ({ ...life, known: this.known }),
+      life: () => ({ ...incarnationState, known: this.known }),
       live: () => [...this.held.values()],
       onFailure: () => this.failures++,
       onRewritten() {},
     });
   }
 
-  write(records: readonly CacheRecord[], told: (end: WriteEnd) => void): void {
+  write(records: readonly CacheRecord[], callback: (end: WriteEnd) => void): void {
     this.log.write(records, (end) => {
       if (end === "kept") {
         for (const record of records) {
@@ -93,7 +93,7 @@ class Node {
           this.kept.set(record.key, record);
         }
       }
-      told(end);
+      callback(end);
     });
   }
 
@@ -112,7 +112,7 @@ class Node {
 describe("a log", () => {
   test.prop(
     [fc.array(step, { minLength: 20, maxLength: 80, size: "max" }), fc.integer({ min: 0, max: 300 })],
-    { numRuns: 600, examples: [[OLD_LIFE_UNDER_WAY, 50]] },
+    { numRuns: 600, examples: [[OLD_INCARNATION_UNDER_WAY, 50]] },
   )(
     "holds, after any crash, everything that was kept, nothing that was not written, and goes on",
     async (steps, slackBytes) => {
@@ -128,7 +128,7 @@ describe("a log", () => {
       async function boot(): Promise<Node | null> {
         const found = await readLog(disk, format);
         incarnation++;
-        const life = {
+        const incarnationState = {
           node: "n1",
           incarnation,
           isWhole: true,
@@ -139,11 +139,11 @@ describe("a log", () => {
         try {
           const log = await startRecordLog(
             { disk, clock, format, retryMs: 100, retryMsMax: 400, random: () => 0.5, slackBytes },
-            life,
+            incarnationState,
             found.records,
             found.status === "whole" && found.droppedBytes === 0,
           );
-          return new Node(log, life, found.records);
+          return new Node(log, incarnationState, found.records);
         } catch (error) {
           expect(error).toBeInstanceOf(DiskError);
           return null;
@@ -226,7 +226,7 @@ describe("a log", () => {
         expireAtMs: 1,
         operation: 0,
       };
-      node?.write([last], (told) => (end = told));
+      node?.write([last], (reported) => (end = reported));
       disk.work();
       await clock.flush();
       if (node !== null) {

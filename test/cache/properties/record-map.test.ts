@@ -5,7 +5,7 @@ import { hashText } from "../../../src/base/hash.ts";
 import type { CacheRecord } from "../../../src/base/record.ts";
 import { Packer } from "../../../src/base/records/packing.ts";
 import { RecordMap, VALUES } from "../../../src/base/records/record-map.ts";
-import { createConfiguredPlacement, createOwnerSets } from "../../../src/replication/membership/placement.ts";
+import { createConfiguredPlacement, createReplicaSets } from "../../../src/replication/membership/placement.ts";
 
 /** These have the same hash. */
 const TWINS = ["costarring", "liquid"] as const;
@@ -193,7 +193,7 @@ test("the set of a key's owners has the nodes of its placement", () => {
         const configuration = { epoch: 2, members: membersOf(now), previous: before && membersOf(before) };
         const placement = createConfiguredPlacement(configuration, replication);
         const keys = keysOf(MANY.slice(0, 20));
-        expect(keys.map(createOwnerSets(configuration, replication))).toEqual(
+        expect(keys.map(createReplicaSets(configuration, replication))).toEqual(
           keys.map((key) => placement.ownersOf(key).toSorted()),
         );
       },

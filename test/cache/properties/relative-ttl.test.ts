@@ -108,10 +108,10 @@ function wander({ ppm, machines, sendings, writtenAtMs, ttlMs }: World) {
       self,
       peers: NODES.filter((other) => other !== self),
       send: (_to, frame) => (outgoing = frame),
-      onFrame: (told) => (receive = told),
+      onFrame: (callback) => (receive = callback),
       onReset: () => {},
     };
-    const link = createRelativeLink({ transport, codec, clock, life: () => 1, clockDriftPpm: ppm });
+    const link = createRelativeLink({ transport, codec, clock, incarnation: () => 1, clockDriftPpm: ppm });
     const node = {
       self,
       link,

@@ -34,7 +34,7 @@ function receiver() {
   const codec = createCodec({ frameBytesMax: 100_000 });
   const clock = { now: () => ({ wallMs: 0, monoMs: 1000 }) as never };
   const transport = { self: "a", peers: ["b"], send() {}, onFrame() {}, onReset() {} };
-  return createRelativeLink({ transport, codec, clock, life: () => 3, clockDriftPpm: 0 }).codec;
+  return createRelativeLink({ transport, codec, clock, incarnation: () => 3, clockDriftPpm: 0 }).codec;
 }
 
 test.prop([fc.oneof(fc.uint8Array({ maxLength: 100 }), message), fc.nat(300)])(
@@ -42,7 +42,7 @@ test.prop([fc.oneof(fc.uint8Array({ maxLength: 100 }), message), fc.nat(300)])(
   (sample, bit) => {
     const codec = createCodec({ frameBytesMax: 100_000 });
     const frame = sample instanceof Uint8Array ? sample : codec.encode(sample);
-    const known = { life: 3, aheadMs: -500 };
+    const known = { incarnation: 3, aheadMs: -500 };
     const good = stamped(frame, { sentMs: 4000, receiver: known });
     const damaged = good.slice();
     damaged[bit % STAMP_BYTES] = (damaged[bit % STAMP_BYTES] as number) ^ (1 << (bit % 8));
@@ -64,7 +64,7 @@ test.prop([message])(
     const bearsDeadline = JSON.stringify(marked(sample, (name) => `time ${name}`)).includes(
       "time expireAtMs",
     );
-    for (const known of [null, { life: 2, aheadMs: 0 }]) {
+    for (const known of [null, { incarnation: 2, aheadMs: 0 }]) {
       const bytes = stamped(codec.encode(sample), { sentMs: 0, receiver: known });
       let kind = "read";
       try {

@@ -486,12 +486,12 @@ describe("INFO", () => {
     await client.ask("SET", "a", "1");
     await client.ask("EXEC");
     expect(await client.ask("INFO")).not.toContain("cmdstat");
-    const told = await client.ask("INFO", "all");
-    expect(told).toMatch(
+    const reported = await client.ask("INFO", "all");
+    expect(reported).toMatch(
       /cmdstat_incr:calls=1,usec=\d+,usec_per_call=[\d.]+,rejected_calls=1,failed_calls=1\r\n/,
     );
-    expect(told).toMatch(/cmdstat_exec:calls=1,usec=\d+,/);
-    expect(told).toContain("errorstat_ERR:count=3\r\n");
+    expect(reported).toMatch(/cmdstat_exec:calls=1,usec=\d+,/);
+    expect(reported).toContain("errorstat_ERR:count=3\r\n");
     await client.ask("CONFIG", "RESETSTAT");
     expect(await client.ask("INFO", "commandstats", "errorstats")).not.toContain("incr");
   });
@@ -506,11 +506,11 @@ describe("INFO", () => {
       await client.ask("MULTI");
       for (const name of ["GET", "INCR"]) await client.ask(name, "a");
       await client.ask("EXEC");
-      const told = await client.ask("INFO", "commandstats", "errorstats", "stats");
-      expect(told).toMatch(/cmdstat_get:calls=1,.*failed_calls=0\r\n/);
-      expect(told).toMatch(/cmdstat_incr:calls=1,.*failed_calls=1\r\n/);
-      expect(told).toContain("errorstat_ERR:count=1\r\n");
-      expect(told).toContain("total_error_replies:1\r\n");
+      const reported = await client.ask("INFO", "commandstats", "errorstats", "stats");
+      expect(reported).toMatch(/cmdstat_get:calls=1,.*failed_calls=0\r\n/);
+      expect(reported).toMatch(/cmdstat_incr:calls=1,.*failed_calls=1\r\n/);
+      expect(reported).toContain("errorstat_ERR:count=1\r\n");
+      expect(reported).toContain("total_error_replies:1\r\n");
     },
   );
 
@@ -524,9 +524,9 @@ describe("INFO", () => {
     const commands =
       "EXPIRE k1 1000,SETEX k2 2100 v,EXPIRE k3 9,PERSIST k3,DEL k4,SELECT 1,SET a 1,FLUSHDB,SELECT 2,SADD s 1";
     for (const command of commands.split(",")) await client.ask(...command.split(" "));
-    const told = await client.ask("INFO");
-    expect(told).toMatch(/db0:keys=2999,expires=2,avg_ttl=15\d{5}\r\ndb2:keys=1,expires=0,avg_ttl=0\r/);
-    expect(told).toMatch(/used_memory:3\d{5}\r\nused_memory_human:3\d\d\.\d\dK\r/);
+    const reported = await client.ask("INFO");
+    expect(reported).toMatch(/db0:keys=2999,expires=2,avg_ttl=15\d{5}\r\ndb2:keys=1,expires=0,avg_ttl=0\r/);
+    expect(reported).toMatch(/used_memory:3\d{5}\r\nused_memory_human:3\d\d\.\d\dK\r/);
   });
 
   test("answers without a majority", async () => {

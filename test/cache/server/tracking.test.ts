@@ -86,14 +86,14 @@ test("a client of another node cannot be told in the place of one", async () => 
 test("what a client reads within a change it gives up at once", async () => {
   const cluster = await serveCluster(1);
   const client = await connectRaw(cluster.ports[0] as number);
-  const told = ">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n";
+  const reported = ">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n";
   await client.ask("HELLO", "3");
   await client.ask("CLIENT", "TRACKING", "ON");
   expect(await client.ask("EVAL", "return redis.call('GET', KEYS[1])", "1", "k")).toBe("_\r\n");
-  expect(await client.next()).toBe(told);
+  expect(await client.next()).toBe(reported);
   for (const words of [["MULTI"], ["SET", "k", "1"], ["GET", "k"]]) await client.ask(...words);
   expect(await client.ask("EXEC")).toBe("*2\r\n+OK\r\n$1\r\n1\r\n");
-  expect(await client.next()).toBe(told);
+  expect(await client.next()).toBe(reported);
   expect(await client.ask("PING")).toBe("+PONG\r\n");
   client.socket.destroy();
   await cluster.stop();

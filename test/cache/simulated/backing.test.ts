@@ -26,8 +26,8 @@ beforeEach(() => {
     onReset() {},
   });
   network.onFrame(() => {});
-  for (const owner of ["n1", "n2", "n3"])
-    send(owner, { type: "watch", request: 1, key: "k", version: VERSION });
+  for (const replica of ["n1", "n2", "n3"])
+    send(replica, { type: "watch", request: 1, key: "k", version: VERSION });
 });
 
 function send(to: string, message: object): void {
@@ -50,7 +50,7 @@ test("a copy may be served while enough owners back it, from when they were aske
   agree("n2");
   expect(backing.untilMs("k")).toBe(1200);
   monoMs = 1100;
-  for (const owner of ["n1", "n2"]) send(owner, { type: "renew", request: 2 });
+  for (const replica of ["n1", "n2"]) send(replica, { type: "renew", request: 2 });
   monoMs = 1150;
   arrives("n1", { type: "renew-reply", request: 2, sequence: 0 });
   expect(backing.untilMs("k")).toBe(1200);

@@ -4,11 +4,11 @@ import { exemptsItself, noteBarrier, passedTooEarly } from "../../../sim/cache/m
 import { createView, type SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
 import type { Json } from "../../../src/base/messages.ts";
 
-const LIFE = 2;
-const OVER = [["a", LIFE, 1]];
+const INCARNATION = 2;
+const OVER = [["a", INCARNATION, 1]];
 
 function node(id: string): SeenNode {
-  const counters = { incarnation: LIFE, epoch: 1, forgotten: 0, promisedUpTo: 0 };
+  const counters = { incarnation: INCARNATION, epoch: 1, forgotten: 0, promisedUpTo: 0 };
   const standing = () => ({ ...counters, isChanging: false, hasCaughtUp: true, others: ["b"] });
   return { id, insights: [{ standing }], clock: createSystemClock(), backing: null, isUp: true };
 }
@@ -18,7 +18,7 @@ function problemAfter(
   ...heard: readonly (readonly [request: number, body: Json, life?: number])[]
 ): string | null {
   const view = createView();
-  for (const [request, body, incarnation = LIFE] of heard) {
+  for (const [request, body, incarnation = INCARNATION] of heard) {
     // Each time in another life.
     noteBarrier(view, node("b"), "a", {
       type: "policy",
@@ -42,21 +42,21 @@ test("a barrier is passed only when the others were told what is over, after the
 
 test("a question that comes late, or from an earlier life, changes nothing", () => {
   expect(problemAfter([2, OVER], [1, null])).toBeNull();
-  expect(problemAfter([2, OVER], [9, null, LIFE - 1])).toBeNull();
+  expect(problemAfter([2, OVER], [9, null, INCARNATION - 1])).toBeNull();
 });
 
 test.each([
   { name: "nothing", ignored: undefined, isExempt: true },
-  { name: "earlier requests", ignored: { incarnation: LIFE, request: 6 }, isExempt: true },
-  { name: "an earlier life", ignored: { incarnation: LIFE - 1, request: 9 }, isExempt: true },
-  { name: "the same requests", ignored: { incarnation: LIFE, request: 7 }, isExempt: false },
-  { name: "a later life", ignored: { incarnation: LIFE + 1, request: 1 }, isExempt: false },
+  { name: "earlier requests", ignored: { incarnation: INCARNATION, request: 6 }, isExempt: true },
+  { name: "an earlier life", ignored: { incarnation: INCARNATION - 1, request: 9 }, isExempt: true },
+  { name: "the same requests", ignored: { incarnation: INCARNATION, request: 7 }, isExempt: false },
+  { name: "a later life", ignored: { incarnation: INCARNATION + 1, request: 1 }, isExempt: false },
 ])("a node tells others which requests are over, and itself drops $name", ({ ignored, isExempt }) => {
   const runner = node("a");
   runner.insights.push({ ignoredOf: (peer) => (peer === "b" ? ignored : undefined) });
   const view = { ...createView(), nodes: new Map([["a", runner]]) };
-  const body = [...OVER, ["b", LIFE, 7]];
-  const request = { kind: "barrier", key: "", record: null, incarnation: LIFE, request: 2, body };
+  const body = [...OVER, ["b", INCARNATION, 7]];
+  const request = { kind: "barrier", key: "", record: null, incarnation: INCARNATION, request: 2, body };
   expect(exemptsItself(view, "a", { type: "policy", ...request })).toBe(
     isExempt ? "a tells others that request 7 of b is over, and would still take it itself" : null,
   );

@@ -4,7 +4,7 @@ import { buriedTooEarly } from "../../../sim/cache/monitors/lost-keys.ts";
 import type { SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 
-const OWNERS = { nodes: ["n1", "n2", "n3"], groups: [[0, 1, 2]] };
+const REPLICAS = { nodes: ["n1", "n2", "n3"], groups: [[0, 1, 2]] };
 const GIVEN_UP: CacheRecord = {
   key: "k",
   version: { counter: 2, node: "n1", incarnation: 5 },
@@ -15,8 +15,8 @@ const GIVEN_UP: CacheRecord = {
 
 /** Those of the owners are named that remember enough to vote. */
 function judge(voters: readonly string[], record: CacheRecord = GIVEN_UP): string | null {
-  const nodes = OWNERS.nodes.map((id): SeenNode => {
-    const vote = voters.includes(id) ? { epoch: 1, owners: OWNERS, record: null, forgotten: 0 } : null;
+  const nodes = REPLICAS.nodes.map((id): SeenNode => {
+    const vote = voters.includes(id) ? { epoch: 1, owners: REPLICAS, record: null, forgotten: 0 } : null;
     return { id, insights: [{ voteOn: () => vote }], clock: createSystemClock(), backing: null, isUp: true };
   });
   return buriedTooEarly(
@@ -37,7 +37,7 @@ test("a value that enough owners remember must stay", () => {
 });
 
 test("what clients delete is not given up, nor what is confirmed again", () => {
-  const all = OWNERS.nodes;
+  const all = REPLICAS.nodes;
   expect(judge(all, { ...GIVEN_UP, operation: 1 })).toBeNull();
   expect(judge(all, { ...GIVEN_UP, changes: [GIVEN_UP.version] })).toBeNull();
   expect(judge(all, { ...GIVEN_UP, version: { ...GIVEN_UP.version, node: "n2" } })).toBeNull();

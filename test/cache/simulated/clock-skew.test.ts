@@ -30,7 +30,7 @@ function reads(endsMs: readonly number[], faults: readonly Fault[], changes: Par
 }
 
 describe("abd, told that clocks may be wrong by 100 ms, serves a value", () => {
-  const told = { clockSkewMs: 100 };
+  const configured = { clockSkewMs: 100 };
 
   test.each([
     { name: "for the skew less than its time, by right clocks", faults: [], lastMs: 409 },
@@ -44,7 +44,7 @@ describe("abd, told that clocks may be wrong by 100 ms, serves a value", () => {
     },
     { name: "for twice the skew less, when the reader is ahead", faults: off(["n2", 100]), lastMs: 309 },
   ])("$name", async ({ faults, lastMs }) => {
-    const { outcome } = await replayCache(reads([lastMs - 40, lastMs, lastMs + 20], faults, told));
+    const { outcome } = await replayCache(reads([lastMs - 40, lastMs, lastMs + 20], faults, configured));
     expect(endings(outcome)).toEqual({
       set: "ok",
       [lastMs - 40]: "a",
@@ -63,7 +63,7 @@ describe("abd, told that clocks may be wrong by 100 ms, serves a value", () => {
       jumpMs: -100,
       isCorrected: false,
     };
-    const { outcome } = await replayCache(reads([400, 425, 450, 505, 520, 600], [jump], told));
+    const { outcome } = await replayCache(reads([400, 425, 450, 505, 520, 600], [jump], configured));
     expect(endings(outcome)).toEqual({
       set: "ok",
       400: "a",

@@ -25,7 +25,7 @@ function planOf(cluster: Partial<Plan["cluster"]>, changes: Plan["changes"]): Pl
 }
 
 /** When machines began and ended lives, in order. */
-function livesIn({ events }: Replay): readonly string[] {
+function incarnationsIn({ events }: Replay): readonly string[] {
   return events.flatMap(({ kind, machine, timeUs }) =>
     kind.startsWith("machine.") && timeUs > 0 ? [`${machine} ${kind.slice("machine.".length)}`] : [],
   );
@@ -35,7 +35,7 @@ test("a node leaves a cluster of three and comes back, twice", async () => {
   const away = { atMs: 2000, drain: ["n3"] };
   const back = { atMs: 2000, add: ["n3"] };
   const replay = await replayCache(planOf({}, [away, back, away, back]));
-  expect(livesIn(replay)).toEqual(["n3 exit", "n3 boot", "n3 exit", "n3 boot"]);
+  expect(incarnationsIn(replay)).toEqual(["n3 exit", "n3 boot", "n3 exit", "n3 boot"]);
   expect(endings(replay.outcome)).toEqual({ "c1#1": "ok", "c1#2": "one" });
   expect(replay.outcome.violations).toEqual([]);
 });
@@ -47,7 +47,7 @@ test("a node takes the place of one that is lost, and the others forget that one
     { atMs: 2100, remove: ["n4"], meanwhile: true },
   ];
   const replay = await replayCache(planOf({ machines, spares: ["s1"] }, changes));
-  expect(livesIn(replay)).toEqual(["s1 boot", "n4 crash"]);
+  expect(incarnationsIn(replay)).toEqual(["s1 boot", "n4 crash"]);
   const { machines: ends } = replay.outcome.record;
   expect(ends.map(({ members }) => members?.members)).toEqual([
     ...Array.from({ length: 3 }, () => ["n1", "n2", "n3", "s1"]),

@@ -31,9 +31,9 @@ describe("a journal in a folder of a simulated machine", () => {
 
   test("is there for one life after another, and for no second process", async () => {
     const machine = createMachine();
-    for (let life = 1; life <= 4; life++) {
+    for (let incarnation = 1; incarnation <= 4; incarnation++) {
       const folder = machine.open();
-      expect(await textOf(folder)).toBe("x".repeat(life - 1));
+      expect(await textOf(folder)).toBe("x".repeat(incarnation - 1));
       await folder.disk.append(bytes("x"));
       await folder.disk.sync();
       await folder.requireOwn();

@@ -4,8 +4,8 @@ import { copiesOutdated } from "../../../sim/cache/monitors/outdated-copy.ts";
 
 const version = (counter: number) => ({ counter, node: "n2", incarnation: 1 });
 
-function holder(owners: readonly string[]): SeenNode {
-  const vote = { owners: { nodes: owners }, record: { version: version(2) } };
+function holder(replicas: readonly string[]): SeenNode {
+  const vote = { owners: { nodes: replicas }, record: { version: version(2) } };
   return { id: "n1", insights: [{ voteOn: () => vote }] } as unknown as SeenNode;
 }
 

@@ -14,7 +14,7 @@ import { plainCache } from "../../support/plain-cache.ts";
 /** Mistakes that changes of members are known for, each of which the harness must find. */
 
 /** During a change only the new owners of a key are asked. */
-const asksNewOwnersOnly: Policy = {
+const asksNewReplicasOnly: Policy = {
   ...abd,
   create: (kit) =>
     abd.create({
@@ -115,7 +115,7 @@ async function firstFinding(
 
 describe(`within ${SEEDS_MAX} seeds the harness finds a cluster that`, () => {
   test.each([
-    ["asks only the new owners during a change", "add-node", createCacheSystem([asksNewOwnersOnly])],
+    ["asks only the new owners during a change", "add-node", createCacheSystem([asksNewReplicasOnly])],
     ["does not refuse an older epoch", "add-node", withNetwork(refusesNothing)],
     ["completes a change before the records have moved", "add-node", withNetwork(completesTooSoon)],
   ])("%s, in %s", async (_, file, system) => {

@@ -3,8 +3,8 @@ import { parametersOf } from "../../../sim/cache/adapter/cache-settings.ts";
 import { policies } from "../../../src/index.ts";
 
 function parameters(policy: string, thresholds: Readonly<Record<string, number>>, replication = 3) {
-  const card = policies.find(({ name }) => policy.startsWith(name));
-  return parametersOf({ policy, thresholds, cluster: { machines: ["n1"], replication } }, card?.parameters);
+  const guarantees = policies.find(({ name }) => policy.startsWith(name));
+  return parametersOf({ policy, thresholds, cluster: { machines: ["n1"], replication } }, guarantees?.parameters);
 }
 
 test("with fewer owners for a read, a write needs more", () => {

@@ -38,12 +38,12 @@ const accept = (asked: CacheRecord, answer = accepts) => ask("accept", null, ask
 
 describe("whoever changes a key", () => {
   /** What it is told of when each of these operations has asked this, and has a result. */
-  async function toldOf(...operations: readonly (readonly QuorumCall[])[]): Promise<readonly string[]> {
-    const told: string[] = [];
+  async function reportsOf(...operations: readonly (readonly QuorumCall[])[]): Promise<readonly string[]> {
+    const reported: string[] = [];
     let wallMs = 1000;
     const clock = { ...createSystemClock(), now: () => ({ wallMs, monoMs: 0 }) as never };
     const membership = { epoch: 1 };
-    const watch = watchProposals({ self: "n1", clock, membership }, (text) => void told.push(text));
+    const watch = watchProposals({ self: "n1", clock, membership }, (text) => void reported.push(text));
     for (const calls of operations) {
       if (calls === MOVES) membership.epoch++;
       const operation = { kind: "get", key: KEY } as Operation;
@@ -52,20 +52,20 @@ describe("whoever changes a key", () => {
       await Promise.resolve();
       wallMs -= 10;
     }
-    return told;
+    return reported;
   }
 
   const others = record(ballot(3, "n2"));
 
   test("keeps the changes of others", async () => {
     const [kept, lost] = [record(ballot(4), [ballot(4), ballot(3, "n2")]), record(ballot(4))];
-    expect(await toldOf([prepare(4, others), accept(kept)])).toEqual([]);
-    expect(await toldOf([prepare(4, others), accept(lost)])).toEqual([
+    expect(await reportsOf([prepare(4, others), accept(kept)])).toEqual([]);
+    expect(await reportsOf([prepare(4, others), accept(lost)])).toEqual([
       'n1 proposed 4.n1@1 of "k", which leaves out a change of 3.n2@1',
     ]);
     const next = record(ballot(5), [ballot(5), ballot(3, "n2")]);
-    expect(await toldOf([prepare(4, others), accept(kept)], [accept(next)])).toEqual([]);
-    expect(await toldOf([prepare(4, others), accept(kept)], [accept(record(ballot(5)))])).toHaveLength(1);
+    expect(await reportsOf([prepare(4, others), accept(kept)], [accept(next)])).toEqual([]);
+    expect(await reportsOf([prepare(4, others), accept(kept)], [accept(record(ballot(5)))])).toHaveLength(1);
   });
 
   test("makes each change once", async () => {
@@ -73,47 +73,47 @@ describe("whoever changes a key", () => {
     const helped = record(ballot(6, "n2"), [ballot(6, "n2"), ballot(4)]);
     const again = record(ballot(7), [ballot(7), ballot(6, "n2")]);
     const made = [prepare(4, null), accept(first, refuses), prepare(7, helped)];
-    expect(await toldOf([...made, accept(again)])).toEqual([
+    expect(await reportsOf([...made, accept(again)])).toEqual([
       'n1 proposed 7.n1@1 of "k", though 6.n2@1 has that change',
     ]);
-    expect(await toldOf(made)).toEqual([]);
+    expect(await reportsOf(made)).toEqual([]);
   });
 
   test("goes on from nothing that it knew before its clock was set back", async () => {
     const first = [prepare(1, null), accept(record(ballot(1)))];
     const next = [accept(record(ballot(2)))];
-    expect(await toldOf(first, next)).toEqual([]);
-    expect(await toldOf(first, [], next)).toEqual([
+    expect(await reportsOf(first, next)).toEqual([]);
+    expect(await reportsOf(first, [], next)).toEqual([
       'n1 changed "k" from what it knew before its clock was set back',
     ]);
   });
 
   test("goes on from nothing that it knew before its members changed", async () => {
     const first = [prepare(1, null), accept(record(ballot(1)))];
-    expect(await toldOf(first, MOVES, [prepare(3, null), accept(record(ballot(3)))])).toEqual([]);
-    expect(await toldOf(first, MOVES, [accept(record(ballot(2)))])).toContain(
+    expect(await reportsOf(first, MOVES, [prepare(3, null), accept(record(ballot(3)))])).toEqual([]);
+    expect(await reportsOf(first, MOVES, [accept(record(ballot(2)))])).toContain(
       'n1 changed "k" from what it knew before its members changed',
     );
   });
 
   test("answers only what is decided", async () => {
     const undecided = ['n1 ended a get of "k" by what was not decided'];
-    expect(await toldOf([look(holds(others), holds(others))])).toEqual([]);
-    expect(await toldOf([look(holds(null), holds(null))])).toEqual([]);
-    expect(await toldOf([look(holds(others), holds(null))])).toEqual(undecided);
-    expect(await toldOf([look(holds(others), holds(others, false))])).toEqual(undecided);
-    expect(await toldOf([look(holds(others), holds(null)), accept(others)])).toEqual([]);
-    expect(await toldOf([look(holds(others), holds(null)), accept(others, refuses)])).toEqual(undecided);
+    expect(await reportsOf([look(holds(others), holds(others))])).toEqual([]);
+    expect(await reportsOf([look(holds(null), holds(null))])).toEqual([]);
+    expect(await reportsOf([look(holds(others), holds(null))])).toEqual(undecided);
+    expect(await reportsOf([look(holds(others), holds(others, false))])).toEqual(undecided);
+    expect(await reportsOf([look(holds(others), holds(null)), accept(others)])).toEqual([]);
+    expect(await reportsOf([look(holds(others), holds(null)), accept(others, refuses)])).toEqual(undecided);
   });
 
   test("counts no copy as a vote", () => {
-    const told: string[] = [];
+    const reported: string[] = [];
     const watch = watchProposals(
       { self: "n1", clock: createSystemClock(), membership: { epoch: 1 } },
-      (text) => void told.push(text),
+      (text) => void reported.push(text),
     );
     const replies = [holds(others), holds(others, false), null] as never;
     watch.asked({ key: KEY } as Operation, accept(others), { epoch: 1, replies });
-    expect(told).toEqual(['n1 counted a copy of 3.n2@1 of "k" as a vote']);
+    expect(reported).toEqual(['n1 counted a copy of 3.n2@1 of "k" as a vote']);
   });
 });

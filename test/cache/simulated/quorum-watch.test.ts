@@ -38,9 +38,9 @@ test("an owner that has missed something is brought up to date", async () => {
 });
 
 /** What is told of a node whose read is answered by one owner after half of the grace. */
-async function toldOfLateAnswer(lie: (kit: PolicyKit) => Partial<PolicyKit>): Promise<readonly string[]> {
-  const told: string[] = [];
-  const policy = bringingUp(withKit(quorum, lie), (text) => told.push(text));
+async function reportsOfLateAnswer(lie: (kit: PolicyKit) => Partial<PolicyKit>): Promise<readonly string[]> {
+  const reported: string[] = [];
+  const policy = bringingUp(withKit(quorum, lie), (text) => reported.push(text));
   const clock = createControlledClock({ initialTime: 1_000_000 });
   const network = createInMemoryNetwork({ nodes: ["a", "b", "c"] });
   const timing = { graceMs: 1600, deadlineMs: 1000 };
@@ -57,12 +57,12 @@ async function toldOfLateAnswer(lie: (kit: PolicyKit) => Partial<PolicyKit>): Pr
   clock.advanceBy(timing.graceMs / 2);
   await clock.flush();
   await Promise.all(caches.map((cache) => cache.stop()));
-  return told;
+  return reported;
 }
 
 test("a node does not act on too late an answer to a read", async () => {
-  expect(await toldOfLateAnswer(() => ({}))).toEqual([]);
-  expect(await toldOfLateAnswer(({ timing }) => ({ timing: { ...timing, graceMs: 60_000 } }))).toEqual([
+  expect(await reportsOfLateAnswer(() => ({}))).toEqual([]);
+  expect(await reportsOfLateAnswer(({ timing }) => ({ timing: { ...timing, graceMs: 60_000 } }))).toEqual([
     "a acted on an answer of c to a read that was over too long ago",
   ]);
 });

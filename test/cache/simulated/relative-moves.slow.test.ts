@@ -28,8 +28,8 @@ function relative(name: string): Scenario {
 }
 
 describe.each(soundPolicies)("%s", (policy) => {
-  const card = cacheSystem.policies.find(({ name }) => name === policy);
-  const promised = invariants.filter(({ name }) => card?.promises.includes(name));
+  const guarantees = cacheSystem.policies.find(({ name }) => name === policy);
+  const promised = invariants.filter(({ name }) => guarantees?.promises.includes(name));
 
   test.each(SCENARIOS)("keeps its promises in %s", async (name) => {
     const plan = drawPlan(relative(name), { seed: 5, system: cacheSystem, policy, invariants: [] });

@@ -13,15 +13,15 @@ function record(value: string): CacheRecord {
 }
 
 /** What it is told of when all owners have answered so, and it writes "longer" all the same. */
-function toldAfter(isFull: boolean, held: CacheRecord | null, wants = "version"): readonly string[] {
-  const told: string[] = [];
+function reportsAfter(isFull: boolean, held: CacheRecord | null, wants = "version"): readonly string[] {
+  const reported: string[] = [];
   const answer = { type: "read-reply", isFull, record: held };
   const gather = (_: Operation, { request }: GatherOptions) => ({
     request,
     isBlockedBy: (isUseless: (reply: typeof answer) => boolean) => isUseless(answer),
   });
   const kit = { self: "n1", gather } as unknown as PolicyKit;
-  const watched = watchRoom(kit, (contradiction) => void told.push(contradiction));
+  const watched = watchRoom(kit, (contradiction) => void reported.push(contradiction));
   const operation = { kind: "set", key: "k" } as Operation;
   for (const request of [
     { type: "read", wants },
@@ -29,14 +29,14 @@ function toldAfter(isFull: boolean, held: CacheRecord | null, wants = "version")
   ]) {
     watched(operation, { needed: 2, request } as GatherOptions);
   }
-  return told;
+  return reported;
 }
 
 test("a write heeds that owners have no room", () => {
   const refused = ['n1 wrote "k", though its owners had said that they had no room'];
-  expect(toldAfter(true, null)).toEqual(refused);
-  expect(toldAfter(false, record('"a"'))).toEqual(refused);
-  expect(toldAfter(false, record('"as long"'))).toEqual([]);
-  expect(toldAfter(false, null)).toEqual([]);
-  expect(toldAfter(false, record('"a"'), "record")).toEqual([]);
+  expect(reportsAfter(true, null)).toEqual(refused);
+  expect(reportsAfter(false, record('"a"'))).toEqual(refused);
+  expect(reportsAfter(false, record('"as long"'))).toEqual([]);
+  expect(reportsAfter(false, null)).toEqual([]);
+  expect(reportsAfter(false, record('"a"'), "record")).toEqual([]);
 });

@@ -5,7 +5,7 @@ import { createLogFormat } from "../../../src/storage/wal/log-format.ts";
 import type { CacheRecord, Disk } from "../../../src/index.ts";
 
 const format = createLogFormat();
-const life = (incarnation: number) =>
+const incarnationEntry = (incarnation: number) =>
   format.life({ node: "n1", incarnation, isWhole: true, known: [], membership: null, forgotten: 0 });
 const record = (counter: number): CacheRecord => ({
   key: "k",
@@ -34,7 +34,7 @@ function watched() {
 
 test("a journal has what was synced after it was added", async () => {
   const { journal, lacks } = watched();
-  await journal.disk.replace([life(2)]);
+  await journal.disk.replace([incarnationEntry(2)]);
   expect(journal.life()?.incarnation).toBe(2);
   await journal.disk.append(format.record(record(1)));
   expect(lacks(1)).toBe(true);
@@ -50,8 +50,8 @@ test("after a failed sync it has nothing more until it is written anew", async (
   state.fails = false;
   await journal.disk.sync();
   expect(lacks(1)).toBe(true);
-  await journal.disk.replace([life(1), format.record(record(1))]);
+  await journal.disk.replace([incarnationEntry(1), format.record(record(1))]);
   expect(lacks(1)).toBe(false);
-  await journal.disk.replace([life(1)]);
+  await journal.disk.replace([incarnationEntry(1)]);
   expect(lacks(1)).toBe(true);
 });

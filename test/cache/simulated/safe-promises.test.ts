@@ -1,19 +1,19 @@
 import { expect, test } from "vitest";
 import { promisingSafely } from "../../../sim/cache/monitors/safe-promises.ts";
-import type { Life } from "../../../src/storage/wal/log-format.ts";
+import type { IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 
 test.each([
-  { promised: 7, told: [] },
-  { promised: 6, told: ["n1 promised 7, and its disk has promises up to 6"] },
-  { promised: undefined, told: ["n1 promised 7, and its disk has promises up to 0"] },
-])("a promise of 7 is compared with $promised on the disk", ({ promised, told }) => {
+  { promised: 7, reported: [] },
+  { promised: 6, reported: ["n1 promised 7, and its disk has promises up to 6"] },
+  { promised: undefined, reported: ["n1 promised 7, and its disk has promises up to 0"] },
+])("a promise of 7 is compared with $promised on the disk", ({ promised, reported }) => {
   const heard: string[] = [];
   const policy = {
     create: (kit: PolicyKit) => kit.keepPromise(7, () => heard.push("done")),
   } as unknown as Policy;
   const kit = { self: "n1", keepPromise: (_counter: number, done: () => void) => done() } as PolicyKit;
-  promisingSafely(policy, { life: () => ({ promised }) as Life }, (text) => heard.push(text)).create(kit);
-  expect(heard).toEqual([...told, "done"]);
+  promisingSafely(policy, { life: () => ({ promised }) as IncarnationState }, (text) => heard.push(text)).create(kit);
+  expect(heard).toEqual([...reported, "done"]);
 });

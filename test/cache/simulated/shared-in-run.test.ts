@@ -14,13 +14,13 @@ test.each([
   { what: "from later lives, if the first ones had another release", first: 2 },
 ])("a plan that runs again has nothing of the run before, $what", ({ first }) => {
   const noted = sharedInRun((): string[] => []);
-  const lives = [
+  const incarnations = [
     { id: "n1", incarnation: first },
     { id: "n2", incarnation: first },
     { id: "n1", incarnation: first + 1 },
   ];
   for (let run = 0; run < 2; run++) {
-    for (const life of lives) noted(plan, life).push(`${life.id}@${life.incarnation}`);
+    for (const incarnation of incarnations) noted(plan, incarnation).push(`${incarnation.id}@${incarnation.incarnation}`);
     expect(noted(plan, { id: "n2", incarnation: first + 1 })).toHaveLength(3);
   }
 });

@@ -11,11 +11,11 @@ import {
 import { ignoredTooEarly } from "../../../sim/cache/monitors/ignored-requests.ts";
 import { endsTooSoon } from "../../../sim/cache/monitors/lasting-records.ts";
 import { missedRead, missedWrite, tooFarAhead } from "../../../sim/cache/monitors/missed-write.ts";
-import { sparedTheNearest } from "../../../sim/cache/monitors/nearest-owners.ts";
+import { sparedTheNearest } from "../../../sim/cache/monitors/nearest-replicas.ts";
 import { createRefusalWatch } from "../../../sim/cache/monitors/refusals.ts";
 import { outlivedLease } from "../../../sim/cache/monitors/outlived-lease.ts";
 import { revisedTwice } from "../../../sim/cache/monitors/versions.ts";
-import { toldOtherMembers } from "../../../sim/cache/monitors/told-members.ts";
+import { reportsOtherMembers } from "../../../sim/cache/monitors/reported-members.ts";
 import { createWriteOrder } from "../../../sim/cache/monitors/write-order.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 import { lockKeyOf, writeLock } from "../../../src/base/lock-record.ts";
@@ -26,7 +26,7 @@ import type { RequestMessage } from "../../../src/base/messages.ts";
 import type { Insight, Standing } from "../../../src/base/witness.ts";
 
 const KEY = "k";
-const OWNERS: Owners = { nodes: ["n1", "n2", "n3"], groups: [[0, 1, 2]] };
+const REPLICAS: Owners = { nodes: ["n1", "n2", "n3"], groups: [[0, 1, 2]] };
 
 function record(counter: number, change: Partial<CacheRecord> = {}): CacheRecord {
   const version = { counter, node: "n1", incarnation: 1 };
@@ -39,10 +39,10 @@ function node(id: string, insight: Insight, monoMs = 0): SeenNode {
 }
 
 /** An owner that holds the record, or has forgotten all versions up to a counter. */
-function owner(
+function replica(
   id: string,
   held: CacheRecord | null,
-  { epoch = 1, forgotten = 0, owners = OWNERS } = {},
+  { epoch = 1, forgotten = 0, owners = REPLICAS } = {},
 ): SeenNode {
   return node(id, {
     voteOn: () => ({ epoch, owners, record: held, forgotten }),
@@ -74,28 +74,28 @@ describe("a read can miss what was confirmed", () => {
   const silent = node("n2", { voteOn: () => null });
 
   test.each([
-    { name: "when as many owners as it asks have something older", n2: owner("n2", old), isMissed: true },
-    { name: "when they hold nothing", n2: owner("n2", null), isMissed: true },
+    { name: "when as many owners as it asks have something older", n2: replica("n2", old), isMissed: true },
+    { name: "when they hold nothing", n2: replica("n2", null), isMissed: true },
     {
       name: "but not when one of them has forgotten it",
-      n2: owner("n2", null, { forgotten: 2 }),
+      n2: replica("n2", null, { forgotten: 2 }),
       isMissed: false,
     },
-    { name: "nor when one of them holds it", n2: owner("n2", present), isMissed: false },
+    { name: "nor when one of them holds it", n2: replica("n2", present), isMissed: false },
     { name: "nor when one of them would not answer", n2: silent, isMissed: false },
     {
       name: "nor when they are in different configurations",
-      n2: owner("n2", old, { epoch: 2 }),
+      n2: replica("n2", old, { epoch: 2 }),
       isMissed: false,
     },
   ])("$name", ({ n2, isMissed }) => {
-    const view = viewOf([owner("n1", present), n2, owner("n3", old)], present);
+    const view = viewOf([replica("n1", present), n2, replica("n3", old)], present);
     expect(missedWrite(view, KEY, 2) !== null).toBe(isMissed);
   });
 
   test("also one that no write has confirmed, once another read has returned it", () => {
     const judge = (n2: CacheRecord) =>
-      missedRead(viewOf([owner("n1", present), owner("n2", n2), owner("n3", old)], old), KEY, "2.n1@1", 2);
+      missedRead(viewOf([replica("n1", present), replica("n2", n2), replica("n3", old)], old), KEY, "2.n1@1", 2);
     expect(judge(present)).toBeNull();
     expect(judge(old)).toMatch(/^a read has returned 2\.n1@1 of "k", and the next one can miss it: n2 has /);
   });
@@ -105,7 +105,7 @@ describe("a read can miss what was confirmed", () => {
       const owners = { nodes: ["n1", "n2", "n3", "n4"], groups };
       const held = [present, old, old, present];
       return viewOf(
-        held.map((each, place) => owner(`n${place + 1}`, each, { owners })),
+        held.map((each, place) => replica(`n${place + 1}`, each, { owners })),
         present,
       );
     };
@@ -236,7 +236,7 @@ describe("a write is refused for want of room", () => {
       [...others(values), ...(held === null ? [] : [held])].map((each) => [each.key, each]),
     );
     const self = node("n1", {
-      voteOn: () => ({ epoch: 1, owners: OWNERS, record: held, forgotten: 0 }),
+      voteOn: () => ({ epoch: 1, owners: REPLICAS, record: held, forgotten: 0 }),
       held: () => records,
     });
     const watch = createRefusalWatch(viewOf([self]), self, () => 0, 2);
@@ -247,7 +247,7 @@ describe("a write is refused for want of room", () => {
   test("nor if an owner was full for a moment", () => {
     let records = Records([[KEY, deleted]]);
     const self = node("n1", {
-      voteOn: () => ({ epoch: 1, owners: OWNERS, record: deleted, forgotten: 0 }),
+      voteOn: () => ({ epoch: 1, owners: REPLICAS, record: deleted, forgotten: 0 }),
       held: () => records,
     });
     const watch = createRefusalWatch(viewOf([self]), self, () => 5, 1);
@@ -261,16 +261,16 @@ describe("a write is refused for want of room", () => {
 });
 
 test("an owner forgets a key only when no other one has anything older", () => {
-  const self = owner("n1", null);
+  const self = replica("n1", null);
   const forgets = (held: CacheRecord | null) =>
-    forgottenTooEarly(viewOf([self, owner("n2", held)]), self, record(2));
+    forgottenTooEarly(viewOf([self, replica("n2", held)]), self, record(2));
   expect(forgets(record(1))).toBe('n1 forgot 2.n1@1 of "k", and n2 still had 1.n1@1');
   expect([forgets(record(2)), forgets(null)]).toEqual([null, null]);
 });
 
 test("what an owner has forgotten does not make way for anything older that was held before", () => {
   let incarnation = 1;
-  const self = owner("n1", null);
+  const self = replica("n1", null);
   self.insights.push({ standing: () => ({ incarnation }) as Standing });
   const view = viewOf([self]);
   const watch = createForgettingWatch(view, self);
@@ -331,7 +331,7 @@ test("a load that has found nothing comes after what most owners have forgotten,
   const revision = { number: 1, node: "n1", incarnation: 1 };
   const loaded = record(4, { version: { counter: 4, node: "", incarnation: 1, revision } });
   const among = (...forgotten: readonly number[]) =>
-    viewOf(forgotten.map((counter, place) => owner(`n${place + 1}`, null, { forgotten: counter })));
+    viewOf(forgotten.map((counter, place) => replica(`n${place + 1}`, null, { forgotten: counter })));
   expect(tooFarAhead(among(3, 3, 0), loaded, 2)).toBeNull();
   expect(tooFarAhead(among(3, 2, 0), record(4), 2)).toBeNull();
   expect(tooFarAhead(among(3, 2, 0), loaded, 2)).toBe(
@@ -386,7 +386,7 @@ describe("a node that compares what it holds with another", () => {
     node(id, {
       held: () => Records(held === undefined ? [] : [[KEY, held]]),
       standing: () => ({ ...standing, ...change }),
-      voteOn: () => ({ epoch: 1, owners: OWNERS, record: held ?? null, forgotten: 0 }),
+      voteOn: () => ({ epoch: 1, owners: REPLICAS, record: held ?? null, forgotten: 0 }),
     });
 
   function compare(own: CacheRecord | undefined, other: SeenNode, isNamed = true, dropped = "") {
@@ -468,8 +468,8 @@ test("the audit log of a node must tell of the members that the node goes by", (
   const self = node("n1", { members: () => ({ configuration, ownersOf: () => [] }) });
   const type = "cache.membership.changed" as const;
   const event = { type, operation: null, epoch: 2, members: ["n1", "n2"], previous: null, isMember: true };
-  expect(toldOtherMembers(self, event)).toBeNull();
-  expect(toldOtherMembers(self, { ...event, isMember: false })).toContain("the audit log of n1");
-  expect(toldOtherMembers(self, { ...event, previous: ["n1"] })).toContain("the audit log of n1");
-  expect(toldOtherMembers(self, { ...event, members: ["n1"] })).toContain("the audit log of n1");
+  expect(reportsOtherMembers(self, event)).toBeNull();
+  expect(reportsOtherMembers(self, { ...event, isMember: false })).toContain("the audit log of n1");
+  expect(reportsOtherMembers(self, { ...event, previous: ["n1"] })).toContain("the audit log of n1");
+  expect(reportsOtherMembers(self, { ...event, members: ["n1"] })).toContain("the audit log of n1");
 });

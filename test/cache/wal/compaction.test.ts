@@ -11,17 +11,17 @@ async function compacting() {
   const disk = createDiskOn(COMPUTER, folder, 1);
   onTestFinished(() => disk.close().then(() => rmSync(folder, { recursive: true })));
   await disk.append(Buffer.from("old"));
-  const told = { end: null as "finish" | "fail" | null };
+  const reported = { end: null as "finish" | "fail" | null };
   function* parts(): Generator<Uint8Array> {
     do yield Buffer.from(".");
-    while (told.end === null);
-    if (told.end === "fail") throw Object.assign(new Error("no room"), { code: "ENOSPC" });
+    while (reported.end === null);
+    if (reported.end === "fail") throw Object.assign(new Error("no room"), { code: "ENOSPC" });
   }
   const ended = disk.compact?.(parts()).catch((error: unknown) => error);
   await Promise.all([disk.append(Buffer.from(" during")), disk.sync()]);
   return {
     disk,
-    told,
+    reported,
     ended,
     text: () => readFileSync(join(folder, "log"), "utf8"),
     hasLeftover: () => existsSync(join(folder, "log.new")),
@@ -29,17 +29,17 @@ async function compacting() {
 }
 
 test("writes are synced during a compaction, and follow its parts", async () => {
-  const { disk, told, ended, text } = await compacting();
+  const { disk, reported, ended, text } = await compacting();
   expect(text()).toBe("old during");
-  told.end = "finish";
+  reported.end = "finish";
   await ended;
   await disk.append(Buffer.from(" after"));
   expect(text()).toMatch(/^\.+ during after$/);
 });
 
 test("a compaction without room leaves the old file", async () => {
-  const { told, ended, text, hasLeftover } = await compacting();
-  told.end = "fail";
+  const { reported, ended, text, hasLeftover } = await compacting();
+  reported.end = "fail";
   expect(await ended).toMatchObject({ code: "disk-full" });
   expect([text(), hasLeftover()]).toEqual(["old during", false]);
 });

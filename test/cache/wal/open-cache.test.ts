@@ -117,10 +117,10 @@ describe("a node with a journal", () => {
   test("begins a life of its own each time, and so never issues a version twice", async () => {
     cluster = createDurableCluster(1);
     const versions: (string | null)[] = [];
-    for (let life = 1; life <= 3; life++) {
+    for (let incarnation = 1; incarnation <= 3; incarnation++) {
       const cache = await cluster.open("n1");
-      await cluster.await(cache.set(`k${life}`, life));
-      const found = await cluster.await(cache.lookup(`k${life}`));
+      await cluster.await(cache.set(`k${incarnation}`, incarnation));
+      const found = await cluster.await(cache.lookup(`k${incarnation}`));
       versions.push(found.status === "hit" ? found.version : null);
       cluster.crash("n1");
     }
@@ -350,7 +350,7 @@ describe("a disk that is full", () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     for (let key = 0; key < 20; key++) await cluster.await(cluster.node("n1").set(`k${key}`, key));
-    for (let life = 1; life <= 3; life++) {
+    for (let incarnation = 1; incarnation <= 3; incarnation++) {
       cluster.crash("n2");
       const { length } = cluster.disk("n2").bytes;
       cluster.disk("n2").capacity = length + 200;

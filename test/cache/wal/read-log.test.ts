@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { createLogFormat, type Life } from "../../../src/storage/wal/log-format.ts";
+import { createLogFormat, type IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import { checksumOf } from "../../../src/wire/checksum.ts";
 import { readLog } from "../../../src/storage/wal/read-log.ts";
 import { type CacheRecord, DiskError, formatVersion, InvalidArgumentError } from "../../../src/index.ts";
@@ -8,7 +8,7 @@ import { FakeDisk } from "../../fuzz/harness/fake-disk.ts";
 
 const format = createLogFormat();
 
-function life(changes: Partial<Life> = {}): Life {
+function incarnationState(changes: Partial<IncarnationState> = {}): IncarnationState {
   return {
     node: "n1",
     incarnation: 3,
@@ -32,7 +32,7 @@ function record(key: string, counter: number, value: string | null = `"${key}${c
 
 const first = [record("a", 1), record("b", 2), record("a", 3, null)];
 const entries = [
-  format.life(life()),
+  format.life(incarnationState()),
   ...first.map((each) => format.record(each)),
   format.record(record("ü", 4)),
 ];
@@ -74,7 +74,7 @@ describe("a log", () => {
   test("gives back the life and the newest record of each key", async () => {
     expect(await read(whole)).toEqual({
       status: "whole",
-      life: life(),
+      life: incarnationState(),
       records: recordsOf(5),
       votes: new Set(),
       droppedBytes: 0,
@@ -84,7 +84,7 @@ describe("a log", () => {
 
   test("has the newer version of a key also where an older one stands behind it", async () => {
     const newer = record("a", 2);
-    const bytes = [format.life(life()), format.record(newer), format.record(record("a", 1))];
+    const bytes = [format.life(incarnationState()), format.record(newer), format.record(record("a", 1))];
     expect((await read(new Uint8Array(Buffer.concat(bytes)))).records).toEqual(new Map([["a", newer]]));
   });
 
@@ -123,7 +123,7 @@ describe("a log", () => {
   });
 
   test("with a later life and later knowledge goes by the last", async () => {
-    const later = life({ isWhole: false, known: [] });
+    const later = incarnationState({ isWhole: false, known: [] });
     const found = await read(Buffer.concat([whole, format.life(later)]));
     expect(found.life).toEqual(later);
     expect(found.records).toEqual(recordsOf(5));
@@ -141,7 +141,7 @@ describe("a log", () => {
   });
 
   test("is read in pieces, wherever they end", async () => {
-    const big = [format.life(life())];
+    const big = [format.life(incarnationState())];
     const records = new Map<string, CacheRecord>();
     for (let index = 0; index < 40; index++) {
       const each = record(`k${index}`, index, JSON.stringify("x".repeat(index * 5000)));
@@ -154,7 +154,7 @@ describe("a log", () => {
   });
 
   test("of a later version is left alone", async () => {
-    const entry = format.life(life()).slice();
+    const entry = format.life(incarnationState()).slice();
     // The version is the second byte of the frame.
     entry[9] = 8;
     new DataView(entry.buffer).setUint32(entry.length - 4, checksumOf(entry, 8, entry.length - 4), true);
@@ -223,25 +223,25 @@ describe("a log", () => {
     [0, "FAAAAJqHjykBAwRuMQIBAAEBBG4xAAAANlqYlQ=="],
     [300, "FgAAAEv5TGABBARuMQIBAAEBBG4xAAAArAIU+5jO"],
   ] as const)("begins as the release before wrote it, which can go on with it: %i", ([forgotten, head]) => {
-    const bytes = format.life(life({ incarnation: 2, known: [], membership, forgotten }));
+    const bytes = format.life(incarnationState({ incarnation: 2, known: [], membership, forgotten }));
     expect(Buffer.from(bytes).toString("base64")).toBe(head);
   });
 
   test("says which was the highest counter that was forgotten", async () => {
-    expect((await read(format.life(life({ membership, forgotten: 70_000 })))).life?.forgotten).toBe(70_000);
+    expect((await read(format.life(incarnationState({ membership, forgotten: 70_000 })))).life?.forgotten).toBe(70_000);
   });
 
   test("tells what its node may have promised from what was forgotten", async () => {
     const own = { node: "n1", incarnation: 3 };
     for (const known of [[], [own], [own, { node: "n2", incarnation: 2 }]]) {
-      const written = life({ membership, known, forgotten: 3, promised: 7 });
+      const written = incarnationState({ membership, known, forgotten: 3, promised: 7 });
       expect((await read(format.life(written))).life).toEqual(written);
     }
   });
 
   test("tells for which of the records before it its node has voted", async () => {
     const votesFor = (...records: CacheRecord[]) =>
-      format.life(life({ membership, forgotten: 3, promised: 7, votes: records.map(signOf) }));
+      format.life(incarnationState({ membership, forgotten: 3, promised: 7, votes: records.map(signOf) }));
     const [a, b, c, copy] = [record("a", 1), record("b", 2), record("c", 3), record("copy", 4)];
     const log = [
       votesFor(),
@@ -253,13 +253,13 @@ describe("a log", () => {
     ];
     const found = await read(Buffer.concat(log));
     expect(found.votes).toEqual(new Set(["a"]));
-    expect(found.life).toEqual(life({ membership, forgotten: 3, promised: 7 }));
+    expect(found.life).toEqual(incarnationState({ membership, forgotten: 3, promised: 7 }));
   });
 
   test("takes what its node may have promised for forgotten where the release before wrote it", async () => {
     const head = "GQAAAIayS/oBBgRuMQMBAQRuMQMBAQRuMQAAAAfCsTLC";
     const found = await read(Buffer.from(head, "base64"));
     const known = [{ node: "n1", incarnation: 3 }];
-    expect(found.life).toEqual(life({ membership, known, forgotten: 7 }));
+    expect(found.life).toEqual(incarnationState({ membership, known, forgotten: 7 }));
   });
 });

@@ -1,12 +1,12 @@
 import { createControlledClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
-import { createLogFormat, type Life } from "../../../src/storage/wal/log-format.ts";
+import { createLogFormat, type IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import { readLog } from "../../../src/storage/wal/read-log.ts";
 import { startRecordLog, type WriteEnd } from "../../../src/storage/wal/record-log.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 import { FakeDisk } from "../../fuzz/harness/fake-disk.ts";
 
-const LIFE: Life = { node: "n1", incarnation: 1, isWhole: true, known: [], membership: null, forgotten: 0 };
+const INCARNATION_STATE: IncarnationState = { node: "n1", incarnation: 1, isWhole: true, known: [], membership: null, forgotten: 0 };
 
 function recordOf(key: string): CacheRecord {
   return {
@@ -21,7 +21,7 @@ function recordOf(key: string): CacheRecord {
 test("a sync that fails just after a rewrite counts, though an earlier failure had already ended its write", async () => {
   const [clock, disk, format] = [createControlledClock(), new FakeDisk(), createLogFormat()];
   const options = { disk, clock, format, retryMs: 10, retryMsMax: 10, random: () => 0.5, slackBytes: 0 };
-  const log = await startRecordLog(options, LIFE, new Map(), false);
+  const log = await startRecordLog(options, INCARNATION_STATE, new Map(), false);
   const ends: WriteEnd[] = [];
   const write = (key: string): void => log.write([recordOf(key)], (end) => ends.push(end));
 

@@ -6,7 +6,7 @@ import { plainStyle } from "../../../sim/campaign/report/text/style.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { explain, type FailureExplanation } from "../../../sim/campaign/explain/explain.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
-import { tellCache } from "../../../sim/cache/adapter/cache-words.ts";
+import { describeCacheEvent } from "../../../sim/cache/adapter/cache-words.ts";
 import type { System } from "../../../sim/engine/contract/system.ts";
 import { planOf } from "../../../sim/engine/registry/registry.ts";
 import { toySystem } from "../../support/toy-system.ts";
@@ -56,7 +56,7 @@ describe("why a plan fails", () => {
     const found = await explain(plan, { registry, runs: 4, onProgress: (runs) => (runsDone = runs) });
     if (found === null) throw new Error("the plan passes");
     explanation = found;
-    text = renderExplanation(found, null, tellCache, { style: plainStyle, width: 200 }).join("\n");
+    text = renderExplanation(found, null, describeCacheEvent, { style: plainStyle, width: 200 }).join("\n");
   });
 
   test("names the choices made by hand that it cannot do without, and not the one that changes nothing", () => {
@@ -65,7 +65,7 @@ describe("why a plan fails", () => {
     expect(text).toContain("  choice made by hand: net/n2>n3/delay c2#6 0 = 0.5\n");
     expect(text).toContain("  choice made by hand: net/n1>n2/corrupt c2#7 0 = 0.9\n");
     expect(text).not.toContain("net/n3>n1/delay c9#1 0 =");
-    expect(explanationOf(explanation, tellCache).necessary).toEqual({
+    expect(explanationOf(explanation, describeCacheEvent).necessary).toEqual({
       faults: [0, 1],
       operations: [0, 1],
       changes: [],
@@ -90,7 +90,7 @@ describe("why a plan fails", () => {
   });
 
   test("names the choice that decides, with what it was taken for", () => {
-    const { decision, noReturn } = explanationOf(explanation, tellCache);
+    const { decision, noReturn } = explanationOf(explanation, describeCacheEvent);
     const send = explanation.jumpEvent;
     expect(send).toMatchObject({ kind: "net.send", machine: "n1", activity: "c2#7" });
     expect(noReturn).toEqual({ atUs: 1_050_008, event: send?.event });
@@ -103,7 +103,7 @@ describe("why a plan fails", () => {
   test("says so if several choices of a moment decide together, and if the odds only creep", () => {
     const { noReturn } = explanation;
     const together = { ...noReturn, jump: noReturn.jump && { ...noReturn.jump, decisive: null } };
-    const told = explanationOf({ ...explanation, noReturn: together }, tellCache).decision;
+    const told = explanationOf({ ...explanation, noReturn: together }, describeCacheEvent).decision;
     expect(told).toMatch(
       /with several of the choices of that moment together: net\/n1>n2\/delay c2#7 0; .+ more\.$/,
     );
@@ -111,7 +111,7 @@ describe("why a plan fails", () => {
       odds: [10, 20, 30, 40].map((failures) => ({ fromUs: 0, failures, runs: 50 })),
       jump: null,
     };
-    expect(explanationOf({ ...explanation, noReturn: creeping }, tellCache).decision).toBe(
+    expect(explanationOf({ ...explanation, noReturn: creeping }, describeCacheEvent).decision).toBe(
       "No single moment decides it: the odds change little by little.",
     );
   });

@@ -45,12 +45,12 @@ async function echo({ pick, asker, asked, what, ask }: Talk): Promise<void> {
       TOPIC,
       (...question) => (heard.push(question), pick(2) === 0 ? answer : Promise.resolve(answer)),
     );
-    const told = [await ask(body), heard];
+    const reported = [await ask(body), heard];
     const expected = [answer, [[body, asker.self]]];
     mustBe(
-      isDeepStrictEqual(told, expected),
+      isDeepStrictEqual(reported, expected),
       `${what}, and the answer and the questions were`,
-      told,
+      reported,
       expected,
     );
   }
@@ -89,9 +89,9 @@ async function sizes({ pick, asked, what, ask }: Talk): Promise<void> {
 async function refuse({ asker, asked, what, ask }: Talk): Promise<void> {
   asked.onAsk(TOPIC, () => Promise.reject(new RangeError("the reason")));
   const { error } = await endOf(ask(null));
-  const isTold = has(error, { code: "unavailable" }) && String(error).includes("the reason");
+  const isReported = has(error, { code: "unavailable" }) && String(error).includes("the reason");
   mustBe(
-    isTold,
+    isReported,
     `${what}, the program threw, and the call ended with`,
     error,
     "unavailable, with the reason",

@@ -8,7 +8,7 @@ import {
   UnavailableError,
 } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
-import { FIVE, keysOf, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { FIVE, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
@@ -29,7 +29,7 @@ type Results = ReadonlyMap<string, { readonly status: string; readonly error?: C
 /** The value of each entry is its place. Lists need not be arrays. */
 function callFor(cache: Cache, isWrite: boolean, keys: readonly string[], options: object): Promise<Results> {
   return isWrite
-    ? cache.setMany(keys.map((key, place) => [key, place] as const).values(), LIFE_MS, options)
+    ? cache.setMany(keys.map((key, place) => [key, place] as const).values(), TTL_MS, options)
     : cache.getMany(keys.values(), options);
 }
 
@@ -96,7 +96,7 @@ async function runBatch(pick: RandomInt, cluster: TimedCluster, isWrite: boolean
     mustBe(expected.includes(status), `${what} gave "${key}"`, { status, error }, expected);
     if (status !== "stored" || keys.indexOf(key) === keys.lastIndexOf(key)) continue;
     const { value, remainingMs } = await cache.read(key);
-    const isLast = value === keys.lastIndexOf(key) && remainingMs <= LIFE_MS;
+    const isLast = value === keys.lastIndexOf(key) && remainingMs <= TTL_MS;
     mustBe(isLast, `${what} stored`, { value, remainingMs }, keys.lastIndexOf(key));
   }
 }
@@ -129,10 +129,10 @@ export function checkChangingSilence(pick: RandomInt): Promise<string | null> {
       });
       const [{ keys: asked }, silent] = [watched(), new Set<string>()];
       for (const [key, { error }] of results) {
-        const owners = placement.ownersOf(key);
-        const isHopeless = owners.filter((owner) => silent.has(owner)).length >= 2;
+        const replicas = placement.ownersOf(key);
+        const isHopeless = replicas.filter((replica) => silent.has(replica)).length >= 2;
         const what = `a call knew that [${[...silent].join()}] kept silent, and ${isHopeless ? "asked" : "did not ask"}`;
-        must(asked.includes(key) !== isHopeless, `${what} for a key of ${owners.join()}`);
+        must(asked.includes(key) !== isHopeless, `${what} for a key of ${replicas.join()}`);
         const { answers = null } = (error ?? {}) as Partial<UnavailableError>;
         for (const node of answers?.silent ?? []) silent.add(node);
         for (const node of answers?.answered ?? []) silent.delete(node);

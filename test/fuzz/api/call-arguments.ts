@@ -4,7 +4,7 @@
  */
 import type { Cache, KeyedOperations } from "../../../src/index.ts";
 import { endOf, API_NAMESPACE, must } from "../../../sim/cache/workload/api/api-call.ts";
-import { KEY, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks, type Links } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -95,11 +95,11 @@ async function changeAfterwards(part: KeyedOperations): Promise<void> {
   const keys = ["set", "tagged", "swapped", "first of many", "second of many"] as const;
   const writing = Promise.all([
     part.set(keys[0], value),
-    part.set(keys[1], value, LIFE_MS, { tags: [KEY] }),
+    part.set(keys[1], value, TTL_MS, { tags: [KEY] }),
     part.compareAndSet(keys[2], null, value),
     part.setMany(
       keys.slice(3).map((key) => [key, value]),
-      LIFE_MS,
+      TTL_MS,
       { concurrency: 1 },
     ),
   ]);
@@ -123,7 +123,7 @@ export function checkCallArguments(pick: RandomInt): Promise<string | null> {
     if (pick(2) === 0) await named.clear();
     for (const part of [cache, named]) {
       const key = "k".repeat(LIMITS.keyBytesMax - (part === cache ? 0 : NAME_BYTES));
-      const right = { key, value: "x".repeat(LIMITS.valueBytesMax - 2), ttlMs: LIFE_MS, options: {} };
+      const right = { key, value: "x".repeat(LIMITS.valueBytesMax - 2), ttlMs: TTL_MS, options: {} };
       await refuseAll(pick, cache, part, right, links);
       for (const [, run] of Object.values(WAYS)) await run(part, right);
       await changeAfterwards(part);

@@ -2,7 +2,7 @@
 import { IndeterminateError } from "../../../src/index.ts";
 import { endOf, failKnown, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
-import { KEY, keysOf, LIFE_MS, PATIENT } from "../harness/settings.ts";
+import { KEY, keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -20,7 +20,7 @@ export function checkCutOffWriters(pick: RandomInt): Promise<string | null> {
     const values = keysOf(2 + pick(3));
     const ends = await Promise.all(
       values.map((value, place) =>
-        endOf(writer.set(KEY, value, LIFE_MS, { deadlineMs: SHORT_MS * (1 + place) })),
+        endOf(writer.set(KEY, value, TTL_MS, { deadlineMs: SHORT_MS * (1 + place) })),
       ),
     );
     gate.rule = null;
@@ -46,7 +46,7 @@ export function checkWritesBeyondRoom(pick: RandomInt): Promise<string | null> {
     await pass(50);
     const keys = keysOf(recordsMax * (2 + pick(6)));
     const writer = oneOf(pick, caches);
-    const ends = await Promise.all(keys.map((key) => endOf(writer.set(key, 1, LIFE_MS))));
+    const ends = await Promise.all(keys.map((key) => endOf(writer.set(key, 1, TTL_MS))));
     for (const [place, key] of keys.entries()) {
       const error = ends[place]?.error ?? null;
       if (error !== null) failKnown(error);

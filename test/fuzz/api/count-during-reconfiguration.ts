@@ -2,7 +2,7 @@
 import type { Cache } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
-import { FIVE, keysOf, LIFE_MS, PATIENT } from "../harness/settings.ts";
+import { FIVE, keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
@@ -21,7 +21,7 @@ export function checkMovedCount(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     const [counter, last, drained] = shuffled(pick, caches.slice(0, 3)) as [Cache, Cache, Cache];
     const keys = keysOf(10 + pick(20));
-    for (const key of keys) await counter.set(key, 1, LIFE_MS);
+    for (const key of keys) await counter.set(key, 1, TTL_MS);
     await pass(1);
     gate.rule = (from, to) => from === counter.self && to === last.self;
     const counting = endOf(counter.countKeys(PATIENT));

@@ -74,8 +74,8 @@ async function meet(
   mustBe(isDeepStrictEqual(left, next), `${what} left`, left, next);
 
   const present = call.next === undefined ? version : await versionOf(next);
-  const named = (told: unknown): unknown =>
-    present !== null && has(told, { version: present }) ? { ...(told as object), version: PRESENT } : told;
+  const named = (reported: unknown): unknown =>
+    present !== null && has(reported, { version: present }) ? { ...(reported as object), version: PRESENT } : reported;
   mustBe(has(error ?? named(value), call.result), `${what} ended with`, error ?? value, call.result);
   const starts = { type: `cache.${call.kind}.started`, ...call.starts };
   const ends = { type: `cache.${call.kind}.completed`, ...call.ends };

@@ -18,7 +18,7 @@ import { checkPageSizes } from "./page-sizes.ts";
 import { checkProgramQuestions } from "./ask.ts";
 import { checkRetryPhases } from "./retry-phases.ts";
 import { checkRetryWaits } from "./retry-backoff.ts";
-import { checkSilentOwners } from "./silent-replicas.ts";
+import { checkSilentReplicas } from "./silent-replicas.ts";
 import { checkLateHits, checkUsualDeadlines } from "./slow-replies.ts";
 import { checkThrownPolicies } from "./policy-errors.ts";
 import { checkUnreadableValue } from "./unreadable-values.ts";
@@ -50,7 +50,7 @@ export const API_FUZZERS = {
   "program-questions": checkProgramQuestions,
   "retry-phases": checkRetryPhases,
   "retry-waits": checkRetryWaits,
-  "silent-owners": checkSilentOwners,
+  "silent-owners": checkSilentReplicas,
   sums: checkSums,
   "thrown-policies": checkThrownPolicies,
   "turns-of-others": checkTurnsOfOthers,

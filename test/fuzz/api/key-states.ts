@@ -1,7 +1,7 @@
 /** Every state in which a call can find a key, and how a fuzzer brings a key there. */
 import { type Cache, compareVersions, type KeyedOperations } from "../../../src/index.ts";
 import { decodeStored } from "../../../src/storage/store/stored-value.ts";
-import { toldRemainingMs } from "../../../src/storage/ttl/forever.ts";
+import { publicRemainingMs } from "../../../src/storage/ttl/forever.ts";
 
 /** So long after `prepare`, a key is in its state. */
 export const AGE_MS = 50;
@@ -60,5 +60,5 @@ export function heldBy(caches: readonly Cache[], fullKey: string, nowMs: number)
   if (record === undefined || record.value === null || record.expireAtMs <= nowMs) return null;
   const { json, staleMs, tags = {} } = decodeStored(record.value);
   const value: unknown = json === null ? undefined : JSON.parse(json);
-  return { value, leftMs: toldRemainingMs(record.expireAtMs - nowMs), staleMs, tags: Object.keys(tags) };
+  return { value, leftMs: publicRemainingMs(record.expireAtMs - nowMs), staleMs, tags: Object.keys(tags) };
 }

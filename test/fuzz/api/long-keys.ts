@@ -1,12 +1,12 @@
 /** Keys are as long as they may be, and values must be small. So a single key is more than an answer usually holds. */
 import type { KeyPage } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { LIFE_MS, PATIENT } from "../harness/settings.ts";
+import { TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 /** A follower hears of a change within that time. */
-const TOLD_MS = 500;
+const NOTIFICATION_MS = 500;
 const TOPICS = ["keys", "cache.changes"];
 const KEY_COUNT_MAX = 12;
 /** Of one byte, of three, and one that JSON writes with six. */
@@ -30,9 +30,9 @@ export function checkLongKeys(pick: RandomInt): Promise<string | null> {
     await oneOf(pick, caches).followChanges((change) =>
       change === null ? unheard.clear() : void unheard.delete(change.key),
     );
-    await Promise.all(keys.map((key) => oneOf(pick, caches).set(key, 1, LIFE_MS, PATIENT)));
-    const isTold = await within(TOLD_MS, () => unheard.size === 0);
-    must(isTold, `a follower did not hear of ${unheard.size} of ${keys.length} keys`);
+    await Promise.all(keys.map((key) => oneOf(pick, caches).set(key, 1, TTL_MS, PATIENT)));
+    const isNotified = await within(NOTIFICATION_MS, () => unheard.size === 0);
+    must(isNotified, `a follower did not hear of ${unheard.size} of ${keys.length} keys`);
     const listed: string[] = [];
     const lister = oneOf(pick, caches);
     for (let from: number | null = 0; from !== null && listed.length <= keys.length;) {

@@ -5,7 +5,7 @@ import { type Cache, openCache } from "../../../src/index.ts";
 import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { computerOf } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { API_NAMESPACE, must } from "../../../sim/cache/workload/api/api-call.ts";
-import { keysOf, LIFE_MS } from "../harness/settings.ts";
+import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -35,8 +35,8 @@ export function checkManyKeys(pick: RandomInt): Promise<string | null> {
     }
 
     const [part, entries] = [partOf(first), new Map(keys.map((key) => [key, key]))];
-    if (pick(2) === 0) await part.setMany(entries, LIFE_MS);
-    else await part.getOrLoadMany(keys, () => entries, { ttlMs: LIFE_MS });
+    if (pick(2) === 0) await part.setMany(entries, TTL_MS);
+    else await part.getOrLoadMany(keys, () => entries, { ttlMs: TTL_MS });
     await requireAll(first, "writes");
     await first.exportTo(FILE);
     const alone = await openCache({ clock, hooks, random: () => 0.5 });

@@ -52,9 +52,9 @@ function requireBlame(
 ): void {
   const silent = cluster.caches.map(({ self }) => self).filter((node) => node !== cache.self);
   const { answers } = error;
-  const told = answers && { ...answers, silent: answers.silent.toSorted() };
+  const reported = answers && { ...answers, silent: answers.silent.toSorted() };
   const expected = { needed: 2, answered: [cache.self], silent };
-  mustBe(has(told, expected), `${what} its error said`, error, expected);
+  mustBe(has(reported, expected), `${what} its error said`, error, expected);
   const type = error instanceof IndeterminateError ? "cache.replication.failure" : "cache.node.error";
   const blamed = events.flatMap((event) => (event.type === type ? [event.nodeId] : []));
   mustBe(

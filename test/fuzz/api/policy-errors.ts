@@ -1,6 +1,6 @@
 /** A policy throws in an operation. The caller gets the cause, and hears whether the write may have happened. */
 import { type Policy, type PolicyNode, policyNamed } from "../../../src/index.ts";
-import { KEY, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { account, has, mustBe } from "./events-and-statistics.ts";
@@ -54,9 +54,9 @@ export function checkThrownPolicies(pick: RandomInt): Promise<string | null> {
     async ({ caches: [cache] }) => {
       for (let number = 1; number <= CALLS; number++) {
         fault.when = null;
-        await cache.set(KEY, 7, LIFE_MS);
+        await cache.set(KEY, 7, TTL_MS);
         const { version } = await cache.read(KEY);
-        const call = oneOf(pick, callsOf("paxos"))(plain(7, LIFE_MS), pick);
+        const call = oneOf(pick, callsOf("paxos"))(plain(7, TTL_MS), pick);
         fault.when = nodes.length === 1 || pick(3) === 0 ? "before" : "after";
         fault.thrown = oneOf(pick, THROWN);
         const what = `a policy threw ${fault.when} ${call.name}, and`;
@@ -67,11 +67,11 @@ export function checkThrownPolicies(pick: RandomInt): Promise<string | null> {
         const isWritten = fault.when === "after" && call.next !== undefined && !call.next?.tags.length;
         const expected = { code: isWritten ? "indeterminate" : "policy-failed", cause: fault.thrown };
         mustBe(has(failure, expected), `${what} the call ended with`, failure ?? value, expected);
-        const told = [
+        const reported = [
           cache.getStats().policyErrors,
           cache.getAuditLog({ type: "cache.policy.error" }).length,
         ];
-        mustBe(has(told, [number, number]), `${what} its node counted and logged`, told, number);
+        mustBe(has(reported, [number, number]), `${what} its node counted and logged`, reported, number);
       }
     },
   );

@@ -1,12 +1,12 @@
 /** Some nodes are cut off. A call for many keys gives up exactly on the keys that cannot be read one by one. */
 import { API_NAMESPACE, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
-import { FIVE, keysOf, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { FIVE, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 /** Returns what is wrong, or null. */
-export function checkSilentOwners(pick: RandomInt): Promise<string | null> {
+export function checkSilentReplicas(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, SAFE_POLICIES), nodes: FIVE, timing: { ...QUIET, deadlineMs: 20 } };
   return inTimedCluster(pick, options, async ({ caches, network }) => {
     const present = shuffled(pick, FIVE);
@@ -17,7 +17,7 @@ export function checkSilentOwners(pick: RandomInt): Promise<string | null> {
     const isWrite = pick(2) === 0;
     const entries = keys.map((key) => [key, 1] as const);
     const results = await (isWrite
-      ? part.setMany(entries, LIFE_MS, { concurrency })
+      ? part.setMany(entries, TTL_MS, { concurrency })
       : part.getMany(keys, { concurrency }));
     for (const [key, result] of results) {
       const { status } = await part.lookup(key);

@@ -7,7 +7,7 @@ import {
   isFailure,
   must,
 } from "../../../sim/cache/workload/api/api-call.ts";
-import { FIVE, KEY, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { FIVE, KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
@@ -66,7 +66,7 @@ export function checkUsualDeadlines(pick: RandomInt): Promise<string | null> {
       const cache = oneOf(pick, caches);
       const part = partOf(cache, pick(3) > 0);
       links.delayOf = () => 1;
-      await part.set(KEY, 0, LIFE_MS, { tags: oneOf(pick, [[], TAGS]), deadlineMs: 5000 });
+      await part.set(KEY, 0, TTL_MS, { tags: oneOf(pick, [[], TAGS]), deadlineMs: 5000 });
       const [startMs, lostAfterMs] = [clock.now().monoMs, ONE_WAY_MS * (1 + pick(7))];
       links.delayOf = () => (clock.now().monoMs < startMs + lostAfterMs ? ONE_WAY_MS : Infinity);
       const before = new Set(contentsOf(caches));
@@ -103,9 +103,9 @@ export function checkLateHits(pick: RandomInt): Promise<string | null> {
       const heldMs = latestEndOf(caches, key);
       // With relative times, copies end early by how long a message may have taken, and a later copy may end later.
       const endMs = ttlMode === "relative" ? clock.now().monoMs + SHORT_MS : heldMs;
-      const toldMs = (await part.remainingMs(key)) ?? 0;
+      const reportedMs = (await part.remainingMs(key)) ?? 0;
       const leftMs = endMs - clock.now().monoMs;
-      must(toldMs <= leftMs, `a value had ${leftMs} ms left, and remainingMs said ${toldMs} ms`);
+      must(reportedMs <= leftMs, `a value had ${leftMs} ms left, and remainingMs said ${reportedMs} ms`);
       await pass(Math.floor(heldMs - clock.now().monoMs) - 1 - pick(4 * ONE_WAY_MS));
       const found = await read(part, key);
       const lateMs = clock.now().monoMs - endMs;

@@ -1,7 +1,7 @@
 /** A call that is about to be broken off, with a value of its own to work on. */
 import type { Cache, Namespace } from "../../../src/index.ts";
 import { type End, API_NAMESPACE } from "../../../sim/cache/workload/api/api-call.ts";
-import { LIFE_MS, QUIET } from "../harness/settings.ts";
+import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks, type Links } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -48,13 +48,13 @@ export function withTrials(
       const cache = oneOf(pick, cluster.caches);
       const part = pick(4) === 0 ? cache.namespace(API_NAMESPACE) : cache;
       const tags = oneOf(pick, [[], [LIVE_TAG], [DEAD_TAG]]);
-      const call = oneOf(pick, callsOf(policy))({ ...plain(7, LIFE_MS), tags }, pick);
+      const call = oneOf(pick, callsOf(policy))({ ...plain(7, TTL_MS), tags }, pick);
       const what = `${call.name} of a value with the tags [${tags.join()}]`;
       return async () => {
         links.delayOf = () => ONE_WAY_MS;
         const key = `key ${++keys}`;
-        await part.set(key, 7, LIFE_MS, { tags });
-        if (pick(2) === 0) await part.touch(key, 2 * LIFE_MS);
+        await part.set(key, 7, TTL_MS, { tags });
+        if (pick(2) === 0) await part.touch(key, 2 * TTL_MS);
         const { version } = await part.read(key);
         if (tags.includes(DEAD_TAG)) await cache.deleteTag(DEAD_TAG);
         const options = oneOf(pick, [undefined, { deadlineMs: 1 + pick(2 * USUAL_MS) }]);

@@ -3,7 +3,7 @@ import type { Cache } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { say, VALUES } from "../../../sim/cache/workload/api/value-types.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -13,7 +13,7 @@ const FALSY = [null, false, 0, ""];
 const loadBy =
   (way: number): Way =>
   (cache, key, value) =>
-    load(way, cache, key, () => value, { ttlMs: LIFE_MS });
+    load(way, cache, key, () => value, { ttlMs: TTL_MS });
 const LOADS = { getOrLoad: loadBy(0), getOrLoadMany: loadBy(1), lookupOrLoad: loadBy(2) };
 /** Each returns the value as its caller gets it. */
 const WRITES: Readonly<Record<string, Way>> = {

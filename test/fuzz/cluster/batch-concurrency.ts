@@ -7,7 +7,7 @@ import { within } from "../../../sim/cache/workload/api/deadlines.ts";
 
 const KEYS = Array.from({ length: 24 }, (_, number) => `key ${number}`);
 const POLICIES = ["abd", "quorum", "async-primary", "paxos"] as const;
-const LIFE_MS = 60_000;
+const TTL_MS = 60_000;
 /** Undefined for the usual number. */
 const LIMITS = [undefined, 1, 2, 5] as const;
 const USUAL = 16;
@@ -21,7 +21,7 @@ const CALLS: Readonly<Record<string, Call>> = {
   setMany: (cache, options) =>
     cache.setMany(
       KEYS.map((key) => [key, key]),
-      LIFE_MS,
+      TTL_MS,
       options,
     ),
   getMany: (cache, options) => cache.getMany(KEYS, options),

@@ -6,8 +6,8 @@ import type { FuzzCall } from "../../../sim/cache/workload/api/fuzz-entry.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 
 const KEYS = Array.from({ length: 6 }, (_, number) => `key ${number}`);
-const LIFE_MS = 60_000;
-const TOLD_MS = 20;
+const TTL_MS = 60_000;
+const NOTIFICATION_MS = 20;
 /** In that time, a node that is gone is asked several times whether it is back. */
 const GONE_MS = 1200;
 const NEEDED_MS = 1400;
@@ -23,15 +23,15 @@ export async function followQuietly(fuzzCall: FuzzCall): Promise<void> {
     fuzzCall,
     { policy: "abd", replication: 1 },
     async ({ network, caches: [cache, other] }) => {
-      await cache.set("before", 1, LIFE_MS);
+      await cache.set("before", 1, TTL_MS);
       const heard: (KeyChange | null)[] = [];
       const end = await cache.followChanges((change) => void heard.push(change));
       for (const key of KEYS) {
-        await other.set(key, 1, LIFE_MS);
+        await other.set(key, 1, TTL_MS);
         // Some changes are told together, and others alone.
-        if (key.endsWith("3")) await clock.sleep(ms(TOLD_MS));
+        if (key.endsWith("3")) await clock.sleep(ms(NOTIFICATION_MS));
       }
-      await clock.sleep(ms(TOLD_MS));
+      await clock.sleep(ms(NOTIFICATION_MS));
       const keys = heard.map((change) => change?.key ?? "everything");
       must(
         keys.toSorted().join() === KEYS.join(),

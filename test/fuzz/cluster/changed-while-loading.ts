@@ -9,12 +9,12 @@ import { load, lookUpOrLoad } from "../../../sim/cache/workload/api/load-methods
 const TAGGING = ["abd", "quorum", "paxos"] as const;
 const COMPARING = ["paxos", "async-primary"] as const;
 const POLICIES = [...TAGGING, "async-primary"] as const;
-const OWNERS = [1, 3] as const;
+const REPLICAS = [1, 3] as const;
 /** They have different first owners. */
 const KEYS = ["one", "two", "three"];
 const KEY = "value";
 const TAG = "tag";
-const LIFE_MS = 60_000;
+const TTL_MS = 60_000;
 const LOAD_MS = 20;
 const SOON_MS = 2;
 const SHORT_MS = 4;
@@ -35,23 +35,23 @@ export async function changeWhileStale(fuzzCall: FuzzCall): Promise<void> {
   const isCompared = pick(2) === 0;
   const options = {
     policy: choiceOf(isCompared ? COMPARING : POLICIES, fuzzCall),
-    replication: OWNERS[pick(OWNERS.length)],
+    replication: REPLICAS[pick(REPLICAS.length)],
   };
   const touches = pick(3);
   await withOwnCluster(fuzzCall, options, async ({ caches }) => {
     const [cache, other] = caches;
-    for (const key of KEYS) await load(number, cache, key, () => "old", { ttlMs: 1, staleMs: LIFE_MS });
+    for (const key of KEYS) await load(number, cache, key, () => "old", { ttlMs: 1, staleMs: TTL_MS });
     await clock.sleep(ms(SOON_MS));
     for (const key of KEYS) {
       if (isCompared) {
-        const { isSet } = await other.compareAndSet(key, null, "new", LIFE_MS);
+        const { isSet } = await other.compareAndSet(key, null, "new", TTL_MS);
         must(isSet, "a stale value was there for a program that expected none");
         continue;
       }
       const loader = () => clock.sleep(ms(LOAD_MS)).then(() => "new");
-      const { status } = await lookUpOrLoad(number, cache, key, loader, { ttlMs: LIFE_MS });
+      const { status } = await lookUpOrLoad(number, cache, key, loader, { ttlMs: TTL_MS });
       must(status === "stale", `there was a stale value, and the answer is "${status}"`);
-      for (let touch = 0; touch < touches; touch++) await other.touch(key, (2 + touch) * LIFE_MS);
+      for (let touch = 0; touch < touches; touch++) await other.touch(key, (2 + touch) * TTL_MS);
     }
     await clock.sleep(ms(LOAD_MS + SOON_MS));
     const when = isCompared ? "after a stale value was replaced" : `after ${touches} touches and a load`;
@@ -80,7 +80,7 @@ export async function shareLoads(fuzzCall: FuzzCall): Promise<void> {
         return call;
       };
       const options = {
-        ttlMs: isShort ? SHORT_MS : LIFE_MS,
+        ttlMs: isShort ? SHORT_MS : TTL_MS,
         tags: [TAG],
         waitForOthersMs: isElsewhere ? 5 * LOAD_MS : 0,
       };
@@ -118,9 +118,9 @@ export async function loadUnreadable(fuzzCall: FuzzCall): Promise<void> {
   const whenUnavailable = createPick(id)(2) === 0 ? "fail" : "load";
   await withOwnCluster(fuzzCall, { policy: choiceOf(POLICIES, fuzzCall), serializer }, async ({ caches }) => {
     const [cache, other] = caches;
-    await cache.set(KEY, "old", LIFE_MS);
+    await cache.set(KEY, "old", TTL_MS);
     release = "2 ";
-    const value = await load(number, other, KEY, () => "new", { ttlMs: LIFE_MS, whenUnavailable });
+    const value = await load(number, other, KEY, () => "new", { ttlMs: TTL_MS, whenUnavailable });
     must(value === "new", `"${value}" was loaded for a value that nobody could read`);
     await mustHave(caches, KEY, "new", "after a value that nobody could read was loaded again");
   });

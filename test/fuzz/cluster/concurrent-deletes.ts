@@ -12,10 +12,10 @@ import { hearsLate, saysLate } from "../harness/skew.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
 
 const POLICIES = ["abd", "quorum", "paxos"] as const;
-const OWNERS = [1, 3] as const;
+const REPLICAS = [1, 3] as const;
 const DELAY_MS = 20;
 const SOON_MS = 2;
-const LIFE_MS = 60_000;
+const TTL_MS = 60_000;
 const NEEDED_MS = 400;
 const KEY = "value";
 const TAG = "tag";
@@ -31,7 +31,7 @@ async function withLateNode(
   const late = isSaidLate ? saysLate : hearsLate;
   const options = {
     policy: choiceOf(POLICIES, fuzzCall),
-    replication: OWNERS[createPick(`${id} owners`)(OWNERS.length)],
+    replication: REPLICAS[createPick(`${id} owners`)(REPLICAS.length)],
     connect: (transport: Transport) =>
       transport.self === "a" ? late(transport, clock, DELAY_MS) : transport,
   };
@@ -55,10 +55,10 @@ export async function deleteMeanwhile(fuzzCall: FuzzCall): Promise<void> {
         await clock.sleep(ms(1 + pick(3 * DELAY_MS)));
         return id;
       };
-      await load(number, partOf(writer), KEY, loader, { ttlMs: LIFE_MS, ...tags });
+      await load(number, partOf(writer), KEY, loader, { ttlMs: TTL_MS, ...tags });
       await deleting;
     } else {
-      const writing = partOf(writer).set(KEY, id, LIFE_MS, tags);
+      const writing = partOf(writer).set(KEY, id, TTL_MS, tags);
       // Then its question has arrived.
       await clock.sleep(ms(SOON_MS + (isSaidLate ? DELAY_MS : 0)));
       await Promise.all([deleteAll(), writing]);
@@ -72,10 +72,10 @@ export async function deleteMeanwhile(fuzzCall: FuzzCall): Promise<void> {
 }
 
 const WRITES: readonly ((part: Namespace, key: string) => Promise<unknown>)[] = [
-  (part, key) => part.set(key, 1, LIFE_MS),
-  (part, key) => part.setMany([[key, 1]], LIFE_MS),
-  (part, key) => part.getOrLoad(key, () => 1, { ttlMs: LIFE_MS }),
-  (part, key) => part.set(key, 1, LIFE_MS, { tags: [TAG] }),
+  (part, key) => part.set(key, 1, TTL_MS),
+  (part, key) => part.setMany([[key, 1]], TTL_MS),
+  (part, key) => part.getOrLoad(key, () => 1, { ttlMs: TTL_MS }),
+  (part, key) => part.set(key, 1, TTL_MS, { tags: [TAG] }),
 ];
 const KEYS = ["a", "b", "c", "d", "e", "f", "g", "h"];
 
@@ -85,7 +85,7 @@ export async function clearMeanwhile(fuzzCall: FuzzCall): Promise<void> {
   const pick = createPick(id);
   await withLateNode(fuzzCall, pick(2) === 0, async (caches) => {
     const [writer, other, third] = caches;
-    await other.namespace(API_NAMESPACE).set("before", 1, LIFE_MS);
+    await other.namespace(API_NAMESPACE).set("before", 1, TTL_MS);
     const writing = KEYS.map(async (key) => {
       const write = WRITES[pick(WRITES.length)] as (typeof WRITES)[number];
       const cache = pick(3) === 0 ? third : writer;
@@ -95,7 +95,7 @@ export async function clearMeanwhile(fuzzCall: FuzzCall): Promise<void> {
     await clock.sleep(ms(pick(3 * DELAY_MS)));
     await other.namespace(API_NAMESPACE).clear();
     // What was written before may have been taken for a part of what was cleared.
-    await Promise.all([...writing, third.namespace(API_NAMESPACE).set("after", 1, LIFE_MS)]);
+    await Promise.all([...writing, third.namespace(API_NAMESPACE).set("after", 1, TTL_MS)]);
     const seen: string[] = [];
     for (const cache of caches) {
       const found = await cache.namespace(API_NAMESPACE).getMany(["before", ...KEYS, "after"]);

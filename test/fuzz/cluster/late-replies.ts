@@ -9,7 +9,7 @@ const STALE_MS = 100;
 const DELAY_MS = 40;
 /** How long after a question the value is replaced. */
 const SOON_MS = 2;
-const LIFE_MS = 60_000;
+const TTL_MS = 60_000;
 const NEEDED_MS = 600;
 /** They are at different nodes. */
 const NAMES = ["one", "two", "three", "four"];
@@ -35,7 +35,7 @@ export async function answerLate(fuzzCall: FuzzCall): Promise<void> {
   };
   await withOwnCluster(fuzzCall, options, async ({ network, caches: [reader, , writer] }) => {
     const parts = NAMES.map((name) => ({ name, own: reader.namespace(name), other: writer.namespace(name) }));
-    await Promise.all(parts.map(({ other }) => other.set("value", "old", LIFE_MS)));
+    await Promise.all(parts.map(({ other }) => other.set("value", "old", TTL_MS)));
     const reading = Promise.all(parts.map(({ own }) => own.get("value")));
     await clock.sleep(ms(SOON_MS));
     await Promise.all(parts.map(({ other }) => other.clear()));
@@ -44,13 +44,13 @@ export async function answerLate(fuzzCall: FuzzCall): Promise<void> {
     const place = found.findIndex((value) => value !== undefined);
     must(place < 0, `a value was read more than ${STALE_MS} ms after its namespace had been cleared`);
 
-    await Promise.all(NAMES.map((name) => writer.set(name, "old", LIFE_MS)));
+    await Promise.all(NAMES.map((name) => writer.set(name, "old", TTL_MS)));
     // Then it asks for leave to keep a copy.
     await Promise.all(NAMES.map((name) => reader.get(name)));
     await clock.sleep(ms(SOON_MS));
     network.cut(["a"], ["b", "c"]);
     const ends = await Promise.all(
-      NAMES.map((name) => endOf(writer.set(name, "new", LIFE_MS, { deadlineMs: SOON_MS }))),
+      NAMES.map((name) => endOf(writer.set(name, "new", TTL_MS, { deadlineMs: SOON_MS }))),
     );
     await clock.sleep(ms(STALE_MS + 1));
     const kept = NAMES.find(

@@ -9,7 +9,7 @@ import { aheadOf, hearsLate } from "../harness/skew.ts";
 /** Nodes differ in which of them they own. */
 const KEYS = Array.from({ length: 6 }, (_, number) => `key ${number}`);
 const LASTING_MS = 60_000;
-const LIFE_MS = 80;
+const TTL_MS = 80;
 const BEHIND_MS = 60;
 /** So much later comes the word of the other owner. */
 const LATE_MS = 10;
@@ -34,16 +34,16 @@ export async function endWithValue(fuzzCall: FuzzCall): Promise<void> {
       transport.self === "a" ? hearsLate(transport, clock, LATE_MS, right) : transport,
   };
   await withOwnCluster(fuzzCall, options, async ({ caches: [reader] }) => {
-    const keep = async (lifeMs: number): Promise<number> => {
+    const keep = async (ttlMs: number): Promise<number> => {
       const sinceMs = clock.now().monoMs;
-      await Promise.all(KEYS.map((key) => reader.set(key, id, lifeMs)));
+      await Promise.all(KEYS.map((key) => reader.set(key, id, ttlMs)));
       await Promise.all(KEYS.map((key) => reader.get(key)));
       return sinceMs;
     };
     // The first word of a node ends all copies.
     await keep(LASTING_MS);
     await clock.sleep(ms(2 * LATE_MS));
-    const endsMs = (await keep(LIFE_MS)) + LIFE_MS;
+    const endsMs = (await keep(TTL_MS)) + TTL_MS;
     await clock.sleep(ms(SOON_MS));
     for (const key of KEYS) reader.peek(key);
     while (clock.now().monoMs <= endsMs + LATE_MS) await clock.sleep(ms(LATE_MS));

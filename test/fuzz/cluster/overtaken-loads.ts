@@ -9,7 +9,7 @@ import { load } from "../../../sim/cache/workload/api/load-methods.ts";
 /** `naive` has no versions, and so has code of its own for this. */
 const POLICIES = ["naive", "naive", "abd", "quorum", "paxos", "async-primary"] as const;
 const KEY = "value";
-const LIFE_MS = 60_000;
+const TTL_MS = 60_000;
 const LOAD_MS = 20;
 const SOON_MS = 4;
 
@@ -23,13 +23,13 @@ export async function writeWhileLoading(fuzzCall: FuzzCall): Promise<void> {
     let calls = 0;
     const aborting = new AbortController();
     const options = [{}, { deadlineMs: SOON_MS }, { signal: aborting.signal }][pick(3)];
-    const asking = endOf(load(number, cache, KEY, () => (calls++, given), { ttlMs: LIFE_MS, ...options }));
+    const asking = endOf(load(number, cache, KEY, () => (calls++, given), { ttlMs: TTL_MS, ...options }));
     await clock.sleep(ms(SOON_MS));
     aborting.abort();
     await clock.sleep(ms(SOON_MS));
     const isBegun = calls > 0;
     const written = pick(2) === 0 ? "written" : undefined;
-    await (written === undefined ? cache.delete(KEY) : cache.set(KEY, written, LIFE_MS));
+    await (written === undefined ? cache.delete(KEY) : cache.set(KEY, written, TTL_MS));
     give();
     await Promise.all([asking, clock.sleep(ms(SOON_MS))]);
     const found = await cache.get<string>(KEY);
@@ -57,7 +57,7 @@ export async function missLate(fuzzCall: FuzzCall): Promise<void> {
     const given = new Promise<void>((resolve) => (give = resolve));
     let calls = 0;
     const ask = (way: number) =>
-      load(way, cache, KEY, () => (calls++, given.then(() => "loaded")), { ttlMs: LIFE_MS });
+      load(way, cache, KEY, () => (calls++, given.then(() => "loaded")), { ttlMs: TTL_MS });
     const first = ask(number);
     await clock.sleep(ms(SOON_MS));
     const late: (() => void)[] = (held = []);

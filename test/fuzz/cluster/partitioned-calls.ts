@@ -27,7 +27,7 @@ const BACK_MS = 15;
 const RETRY_MS = 5;
 /** Several timers follow one another. */
 const LATE_MS = 5;
-const LIFE_MS = 60_000;
+const TTL_MS = 60_000;
 const NEEDED_MS = 400;
 
 interface Cut {
@@ -43,18 +43,18 @@ const CALLS: Calls = {
   get: ({ part, limit }) => part.get("got", limit),
   read: ({ part, limit }) => part.read("read", limit),
   remainingMs: ({ part, limit }) => part.remainingMs("remaining", limit),
-  set: ({ part, limit }) => part.set("set", 1, LIFE_MS, limit),
+  set: ({ part, limit }) => part.set("set", 1, TTL_MS, limit),
   delete: ({ part, limit }) => part.delete("deleted", limit),
-  touch: ({ part, limit }) => part.touch("touched", LIFE_MS, limit),
+  touch: ({ part, limit }) => part.touch("touched", TTL_MS, limit),
   clear: ({ cache, limit }) => cache.namespace("cleared").clear(limit),
   deleteTag: ({ cache, limit }) => cache.deleteTag("tag", limit),
 };
 /** These need a policy that puts changes in order. */
 const IN_ORDER: Calls = {
-  increment: ({ part, limit }) => part.increment("counted", 1, LIFE_MS, limit),
-  update: ({ part, limit }) => part.update("updated", () => 1, LIFE_MS, limit),
+  increment: ({ part, limit }) => part.increment("counted", 1, TTL_MS, limit),
+  update: ({ part, limit }) => part.update("updated", () => 1, TTL_MS, limit),
   updateEntry: ({ part, limit }) => part.updateEntry("changed", () => ({ result: 1 }), limit),
-  compareAndSet: ({ part, limit }) => part.compareAndSet("compared", null, 1, LIFE_MS, limit),
+  compareAndSet: ({ part, limit }) => part.compareAndSet("compared", null, 1, TTL_MS, limit),
 };
 /** Programs on other nodes are asked once, and not at all if they are known to be gone. */
 const ONCE: Calls = {
@@ -128,8 +128,8 @@ export async function callWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
         must(error === null, `${what} for ${BACK_MS} ms ended after ${tookMs} ms with ${String(error)}`);
         continue;
       }
-      const isTold = error instanceof UnavailableError || error instanceof IndeterminateError;
-      must(isTold, `${what} ended with ${String(error)}`);
+      const isReported = error instanceof UnavailableError || error instanceof IndeterminateError;
+      must(isReported, `${what} ended with ${String(error)}`);
       const usualMs = deadlineMs ?? USUAL_MS;
       const lastsMs = name in LOADS ? Math.min(usualMs, USUAL_MS) : usualMs;
       const isInTime = tookMs > lastsMs - 1 && tookMs <= lastsMs + LATE_MS;

@@ -12,7 +12,7 @@ import { type OwnCluster, withOwnCluster } from "../harness/machine-cluster.ts";
 
 const KEYS = Array.from({ length: 12 }, (_, number) => `key ${number}`);
 const POLICIES = ["abd", "quorum", "paxos"] as const;
-const OWNERS = [1, 1, 3] as const;
+const REPLICAS = [1, 1, 3] as const;
 /** Who cannot talk to whom. The first node lists. Others may not reach each other, and it reaches both. */
 const CUTS: readonly (readonly [one: readonly string[], others: readonly string[]])[] = [
   [["b"], ["c"]],
@@ -26,7 +26,7 @@ const PER_PAGE = 4;
 const USUAL_MS = 15;
 const PAGE_MS = 30;
 const RETRY_MS = 4;
-const LIFE_MS = 60_000;
+const TTL_MS = 60_000;
 const NEEDED_MS = 500;
 const LAST_MS = 150;
 
@@ -36,14 +36,14 @@ export async function listWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
   if (deadlineMs < NEEDED_MS) return;
   const untilMs = clock.now().monoMs + deadlineMs - LAST_MS;
   const pick = createPick(id);
-  const replication = OWNERS[pick(OWNERS.length)] as number;
+  const replication = REPLICAS[pick(REPLICAS.length)] as number;
   const timing = { deadlineMs: USUAL_MS, retryMs: RETRY_MS, retryMsMax: RETRY_MS };
   const namespace = pick(2) === 0 ? undefined : API_NAMESPACE;
   const options = { policy: choiceOf(POLICIES, fuzzCall), replication, timing };
   await withOwnCluster(fuzzCall, options, async ({ network, caches: [cache, other] }) => {
     const part = namespace === undefined ? cache : cache.namespace(namespace);
     // Only who knows about the tag knows whether the value is there.
-    await Promise.all(KEYS.map((key) => part.set(key, key, LIFE_MS, { tags: [`tag of ${key}`] })));
+    await Promise.all(KEYS.map((key) => part.set(key, key, TTL_MS, { tags: [`tag of ${key}`] })));
     const listed: string[] = [];
     for (let from: number | null = 0; from !== null;) {
       if (clock.now().monoMs > untilMs) return;

@@ -6,7 +6,7 @@ import type { FuzzCall } from "../../../sim/cache/workload/api/fuzz-entry.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../../../sim/cache/workload/api/deadlines.ts";
 
-const LIFE_MS = 60_000;
+const TTL_MS = 60_000;
 const SHORT_MS = 20;
 const NEEDED_MS = 200;
 
@@ -16,9 +16,9 @@ type Call = (cache: Cache, part: KeyedOperations) => Promise<unknown>;
 const ABILITIES: Readonly<Record<string, Readonly<Record<string, Call>>>> = {
   naive: {},
   abd: {
-    touch: (_cache, part) => part.touch("key", LIFE_MS),
+    touch: (_cache, part) => part.touch("key", TTL_MS),
     remainingMs: (_cache, part) => part.remainingMs("key"),
-    "set with tags": (_cache, part) => part.set("tagged", 1, LIFE_MS, { tags: ["tag"] }),
+    "set with tags": (_cache, part) => part.set("tagged", 1, TTL_MS, { tags: ["tag"] }),
     "getOrLoad with tags": (_cache, part) => part.getOrLoad("loaded", () => 1, { tags: ["tag"] }),
     clear: (cache) => cache.namespace("cleared").clear(),
     deleteTag: (cache) => cache.deleteTag("tag"),
@@ -64,7 +64,7 @@ async function useCalmly({ clock }: FuzzCall, parts: readonly KeyedOperations[])
   await part.set("key", "short", SHORT_MS);
   await clock.sleep(ms(SHORT_MS + 1));
   found["had ended"] = await readAll();
-  await part.set("key", "long", LIFE_MS);
+  await part.set("key", "long", TTL_MS);
   const values = await readAll();
   await part.delete("key");
   found["was deleted"] = await readAll();

@@ -8,7 +8,7 @@ import { load } from "../../../sim/cache/workload/api/load-methods.ts";
 
 /** They have different first owners. */
 const KEYS = ["one", "two", "three"];
-const LIFE_MS = 60_000;
+const TTL_MS = 60_000;
 const RETRY_MS = 5;
 const SOON_MS = 10;
 /** How long the others cannot be asked. A node waits for less before it leads a key without them. */
@@ -26,7 +26,7 @@ export async function returnAlone(fuzzCall: FuzzCall): Promise<void> {
     timing: { retryMs: RETRY_MS, retryMsMax: RETRY_MS },
   };
   await withOwnCluster(fuzzCall, options, async ({ network, caches: [, other], restart }) => {
-    for (const key of KEYS) await other.set(key, id, LIFE_MS);
+    for (const key of KEYS) await other.set(key, id, TTL_MS);
     await clock.sleep(ms(SOON_MS));
     network.cut(["a"], ["b", "c"]);
     const back = restart("a");
@@ -47,7 +47,7 @@ export async function returnFromLoad(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, number, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
   const timing = { retryMs: RETRY_MS, retryMsMax: RETRY_MS };
-  const options = { waitForOthersMs: WAIT_MS, ttlMs: LIFE_MS };
+  const options = { waitForOthersMs: WAIT_MS, ttlMs: TTL_MS };
   await withOwnCluster(fuzzCall, { policy: "abd", timing }, async ({ caches: [gone, next], restart }) => {
     for (const key of KEYS) void gone.getOrLoad(key, () => new Promise(() => {}), options).catch(() => {});
     await clock.sleep(ms(SOON_MS));
@@ -80,7 +80,7 @@ export async function loseWrites(fuzzCall: FuzzCall): Promise<void> {
   await withOwnCluster(fuzzCall, options, async ({ network, caches }) => {
     const [first, other] = caches;
     for (const key of KEYS) {
-      for (let time = pick(3); time > 0; time--) await other.set(key, "before", LIFE_MS);
+      for (let time = pick(3); time > 0; time--) await other.set(key, "before", TTL_MS);
     }
     await clock.sleep(ms(SOON_MS));
     network.cut(["a"], ["b", "c"]);
@@ -90,14 +90,14 @@ export async function loseWrites(fuzzCall: FuzzCall): Promise<void> {
     for (const key of KEYS) {
       for (let time = pick(3); time >= 0; time--) {
         // It writes at once what it leads, and nothing else.
-        const { error } = await endOf(first.set(key, "lost", LIFE_MS, { deadlineMs: 1 }));
+        const { error } = await endOf(first.set(key, "lost", TTL_MS, { deadlineMs: 1 }));
         if (error !== null) break;
         led.add(key);
         lost++;
       }
     }
     await clock.sleep(ms(CUT_MS));
-    for (const key of led) await other.set(key, "after", LIFE_MS);
+    for (const key of led) await other.set(key, "after", TTL_MS);
     network.heal();
     await clock.sleep(ms(CUT_MS));
     if (!endWatch()) return;
@@ -109,7 +109,7 @@ export async function loseWrites(fuzzCall: FuzzCall): Promise<void> {
     }
     const { writesLost, deposed } = first.getStats().failover ?? NOTHING_COUNTED;
     const isRight = writesLost === lost && deposed === led.size;
-    const told = `${writesLost} of ${deposed}`;
-    must(isRight, `a node lost ${lost} writes of ${led.size} keys, and counted ${told}`);
+    const reported = `${writesLost} of ${deposed}`;
+    must(isRight, `a node lost ${lost} writes of ${led.size} keys, and counted ${reported}`);
   });
 }

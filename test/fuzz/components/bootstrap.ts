@@ -3,7 +3,7 @@
  * one while anybody belongs to the first, and one must begin soon after nothing goes wrong any more.
  */
 import { createFounding, type Founding } from "../../../src/cluster/bootstrap.ts";
-import type { Life, Notice } from "../../../src/cluster/notice.ts";
+import type { NodeIncarnation, Notice } from "../../../src/cluster/notice.ts";
 import type { RandomInt } from "../harness/random.ts";
 
 const NODES_MAX = 5;
@@ -17,7 +17,7 @@ const SOON_MS = 4000;
 const LOOK_MS = 50;
 
 interface Node {
-  readonly self: Life;
+  readonly self: NodeIncarnation;
   readonly founding: Founding;
   /** By name, what it has heard last in the present incarnation of each. */
   readonly heard: Map<
@@ -37,20 +37,20 @@ export function checkFirstClusters(pick: RandomInt): string | null {
   const nodes = new Map<string, Node>();
   const cuts = new Set<string>();
   const done: string[] = [];
-  let lives = 0;
+  let incarnations = 0;
   let nowMs = 0;
 
   const any = (): string => names[pick(names.length)] as string;
   const isCut = (one: string, other: string): boolean => cuts.has([one, other].toSorted().join());
 
   function start(name: string): void {
-    const self = { name, life: ++lives };
+    const self = { name, life: ++incarnations };
     nodes.set(name, { self, founding: createFounding(self, EXPECTED), heard: new Map(), cluster: null });
     done.push(`${name} starts`);
   }
 
   /** What one node says now reaches another one. */
-  function tell(from: Node, to: Node): void {
+  function notify(from: Node, to: Node): void {
     if (from === to || isCut(from.self.name, to.self.name)) return;
     const { offer, accepted } = from.founding;
     const stage = from.cluster === null ? "seeking" : "running";
@@ -78,7 +78,7 @@ export function checkFirstClusters(pick: RandomInt): string | null {
       linked,
       open: there.flatMap(({ self }) => (isCut(name, self.name) ? [self.name] : [])),
       // Whoever is cut off may be there.
-      isOver: (life) => !isCut(name, life.name) && nodes.get(life.name)?.self.life !== life.life,
+      isOver: (incarnationState) => !isCut(name, incarnationState.name) && nodes.get(incarnationState.name)?.self.life !== incarnationState.life,
     });
     if (founders === null) return null;
     node.cluster = founders.map((founder) => `${founder.name}@${founder.life}`).join();
@@ -111,7 +111,7 @@ export function checkFirstClusters(pick: RandomInt): string | null {
     const [node, other] = [nodes.get(any()), nodes.get(any())];
     if (pick(FAILURES_IN) === 0) fail();
     else if (node === undefined || other === undefined) continue;
-    else if (pick(2) === 0) tell(node, other);
+    else if (pick(2) === 0) notify(node, other);
     else {
       const problem = look(node);
       if (problem !== null) return problem;
@@ -125,7 +125,7 @@ export function checkFirstClusters(pick: RandomInt): string | null {
     for (const node of all) {
       const problem = look(node);
       if (problem !== null) return problem;
-      for (const other of all) tell(node, other);
+      for (const other of all) notify(node, other);
     }
   }
   const clusters = new Set(all.map(({ cluster }) => cluster));

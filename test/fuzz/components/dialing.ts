@@ -61,7 +61,7 @@ class Pair {
   readonly wires = new Wires();
   private readonly clock: ControlledClock = createControlledClock({ initialTime: 1_800_000_000_000 });
   readonly pick: RandomInt;
-  private lives = 0;
+  private incarnations = 0;
   private said = 0;
 
   constructor(pick: RandomInt) {
@@ -79,7 +79,7 @@ class Pair {
         clock: { ...clock, now: shown },
         random: () => pick(PARTS) / PARTS,
         secret,
-        self: { cluster, name, life: ++this.lives, address: { host: null, port: PORT }, wire },
+        self: { cluster, name, life: ++this.incarnations, address: { host: null, port: PORT }, wire },
         given: calls.map((called) => ({ host: called, port: PORT })),
         frameBytesMax: 100_000,
         clockSkewMsMax: 1000,
@@ -149,9 +149,9 @@ export async function checkCallingNodes(pick: RandomInt): Promise<string | null>
       if (!isHeard) return `what a node said just before it had a link was heard ${count} times`;
     }
     for (const [place, { problems }] of nodes.entries()) {
-      const told = [...problems].join();
-      const mustTell = code !== null && (place === 0 ? isCaller : isCalled);
-      if (told !== (code ?? "") && (mustTell || told !== "")) return `${what} told of "${told}"`;
+      const reported = [...problems].join();
+      const mustReport = code !== null && (place === 0 ? isCaller : isCalled);
+      if (reported !== (code ?? "") && (mustReport || reported !== "")) return `${what} told of "${reported}"`;
     }
     if (code !== null) return null;
     const event = EVENTS[pick(EVENTS.length)] as (typeof EVENTS)[number];

@@ -68,7 +68,7 @@ export function checkHandover(pick: RandomInt): string | null {
     replication - missing >= enoughOf(needed, group);
 
   const isLater = (giver: string): boolean =>
-    [...gifts].some(([node, { known }]) => node !== giver && known.some((life) => life.node === giver));
+    [...gifts].some(([node, { known }]) => node !== giver && known.some((incarnationState) => incarnationState.node === giver));
   const isWhole = (node: string): boolean => gifts.get(node)?.missing.length === 0 && !isLater(node);
   const lacking = previous.filter((node) => (node === SELF ? !isDone : !isWhole(node)));
   const silent = previous.filter((node) => node !== SELF && !gifts.has(node));

@@ -3,41 +3,41 @@ import type { CacheRecord } from "../../../src/index.ts";
 import { createHints, type Hints } from "../../../src/replication/quorum/hints.ts";
 import type { RandomInt } from "../harness/random.ts";
 
-const OWNERS = ["n1", "n2", "n3"];
+const REPLICAS = ["n1", "n2", "n3"];
 const KEYS = ["one", "two", "three"];
 const STEPS = 25;
 const COUNTERS = 5;
 
 interface Hint {
-  readonly owner: string;
+  readonly replica: string;
   readonly record: CacheRecord;
   readonly writtenMs: number;
 }
 
 /** Returns what is wrong, or null. */
 export function checkHints(pick: RandomInt): string | null {
-  const countMax = 1 + pick(OWNERS.length * KEYS.length);
+  const countMax = 1 + pick(REPLICAS.length * KEYS.length);
   const hints = createHints(countMax);
   let expected: readonly Hint[] = [];
 
   function add(hint: Hint, step: string): string | null {
-    const { owner, record, writtenMs } = hint;
+    const { replica, record, writtenMs } = hint;
     const held = expected.findIndex((other) => isSamePlace(other, hint));
     const hasRoom = held >= 0 || expected.length < countMax;
-    if (hints.add(owner, record, writtenMs) !== hasRoom) return `${step}, and was told that this is not so`;
+    if (hints.add(replica, record, writtenMs) !== hasRoom) return `${step}, and was told that this is not so`;
     if (held < 0 && hasRoom) expected = [...expected, hint];
     else if (counterOf(expected[held]) < record.version.counter) expected = expected.with(held, hint);
     return null;
   }
 
   for (let step = 1; step <= STEPS; step++) {
-    const owner = OWNERS[pick(OWNERS.length)] as string;
+    const replica = REPLICAS[pick(REPLICAS.length)] as string;
     const record = drawRecord(pick);
     // Writes begin in another order than that in which owners miss them.
     const sinceMs = step - pick(Math.ceil(STEPS / 2));
-    const gone = pick(OWNERS.length);
-    const isOwner = (node: string, key: string) => OWNERS.indexOf(node) !== gone || key === record.key;
-    const hint = { owner, record, writtenMs: sinceMs };
+    const gone = pick(REPLICAS.length);
+    const isReplica = (node: string, key: string) => REPLICAS.indexOf(node) !== gone || key === record.key;
+    const hint = { replica, record, writtenMs: sinceMs };
     let problem: string | null = null;
     switch (pick(8)) {
       case 0:
@@ -45,12 +45,12 @@ export function checkHints(pick: RandomInt): string | null {
         expected = expected.filter(({ writtenMs }) => writtenMs >= sinceMs);
         break;
       case 1:
-        hints.keepFor(isOwner);
-        expected = expected.filter((other) => isOwner(other.owner, other.record.key));
+        hints.keepFor(isReplica);
+        expected = expected.filter((other) => isReplica(other.replica, other.record.key));
         break;
       case 2:
       case 3:
-        hints.settle(owner, record);
+        hints.settle(replica, record);
         expected = expected.filter(
           (other) => !isSamePlace(other, hint) || counterOf(other) > record.version.counter,
         );
@@ -75,16 +75,16 @@ function differenceOf(
     owners: hints.owners().toSorted(),
     oldestMs: hints.oldestMs(),
     late: hints.countSince(sinceMs),
-    for: OWNERS.map((owner) => hints.for(owner, countMax).map(textOf)),
+    for: REPLICAS.map((replica) => hints.for(replica, countMax).map(textOf)),
   };
   const wanted = {
     size: expected.length,
-    owners: OWNERS.filter((owner) => expected.some((hint) => hint.owner === owner)),
+    owners: REPLICAS.filter((replica) => expected.some((hint) => hint.replica === replica)),
     oldestMs: Math.min(...expected.map(({ writtenMs }) => writtenMs)),
     late: expected.filter(({ writtenMs }) => writtenMs >= sinceMs).length,
-    for: OWNERS.map((owner) =>
+    for: REPLICAS.map((replica) =>
       expected
-        .filter((hint) => hint.owner === owner)
+        .filter((hint) => hint.replica === replica)
         .slice(0, countMax)
         .map(({ record }) => textOf(record)),
     ),
@@ -102,5 +102,5 @@ const counterOf = (hint: Hint | undefined): number => hint?.record.version.count
 const textOf = ({ key, version }: CacheRecord): string => `${key} ${version.counter}`;
 
 function isSamePlace(one: Hint, other: Hint): boolean {
-  return one.owner === other.owner && one.record.key === other.record.key;
+  return one.replica === other.replica && one.record.key === other.record.key;
 }

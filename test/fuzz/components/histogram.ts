@@ -26,9 +26,9 @@ export function checkHistogram(pick: RandomInt): string | null {
   if (maxMs !== longestMs) return `the longest of ${sorted.join(", ")} ms was told as ${maxMs} ms`;
   for (const quantile of QUANTILES) {
     const exactMs = sorted[Math.max(1, Math.ceil(quantile * count)) - 1] as number;
-    const toldMs = histogram.quantileMs(quantile);
-    if (toldMs >= exactMs && toldMs <= exactMs * (1 + WIDTH) + MICRO_MS) continue;
-    return `the quantile ${quantile} of ${sorted.join(", ")} ms was told as ${toldMs} ms`;
+    const reportedMs = histogram.quantileMs(quantile);
+    if (reportedMs >= exactMs && reportedMs <= exactMs * (1 + WIDTH) + MICRO_MS) continue;
+    return `the quantile ${quantile} of ${sorted.join(", ")} ms was told as ${reportedMs} ms`;
   }
   return null;
 }

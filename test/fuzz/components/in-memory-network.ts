@@ -25,12 +25,12 @@ export async function checkOwnNetwork(pick: RandomInt, clock: Clock): Promise<st
 
   function join(node: Node): void {
     const end = network.join(node);
-    const life = (starts.get(node) ?? 0) + 1;
-    starts.set(node, life);
+    const incarnation = (starts.get(node) ?? 0) + 1;
+    starts.set(node, incarnation);
     ends.set(node, end);
-    end.onFrame((from, frame) => heard.push(`${node} in life ${life} heard ${String(frame)} of ${from}`));
-    end.onReset((peer) => heard.push(`${node} in life ${life} heard that ${peer} is gone`));
-    expected.push(`${node} has started ${life} times`);
+    end.onFrame((from, frame) => heard.push(`${node} in life ${incarnation} heard ${String(frame)} of ${from}`));
+    end.onReset((peer) => heard.push(`${node} in life ${incarnation} heard that ${peer} is gone`));
+    expected.push(`${node} has started ${incarnation} times`);
     heard.push(`${node} has started ${end.starts} times`);
   }
 

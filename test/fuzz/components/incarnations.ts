@@ -13,42 +13,42 @@ const configuration = firstConfiguration([{ id: SELF, zone: null }]);
 const FIRST = { incarnation: 1, mustCatchUp: false, replication: 1, configuration };
 
 /** Returns what is wrong, or null. */
-export function checkLives(pick: RandomInt, clock: Clock): string | null {
+export function checkIncarnations(pick: RandomInt, clock: Clock): string | null {
   const state = createAtom(createInitialState(SELF, OTHERS, FIRST), clock);
   const known = createIncarnations(state, new Set([SELF, ...OTHERS]), SELF);
-  const lives = new Map([SELF, ...OTHERS].map((node) => [node, 1]));
+  const incarnations = new Map([SELF, ...OTHERS].map((node) => [node, 1]));
   /** By node whose latest incarnation is one that this node has declared: the incarnation before. */
   const declared = new Map<string, number>();
   const done: string[] = [];
 
   for (let step = 0; step < STEPS; step++) {
     const node = OTHERS[pick(OTHERS.length)] as string;
-    const latest = lives.get(node) as number;
+    const latest = incarnations.get(node) as number;
     const kind = pick(4);
     if (kind === 0) {
       done.push("began another life");
-      for (const [other, life] of declared) lives.set(other, life);
+      for (const [other, incarnation] of declared) incarnations.set(other, incarnation);
       declared.clear();
-      lives.set(SELF, step + 2);
+      incarnations.set(SELF, step + 2);
       known.become(step + 2);
     } else if (kind === 1 && !declared.has(node)) {
       done.push(`declared ${node}@${latest} over`);
       declared.set(node, latest);
-      lives.set(node, latest + 1);
+      incarnations.set(node, latest + 1);
       known.declareOver(node, latest + 1);
     } else {
-      const life = Math.max(1, latest - 1 + pick(3));
-      done.push(`heard ${node}@${life}`);
-      if (life > latest) declared.delete(node);
-      lives.set(node, Math.max(life, latest));
-      if (known.hear(node, life) !== life >= latest)
+      const incarnation = Math.max(1, latest - 1 + pick(3));
+      done.push(`heard ${node}@${incarnation}`);
+      if (incarnation > latest) declared.delete(node);
+      incarnations.set(node, Math.max(incarnation, latest));
+      if (known.hear(node, incarnation) !== incarnation >= latest)
         return `a node ${done.join(", ")}, and misjudged the last`;
     }
-    const told = new Map(known.restarted.map((each) => [each.node, each.incarnation]));
-    for (const [each, life] of lives) {
-      const [own, others] = [known.latestOf(each), told.get(each) ?? 1];
-      if (own === life && others === life) continue;
-      return `a node ${done.join(", ")}; it goes by ${each}@${own} and tells of ${each}@${others}, and not ${life}`;
+    const reported = new Map(known.restarted.map((each) => [each.node, each.incarnation]));
+    for (const [each, incarnation] of incarnations) {
+      const [own, others] = [known.latestOf(each), reported.get(each) ?? 1];
+      if (own === incarnation && others === incarnation) continue;
+      return `a node ${done.join(", ")}; it goes by ${each}@${own} and tells of ${each}@${others}, and not ${incarnation}`;
     }
   }
   return null;
@@ -58,7 +58,7 @@ export function checkLives(pick: RandomInt, clock: Clock): string | null {
  * A node that is told that it is new votes at once. So only the incarnation that was met first is told so, or the one that was there when
  * the cluster began blank. Returns what is wrong, or null.
  */
-export function checkFirstLives(pick: RandomInt, clock: Clock): string | null {
+export function checkFirstIncarnations(pick: RandomInt, clock: Clock): string | null {
   const state = createAtom(createInitialState(SELF, OTHERS, FIRST), clock);
   const known = createIncarnations(state, new Set([SELF, ...OTHERS]), SELF, true);
   const met = new Map<string, { first: number; latest: number }>();
@@ -68,7 +68,7 @@ export function checkFirstLives(pick: RandomInt, clock: Clock): string | null {
     if (pick(4) === 0) {
       const isBlank = pick(2) === 0;
       done.push(isBlank ? "began blank" : "began with others");
-      if (isBlank) for (const lives of met.values()) lives.first = lives.latest;
+      if (isBlank) for (const incarnations of met.values()) incarnations.first = incarnations.latest;
       known.forgetEarlier(isBlank);
     } else {
       const node = OTHERS[pick(OTHERS.length)] as string;
@@ -78,7 +78,7 @@ export function checkFirstLives(pick: RandomInt, clock: Clock): string | null {
       known.hear(node, latest);
     }
     for (const [node, { first, latest }] of met) {
-      const isNew = known.toldTo(node).every((told) => told.node !== node);
+      const isNew = known.toldTo(node).every((reported) => reported.node !== node);
       if (isNew === (first === latest)) continue;
       return `a node ${done.join(", ")}, and tells ${node} that it is ${isNew ? "" : "not "}new`;
     }

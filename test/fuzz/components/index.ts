@@ -10,7 +10,7 @@ import { checkHandover } from "./handover.ts";
 import { checkHints } from "./hints.ts";
 import { checkHistogram } from "./histogram.ts";
 import { checkOwnNetwork } from "./in-memory-network.ts";
-import { checkFirstLives, checkLives } from "./incarnations.ts";
+import { checkFirstIncarnations, checkIncarnations } from "./incarnations.ts";
 import { checkLinks } from "./links.ts";
 import { checkAgreement } from "./membership-agreement.ts";
 import { checkOptions } from "./options.ts";
@@ -32,7 +32,7 @@ export const COMPONENT_FUZZERS = {
   dialing: checkCallingNodes,
   "event-loop-fairness": checkTurns,
   "faulty-policy": checkFaultyPolicy,
-  "first-incarnations": checkFirstLives,
+  "first-incarnations": checkFirstIncarnations,
   "folder-lock": checkSharedFolder,
   "frame-lengths": checkLengths,
   frames: checkFrames,
@@ -41,7 +41,7 @@ export const COMPONENT_FUZZERS = {
   hints: checkHints,
   histogram: checkHistogram,
   "in-memory-network": checkOwnNetwork,
-  incarnations: checkLives,
+  incarnations: checkIncarnations,
   links: checkLinks,
   "membership-news": checkLearning,
   options: checkOptions,

@@ -10,7 +10,7 @@ import type { Transport } from "../../../src/wire/transport/transport.ts";
 import type { RandomInt } from "../harness/random.ts";
 import { misunderstood } from "./resolved-options.ts";
 
-const OWNERS_MAX = 5;
+const REPLICAS_MAX = 5;
 /** The longest time to live that a program may set by default. */
 const TTL_MS_MAX = 315_360_000_000;
 
@@ -29,7 +29,7 @@ const WRONG: readonly CacheSetup[] = [
   { policy: "naive", ttlMode: "relative" },
   { policy: "naive", nearCopies: {} },
   { replication: 0 },
-  { replication: OWNERS_MAX + 1 },
+  { replication: REPLICAS_MAX + 1 },
   { replication: 2.5 },
   { members: [] },
   { members: ["n1", "n1"] },
@@ -56,7 +56,7 @@ const WRONG: readonly CacheSetup[] = [
 const RIGHT: readonly CacheSetup[] = [
   { policy: "quorum", policyOptions: { read: 1, write: 3 } },
   { policy: "quorum", policyOptions: { read: 3, write: 1, hedge: 0 } },
-  { policy: "quorum", replication: OWNERS_MAX, policyOptions: { read: OWNERS_MAX, write: OWNERS_MAX } },
+  { policy: "quorum", replication: REPLICAS_MAX, policyOptions: { read: REPLICAS_MAX, write: REPLICAS_MAX } },
   { policy: "abd", policyOptions: { hedge: 100 }, ttlMode: "relative" },
   { policy: "async-primary", nearCopies: { staleMsMax: 1, recordsMax: 1 } },
   { replication: 1, start: "new" },
@@ -77,7 +77,7 @@ const RIGHT: readonly CacheSetup[] = [
   { health: { degradedAfter: 5, unhealthyAfter: 6, suspectedAfter: 7 }, nearCopies: { staleMsMax: 8 } },
 ];
 
-const NODES = Array.from({ length: OWNERS_MAX }, (_, place) => `n${place + 1}`);
+const NODES = Array.from({ length: REPLICAS_MAX }, (_, place) => `n${place + 1}`);
 
 /** Reaches nobody. */
 const transport: Transport = {
@@ -94,7 +94,7 @@ const transport: Transport = {
  * @param pick one of so many
  */
 export function checkOptions(pick: RandomInt, clock: Clock): string | null {
-  const place = pick(WRONG.length + RIGHT.length + OWNERS_MAX);
+  const place = pick(WRONG.length + RIGHT.length + REPLICAS_MAX);
   const wrong = WRONG[place];
   if (wrong !== undefined) return refusalOf(wrong, clock) ?? refusalOf(amongRight(wrong), clock, wrong);
   const right = RIGHT[place - WRONG.length];
@@ -154,13 +154,13 @@ function takes(setup: CacheSetup, clock: Clock): string | null {
 }
 
 /** Whether each policy promises as much with its usual parameters as its page says, with so many owners of a key. */
-function keepsPromises(owners: number, clock: Clock): string | null {
+function keepsPromises(replicas: number, clock: Clock): string | null {
   for (const policy of policies) {
-    const { parameters } = resolve({ policy, replication: owners }, clock);
-    const promises = policy.promisesOf?.(parameters, owners) ?? policy.promises;
+    const { parameters } = resolve({ policy, replication: replicas }, clock);
+    const promises = policy.promisesOf?.(parameters, replicas) ?? policy.promises;
     const missing = policy.promises.find((promise) => !promises.includes(promise));
     if (missing !== undefined) {
-      return `${policy.name} does not promise ${missing} with ${owners} owners of a key and ${JSON.stringify(parameters)}`;
+      return `${policy.name} does not promise ${missing} with ${replicas} owners of a key and ${JSON.stringify(parameters)}`;
     }
   }
   return null;

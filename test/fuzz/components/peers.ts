@@ -27,31 +27,31 @@ export function checkPeers(pick: RandomInt, clock: Clock): string | null {
   const state = createAtom(createInitialState(SELF, present, FIRST), clock);
   const known = new Set([SELF, ...present]);
   const incarnations = createIncarnations(state, known, SELF);
-  let tell: (peers: readonly string[]) => void = () => {};
+  let notify: (peers: readonly string[]) => void = () => {};
   const transport = { self: SELF, peers: present, send() {}, onFrame() {}, onReset() {} };
-  trackPeers({ ...transport, onPeers: (told) => void (tell = told) }, known, state, incarnations);
-  const lives = new Map<string, number>();
+  trackPeers({ ...transport, onPeers: (callback) => void (notify = callback) }, known, state, incarnations);
+  const incarnationByNode = new Map<string, number>();
   for (let change = 0; change < CHANGES; change++) {
     for (const node of present) {
       if (pick(2) === 0) continue;
-      const life = (lives.get(node) ?? 1) + 1;
-      incarnations.hear(node, life);
-      lives.set(node, life);
+      const incarnation = (incarnationByNode.get(node) ?? 1) + 1;
+      incarnations.hear(node, incarnation);
+      incarnationByNode.set(node, incarnation);
     }
     const before = state.deref().nodes;
     const last = present;
     present = draw();
-    tell(present);
-    for (const node of lives.keys()) if (!present.includes(node)) lives.delete(node);
+    notify(present);
+    for (const node of incarnationByNode.keys()) if (!present.includes(node)) incarnationByNode.delete(node);
     const { nodes } = state.deref();
     const lists = [[...nodes.keys()], [...known].filter((node) => node !== SELF)];
-    const told = incarnations.restarted.map(({ node, incarnation }) => `${node}@${incarnation}`);
-    const expected = [...lives].map(([node, life]) => `${node}@${life}`);
+    const reported = incarnations.restarted.map(({ node, incarnation }) => `${node}@${incarnation}`);
+    const expected = [...incarnationByNode].map(([node, incarnation]) => `${node}@${incarnation}`);
     if (lists.some((list) => list.toSorted().join() !== present.join())) {
       return `where ${present.join()} are left of ${last.join()}, a node knows ${lists.join(" and ")}`;
     }
-    if (told.join() !== expected.toSorted().join()) {
-      return `where ${present.join()} are left, in the lives ${expected.join()}, a node tells of ${told.join()}`;
+    if (reported.join() !== expected.toSorted().join()) {
+      return `where ${present.join()} are left, in the lives ${expected.join()}, a node tells of ${reported.join()}`;
     }
     const anew = present.find((node) => last.includes(node) && nodes.get(node) !== before.get(node));
     if (anew !== undefined) return `what a node knew of ${anew} was gone when others came or went`;

@@ -118,8 +118,8 @@ async function importFrom(
     const isFound = (values: Values): boolean => String([...values].filter(fits)) === String(found);
     if (!possible.some(isFound)) return `an import with ${JSON.stringify(limits)} gave what no export had`;
     const failed = KEYS.length - found.length;
-    const isTold = counts.error instanceof InvalidArgumentError === failed > 0;
-    return counts.stored === found.length && counts.failed === failed && isTold
+    const isReported = counts.error instanceof InvalidArgumentError === failed > 0;
+    return counts.stored === found.length && counts.failed === failed && isReported
       ? null
       : `an import stored ${found.length} of ${KEYS.length} values, and told ${JSON.stringify(counts)}`;
   } finally {

@@ -15,7 +15,7 @@ import { drawMessage } from "./drawn-messages.ts";
 
 const MILLION = 1_000_000;
 const DRIFTS_PPM = [0, 1000, 50_000];
-const LIFE = 7;
+const INCARNATION = 7;
 const PINGS_MAX = 4;
 const codec = createCodec({ frameBytesMax: 16_777_216 });
 
@@ -28,7 +28,7 @@ export function checkMovingEnds(pick: RandomInt): string | null {
     const rate = 1 + ((pick(3) - 1) * ppm) / MILLION;
     const shownMs = (atMs: number) => Math.floor((originMs + rate * atMs) * 1000) / 1000;
     const clock = { now: () => ({ monoMs: shownMs(trueMs), wallMs: 0 as Millis }) as Instant };
-    let life = LIFE;
+    let incarnation = INCARNATION;
     let sent = new Uint8Array(0);
     let read: Message | WireError | null = null;
     let receive: (from: string, frame: Uint8Array) => void = () => {};
@@ -36,14 +36,14 @@ export function checkMovingEnds(pick: RandomInt): string | null {
       self,
       peers: [],
       send: (_to, frame) => void (sent = frame as typeof sent),
-      onFrame: (told) => void (receive = told),
+      onFrame: (callback) => void (receive = callback),
       onReset() {},
     };
-    const link = createRelativeLink({ transport, codec, clock, life: () => life, clockDriftPpm: ppm });
+    const link = createRelativeLink({ transport, codec, clock, incarnation: () => incarnation, clockDriftPpm: ppm });
     link.transport.onFrame((_from, frame) => void (read = decoded(() => link.codec.decode(frame))));
     return {
       rate,
-      restart: () => void life++,
+      restart: () => void incarnation++,
       shownMs,
       trueMsAt: (atMs: number) => (atMs - originMs) / rate,
       ttl: createRelativeTtlClock(clock, ppm),
@@ -57,11 +57,11 @@ export function checkMovingEnds(pick: RandomInt): string | null {
       },
     };
   };
-  const [teller, hearer] = [nodeOf("teller"), nodeOf("hearer")];
+  const [sender, hearer] = [nodeOf("teller"), nodeOf("hearer")];
   const ttlMs = 1 + pick(10_000);
   const endMs = trueMs + ttlMs;
-  const startedMs = teller.ttl.nowMs();
-  const expireAtMs = teller.ttl.endMs({ startedMs }, ttlMs);
+  const startedMs = sender.ttl.nowMs();
+  const expireAtMs = sender.ttl.endMs({ startedMs }, ttlMs);
   const shortestMs = ttlMs * (1 - ppm / MILLION);
   const keptMs = expireAtMs - startedMs;
   if (keptMs > shortestMs || keptMs < shortestMs - 2 * TICK_MS) {
@@ -69,20 +69,20 @@ export function checkMovingEnds(pick: RandomInt): string | null {
   }
 
   /** How much the clock of one node advances while that of the other one advances by 1, and how much at least. */
-  const [rate, slowest] = [hearer.rate / teller.rate, (MILLION - ppm) / (MILLION + ppm)];
+  const [rate, slowest] = [hearer.rate / sender.rate, (MILLION - ppm) / (MILLION + ppm)];
   /** How much too early the value may end by the clock of the hearer, by the best message so far. */
   let lossMs = Number.POSITIVE_INFINITY;
   for (let ping = pick(PINGS_MAX); ping > 0; ping--) {
-    const frame = hearer.frameOf({ type: "ping", incarnation: LIFE, request: ping }, "teller");
+    const frame = hearer.frameOf({ type: "ping", incarnation: INCARNATION, request: ping }, "teller");
     const transitMs = pick(3) === 0 ? pick(500) : pick(5);
     trueMs += transitMs;
-    teller.hear("hearer", frame);
-    const leftMs = Math.max(0, expireAtMs - teller.ttl.nowMs());
+    sender.hear("hearer", frame);
+    const leftMs = Math.max(0, expireAtMs - sender.ttl.nowMs());
     lossMs = Math.min(lossMs, hearer.rate * transitMs + (rate - slowest) * leftMs + 3 * TICK_MS);
   }
 
   const said = endingAt(drawMessage(pick), expireAtMs, ttlMs);
-  const frame = teller.frameOf(said, "hearer");
+  const frame = sender.frameOf(said, "hearer");
   trueMs += pick(5);
   // What the teller knows of the clock of an earlier incarnation is of no use.
   if (pick(5) === 0) {
@@ -103,7 +103,7 @@ export function checkMovingEnds(pick: RandomInt): string | null {
   // What is over when it is told may end at any time up to now.
   const isOver = endMs <= trueMs;
   const latestMs = hearer.shownMs(Math.max(endMs, trueMs));
-  const earliestMs = isOver ? Number.NEGATIVE_INFINITY : hearer.shownMs(teller.trueMsAt(expireAtMs)) - lossMs;
+  const earliestMs = isOver ? Number.NEGATIVE_INFINITY : hearer.shownMs(sender.trueMsAt(expireAtMs)) - lossMs;
   const wrongMs = endsOf(read).find((atMs) => !(atMs <= latestMs && atMs >= earliestMs));
   if (wrongMs !== undefined) return `${name} says that they end ${wrongMs - latestMs} ms after their time`;
   if (read.type !== "watch-reply" || read.remainingMs === null) return null;
@@ -145,10 +145,10 @@ const KEYS = ["a", "b"];
 /** Nodes change values that keep their time, and each hears of another end. The latest end that a node has heard of is the best. */
 export function checkSameEnds(pick: RandomInt): string | null {
   const ends = createSameEnds();
-  const told = new Map<string, { readonly versions: Version[]; bestMs: number; held: CacheRecord }>();
+  const reported = new Map<string, { readonly versions: Version[]; bestMs: number; held: CacheRecord }>();
   for (let counter = 1; counter <= CHANGES; counter++) {
     const key = KEYS[pick(KEYS.length)] as string;
-    const before = told.get(key);
+    const before = reported.get(key);
     const isNew = before === undefined || pick(5) === 0;
     const first: Version = { counter, node: "before", incarnation: 1 };
     const version: Version = { counter, node: "n1", incarnation: 1 };
@@ -162,7 +162,7 @@ export function checkSameEnds(pick: RandomInt): string | null {
     if (!isDeepStrictEqual(found, { ...record, expireAtMs: bestMs })) {
       return `a value that ends at ${bestMs} was changed, and ends at ${found.expireAtMs}`;
     }
-    told.set(key, { versions: [...(isNew ? [first] : before.versions), version], bestMs, held: found });
+    reported.set(key, { versions: [...(isNew ? [first] : before.versions), version], bestMs, held: found });
   }
   return null;
 }

@@ -1,7 +1,7 @@
 /** A journal on a disk that is full or fails for a while. When that is over it must hold all that it has kept, and what the node is by then. */
 import { createControlledClock } from "@phyxius/clock";
 import type { CacheRecord } from "../../../src/index.ts";
-import { createLogFormat, type Life } from "../../../src/storage/wal/log-format.ts";
+import { createLogFormat, type IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import { readLog } from "../../../src/storage/wal/read-log.ts";
 import { startRecordLog } from "../../../src/storage/wal/record-log.ts";
 import { NO_VOTES } from "../../../src/base/votes.ts";
@@ -16,7 +16,7 @@ const RETRY_MS_MAX = 40;
 const TURNS = 30;
 const PROBLEMS = [null, null, null, ...DISK_PROBLEMS];
 
-const LIFE: Life = {
+const INCARNATION_STATE: IncarnationState = {
   node: "n1",
   incarnation: 1,
   isWhole: true,
@@ -34,7 +34,7 @@ export async function checkRefusingDisk(pick: RandomInt): Promise<string | null>
   const disk = new FakeDisk();
   const held = new Map<string, CacheRecord>();
   let promised = 1;
-  const life = (): Life => ({ ...LIFE, promised });
+  const life = (): IncarnationState => ({ ...INCARNATION_STATE, promised });
   const options = { retryMs: RETRY_MS, retryMsMax: RETRY_MS_MAX, random: () => 0.5, slackBytes: pick(300) };
   const log = await startRecordLog(
     { disk, clock, format: createLogFormat(), ...options },
@@ -74,9 +74,9 @@ export async function checkRefusingDisk(pick: RandomInt): Promise<string | null>
   if (isStopped)
     return disk.changeCount === changeCount ? null : "a journal was closed, and written afterwards";
   log.close();
-  const { records, life: told } = await readLog(disk, createLogFormat());
-  if (told?.promised !== promised) {
-    return `a disk had refused something, and its journal tells of a promise up to ${told?.promised} and not ${promised}`;
+  const { records, life: reported } = await readLog(disk, createLogFormat());
+  if (reported?.promised !== promised) {
+    return `a disk had refused something, and its journal tells of a promise up to ${reported?.promised} and not ${promised}`;
   }
   const lost = [...held.values()].find(
     ({ key, version }) => (records.get(key)?.version.counter ?? 0) < version.counter,

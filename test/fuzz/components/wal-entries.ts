@@ -1,7 +1,7 @@
 /** What a node writes into its journal, it must read again: with whatever versions, members and votes, and in pieces of any size. */
 import { isDeepStrictEqual } from "node:util";
 import type { CacheRecord } from "../../../src/index.ts";
-import { createLogFormat, type Life } from "../../../src/storage/wal/log-format.ts";
+import { createLogFormat, type IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import { readLog } from "../../../src/storage/wal/read-log.ts";
 import { signOf } from "../../../src/storage/wal/vote-log.ts";
 import type { Revision, Version } from "../../../src/base/version.ts";
@@ -19,7 +19,7 @@ const LEFT_BYTES_MAX = 40;
 
 /** @returns what is wrong, or null */
 export async function checkEntries(pick: RandomInt): Promise<string | null> {
-  const life = drawLife(pick);
+  const life = drawIncarnation(pick);
   const format = createLogFormat();
   const entries = [format.life(life)];
   const records = new Map<string, CacheRecord>();
@@ -91,7 +91,7 @@ function drawRecord(pick: RandomInt, key: string, counter: number, mayHaveChange
   return { ...record, changes: Array.from({ length: count }, () => drawVersion(pick)) };
 }
 
-function drawLife(pick: RandomInt): Life {
+function drawIncarnation(pick: RandomInt): IncarnationState {
   const [node = "", ...others] = NODES;
   const membership = pick(4) === 0 ? null : drawMembership(pick);
   // Releases that knew no members had forgotten nothing.

@@ -22,8 +22,8 @@ import type { RandomInt } from "../harness/random.ts";
 /** Saved plans depend on this list. */
 const POLICIES = policies.filter(({ name }) => ["abd", "quorum", "async-primary", "paxos"].includes(name));
 const KEYS = ["one", "two", "caf\u00e9"];
-const LIVES = 3;
-const WRITES_PER_LIFE = 3;
+const INCARNATIONS = 3;
+const WRITES_PER_INCARNATION = 3;
 /** More than a write takes. */
 const TURNS_MAX = 60;
 /** How long a sync takes. */
@@ -137,19 +137,19 @@ async function surviveCrashes(clock: Clock, pick: RandomInt): Promise<string | n
   const expected = new Map<string, readonly unknown[]>();
   let bytes: Uint8Array = new Uint8Array(0);
   let safe = bytes;
-  for (let life = 1; life <= LIVES; life++) {
+  for (let incarnation = 1; incarnation <= INCARNATIONS; incarnation++) {
     const disk = diskWith(bytes);
     const { cache, events } = await open(clock, pickSame, disk);
     const problem =
-      problemIn(events, life) ??
+      problemIn(events, incarnation) ??
       (await differenceFrom(cache, expected)) ??
       (await change(cache, pick, expected));
     const key = KEYS[pick(KEYS.length)] as string;
-    const last = endOf(cache.set(key, life, FOREVER_MS));
+    const last = endOf(cache.set(key, incarnation, FOREVER_MS));
     await turns(pick(TURNS_MAX));
     bytes = disk.drawCrash(pick);
     safe = disk.safe;
-    expected.set(key, [...(expected.get(key) ?? [undefined]), life]);
+    expected.set(key, [...(expected.get(key) ?? [undefined]), incarnation]);
     await last;
     await cache.stop();
     if (problem !== null) return problem;
@@ -157,9 +157,9 @@ async function surviveCrashes(clock: Clock, pick: RandomInt): Promise<string | n
   return noticeDamage(pick, safe);
 }
 
-function problemIn(events: readonly CacheEvent[], life: number): string | null {
+function problemIn(events: readonly CacheEvent[], incarnation: number): string | null {
   const found = events.find((event) => event.type === "cache.disk.opened")?.found;
-  const wanted = life === 1 ? "none" : "whole";
+  const wanted = incarnation === 1 ? "none" : "whole";
   return found === wanted ? null : `what a crash had left of a journal was ${found}, and not ${wanted}`;
 }
 
@@ -182,7 +182,7 @@ async function change(
   pick: RandomInt,
   expected: Map<string, readonly unknown[]>,
 ): Promise<string | null> {
-  for (let count = 0; count < WRITES_PER_LIFE; count++) {
+  for (let count = 0; count < WRITES_PER_INCARNATION; count++) {
     const key = KEYS[pick(KEYS.length)] as string;
     const value = pick(3) === 0 ? undefined : `${count} ${pick(1000)}`;
     await (value === undefined ? cache.delete(key) : cache.set(key, value, FOREVER_MS));

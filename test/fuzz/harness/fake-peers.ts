@@ -37,7 +37,7 @@ export interface Stage extends VirtualTime {
   /** Calls the listener in the moment in which the node sends something. */
   readonly onSend: (listener: (to: string, message: Message) => void) => void;
   /** The node gets the message now. The peer is in the node's present configuration, unless an epoch is given. */
-  readonly tell: (from: string, message: Message, epoch?: number) => void;
+  readonly deliver: (from: string, message: Message, epoch?: number) => void;
   readonly reset: (peer: string) => void;
   readonly setPeers: (peers: readonly string[]) => void;
   /** The node goes on to the next configuration. */
@@ -45,7 +45,7 @@ export interface Stage extends VirtualTime {
   /** Does it after that time, unless the fuzzer is over by then. */
   readonly after: (delayMs: number, act: () => void) => void;
   /** Wraps a listener, so that what it throws becomes the problem of the fuzzer and does not reach the node. */
-  readonly judged: <Told extends unknown[]>(listener: (...told: Told) => void) => (...told: Told) => void;
+  readonly judged: <Answer extends unknown[]>(listener: (...reported: Answer) => void) => (...reported: Answer) => void;
 }
 
 function move({ membership }: BackgroundKit, ids: readonly string[], before: readonly string[] | null): void {
@@ -61,7 +61,7 @@ function createWire(first: readonly string[], send: Transport["send"]) {
     reset: (_peer: string): void => {},
     setPeers: (next: readonly string[]): void => {
       peers.splice(0, peers.length, ...next);
-      for (const told of followers) told(next);
+      for (const callback of followers) callback(next);
     },
   };
   const transport: Transport = {
@@ -71,7 +71,7 @@ function createWire(first: readonly string[], send: Transport["send"]) {
     send,
     onFrame: (receive) => void (wire.receive = receive),
     onReset: (reset) => void (wire.reset = reset),
-    onPeers: (told) => void followers.push(told),
+    onPeers: (callback) => void followers.push(callback),
   };
   return [transport, wire] as const;
 }
@@ -92,11 +92,11 @@ export async function amongFakePeers(
   let isOver = false;
   const judged: Stage["judged"] =
     (listener) =>
-    (...told) => {
+    (...reported) => {
       time.stir();
       if (time.stirsAtOnce() > STIRS_MAX) problem ??= "no time passed, and the node went on and on";
       try {
-        if (problem === null && !isOver) listener(...told);
+        if (problem === null && !isOver) listener(...reported);
       } catch (error) {
         problem ??= problemOf(error);
       }
@@ -126,7 +126,7 @@ export async function amongFakePeers(
       judged,
       nowMs: () => time.clock.now().monoMs,
       onSend: (listener) => void listeners.push(judged(listener)),
-      tell: (from, message, epoch = kit.membership.epoch) => wire.receive(from, codec.encode(message, epoch)),
+      deliver: (from, message, epoch = kit.membership.epoch) => wire.receive(from, codec.encode(message, epoch)),
       reset: wire.reset,
       setPeers: wire.setPeers,
       move: (members, previous) => move(kit, members, previous),

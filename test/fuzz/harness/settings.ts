@@ -2,7 +2,7 @@
 export const KEY = "key";
 export const FIVE = ["a", "b", "c", "d", "e"];
 /** No value expires while a fuzzer runs. */
-export const LIFE_MS = 60_000;
+export const TTL_MS = 60_000;
 /** The call waits for all that the fuzzer holds back. */
 export const PATIENT = { deadlineMs: 10_000 };
 /** Nodes do not repair each other while a fuzzer runs. */

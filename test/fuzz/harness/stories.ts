@@ -9,7 +9,7 @@ const STEPS_MAX = 40;
  *
  * @param story notes each step in its trail, and throws what is wrong
  */
-export async function tellStories(
+export async function runStories(
   subject: string,
   count: number,
   story: (trail: string[]) => void | Promise<void>,

@@ -30,6 +30,6 @@ export function createLinks(oneWayMs: number): Links {
   return links;
 }
 
-export function ownersAmong(nodes: readonly string[], replication = 3): readonly string[] {
+export function replicasAmong(nodes: readonly string[], replication = 3): readonly string[] {
   return createPlacement({ nodes, replication }).ownersOf(KEY);
 }

@@ -5,7 +5,7 @@
 import { IndeterminateError, type Namespace, UnavailableError } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
-import { LIFE_MS, QUIET } from "../harness/settings.ts";
+import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks, type Links } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -46,7 +46,7 @@ export function checkOwnDeadlines(pick: RandomInt): Promise<string | null> {
       const place = await drawNamespace(pick, cluster.caches);
       const part = place.at(named(cluster.caches, GUEST));
       // Otherwise the node may hear of a clearing only now.
-      if (pick(2) === 0) await part.set("other", 0, LIFE_MS);
+      if (pick(2) === 0) await part.set("other", 0, TTL_MS);
       await cluster.pass(1);
       const what = `nothing came after ${answeredTrips} round trips in ${place.text}`;
       const [scene, before] = [{ ...cluster, pick, links, part, answeredTrips, what }, countsOf(part)];

@@ -4,7 +4,7 @@
  */
 import { type Cache, InvalidArgumentError, type Namespace } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
-import { KEY, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { LOADS, OTHER_WRITES, READS, storesOf } from "./namespace-calls.ts";
@@ -53,9 +53,9 @@ async function swapVersions(
   earlier: string[],
   what: string,
 ): Promise<void> {
-  const { version } = await any().compareAndSet(KEY, null, 1, LIFE_MS);
+  const { version } = await any().compareAndSet(KEY, null, 1, TTL_MS);
   const part = any();
-  const told = {
+  const reported = {
     lookup: await part.lookup(KEY),
     read: await part.read(KEY),
     peek: part.peek(KEY) ?? { version },
@@ -65,14 +65,14 @@ async function swapVersions(
     updateEntry:
       policy === "paxos" ? await any().updateEntry(KEY, (entry) => ({ result: entry })) : { version },
   };
-  for (const [name, result = {}] of Object.entries(told)) {
+  for (const [name, result = {}] of Object.entries(reported)) {
     mustBeSame("version" in result ? result.version : null, version, `${what} ${name} told the version`);
   }
   for (const old of earlier) {
-    const { isSet, version: there } = await any().compareAndSet(KEY, old, 2, LIFE_MS);
+    const { isSet, version: there } = await any().compareAndSet(KEY, old, 2, TTL_MS);
     mustBeSame([isSet, there], [false, version], `${what} a compareAndSet with ${old} from before gave`);
   }
-  const next = await any().compareAndSet(KEY, version, 3, LIFE_MS);
+  const next = await any().compareAndSet(KEY, version, 3, TTL_MS);
   must(next.isSet, `${what} a compareAndSet with the present version changed nothing`);
   earlier.push(String(version), String(next.version));
 }
@@ -81,15 +81,15 @@ async function swapVersions(
 async function keepValues(part: Namespace, what: string): Promise<void> {
   const value = ["given"];
   const writing = Promise.all([
-    part.set("set", value, LIFE_MS),
-    part.setMany([["setMany", value]], LIFE_MS),
-    part.compareAndSet("compareAndSet", null, value, LIFE_MS),
+    part.set("set", value, TTL_MS),
+    part.setMany([["setMany", value]], TTL_MS),
+    part.compareAndSet("compareAndSet", null, value, TTL_MS),
   ]);
   value.push("changed later");
   await writing;
   for (const key of ["set", "setMany", "compareAndSet"]) {
     const found = await part.read(key);
-    mustBeSame([found.value, found.remainingMs], [["given"], LIFE_MS], `${what} ${key} left`);
+    mustBeSame([found.value, found.remainingMs], [["given"], TTL_MS], `${what} ${key} left`);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Two nodes clear a namespace at the same time, and one of them uses it in between. Afterwards all must see the same values. */
 import { API_NAMESPACE, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
-import { KEY, LIFE_MS, PATIENT } from "../harness/settings.ts";
+import { KEY, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
@@ -17,12 +17,12 @@ export function checkRivalClears(pick: RandomInt): Promise<string | null> {
     const clearing = other.clear(PATIENT);
     await pass(1);
     await used.clear(PATIENT);
-    await used.set(KEY, "between", LIFE_MS, PATIENT);
+    await used.set(KEY, "between", TTL_MS, PATIENT);
     gate.rule = null;
     await clearing;
     for (let value = 0; value < 3; value++) {
       const [writer, reader] = pick(2) === 0 ? [used, other] : [other, used];
-      await writer.set(KEY, value, LIFE_MS);
+      await writer.set(KEY, value, TTL_MS);
       const found = await reader.get(KEY);
       must(
         found === value,

@@ -6,7 +6,7 @@
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import type { Cache } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { FIVE, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { FIVE, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import type { Place } from "./places.ts";
@@ -80,7 +80,7 @@ async function takeTurns(pick: RandomInt, { caches, pass }: TimedCluster, presen
     let listing = [...listings][pick(step < STEPS ? LISTINGS_MAX : listings.size)];
     if (listing === undefined) {
       const place = pick(3) === 0 ? oneOf(pick, places) : usual;
-      await place.at(oneOf(pick, caches)).set(`new ${step}`, 1, LIFE_MS);
+      await place.at(oneOf(pick, caches)).set(`new ${step}`, 1, TTL_MS);
       present.get(place)?.push(`new ${step}`);
       listing = {
         cache: oneOf(pick, caches),

@@ -6,7 +6,7 @@ import type { Cache } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
 import { hasRecord, named } from "../harness/node-states.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
@@ -27,11 +27,11 @@ export function checkRivalLoads(pick: RandomInt): Promise<string | null> {
     function begin(cache: Cache, key: string): () => Promise<unknown> {
       let give = (): void => {};
       const given = new Promise<string>((resolve) => (give = () => resolve(`from ${cache.self}`)));
-      const loading = endOf(load(pick(6), cache, key, () => given, { ttlMs: LIFE_MS }));
+      const loading = endOf(load(pick(6), cache, key, () => given, { ttlMs: TTL_MS }));
       return () => (give(), Promise.all([loading, pass(1)]));
     }
 
-    for (let left = 1 + pick(WRITES_MAX); left > 0; left--) await caches[0].set(OTHER, left, LIFE_MS);
+    for (let left = 1 + pick(WRITES_MAX); left > 0; left--) await caches[0].set(OTHER, left, TTL_MS);
     await caches[0].delete(OTHER);
     await pass(1);
     const countHolders = (): number => caches.filter((cache) => hasRecord(cache, OTHER)).length;
@@ -53,7 +53,7 @@ export function checkRivalLoads(pick: RandomInt): Promise<string | null> {
     if (pick(4) > 0) await ends.shift()?.();
     const writer = pick(2) === 0 ? named(caches, GUEST) : oneOf(pick, caches);
     const value = oneOf(pick, ["written", undefined]);
-    await (value === undefined ? writer.delete(key) : writer.set(key, value, LIFE_MS));
+    await (value === undefined ? writer.delete(key) : writer.set(key, value, TTL_MS));
     for (const end of ends) {
       await end();
       const found = await oneOf(pick, caches).get<string>(key);

@@ -7,7 +7,7 @@ import type { Cache } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
 import { suspects } from "../harness/node-states.ts";
-import { FIVE, keysOf, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { FIVE, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
@@ -66,7 +66,7 @@ async function drawCalls(pick: RandomInt, { caches }: TimedCluster, cache: Cache
   const places = [NO_NAMESPACE, await drawNamespace(pick, caches), await drawNamespace(pick, caches)];
   const calls = keysOf(16).map(async (key): Promise<Call> => {
     const [place, tags] = [oneOf(pick, [NO_NAMESPACE, ...places]), pick(2) === 0 ? [`tag ${pick(100)}`] : []];
-    if (tags.length > 0 && pick(2) === 0) await place.at(cache).set(key, key, LIFE_MS, { tags });
+    if (tags.length > 0 && pick(2) === 0) await place.at(cache).set(key, key, TTL_MS, { tags });
     return { key, place, options: { tags, waitForOthersMs: oneOf(pick, [0, 1000, 1000]) } };
   });
   return Promise.all(calls);

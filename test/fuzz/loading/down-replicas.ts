@@ -7,13 +7,13 @@ import { Gate } from "../harness/held-frames.ts";
 import { named } from "../harness/node-states.ts";
 import { FIVE, KEY, PATIENT, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks, ownersAmong } from "../harness/watched-links.ts";
+import { createLinks, replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const SOON_MS = 50;
 
 /** Returns what is wrong, or null. */
-export function checkGoneOwners(pick: RandomInt): Promise<string | null> {
+export function checkGoneReplicas(pick: RandomInt): Promise<string | null> {
   const [gate, links] = [new Gate(), createLinks(1)];
   const options = {
     policy: oneOf(pick, SAFE_POLICIES),
@@ -22,7 +22,7 @@ export function checkGoneOwners(pick: RandomInt): Promise<string | null> {
     connect: (transport: Transport, clock: Clock) => gate.connect(links.connect(transport, clock)),
   };
   return inTimedCluster(pick, options, async ({ caches, network, clock, pass }) => {
-    const gone = shuffled(pick, ownersAmong(FIVE)).slice(pick(2));
+    const gone = shuffled(pick, replicasAmong(FIVE)).slice(pick(2));
     const cache = named(
       caches,
       shuffled(pick, FIVE).find((node) => !gone.includes(node)),

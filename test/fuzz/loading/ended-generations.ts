@@ -5,7 +5,7 @@ import type { Transport } from "../../../src/wire/transport/transport.ts";
 import { createCodec } from "../../../src/wire/codec.ts";
 import { endOf, API_NAMESPACE, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { hearsLate, saysLate } from "../harness/skew.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedOptions } from "../harness/timed-cluster.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -29,13 +29,13 @@ export function checkTagAfterRead(pick: RandomInt): Promise<string | null> {
     const tags = Array.from({ length: 1 + pick(3) }, (_, place) => `tag ${place} ${pick(100)}`);
     const tag = pick(4) === 0 ? "another tag" : oneOf(pick, tags);
     if (pick(2) === 0) await other.deleteTag(tag);
-    const staleMs = pick(2) * LIFE_MS;
+    const staleMs = pick(2) * TTL_MS;
     if (pick(2) === 0) await load(0, part(other), KEY, () => "older", { ttlMs: 1, staleMs, tags });
     await pass(2 * LATE_MS);
     const read = pick(3) === 0 ? undefined : "old";
     let deleting: Promise<unknown> = Promise.resolve();
     const loader = (): string | undefined => ((deleting = endOf(other.deleteTag(tag))), read);
-    const times = { ttlMs: LIFE_MS, negativeTtlMs: LIFE_MS, waitForOthersMs: pick(2) * 10 * LATE_MS };
+    const times = { ttlMs: TTL_MS, negativeTtlMs: TTL_MS, waitForOthersMs: pick(2) * 10 * LATE_MS };
     await load(pick(6), part(slow), KEY, loader, { ...times, tags });
     // A stale value is loaded again in the background.
     await pass(20 * LATE_MS);
@@ -57,7 +57,7 @@ const READS: readonly ((part: KeyedOperations) => Promise<unknown>)[] = [
 export function checkHalfClearing(pick: RandomInt): Promise<string | null> {
   const name = `${API_NAMESPACE} ${pick(100)}`;
   const group = generationKeyOf(name);
-  const owners = createPlacement({ nodes: NODES, replication: 3 }).ownersOf(group);
+  const replicas = createPlacement({ nodes: NODES, replication: 3 }).ownersOf(group);
   let isLost = false;
   const connect = (transport: Transport): Transport => ({
     ...transport,
@@ -67,20 +67,20 @@ export function checkHalfClearing(pick: RandomInt): Promise<string | null> {
     },
   });
   return inTimedCluster(pick, { policy: "quorum", nodes: NODES, connect }, async ({ caches, network }) => {
-    const only = oneOf(pick, owners);
+    const only = oneOf(pick, replicas);
     const clearer = caches[NODES.indexOf(only)] as Cache;
-    const client = caches.find(({ self }) => !owners.includes(self)) as Cache;
+    const client = caches.find(({ self }) => !replicas.includes(self)) as Cache;
     const kept = client.namespace(name);
     const part = (): KeyedOperations => (pick(2) === 0 ? kept : client.namespace(name));
     if (pick(2) === 0) await clearer.namespace(name).clear();
-    await part().set(KEY, "old", LIFE_MS);
+    await part().set(KEY, "old", TTL_MS);
     isLost = true;
     await endOf(clearer.namespace(name).clear({ deadlineMs: LATE_MS }));
-    network.cut([client.self], [owners.find((owner) => owner !== only) as string]);
+    network.cut([client.self], [replicas.find((replica) => replica !== only) as string]);
     await oneOf(pick, READS)(part());
     for (const value of ["new", pick(2) === 0 ? "newer" : undefined]) {
-      await (value === undefined ? part().delete(KEY) : part().set(KEY, value, LIFE_MS));
-      for (const away of [only, oneOf(pick, owners)]) {
+      await (value === undefined ? part().delete(KEY) : part().set(KEY, value, TTL_MS));
+      for (const away of [only, oneOf(pick, replicas)]) {
         network.heal();
         network.cut([client.self], [away]);
         const found = await oneOf(pick, READS)(part());
@@ -106,7 +106,7 @@ export function checkListedTags(pick: RandomInt): Promise<string | null> {
     const [deleted = "", deletedBefore = ""] = tags;
     await other.deleteTag(deletedBefore);
     const tagOf = new Map(KEYS.map((key) => [key, oneOf(pick, tags)]));
-    for (const [key, tag] of tagOf) await part.set(key, 1, LIFE_MS, { tags: [tag] });
+    for (const [key, tag] of tagOf) await part.set(key, 1, TTL_MS, { tags: [tag] });
     await other.deleteTag(deleted);
     await pass(1);
     const there = KEYS.filter((key) => tagOf.get(key) !== deleted);

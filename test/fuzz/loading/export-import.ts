@@ -8,7 +8,7 @@ import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import { type Cache, openCache } from "../../../src/index.ts";
 import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { computerOf } from "../../../sim/cache/adapter/simulated-computer.ts";
-import { LIFE_MS, QUIET } from "../harness/settings.ts";
+import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { type Inhabitant, isLive, LIVE_TAGS, populate, type Population } from "./population.ts";
@@ -62,7 +62,7 @@ async function importInto(
   const own = inhabitants.filter(() => pick(5) === 0);
   for (const each of own) {
     const [part, isSet] = [each.place.at(next), pick(2) === 0];
-    await (isSet ? part.set(each.key, "newer", LIFE_MS) : part.delete(each.key));
+    await (isSet ? part.set(each.key, "newer", TTL_MS) : part.delete(each.key));
     if (isSet) held.set(each, ["hit", "newer"]);
   }
   const isEnded = ({ place, tags }: Inhabitant): boolean =>

@@ -9,7 +9,7 @@ import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { computerOf } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { hasRecord, named } from "../harness/node-states.ts";
-import { KEY, keysOf, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { KEY, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -45,7 +45,7 @@ export function checkTroubledImports(pick: RandomInt): Promise<string | null> {
       await alone(async (old) => {
         await old.setMany(
           [...KEYS, KEY].map((key) => [key, "old"]),
-          LIFE_MS,
+          TTL_MS,
         );
         await old.exportTo(FILE);
       });
@@ -64,8 +64,8 @@ async function importIntoTwin({ pass, alone }: Scene): Promise<void> {
   const begin = (cache: Cache) => Promise.all([cache.namespace("part").clear(), cache.deleteTag("tag")]);
   await alone(async (old) => {
     await begin(old);
-    await old.namespace("part").set(KEY, "old", LIFE_MS);
-    await old.set(KEY, "old", LIFE_MS, { tags: ["tag"] });
+    await old.namespace("part").set(KEY, "old", TTL_MS);
+    await old.set(KEY, "old", TTL_MS, { tags: ["tag"] });
     await old.exportTo(FILE);
   });
   await pass(1);
@@ -89,7 +89,7 @@ async function importCutOff({ caches, network }: Scene): Promise<void> {
 /** Each key is written at another step of the import, and that write stays. */
 async function importBesideWrites({ pick, caches, pass }: Scene): Promise<void> {
   await caches[0].delete(KEY);
-  const writes = KEYS.map((key) => pass(pick(4)).then(() => caches[0].set(key, "new", LIFE_MS)));
+  const writes = KEYS.map((key) => pass(pick(4)).then(() => caches[0].set(key, "new", TTL_MS)));
   const [{ stored, skipped }] = await Promise.all([oneOf(pick, caches).importFrom(FILE), ...writes]);
   const what = "a node imported keys while another one wrote them, and";
   mustBeSame(stored + skipped, KEYS.length + 1, `${what} it stored or skipped`);

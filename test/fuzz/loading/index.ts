@@ -2,7 +2,7 @@ import type { Fuzzer } from "../harness/fuzzer.ts";
 import { checkClearedVersions } from "./cleared-versions.ts";
 import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "./ended-generations.ts";
 import { checkGoneNodes } from "./down-nodes.ts";
-import { checkGoneOwners } from "./down-replicas.ts";
+import { checkGoneReplicas } from "./down-replicas.ts";
 import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "./late-generations.ts";
 import { checkLoadBatches } from "./load-batches.ts";
 import { checkLoadCallers } from "./load-callers.ts";
@@ -41,7 +41,7 @@ export const LOADING_FUZZERS = {
   "cleared-versions": checkClearedVersions,
   "deleted-leftovers": checkDeletedLeftovers,
   "gone-nodes": checkGoneNodes,
-  "gone-owners": checkGoneOwners,
+  "gone-owners": checkGoneReplicas,
   "half-clearing": checkHalfClearing,
   "late-answers": checkLateAnswers,
   "line-costs": checkLineCosts,

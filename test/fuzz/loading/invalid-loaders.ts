@@ -1,7 +1,7 @@
 /** A loader of many keys gives something that is no Map. Each key fails, and none counts as missing in the source. */
 import { LoadError } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { KEY, LIFE_MS } from "../harness/settings.ts";
+import { KEY, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { drawPlace } from "./places.ts";
@@ -14,7 +14,7 @@ export function checkWrongLoaders(pick: RandomInt): Promise<string | null> {
     const part = (await drawPlace(pick, caches)).at(oneOf(pick, caches));
     for (const result of RESULTS) {
       const loader = () => result as Map<string, number>;
-      const end = (await part.getOrLoadMany([KEY], loader, { negativeTtlMs: LIFE_MS })).get(KEY);
+      const end = (await part.getOrLoadMany([KEY], loader, { negativeTtlMs: TTL_MS })).get(KEY);
       must(
         end?.status === "failed" && end.error instanceof LoadError,
         `a loader of many keys gave ${JSON.stringify(result)}, and its key ended with ${JSON.stringify(end)}`,

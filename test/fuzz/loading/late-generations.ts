@@ -8,7 +8,7 @@ import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { computerOf } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { endOf, API_NAMESPACE, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { createVirtualTime } from "../harness/virtual-time.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -42,7 +42,7 @@ export function checkLateAnswers(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, options, async ({ caches: [client, other], pass }) => {
     const name = `${API_NAMESPACE} ${pick(100)}`;
     const part = client.namespace(name);
-    await part.set(KEY, "old", LIFE_MS);
+    await part.set(KEY, "old", TTL_MS);
     isSlow = true;
     const calls = [];
     for (let call = 0; call < CALLS; call++) {
@@ -52,7 +52,7 @@ export function checkLateAnswers(pick: RandomInt): Promise<string | null> {
     isSlow = false;
     await other.namespace(name).clear();
     await pass(LOOK_MS);
-    await part.set(KEY, "new", LIFE_MS);
+    await part.set(KEY, "new", TTL_MS);
     for (let look = 0; look < LOOKS; look++) {
       const found = await part.get(KEY);
       must(found === "new", `a node wrote a key after a clearing, and later read ${String(found)}`);
@@ -71,8 +71,8 @@ export function checkSlowExport(pick: RandomInt): Promise<string | null> {
     const cache = oneOf(pick, caches);
     const name = pick(2) === 0 ? `${API_NAMESPACE} ${pick(100)}` : null;
     const tags = name === null || pick(2) === 0 ? [`tag ${pick(100)}`] : [];
-    const endMs = clock.now().monoMs + LIFE_MS;
-    await (name === null ? cache : cache.namespace(name)).set(KEY, 1, LIFE_MS, { tags });
+    const endMs = clock.now().monoMs + TTL_MS;
+    await (name === null ? cache : cache.namespace(name)).set(KEY, 1, TTL_MS, { tags });
     await pass(LOOK_MS);
     lateMs = 1 + pick(40);
     await cache.exportTo("/values");
@@ -111,7 +111,7 @@ export function checkTwinClearings(pick: RandomInt): Promise<string | null> {
 
   async function moveValue(): Promise<void> {
     await afterClearing(async (cache) => {
-      await partOf(cache).set(KEY, 1, LIFE_MS, { tags: isTag ? ["tag"] : [] });
+      await partOf(cache).set(KEY, 1, TTL_MS, { tags: isTag ? ["tag"] : [] });
       await cache.exportTo("/values");
     });
     await pass(1 + pick(1000));

@@ -7,7 +7,7 @@ import { type Cache, type KeyedOperations, type ManyOptions } from "../../../src
 import { namedKeyOf } from "../../../src/base/key-names.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
-import { keysOf, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
@@ -37,7 +37,7 @@ const CALLS: Readonly<Record<string, ManyCall>> = {
   setMany: (part, keys, options) =>
     part.setMany(
       keys.map((key) => [key, 1]),
-      LIFE_MS,
+      TTL_MS,
       options,
     ),
   getOrLoadMany: (part, keys, options) => part.getOrLoadMany(keys, () => new Map(), options),

@@ -6,7 +6,7 @@
 import { AbortedError, LoadError, UnavailableError } from "../../../src/index.ts";
 import { type End, endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
-import { keysOf, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { drawPlace, type Place } from "./places.ts";
@@ -46,7 +46,7 @@ async function crowd(
 ): Promise<void> {
   const [part, zeroMs] = [place.at(oneOf(pick, caches)), clock.now().monoMs];
   const nowMs = (): number => clock.now().monoMs - zeroMs;
-  const [ttlMs, isDecided] = [oneOf(pick, [2 * BEAT_MS, 5 * BEAT_MS, LIFE_MS]), pick(2) === 0];
+  const [ttlMs, isDecided] = [oneOf(pick, [2 * BEAT_MS, 5 * BEAT_MS, TTL_MS]), pick(2) === 0];
   const options = { ttlMs: isDecided ? () => ttlMs : ttlMs, tags: oneOf(pick, [[], [], ["tag"]]) };
   const loads: Load[] = [];
   async function loader(): Promise<number> {
@@ -69,8 +69,8 @@ async function crowd(
     return { ...end, startMs, endMs: nowMs(), limit, limitMs: limit === "none" ? Infinity : startMs + forMs };
   }
   const calls = await Promise.all(Array.from({ length: CALLERS }, () => call(pick(12))));
-  const life = `${ttlMs} ms${isDecided ? " by a function" : ""}`;
-  const what = `in ${place.text}, values lived ${life}, the loads were ${JSON.stringify(loads)}`;
+  const lifetime = `${ttlMs} ms${isDecided ? " by a function" : ""}`;
+  const what = `in ${place.text}, values lived ${lifetime}, the loads were ${JSON.stringify(loads)}`;
   for (const each of calls) {
     const seen = JSON.stringify({ ...each, error: String(each.error) });
     must(isRight(each, loads, ttlMs), `${what}, and a call was ${seen}`);

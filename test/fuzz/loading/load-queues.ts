@@ -4,7 +4,7 @@ import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
 import { FIVE, KEY, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks, ownersAmong } from "../harness/watched-links.ts";
+import { createLinks, replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const TRIP_MS = 2;
@@ -16,8 +16,8 @@ const ONCE = { waitForOthersMs: 5000, negativeTtlMs: LONG_MS, ttlMs: LONG_MS };
 /** One node loads at a time. If it stores nothing, the next one begins at once. If it stores its result, all others get that. */
 export function checkLoadLines(pick: RandomInt): Promise<string | null> {
   // The state of the first owner of one key.
-  const owner = oneOf(pick, ["there", "there", "suspected", "just gone"] as const);
-  const gone = owner === "there" ? undefined : ownersAmong(FIVE)[0];
+  const replica = oneOf(pick, ["there", "there", "suspected", "just gone"] as const);
+  const gone = replica === "there" ? undefined : replicasAmong(FIVE)[0];
   const policy = oneOf(pick, gone === undefined ? POLICIES : SAFE_POLICIES);
   const options = { policy, nodes: FIVE, timing: NO_REPAIR, connect: createLinks(TRIP_MS / 2).connect };
   return inTimedCluster(pick, options, async (cluster) => {
@@ -25,7 +25,7 @@ export function checkLoadLines(pick: RandomInt): Promise<string | null> {
     const askers = cluster.caches.filter(({ self }) => self !== gone);
     const suspects = (cache: Cache) => cache.getStateSnapshot().nodes.some(({ isSuspected }) => isSuspected);
     await cluster.pass(TRIP_MS);
-    if (owner === "suspected") while (!askers.every(suspects)) await cluster.pass(1000);
+    if (replica === "suspected") while (!askers.every(suspects)) await cluster.pass(1000);
     await Promise.all([KEY, "other"].map((key) => standInLine(pick, cluster, askers, key)));
   });
 }

@@ -6,7 +6,7 @@ import type { Cache, KeyedOperations, LoadOptions } from "../../../src/index.ts"
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { load, lookUpOrLoad } from "../../../sim/cache/workload/api/load-methods.ts";
 import { named } from "../harness/node-states.ts";
-import { LIFE_MS, QUIET } from "../harness/settings.ts";
+import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks, type Links } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
@@ -17,7 +17,7 @@ const RETRY_MS = 400;
 const TIMING = { ...QUIET, retryMs: RETRY_MS, retryMsMax: RETRY_MS };
 /** All messages before or after a load take less. */
 const SOON_MS = 25;
-const PATIENT = { waitForOthersMs: 4000, ttlMs: LIFE_MS };
+const PATIENT = { waitForOthersMs: 4000, ttlMs: TTL_MS };
 /** What becomes of a value that another node waits for. */
 const FATES = ["stored", "deleted", "untagged"] as const;
 
@@ -109,7 +109,7 @@ async function findValue({ pick, caches, pass, place }: Scene, fate: Fate): Prom
 
 /** A refresh that has waited for its turn ends the stale value, also if the source has none any more. */
 async function refreshInLine({ pick, caches, pass, place }: Scene): Promise<void> {
-  const [key, options] = ["stale", { ...PATIENT, ttlMs: 1, staleMs: LIFE_MS }];
+  const [key, options] = ["stale", { ...PATIENT, ttlMs: 1, staleMs: TTL_MS }];
   const ask = (value: string | undefined) =>
     load(pick(6), place.at(oneOf(pick, caches)), key, () => value, options);
   await ask("old");
@@ -143,12 +143,12 @@ async function loseMessages(scene: Scene): Promise<void> {
 /** The node that was loading has started again, so nobody is loading. */
 async function restartInTurn(scene: Scene): Promise<void> {
   const { pick, caches, clock, pass, place, network, restart } = scene;
-  void failAfter(scene, named(caches, GUEST), "restarted", LIFE_MS);
+  void failAfter(scene, named(caches, GUEST), "restarted", TTL_MS);
   await pass(SOON_MS);
   network.cut([GUEST], WITH_GUEST.members);
   const [back] = await restart([GUEST]);
   network.heal();
-  await place.at(back as Cache).get("restarted", { deadlineMs: LIFE_MS });
+  await place.at(back as Cache).get("restarted", { deadlineMs: TTL_MS });
   await pass(RETRY_MS);
   const [startMs, next] = [clock.now().monoMs, named(caches, oneOf(pick, WITH_GUEST.members))];
   const nextMs = await failAfter(scene, next, "restarted", 1);

@@ -4,7 +4,7 @@ import { isGenerationKey } from "../../../src/base/key-names.ts";
 import type { Message } from "../../../src/base/messages.ts";
 import { Gate } from "../harness/held-frames.ts";
 import { named } from "../harness/node-states.ts";
-import { LIFE_MS, QUIET } from "../harness/settings.ts";
+import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { drawNamespace, GUEST, type NamedPlace, WITH_GUEST } from "./places.ts";
@@ -34,7 +34,7 @@ export function withLostQuestions(
   return inTimedCluster(pick, options, async (cluster) => {
     const place = await drawNamespace(pick, cluster.caches);
     const part = place.at(named(cluster.caches, GUEST));
-    await part.set("first", 1, LIFE_MS);
+    await part.set("first", 1, TTL_MS);
     await part.get("first");
     await work({ ...cluster, pick, place, part, lose });
   });

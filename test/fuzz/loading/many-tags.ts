@@ -1,7 +1,7 @@
 /** A value has up to 16 tags, with any names. Each of them deletes it, and no other tag does. */
 import type { Cache } from "../../../src/index.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
-import { keysOf, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { drawPlace } from "./places.ts";
@@ -28,7 +28,7 @@ export function checkManyTags(pick: RandomInt): Promise<string | null> {
         const part = place.at(any());
         return isLoaded
           ? load(pick(6), part, key, () => key, { tags })
-          : part.set(key, key, LIFE_MS, { tags });
+          : part.set(key, key, TTL_MS, { tags });
       });
       await Promise.all(writes);
       await any().deleteTag(tag);

@@ -1,7 +1,7 @@
 /** Every call for keys, in one form. A call for many keys throws what its first key has failed with. */
 import type { KeyedOperations, OperationOptions } from "../../../src/index.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 
 export type PartCall = (part: KeyedOperations, key: string, options?: OperationOptions) => Promise<unknown>;
 type Calls = Readonly<Record<string, PartCall>>;
@@ -33,25 +33,25 @@ export const LOADS: Calls = {
 
 /** Each leaves the number 1 where there was no value. */
 const SETS: Calls = {
-  set: (part, key, options) => part.set(key, 1, LIFE_MS, options),
-  "set with a tag": (part, key, options) => part.set(key, 1, LIFE_MS, { ...options, tags: [key] }),
-  setMany: async (part, key, options) => firstOf(await part.setMany([[key, 1]], LIFE_MS, options)),
+  set: (part, key, options) => part.set(key, 1, TTL_MS, options),
+  "set with a tag": (part, key, options) => part.set(key, 1, TTL_MS, { ...options, tags: [key] }),
+  setMany: async (part, key, options) => firstOf(await part.setMany([[key, 1]], TTL_MS, options)),
 };
 
 const SWAPS: Calls = {
-  compareAndSet: (part, key, options) => part.compareAndSet(key, null, 1, LIFE_MS, options),
+  compareAndSet: (part, key, options) => part.compareAndSet(key, null, 1, TTL_MS, options),
 };
 
 const UPDATES: Calls = {
-  increment: (part, key, options) => part.increment(key, 1, LIFE_MS, options),
-  update: (part, key, options) => part.update(key, () => 1, LIFE_MS, options),
+  increment: (part, key, options) => part.increment(key, 1, TTL_MS, options),
+  update: (part, key, options) => part.update(key, () => 1, TTL_MS, options),
   updateEntry: (part, key, options) =>
-    part.updateEntry(key, () => ({ next: { value: 1, ttlMs: LIFE_MS }, result: undefined }), options),
+    part.updateEntry(key, () => ({ next: { value: 1, ttlMs: TTL_MS }, result: undefined }), options),
 };
 
 export const OTHER_WRITES: Calls = {
   delete: (part, key, options) => part.delete(key, options),
-  touch: (part, key, options) => part.touch(key, LIFE_MS, options),
+  touch: (part, key, options) => part.touch(key, TTL_MS, options),
 };
 
 /** All ways to store a value that the policy has. */

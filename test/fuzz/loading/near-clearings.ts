@@ -5,7 +5,7 @@
 import type { Namespace } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
-import { KEY, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks, type Links } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
@@ -46,7 +46,7 @@ export function checkNearClearings(pick: RandomInt): Promise<string | null> {
 }
 
 async function keepCopy({ pick, caches, pass, links, place, part }: Scene): Promise<void> {
-  await place.at(caches[0]).set(KEY, "old", LIFE_MS);
+  await place.at(caches[0]).set(KEY, "old", TTL_MS);
   await pass(SETTLE_MS);
   const { version } = await part.read(KEY);
   await pass(SETTLE_MS);
@@ -104,13 +104,13 @@ async function writeAfterClearing({ caches, policy, place, part }: Scene): Promi
       ["deleted", 1],
       ["touched", 1],
     ],
-    LIFE_MS,
+    TTL_MS,
   );
   const stores = Object.entries(storesOf(policy)).map(async ([name, store]) => {
     await store(part, name);
     must((await other.read(name)).value === 1, `${what} ${name} was lost`);
   });
-  const [isTouched] = await Promise.all([part.touch("touched", LIFE_MS), part.delete("deleted"), ...stores]);
+  const [isTouched] = await Promise.all([part.touch("touched", TTL_MS), part.delete("deleted"), ...stores]);
   must(isTouched, `${what} touch found no value`);
   must((await other.read("deleted")).value === undefined, `${what} delete was lost`);
 }

@@ -2,7 +2,7 @@
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
 import { named } from "../harness/node-states.ts";
-import { KEY, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { drawNamespace, GUEST, WITH_GUEST } from "./places.ts";
@@ -24,7 +24,7 @@ export function checkOvertakenQuestions(pick: RandomInt): Promise<string | null>
     const place = await drawNamespace(pick, caches);
     const guest = named(caches, GUEST);
     const part = place.at(guest);
-    await part.set(KEY, "cleared", LIFE_MS);
+    await part.set(KEY, "cleared", TTL_MS);
     await pass(2 * STALE_MS);
     gate.rule = (_from, to) => to === GUEST;
     const earlier = endOf<unknown>(pick(2) === 0 ? part.get(KEY) : part.getMany([KEY]));

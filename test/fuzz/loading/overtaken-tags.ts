@@ -2,7 +2,7 @@
 import type { Cache, KeyedOperations } from "../../../src/index.ts";
 import { API_NAMESPACE, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { hearsLate, saysLate } from "../harness/skew.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedOptions } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -49,9 +49,9 @@ const READS: readonly ((part: KeyedOperations, key: string) => Promise<unknown>)
 /** A program replaces a value, and then deletes the old one's tag. A read always finds a value. Returns what is wrong, or null. */
 export function checkReplacedTags(pick: RandomInt): Promise<string | null> {
   return inEachGap(pick, POLICIES, async ({ slow, fast, cache, key, wait }) => {
-    await fast.set(key, "old", LIFE_MS, { tags: [key] });
+    await fast.set(key, "old", TTL_MS, { tags: [key] });
     const replacing = wait()
-      .then(() => fast.set(key, "new", LIFE_MS, { tags: oneOf(pick, [[], ["another tag"]]) }))
+      .then(() => fast.set(key, "new", TTL_MS, { tags: oneOf(pick, [[], ["another tag"]]) }))
       .then(() => cache.deleteTag(key));
     const [found] = await Promise.all([oneOf(pick, READS)(slow, key), replacing]);
     must(
@@ -64,9 +64,9 @@ export function checkReplacedTags(pick: RandomInt): Promise<string | null> {
 /** A count meets a value whose tag was deleted, and another node writes a new one with that tag. Returns what is wrong, or null. */
 export function checkRetaggedCounts(pick: RandomInt): Promise<string | null> {
   return inEachGap(pick, ["paxos"], async ({ slow, fast, cache, key, wait }) => {
-    await fast.set(key, 10, LIFE_MS, { tags: [key] });
+    await fast.set(key, 10, TTL_MS, { tags: [key] });
     await cache.deleteTag(key);
-    const writing = wait().then(() => fast.set(key, 100, LIFE_MS, { tags: [key] }));
+    const writing = wait().then(() => fast.set(key, 100, TTL_MS, { tags: [key] }));
     const [sum] = await Promise.all([slow.increment(key), writing]);
     const found = await fast.get<number>(key);
     const isRight = sum === 1 ? found === 100 : sum === 101 && found === 101;
@@ -80,21 +80,21 @@ export function checkRetaggedCounts(pick: RandomInt): Promise<string | null> {
 /** Two nodes expect no value where a tag was deleted. Exactly one of them writes. Returns what is wrong, or null. */
 export function checkTakenLeftovers(pick: RandomInt): Promise<string | null> {
   return inEachGap(pick, ["paxos", "async-primary"], async ({ slow, fast, cache, key, wait }) => {
-    await fast.set(key, "old", LIFE_MS, { tags: [key] });
+    await fast.set(key, "old", TTL_MS, { tags: [key] });
     await cache.deleteTag(key);
     const taking = wait().then(() => fast.compareAndSet(key, null, "fast"));
     const swaps = await Promise.all([slow.compareAndSet(key, null, "slow"), taking]);
     const found = await fast.get(key);
-    const told = swaps.map((swap) => (swap.isSet ? "set" : String(swap.value))).join();
-    const isRight = told === (found === "slow" ? "set,slow" : "fast,set");
-    must(isRight, `two nodes expected no value and heard ${told}, and the key had ${String(found)}`);
+    const reported = swaps.map((swap) => (swap.isSet ? "set" : String(swap.value))).join();
+    const isRight = reported === (found === "slow" ? "set,slow" : "fast,set");
+    must(isRight, `two nodes expected no value and heard ${reported}, and the key had ${String(found)}`);
   });
 }
 
 /** A node expects no value where a tag was deleted, and another one deletes the key too. Returns what is wrong, or null. */
 export function checkDeletedLeftovers(pick: RandomInt): Promise<string | null> {
   return inEachGap(pick, ["paxos", "async-primary"], async ({ slow, fast, cache, key, wait }) => {
-    await fast.set(key, "old", LIFE_MS, { tags: [key] });
+    await fast.set(key, "old", TTL_MS, { tags: [key] });
     await cache.deleteTag(key);
     const deleting = wait().then(() => fast.delete(key));
     const [{ isSet }] = await Promise.all([slow.compareAndSet(key, null, "new"), deleting]);

@@ -1,6 +1,6 @@
 /** Keys in several namespaces, of which each has come to another state. */
 import type { Cache } from "../../../src/index.ts";
-import { keysOf, LIFE_MS } from "../harness/settings.ts";
+import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { namespaceOf, NO_NAMESPACE, type Place } from "./places.ts";
@@ -49,14 +49,14 @@ export async function populate(
 ): Promise<Population> {
   const [cleared, any] = [namespaceOf("part"), (): Cache => oneOf(pick, caches)];
   const places = [NO_NAMESPACE, cleared, namespaceOf("part two")];
-  await cleared.at(any()).set("cleared", 1, LIFE_MS);
+  await cleared.at(any()).set("cleared", 1, TTL_MS);
   await Promise.all([cleared.at(any()).clear(), any().deleteTag("used tag")]);
   await pass(1);
   const inhabitants = places.flatMap((place) =>
     keysOf(keysEach).map((key): Inhabitant => {
       const fate = oneOf(pick, FATES);
       const tags = [...LIVE_TAGS.filter(() => pick(3) === 0), ...(fate === "untagged" ? [DELETED_TAG] : [])];
-      const freshUntilMs = fate === "endless" ? Infinity : clock.now().monoMs + LIFE_MS;
+      const freshUntilMs = fate === "endless" ? Infinity : clock.now().monoMs + TTL_MS;
       return { place, key, value: `${key} in ${place.text}`, fate, tags, freshUntilMs };
     }),
   );
@@ -68,9 +68,9 @@ export async function populate(
 
 async function settle(cache: Cache, { place, key, value, fate, tags }: Inhabitant): Promise<void> {
   const part = place.at(cache);
-  const ttlMs = fate === "endless" ? Infinity : fate === "stale" || fate === "expired" ? SHORT_MS : LIFE_MS;
+  const ttlMs = fate === "endless" ? Infinity : fate === "stale" || fate === "expired" ? SHORT_MS : TTL_MS;
   if (fate === "loaded" || fate === "stale" || fate === "negative") {
-    const options = { ttlMs, staleMs: LIFE_MS, negativeTtlMs: LIFE_MS, tags };
+    const options = { ttlMs, staleMs: TTL_MS, negativeTtlMs: TTL_MS, tags };
     await part.getOrLoad(key, () => (fate === "negative" ? undefined : value), options);
   } else await part.set(key, value, ttlMs, { tags });
   if (fate === "deleted") await part.delete(key);

@@ -2,7 +2,7 @@
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
 import { named } from "../harness/node-states.ts";
-import { KEY, LIFE_MS } from "../harness/settings.ts";
+import { KEY, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { TIMING } from "./lost-generation-reads.ts";
@@ -24,7 +24,7 @@ export function checkSecondCallers(pick: RandomInt): Promise<string | null> {
     const cutOff = (): void => network.cut([GUEST], WITH_GUEST.members);
     const events: readonly [name: string, happen: (key: string) => Promise<unknown>, gets: string][] = [
       ["a read", (key) => part.get(key), "first"],
-      ["a touch", (key) => part.touch(key, LIFE_MS), "first"],
+      ["a touch", (key) => part.touch(key, TTL_MS), "first"],
       ["a delete", remove, "second"],
       ["a delete and a cut", (key) => remove(key).then(cutOff), "second"],
     ];

@@ -6,7 +6,7 @@ import { type Cache, type Loaded, StoppedError } from "../../../src/index.ts";
 import { type End, endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { load, lookUpOrLoad } from "../../../sim/cache/workload/api/load-methods.ts";
 import { named } from "../harness/node-states.ts";
-import { LIFE_MS, QUIET } from "../harness/settings.ts";
+import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -28,7 +28,7 @@ interface Scene extends TimedCluster {
 
 /** Returns what is wrong, or null. */
 export function checkSharedEnds(pick: RandomInt): Promise<string | null> {
-  const timing = { ...QUIET, deadlineMs: DEADLINE_MS, expiryMs: LIFE_MS };
+  const timing = { ...QUIET, deadlineMs: DEADLINE_MS, expiryMs: TTL_MS };
   const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing, connect: createLinks(3).connect };
   return inTimedCluster(pick, options, async (cluster) => {
     const scene = {
@@ -49,9 +49,9 @@ export function checkSharedEnds(pick: RandomInt): Promise<string | null> {
 /** Callers come one after the other while the first one's loader runs. */
 function share({ pick, pass, place, guest }: Scene, key: string, tookMs: number): Promise<End<Loaded>[]> {
   const options = {
-    ttlMs: LIFE_MS,
+    ttlMs: TTL_MS,
     loadMs: tookMs + 1,
-    pauseMs: LIFE_MS,
+    pauseMs: TTL_MS,
     waitForOthersMs: pick(2) * DEADLINE_MS,
   };
   const loader = (): Promise<unknown> => pass(tookMs).then(() => VALUE);
@@ -84,7 +84,7 @@ async function shareTooLate({ pick, pass, place, guest }: Scene, old: string | u
   const ttlMs = old === undefined ? DEADLINE_MS / 4 : 0;
   const options = {
     ttlMs: pick(2) === 0 ? ttlMs : () => ttlMs,
-    negativeTtlMs: old === undefined ? ttlMs : LIFE_MS,
+    negativeTtlMs: old === undefined ? ttlMs : TTL_MS,
   };
   const [first, late] = await Promise.all([
     load(pick(6), part, key, () => pass(SLOW_MS).then(() => old), options),
@@ -105,7 +105,7 @@ async function failToStore(scene: Scene): Promise<void> {
   void pass(SLOW_MS / 2).then(() => network.cut([GUEST], WITH_GUEST.members));
   requireLoaded(await share(scene, "not stored", SLOW_MS), false, what);
   mustBeSame(errorsNow() - before, 1, `${what} its errors of loads grew by`);
-  const next = await load(pick(6), place.at(guest), "not stored", () => "next", { pauseMs: LIFE_MS });
+  const next = await load(pick(6), place.at(guest), "not stored", () => "next", { pauseMs: TTL_MS });
   mustBeSame(next, "next", `${what} the next call gave`);
 }
 

@@ -5,7 +5,7 @@
 import { type Cache, UnavailableError } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { suspects } from "../harness/node-states.ts";
-import { FIVE, keysOf, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { FIVE, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { mustBeSame } from "./same.ts";
@@ -21,7 +21,7 @@ export function checkSilentListings(pick: RandomInt): Promise<string | null> {
     const [cache, ...others] = shuffled(pick, caches) as [Cache, ...Cache[]];
     await cache.setMany(
       KEYS.map((key) => [key, 1]),
-      LIFE_MS,
+      TTL_MS,
     );
     await pass(1);
     const silent: string[] = [];

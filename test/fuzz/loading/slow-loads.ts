@@ -5,7 +5,7 @@
 import type { Cache, KeyedOperations, LoadOptions } from "../../../src/index.ts";
 import { endOf, API_NAMESPACE } from "../../../sim/cache/workload/api/api-call.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -41,7 +41,7 @@ async function deleteWhileLoading(
   const any = (): KeyedOperations => partOf(caches[pick(caches.length)] as Cache);
   const [loading, deleting] = [any(), any()];
   for (let place = 0; place < BALLAST; place++) {
-    await caches[0].set(`ballast ${place}`, "b".repeat(BALLAST_LENGTH), LIFE_MS);
+    await caches[0].set(`ballast ${place}`, "b".repeat(BALLAST_LENGTH), TTL_MS);
   }
 
   /** It begins before the slow one, or after it, and ends in one of three ways. */
@@ -53,7 +53,7 @@ async function deleteWhileLoading(
       return end === 1 ? undefined : place;
     };
     await pass(afterMs);
-    await endOf(load(way, loading, `other ${place}`, loader, { ttlMs: evicts ? 0 : LIFE_MS }));
+    await endOf(load(way, loading, `other ${place}`, loader, { ttlMs: evicts ? 0 : TTL_MS }));
   }
   const others = Array.from({ length: pick(OTHERS_MAX + 1) }, (_, place) => loadOther(place));
   await pass(pick(2 * ROUND_MS));
@@ -62,7 +62,7 @@ async function deleteWhileLoading(
   const given = new Promise<string>((resolve) => (source.give = () => resolve("outdated")));
   // Its caller may give up, and the load goes on.
   const ways: readonly LoadOptions[] = [{}, { deadlineMs: 3 * ROUND_MS }, { waitForOthersMs: ROUND_MS }];
-  const options = { ttlMs: LIFE_MS, ...ways[pick(ways.length)] };
+  const options = { ttlMs: TTL_MS, ...ways[pick(ways.length)] };
   const asking = endOf(load(pick(6), loading, KEY, () => (source.calls++, given), options));
   if (!(await within(PATIENCE_MS, () => source.calls > 0)))
     return "nobody called the loader of a missing key";

@@ -3,7 +3,7 @@ import { isGenerationKey } from "../../../src/base/key-names.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
 import { Gate } from "../harness/held-frames.ts";
-import { KEY, LIFE_MS } from "../harness/settings.ts";
+import { KEY, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -28,8 +28,8 @@ export function checkUnknownTags(pick: RandomInt): Promise<string | null> {
     gate.rule = (_from, _to, message) => "key" in message && isGenerationKey(message.key);
     const { error } = await endOf<unknown>(
       isLoaded
-        ? load(pick(6), cache, KEY, loader, { ttlMs: LIFE_MS, tags })
-        : cache.set(KEY, "old", LIFE_MS, { tags }),
+        ? load(pick(6), cache, KEY, loader, { ttlMs: TTL_MS, tags })
+        : cache.set(KEY, "old", TTL_MS, { tags }),
     );
     const { writeErrors } = cache.getStats();
     must(

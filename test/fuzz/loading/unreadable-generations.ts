@@ -6,7 +6,7 @@ import { LoadError, type Namespace, UnavailableError } from "../../../src/index.
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { load, lookUpOrLoad } from "../../../sim/cache/workload/api/load-methods.ts";
 import { named } from "../harness/node-states.ts";
-import { KEY, keysOf, LIFE_MS } from "../harness/settings.ts";
+import { KEY, keysOf, TTL_MS } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { type Scene, TIMING, withLostQuestions } from "./lost-generation-reads.ts";
 import { GUEST, WITH_GUEST } from "./places.ts";
@@ -28,7 +28,7 @@ export function checkUnheardGenerations(pick: RandomInt): Promise<string | null>
 /** The node can still read the keys of the generation that it knows. It must not. Returns what is wrong, or null. */
 export function checkUnheardClearing(pick: RandomInt): Promise<string | null> {
   return withLostQuestions(pick, async ({ caches, place, part, lose }) => {
-    await part.set(KEY, "cleared", LIFE_MS);
+    await part.set(KEY, "cleared", TTL_MS);
     lose(true);
     await place.at(caches[0]).clear();
     const calls: Readonly<Record<string, () => Promise<unknown>>> = {
@@ -51,9 +51,9 @@ export function checkUnheardClearing(pick: RandomInt): Promise<string | null> {
 async function loadBlindly({ pick, caches, clock, place, part, lose }: Scene): Promise<void> {
   const what = `a node could not ask whether ${place.text} was cleared, and`;
   const options = {
-    ttlMs: oneOf(pick, [LIFE_MS, () => LIFE_MS]),
-    negativeTtlMs: LIFE_MS,
-    staleMs: pick(2) * LIFE_MS,
+    ttlMs: oneOf(pick, [TTL_MS, () => TTL_MS]),
+    negativeTtlMs: TTL_MS,
+    staleMs: pick(2) * TTL_MS,
     deadlineMs: oneOf(pick, [undefined, 20 * TIMING.deadlineMs]),
   };
   lose(true);
@@ -131,7 +131,7 @@ async function doubtTags(
 async function pauseBlindly({ pick, caches, pass, network, place, part }: Scene): Promise<void> {
   const parts = [part, named(caches, GUEST)];
   const ask = (key: string, loader: () => unknown) =>
-    Promise.all(parts.map((each) => endOf(load(pick(6), each, key, loader, { pauseMs: LIFE_MS }))));
+    Promise.all(parts.map((each) => endOf(load(pick(6), each, key, loader, { pauseMs: TTL_MS }))));
   const fail = (): Promise<never> => Promise.reject(new Error("the source is down"));
   const cutOff = (): void => network.cut([GUEST], WITH_GUEST.members);
   if (pick(2) === 0) cutOff();

@@ -5,7 +5,7 @@
 import { InvalidArgumentError, type KeyedOperations } from "../../../src/index.ts";
 import { type End, endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
-import { keysOf, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { drawPlace } from "./places.ts";
@@ -24,17 +24,17 @@ interface Runner {
   readonly keys: readonly string[];
   readonly waits: Wait[];
   /** Null ends it. */
-  tell: (task: (() => void) | null) => void;
+  notify: (task: (() => void) | null) => void;
 }
 
 class Loaders {
   readonly running = new Set<Runner>();
 
   readonly run = async (keys: readonly string[]): Promise<Map<string, string>> => {
-    const runner: Runner = { keys, waits: [], tell: () => {} };
+    const runner: Runner = { keys, waits: [], notify: () => {} };
     this.running.add(runner);
     for (;;) {
-      const task = await new Promise<(() => void) | null>((resolve) => (runner.tell = resolve));
+      const task = await new Promise<(() => void) | null>((resolve) => (runner.notify = resolve));
       if (task === null) break;
       task();
     }
@@ -78,14 +78,14 @@ export function checkWaitingLoaders(pick: RandomInt): Promise<string | null> {
       else await oneOf(pick, [ask, ask, ask, ask, ask, giveUp, giveUp, finish])(scene, runner);
       await pass(1);
     }
-    for (const runner of loaders.running) runner.tell(null);
+    for (const runner of loaders.running) runner.notify(null);
   });
 }
 
 function begin({ pick, part, loaders, trail }: Scene): void {
   const keys = shuffled(pick, KEYS).slice(0, 1 + pick(2));
   trail.push(`the program asks for ${keys.join("+")}`);
-  void endOf(part.getOrLoadMany(keys, loaders.run, { ttlMs: LIFE_MS }));
+  void endOf(part.getOrLoadMany(keys, loaders.run, { ttlMs: TTL_MS }));
 }
 
 async function giveUp({ pick, trail }: Scene, runner: Runner): Promise<void> {
@@ -98,7 +98,7 @@ async function giveUp({ pick, trail }: Scene, runner: Runner): Promise<void> {
 /** Its keys are deleted, so that they are loaded again. */
 async function finish({ pass, part, trail }: Scene, runner: Runner): Promise<void> {
   trail.push(`${runner.keys.join("+")} ends`);
-  runner.tell(null);
+  runner.notify(null);
   await pass(1);
   await Promise.all(runner.keys.map((key) => part.delete(key)));
 }
@@ -110,8 +110,8 @@ async function ask({ pick, pass, part, loaders, trail }: Scene, runner: Runner):
   trail.push(`${runner.keys.join("+")} asks for ${key}`);
   runner.waits.push(wait);
   const loader = async (): Promise<string | undefined> => (await loaders.run([key])).get(key);
-  const options = { ttlMs: LIFE_MS, signal: giving.signal };
-  runner.tell(() => void endOf(load(pick(6), part, key, loader, options)).then((end) => (wait.end = end)));
+  const options = { ttlMs: TTL_MS, signal: giving.signal };
+  runner.notify(() => void endOf(load(pick(6), part, key, loader, options)).then((end) => (wait.end = end)));
   await pass(1);
   const error = wait.end?.error;
   const isRight = isCircle

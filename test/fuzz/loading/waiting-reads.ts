@@ -3,7 +3,7 @@
  * and counts once.
  */
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { type Scene, withLostQuestions } from "./lost-generation-reads.ts";
 import { LOADS, READS } from "./namespace-calls.ts";
@@ -23,9 +23,9 @@ export function checkWaitingReads(pick: RandomInt): Promise<string | null> {
 async function readLate(scene: Scene, fate: (typeof FATES)[number]): Promise<void> {
   const { pick, caches, clock, pass, place, part, lose } = scene;
   const [key, writer] = [`it ${fate}`, place.at(caches[0])];
-  const lifeMs = fate === "lasts" ? LIFE_MS : 10 + pick(LOST_MS - 10);
-  let endMs = clock.now().monoMs + lifeMs;
-  await writer.set(key, oneOf(pick, [null, "old"]), lifeMs);
+  const ttlMs = fate === "lasts" ? TTL_MS : 10 + pick(LOST_MS - 10);
+  let endMs = clock.now().monoMs + ttlMs;
+  await writer.set(key, oneOf(pick, [null, "old"]), ttlMs);
   const before = part.getStats();
   const what = `a read in ${place.text} found a value that ${fate} while the read waits, and`;
   lose(true);
@@ -35,16 +35,16 @@ async function readLate(scene: Scene, fate: (typeof FATES)[number]): Promise<voi
     must(isRight, `${what} ${name} gave ${String(found)}`);
   });
   const times = [part.remainingMs(key), part.read(key).then(({ remainingMs }) => remainingMs)].map(
-    async (told) => {
-      const toldMs = (await told) ?? 0;
-      mustBeSame(toldMs, Math.max(0, endMs - clock.now().monoMs), `${what} the time that it had left was`);
+    async (reported) => {
+      const reportedMs = (await reported) ?? 0;
+      mustBeSame(reportedMs, Math.max(0, endMs - clock.now().monoMs), `${what} the time that it had left was`);
     },
   );
   async function meanwhile(): Promise<void> {
     await pass(5);
     if (fate === "is replaced") {
-      endMs = clock.now().monoMs + LIFE_MS;
-      await writer.set(key, "new", LIFE_MS);
+      endMs = clock.now().monoMs + TTL_MS;
+      await writer.set(key, "new", TTL_MS);
     }
     await pass(LOST_MS - 5);
     lose(false);

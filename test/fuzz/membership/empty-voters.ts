@@ -22,15 +22,15 @@ export function checkRareWrite(pick: RandomInt): Promise<string | null> {
   const replication = oneOf(pick, [3, 3, 5]);
   const members = others.slice(replication === 3 ? pick(2) : 0);
   const [gate, key] = [new Gate(), `key ${pick(1000)}`];
-  const owners = shuffled(pick, createPlacement({ nodes: members, replication }).ownersOf(key));
-  const holders = owners.slice(0, majorityOf(replication));
+  const replicas = shuffled(pick, createPlacement({ nodes: members, replication }).ownersOf(key));
+  const holders = replicas.slice(0, majorityOf(replication));
   const away = [...holders];
   const forgetful = away.splice(0, replication === 5 && pick(3) > 0 ? 2 : 1);
   const policy = oneOf(pick, SAFE_POLICIES);
   const options = { nodes: [...members, added], members, replication, policy, connect: gate.connect };
   return inTimedCluster(pick, options, async (cluster) => {
     const { caches, network, pass, restart } = cluster;
-    const [writer, reader] = [named(caches, forgetful[0]), named(caches, owners.at(-1))];
+    const [writer, reader] = [named(caches, forgetful[0]), named(caches, replicas.at(-1))];
     await writer.set(key, "old");
     gate.rule = (_from, to, message) =>
       message.type === "pull-reply" || (!holders.includes(to) && carries(message, "new"));

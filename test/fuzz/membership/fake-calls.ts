@@ -5,7 +5,7 @@ import type { PendingCall, Rpc } from "../../../src/wire/transport/rpc.ts";
 import type { KnownIncarnation, Message, PullReply } from "../../../src/base/messages.ts";
 
 /** The incarnation of the node. */
-export const OWN_LIFE = 2;
+export const OWN_INCARNATION = 2;
 
 export interface FakeCalls {
   readonly rpc: Rpc;
@@ -15,18 +15,18 @@ export interface FakeCalls {
 
 interface Listeners {
   readonly onSent: (to: string, message: Message) => void;
-  readonly onToldLives?: (to: string) => void;
+  readonly onIncarnationsSent?: (to: string) => void;
 }
 
-export function playCalls({ onSent, onToldLives = () => {} }: Listeners): FakeCalls {
+export function playCalls({ onSent, onIncarnationsSent = () => {} }: Listeners): FakeCalls {
   const pending = new Map<number, PendingCall>();
   let lastRequest = 0;
   const rpc = {
-    incarnation: OWN_LIFE,
+    incarnation: OWN_INCARNATION,
     nextRequest: () => ++lastRequest,
     encode: (message: Message) => ({ message }),
     send: (to: string, { message }: { readonly message: Message }) => onSent(to, message),
-    tellLives: onToldLives,
+    tellLives: onIncarnationsSent,
     expect: (request: number, call: PendingCall) => pending.set(request, call),
     forget: (request: number) => pending.delete(request),
   };
@@ -36,5 +36,5 @@ export function playCalls({ onSent, onToldLives = () => {} }: Listeners): FakeCa
 /** What a member answers to a roll call. */
 export function replyOf(standing: Standing, known: readonly KnownIncarnation[], request: number): PullReply {
   const nothing = { records: [], coveredTo: null, votes: NO_VOTES };
-  return { type: "pull-reply", request, requester: OWN_LIFE, ...standing, known, ...nothing };
+  return { type: "pull-reply", request, requester: OWN_INCARNATION, ...standing, known, ...nothing };
 }

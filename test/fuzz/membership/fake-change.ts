@@ -17,7 +17,7 @@ import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import type { RandomInt } from "../harness/random.ts";
 import { createParts, give, idsOf, type MemberParts, membersNamed } from "./member-parts.ts";
-import { OWN_LIFE, playCalls, type FakeCalls, replyOf } from "./fake-calls.ts";
+import { OWN_INCARNATION, playCalls, type FakeCalls, replyOf } from "./fake-calls.ts";
 
 export const STEP_MS = 10;
 export const RETRIES = { retryMs: 20, retryMsMax: 60 };
@@ -67,9 +67,9 @@ export class FakeChange {
     const { self, from, habits } = cast;
     const peers = Object.keys(habits).filter((node) => node !== self);
     this.cast = cast;
-    const life = { incarnation: OWN_LIFE, mustCatchUp: this.habitsOf(self).wholeMs > 0 };
+    const incarnation = { incarnation: OWN_INCARNATION, mustCatchUp: this.habitsOf(self).wholeMs > 0 };
     const configuration = firstConfiguration(membersNamed(from));
-    this.parts = createParts(this.clock, { self, peers, configuration, replication: REPLICATION, ...life });
+    this.parts = createParts(this.clock, { self, peers, configuration, replication: REPLICATION, ...incarnation });
     this.reconfiguration = this.createReconfiguration(pick);
     const { incarnations, membership } = this.parts;
     for (const peer of peers) incarnations.hear(peer, 1);
@@ -123,8 +123,8 @@ export class FakeChange {
     const { wholeMs, away, takesOverMs, hearsMs } = this.habitsOf(to);
     const { request } = message;
     const [incarnation, isWhole] = [wholeMs > 0 ? 2 : 1, this.nowMs >= wholeMs];
-    const head = { incarnation, request, requester: OWN_LIFE, known: this.restarts() };
-    const tell = (configuration: Configuration): ReplyMessage => ({
+    const head = { incarnation, request, requester: OWN_INCARNATION, known: this.restarts() };
+    const reply = (configuration: Configuration): ReplyMessage => ({
       type: "configuration",
       ...head,
       configuration,
@@ -138,7 +138,7 @@ export class FakeChange {
     if (message.type === "pull")
       return replyOf({ incarnation, missing: isWhole ? [] : [this.cast.self] }, head.known, request);
     if (message.type === "take-over")
-      return this.nowMs >= takesOverMs ? tell(this.parts.membership.configuration) : null;
+      return this.nowMs >= takesOverMs ? reply(this.parts.membership.configuration) : null;
     if (message.type === "vote") {
       const voter = `${message.epoch} ${to}`;
       const verdict = voteOn(this.votes.get(voter) ?? NO_VOTES, message.ballot, message.configuration);
@@ -147,13 +147,13 @@ export class FakeChange {
     }
     if (message.type !== "inform" || this.nowMs < hearsMs) return null;
     this.epochs.set(to, message.configuration.epoch);
-    return tell(message.configuration);
+    return reply(message.configuration);
   }
 
   private createReconfiguration(pick: RandomInt): Reconfiguration {
     const { parts, clock, calls } = this;
     const handover = createHandover(parts.self, parts.state, parts.membership, parts.catchUp);
-    const node = { ...parts, incarnation: OWN_LIFE, handover };
+    const node = { ...parts, incarnation: OWN_INCARNATION, handover };
     const answer = createMemberAnswers({ ...node, onAwaited: () => {} });
     const host = {
       ...parts,

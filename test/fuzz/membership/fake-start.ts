@@ -6,7 +6,7 @@ import { createArrival } from "../../../src/replication/membership/arrival.ts";
 import { endOf, isEnd } from "../../../src/replication/membership/incarnation-numbers.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import { createParts, type MemberParts, membersNamed } from "./member-parts.ts";
-import { OWN_LIFE, playCalls, replyOf } from "./fake-calls.ts";
+import { OWN_INCARNATION, playCalls, replyOf } from "./fake-calls.ts";
 
 export const STEP_MS = 10;
 export const WAITS = { retryMs: 20, silenceMs: 150, patienceMs: { blank: 400, partial: 700 } };
@@ -56,7 +56,7 @@ class Stage {
   readonly clock = createControlledClock({ initialTime: START_MS });
   readonly calls = playCalls({
     onSent: (to, { request }) => this.ask(to, request),
-    onToldLives: (to) => this.tell(to),
+    onIncarnationsSent: (to) => this.notify(to),
   });
   readonly fake: Played;
   private readonly setting: Setting;
@@ -73,7 +73,7 @@ class Stage {
     const configuration = isChanging
       ? { epoch: 2, members, previous: members }
       : { epoch: 1, members, previous: null };
-    const options = { self, peers, configuration, replication, incarnation: OWN_LIFE, mustCatchUp: true };
+    const options = { self, peers, configuration, replication, incarnation: OWN_INCARNATION, mustCatchUp: true };
     this.setting = setting;
     this.fake = { ...createParts(this.clock, options), deeds: new Map(), heard: new Set() };
     this.fake.membership.onMove(() => {
@@ -100,17 +100,17 @@ class Stage {
     const peer = this.peerNamed(node);
     if (request !== null && this.isFirst("roll call")) this.later(0, () => this.hearOfThoseWhoWere("over"));
     if (request !== null && peer.misses === "call" && this.isFirst(`missed ${node}`)) return;
-    const { role, life, isLast } = this.stateOf(peer);
+    const { role, incarnation, isLast } = this.stateOf(peer);
     if (role === "down") this.later(STEP_MS, () => this.reset(node));
     if (!answers({ role })) return;
     if (request !== null) this.past.add(`called ${node}`);
     const [standing, known] = [
-      { incarnation: life, missing: this.missingOf(node, role) },
+      { incarnation, missing: this.missingOf(node, role) },
       this.knownTo(peer),
     ];
     const { epoch } = membership;
     this.later(request === null ? STEP_MS : this.setting.callMs, () => {
-      if (!incarnations.hear(node, life)) return;
+      if (!incarnations.hear(node, incarnation)) return;
       incarnations.learnAll(known);
       const call = this.calls.pending.get(request ?? 0);
       if (isLast && !catchUp.isDone()) heard.add(`${request === null ? "gift" : "call"} ${node}`);
@@ -126,7 +126,7 @@ class Stage {
     }
   }
 
-  private tell(node: string): void {
+  private notify(node: string): void {
     if (this.peerNamed(node).misses !== "news" || !this.isFirst(`missed ${node}`))
       this.past.add(`told ${node}`);
   }
@@ -138,12 +138,12 @@ class Stage {
     for (const call of calls) call.onReset(node);
   }
 
-  private stateOf({ node, role, before }: Peer): { role: Role; life: number; isLast: boolean } {
+  private stateOf({ node, role, before }: Peer): { role: Role; incarnation: number; isLast: boolean } {
     const isSettled = this.past.has("roll call") || this.nowMs >= SETTLED_MS;
     const isLast = before === "empty until it is called" ? this.past.has(`called ${node}`) : isSettled;
-    if (before === null || before === role || isLast) return { role, life: this.end + 2, isLast: true };
-    const life = this.end + (before === "empty in another life" ? 1 : 2);
-    return { role: before === "down" || before === "over" ? before : "empty", life, isLast };
+    if (before === null || before === role || isLast) return { role, incarnation: this.end + 2, isLast: true };
+    const incarnation = this.end + (before === "empty in another life" ? 1 : 2);
+    return { role: before === "down" || before === "over" ? before : "empty", incarnation, isLast };
   }
 
   private missingOf(node: string, role: Role): string[] {
@@ -156,12 +156,12 @@ class Stage {
     const { self, peers } = this.setting;
     const { incarnations } = this.fake;
     const over = peers.filter(({ role, before }) => role === "over" || before === "over");
-    const told = incarnations.restarted.filter(
-      (life) => isEnd(life.incarnation) && this.past.has(`told ${node}`),
+    const reported = incarnations.restarted.filter(
+      (incarnation) => isEnd(incarnation.incarnation) && this.past.has(`told ${node}`),
     );
-    if (told.length > 0) this.fake.heard.add(`ends ${node}`);
+    if (reported.length > 0) this.fake.heard.add(`ends ${node}`);
     const ends = over.map((peer) => ({ node: peer.node, incarnation: this.end }));
-    return [...ends, ...told, ...(knowsNode ? [{ node: self, incarnation: OWN_LIFE }] : [])];
+    return [...ends, ...reported, ...(knowsNode ? [{ node: self, incarnation: OWN_INCARNATION }] : [])];
   }
 
   private peerNamed(node: string): Peer {

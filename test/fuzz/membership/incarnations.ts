@@ -6,7 +6,7 @@ import { createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
 import { firstConfiguration } from "../../../src/base/configuration.ts";
 import { createIncarnations, type Incarnations } from "../../../src/replication/membership/incarnations.ts";
-import { createNextLife, endOf, isEnd } from "../../../src/replication/membership/incarnation-numbers.ts";
+import { createNextIncarnation, endOf, isEnd } from "../../../src/replication/membership/incarnation-numbers.ts";
 import { createInitialState } from "../../../src/base/state.ts";
 import type { KnownIncarnation } from "../../../src/base/messages.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
@@ -18,7 +18,7 @@ const OTHERS = ["a", "b"];
 const STEPS = 40;
 const STORIES = 12;
 
-interface Lives {
+interface HeardIncarnations {
   latest: number;
   /** Null if the node was not met. */
   first: number | null;
@@ -32,53 +32,53 @@ interface Scene {
   readonly clock: Clock;
   readonly known: Incarnations;
   readonly members: Set<string>;
-  readonly model: Map<string, Lives>;
+  readonly model: Map<string, HeardIncarnations>;
   /** What somebody has told last. The same list may come again. */
   list: readonly KnownIncarnation[];
 }
 
 /** Returns what happened. */
-type Step = (scene: Scene, node: string, lives: Lives) => string;
+type Step = (scene: Scene, node: string, incarnations: HeardIncarnations) => string;
 
-const unknown = (): Lives => ({ latest: 1, first: null, isDown: false, declared: null });
+const unknown = (): HeardIncarnations => ({ latest: 1, first: null, isDown: false, declared: null });
 
-function learn(lives: Lives, life: number): void {
-  if (life <= lives.latest) return;
-  const first = isEnd(life) ? lives.first : (lives.first ?? life);
-  Object.assign(lives, { latest: life, first, isDown: isEnd(life), declared: null });
+function learn(incarnations: HeardIncarnations, incarnation: number): void {
+  if (incarnation <= incarnations.latest) return;
+  const first = isEnd(incarnation) ? incarnations.first : (incarnations.first ?? incarnation);
+  Object.assign(incarnations, { latest: incarnation, first, isDown: isEnd(incarnation), declared: null });
 }
 
-const hear: Step = ({ pick, clock, known, members }, node, lives) => {
-  const life = oneOf(pick, [1, lives.latest, lives.latest, createNextLife(node, clock)(lives.latest)]);
-  if (!members.has(node) || isEnd(life)) return "waited";
-  const isLatest = life >= lives.latest;
+const hear: Step = ({ pick, clock, known, members }, node, incarnations) => {
+  const incarnation = oneOf(pick, [1, incarnations.latest, incarnations.latest, createNextIncarnation(node, clock)(incarnations.latest)]);
+  if (!members.has(node) || isEnd(incarnation)) return "waited";
+  const isLatest = incarnation >= incarnations.latest;
   must(
-    known.hear(node, life) === isLatest,
-    `a node knew of life ${lives.latest}, and misjudged life ${life}`,
+    known.hear(node, incarnation) === isLatest,
+    `a node knew of life ${incarnations.latest}, and misjudged life ${incarnation}`,
   );
-  learn(lives, life);
-  if (isLatest) Object.assign(lives, { first: lives.first ?? life, isDown: false });
-  return `heard ${node}@${life}`;
+  learn(incarnations, incarnation);
+  if (isLatest) Object.assign(incarnations, { first: incarnations.first ?? incarnation, isDown: false });
+  return `heard ${node}@${incarnation}`;
 };
 
 const hearOf: Step = (scene) => {
   const { pick, clock, known, members, model } = scene;
-  const later = ([node, { latest }]: [string, Lives]): KnownIncarnation => ({
+  const later = ([node, { latest }]: [string, HeardIncarnations]): KnownIncarnation => ({
     node,
-    incarnation: pick(3) === 0 ? endOf(latest, clock) : createNextLife(node, clock)(latest),
+    incarnation: pick(3) === 0 ? endOf(latest, clock) : createNextIncarnation(node, clock)(latest),
   });
   if (pick(3) === 0) scene.list = someOf(pick, [...model]).map(later);
   known.learnAll(scene.list);
   for (const { node, incarnation } of scene.list) {
-    if (members.has(node)) learn(model.get(node) as Lives, incarnation);
+    if (members.has(node)) learn(model.get(node) as HeardIncarnations, incarnation);
   }
   return `was told ${JSON.stringify(scene.list)}`;
 };
 
-const reset: Step = ({ known, members }, node, lives) => {
+const reset: Step = ({ known, members }, node, incarnations) => {
   if (!members.has(node)) return "waited";
   known.noteDown(node);
-  lives.isDown = true;
+  incarnations.isDown = true;
   return `found ${node} down`;
 };
 
@@ -92,20 +92,20 @@ const comeOrGo: Step = ({ known, members, model }, node) => {
   return `lost the peer ${node}`;
 };
 
-const declare: Step = ({ clock, known, members }, node, lives) => {
-  const { latest } = lives;
+const declare: Step = ({ clock, known, members }, node, incarnations) => {
+  const { latest } = incarnations;
   if (!members.has(node) || isEnd(latest)) return "waited";
   known.declareOver(node, endOf(latest, clock));
-  learn(lives, endOf(latest, clock));
-  lives.declared = latest;
+  learn(incarnations, endOf(latest, clock));
+  incarnations.declared = latest;
   return `declared ${node} over`;
 };
 
 const become: Step = ({ known, model }) => {
   known.become(known.latestOf(SELF) + 1);
-  for (const lives of model.values()) {
-    if (lives.declared !== null)
-      Object.assign(lives, { latest: lives.declared, isDown: false, declared: null });
+  for (const incarnations of model.values()) {
+    if (incarnations.declared !== null)
+      Object.assign(incarnations, { latest: incarnations.declared, isDown: false, declared: null });
   }
   return "began another life";
 };
@@ -113,25 +113,25 @@ const become: Step = ({ known, model }) => {
 const begin: Step = ({ pick, known, model }) => {
   const isAll = pick(2) === 0;
   known.forgetEarlier(isAll);
-  for (const lives of model.values()) {
-    if (isEnd(lives.latest)) lives.first = null;
-    else if (isAll && lives.first !== null) lives.first = lives.latest;
+  for (const incarnations of model.values()) {
+    if (isEnd(incarnations.latest)) incarnations.first = null;
+    else if (isAll && incarnations.first !== null) incarnations.first = incarnations.latest;
   }
   return isAll ? "began blank" : "began with others";
 };
 
 function compare({ known, model }: Scene, isSure: boolean, what: () => string): void {
   for (const [node, { latest, first, isDown }] of model) {
-    const lifeIn = (list: readonly KnownIncarnation[]): number | undefined =>
+    const incarnationIn = (list: readonly KnownIncarnation[]): number | undefined =>
       list.find((each) => each.node === node)?.incarnation;
     const hasRestarted = first !== null && latest > first;
     mustEqual(
-      [known.latestOf(node), lifeIn(known.restarted) ?? 1, known.isDown(node), known.isMet(node)],
+      [known.latestOf(node), incarnationIn(known.restarted) ?? 1, known.isDown(node), known.isMet(node)],
       [latest, latest, isDown, first !== null],
       () => `${what()}; the life of ${node} that it knows and tells, and whether that is down and met, are`,
     );
     mustEqual(
-      [known.seenRestarted().includes(node), lifeIn(known.toldTo(node))],
+      [known.seenRestarted().includes(node), incarnationIn(known.toldTo(node))],
       [hasRestarted && !isEnd(latest), isSure && !hasRestarted ? null : latest],
       () => `${what()}; whether ${node} has restarted, and what that hears of itself, are`,
     );
@@ -151,8 +151,8 @@ function hearNews(pick: RandomInt, clock: Clock): void {
   let changes = 0;
   known.onChange(() => changes++);
   for (let left = STEPS; left > 0; left--) {
-    const [node, lives] = oneOf(pick, [...model]);
-    const [before, changesBefore] = [{ ...lives }, changes];
+    const [node, incarnations] = oneOf(pick, [...model]);
+    const [before, changesBefore] = [{ ...incarnations }, changes];
     const step = oneOf(pick, [
       hear,
       hear,
@@ -166,15 +166,15 @@ function hearNews(pick: RandomInt, clock: Clock): void {
       become,
       begin,
     ]);
-    done.push(step(scene, node, lives));
+    done.push(step(scene, node, incarnations));
     compare(scene, isSure, what);
-    const isNewLife = lives.latest !== before.latest || lives.first !== before.first;
-    const isChange = step === hear ? isNewLife : step !== become && lives.isDown !== before.isDown;
+    const isNewIncarnation = incarnations.latest !== before.latest || incarnations.first !== before.first;
+    const isChange = step === hear ? isNewIncarnation : step !== become && incarnations.isDown !== before.isDown;
     if (isChange && changes === changesBefore) must(false, `${what()}, and did not tell of the last change`);
   }
 }
 
 /** Returns what is wrong, or null. */
-export function checkHeardLives(pick: RandomInt, clock: Clock): string | null {
+export function checkHeardIncarnations(pick: RandomInt, clock: Clock): string | null {
   return playTimes(STORIES, () => hearNews(pick, clock));
 }

@@ -3,10 +3,10 @@ import { checkArrivals } from "./empty-starts.ts";
 import { checkConductedChanges } from "./reconfiguration.ts";
 import { checkAwaitedVote, checkRareWrite, checkSilentOfFive } from "./empty-voters.ts";
 import { checkForgottenKeys } from "./forgotten-keys.ts";
-import { checkHeardLives } from "./incarnations.ts";
+import { checkHeardIncarnations } from "./incarnations.ts";
 import { checkLateGiver } from "./mutual-catch-up.ts";
 import { checkLeftReaders } from "./removed-readers.ts";
-import { checkLifeNumbers } from "./incarnation-numbers.ts";
+import { checkIncarnationNumbers } from "./incarnation-numbers.ts";
 import { checkLostConductor } from "./coordinator-failure.ts";
 import { checkMalformedChanges } from "./malformed-changes.ts";
 import { checkMemberVotes } from "./member-votes.ts";
@@ -16,7 +16,7 @@ import { checkOutvotedChange } from "./outvoted-changes.ts";
 import { checkLoneMember, checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
 import { checkPlacedKeys } from "./placement.ts";
 import { checkChangedZones, checkPlannedMembers } from "./change-planning.ts";
-import { checkReturningOwners } from "./returning-replicas.ts";
+import { checkReturningReplicas } from "./returning-replicas.ts";
 import { checkRollCalls } from "./roll-calls.ts";
 import { checkSilentMembers } from "./silent-members.ts";
 import { checkSilentNodes } from "./silent-nodes.ts";
@@ -30,10 +30,10 @@ export const MEMBERSHIP_FUZZERS = {
   "changed-zones": checkChangedZones,
   "conducted-changes": checkConductedChanges,
   "forgotten-keys": checkForgottenKeys,
-  "heard-lives": checkHeardLives,
+  "heard-lives": checkHeardIncarnations,
   "late-giver": checkLateGiver,
   "left-readers": checkLeftReaders,
-  "life-numbers": checkLifeNumbers,
+  "life-numbers": checkIncarnationNumbers,
   "lone-member": checkLoneMember,
   "lost-conductor": checkLostConductor,
   "malformed-changes": checkMalformedChanges,
@@ -46,7 +46,7 @@ export const MEMBERSHIP_FUZZERS = {
   "placed-keys": checkPlacedKeys,
   "planned-members": checkPlannedMembers,
   "rare-write": checkRareWrite,
-  "returning-owners": checkReturningOwners,
+  "returning-owners": checkReturningReplicas,
   "roll-calls": checkRollCalls,
   "silent-members": checkSilentMembers,
   "silent-nodes": checkSilentNodes,

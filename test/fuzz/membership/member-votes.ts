@@ -13,7 +13,7 @@ import type { MembershipRequest } from "../../../src/base/messages.ts";
 import { FIVE } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { createParts, drawHistory, idsOf, membersNamed, mustEqual, playTimes } from "./member-parts.ts";
-import { OWN_LIFE } from "./fake-calls.ts";
+import { OWN_INCARNATION } from "./fake-calls.ts";
 
 const SELF = "a";
 const REPLICATION = 3;
@@ -63,12 +63,12 @@ function answerOf(voter: Voter, request: MembershipRequest): object | null {
   if (request.type === "inform" && request.configuration.epoch > epoch) {
     Object.assign(voter, { configuration: request.configuration, votes: NO_VOTES });
   }
-  const told = { type: "configuration", configuration: voter.configuration };
-  if (request.type === "inform" || request.epoch < epoch) return told;
+  const reported = { type: "configuration", configuration: voter.configuration };
+  if (request.type === "inform" || request.epoch < epoch) return reported;
   if (request.epoch > epoch) return null;
   if (request.type === "take-over") {
     if (!voter.hasTakenOver) voter.awaited++;
-    return voter.hasTakenOver ? told : null;
+    return voter.hasTakenOver ? reported : null;
   }
   const { ballot, configuration } = request;
   const isNext =
@@ -90,19 +90,19 @@ const sorted = (fields: object | null): unknown =>
 function vote(pick: RandomInt, clock: Clock): void {
   const history = drawHistory(pick, REPLICATION);
   const configuration = history[0] as Configuration;
-  const life = { incarnation: OWN_LIFE, mustCatchUp: false };
+  const incarnation = { incarnation: OWN_INCARNATION, mustCatchUp: false };
   const parts = createParts(clock, {
     self: SELF,
     peers: FIVE.slice(1),
     configuration,
     replication: REPLICATION,
-    ...life,
+    ...incarnation,
   });
   const voter: Voter = { configuration, votes: NO_VOTES, remembers: true, hasTakenOver: false, awaited: 0 };
   let awaited = 0;
   const answer = createMemberAnswers({
     ...parts,
-    incarnation: OWN_LIFE,
+    incarnation: OWN_INCARNATION,
     catchUp: { ...parts.catchUp, mayVoteOnMembers: () => voter.remembers },
     handover: { hasTakenOver: () => voter.hasTakenOver } as HandoverWatch,
     onAwaited: () => awaited++,
@@ -112,7 +112,7 @@ function vote(pick: RandomInt, clock: Clock): void {
     if (pick(8) === 0) parts.incarnations.hear("b", step);
     const [before, request] = [{ ...voter }, drawRequest(pick, history, voter.configuration)];
     const head = {
-      incarnation: OWN_LIFE,
+      incarnation: OWN_INCARNATION,
       request: ASKER.request,
       requester: ASKER.incarnation,
       known: parts.incarnations.restarted,

@@ -65,7 +65,7 @@ function move(
   parts: MemberParts,
   way: readonly Configuration[],
   hasFixedOwners: boolean,
-  told: string[],
+  reported: string[],
 ): void {
   const { state, membership } = parts;
   const [from, to] = [way[0], way.at(-1)] as [Configuration, Configuration];
@@ -82,7 +82,7 @@ function move(
   if (kept.length > 0 || !mayDropAll) mustEqual(kept, owned, () => `${what()}, and kept`);
   const dropped = held.filter((key) => !kept.includes(key)).map((key) => `dropped ${key}`);
   const news = [`leaves ${from.epoch} for ${to.epoch}`, ...dropped, `is in ${to.epoch}`];
-  mustEqual(told.splice(0), news, () => `${what()}, and told`);
+  mustEqual(reported.splice(0), news, () => `${what()}, and told`);
   mustBeIn(parts, to, what);
 }
 
@@ -95,14 +95,14 @@ function missChanges(pick: RandomInt, clock: Clock): void {
   const options = { self: SELF, peers, configuration, replication, hasFixedOwners };
   const parts = createParts(clock, { ...options, incarnation: 1, mustCatchUp: false });
   const { membership } = parts;
-  const told: string[] = [];
-  membership.onLeave(({ epoch }) => told.push(`leaves ${membership.epoch} for ${epoch}`));
-  membership.onDropped((records) => told.push(...records.map(({ key }) => `dropped ${key}`).toSorted()));
-  membership.onMove(({ epoch }) => told.push(`is in ${epoch}`));
+  const reported: string[] = [];
+  membership.onLeave(({ epoch }) => reported.push(`leaves ${membership.epoch} for ${epoch}`));
+  membership.onDropped((records) => reported.push(...records.map(({ key }) => `dropped ${key}`).toSorted()));
+  membership.onMove(({ epoch }) => reported.push(`is in ${epoch}`));
   for (let { epoch } = membership; epoch < history.length; { epoch } = membership) {
     const isTaken = membership.adopt(oneOf(pick, history.slice(0, epoch)));
-    must(!isTaken && told.length === 0, `a node in epoch ${epoch} moved on to one that is no newer`);
-    move(parts, history.slice(epoch - 1, epoch + 1 + pick(6)), hasFixedOwners, told);
+    must(!isTaken && reported.length === 0, `a node in epoch ${epoch} moved on to one that is no newer`);
+    move(parts, history.slice(epoch - 1, epoch + 1 + pick(6)), hasFixedOwners, reported);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Members change on a slow network without any failure. Meanwhile each read finds the write before it, under every policy. */
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
-import { FIVE, keysOf, LIFE_MS, PATIENT, QUIET } from "../harness/settings.ts";
+import { FIVE, keysOf, TTL_MS, PATIENT, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
@@ -27,7 +27,7 @@ export function checkMovingKeys(pick: RandomInt): Promise<string | null> {
     async function use(key: string): Promise<void> {
       for (let value = 1; !state.isOver; value++) {
         const [writer, reader] = [oneOf(pick, caches), oneOf(pick, caches)];
-        await writer.set(key, value, LIFE_MS, PATIENT);
+        await writer.set(key, value, TTL_MS, PATIENT);
         const found = await reader.get<number>(key, PATIENT);
         must(
           found === value,

@@ -2,7 +2,7 @@
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
 import { named, votes } from "../harness/node-states.ts";
-import { FIVE, KEY, LIFE_MS } from "../harness/settings.ts";
+import { FIVE, KEY, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
@@ -20,7 +20,7 @@ export function checkLateGiver(pick: RandomInt): Promise<string | null> {
   };
   return inTimedCluster(pick, options, async ({ caches, pass, within, restart }) => {
     const [taker = "", giver = "", far = ""] = shuffled(pick, FIVE);
-    await oneOf(pick, caches).set(KEY, 1, LIFE_MS);
+    await oneOf(pick, caches).set(KEY, 1, TTL_MS);
     await pass(10);
     gate.rule = (from, to) => from === far && (to === taker || to === giver);
     const back = await restart([taker, giver], "rejoin");

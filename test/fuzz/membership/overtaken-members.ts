@@ -39,7 +39,7 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
     await named(caches, second).changeMembers({ add, remove: [holder] });
     // The answers wait at the gate. Behind them comes the refusal of a repeated request, which names the new members.
     await pass(400);
-    const owners = createPlacement({ nodes: [second, third, ...add] }).ownersOf(key);
+    const replicas = createPlacement({ nodes: [second, third, ...add] }).ownersOf(key);
     // The write-back reaches only the first owner to which it goes.
     let reached: string | undefined;
     gate.rule = (from, to, message) =>
@@ -47,12 +47,12 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
     gate.release(reader);
     network.heal();
     const early = await Promise.race([reading, pass(50)]);
-    const holders = owners.filter((node) => holds(named(caches, node), "new"));
+    const holders = replicas.filter((node) => holds(named(caches, node), "new"));
     must(early?.value !== "new" || holders.length > 1, `a read returned what only [${holders.join()}] held`);
     gate.rule = null;
     const { value, error } = await reading;
     must(error === null, `a read failed since the members had changed: ${String(error)}`);
-    const later = await named(caches, oneOf(pick, owners)).get(key);
+    const later = await named(caches, oneOf(pick, replicas)).get(key);
     must(
       later === "new" || later === value,
       `a read returned ${String(value)}, and the next ${String(later)}`,

@@ -30,10 +30,10 @@ function place(pick: RandomInt): void {
   const listed = [...nodes, ...nodes.slice(0, pick(2))];
   const placement = createPlacement({ nodes: listed, replication, zones });
   const ranking = all.filter((node) => nodes.includes(node));
-  const owners = spread(ranking, zones).slice(0, replication ?? 3);
+  const replicas = spread(ranking, zones).slice(0, replication ?? 3);
   mustEqual(
     [placement.ownersOf(key), placement.replication, placement.quorumsOf(key)],
-    [owners, owners.length, { nodes: owners, groups: [[...owners.keys()]] }],
+    [replicas, replicas.length, { nodes: replicas, groups: [[...replicas.keys()]] }],
     () =>
       `"${key}" has ${replication} copies on ${listed.join()} in ${JSON.stringify([...zones])}, and these owners`,
   );

@@ -57,7 +57,7 @@ function mustBeOnTime({ deeds, epochs, nowMs }: FakeChange, story: Story, what: 
   const { self, from, to, drained } = story;
   const others = to.filter((node) => node !== self);
   const majority = majorityOf(to.length) - (to.length - others.length);
-  const told = drained.filter((node) => node !== self);
+  const notified = drained.filter((node) => node !== self);
   const steps: [string, number | undefined, number][] = [
     ["proposed", deeds.get("proposes"), whenEnough(story, from, from.length - SPARE, "wholeMs")],
     ["completed", deeds.get("enters epoch 3"), whenEnough(story, to, to.length - SPARE, "takesOverMs")],
@@ -66,7 +66,7 @@ function mustBeOnTime({ deeds, epochs, nowMs }: FakeChange, story: Story, what: 
       nowMs,
       Math.max(
         whenEnough(story, others, majority, "hearsMs"),
-        whenEnough(story, told, told.length, "hearsMs"),
+        whenEnough(story, notified, notified.length, "hearsMs"),
       ),
     ],
   ];
@@ -85,9 +85,9 @@ function mustBeOnTime({ deeds, epochs, nowMs }: FakeChange, story: Story, what: 
     );
     lastMs = atMs;
   }
-  const untold = [...from, ...to].filter((node) => node !== self && !deeds.has(`tells ${node} of epoch 3`));
+  const unnotified = [...from, ...to].filter((node) => node !== self && !deeds.has(`tells ${node} of epoch 3`));
   mustEqual(
-    [untold, told.filter((node) => epochs.get(node) !== 3)],
+    [unnotified, notified.filter((node) => epochs.get(node) !== 3)],
     [[], []],
     () => `${what}; those that it did not tell, and the drained that do not know, are`,
   );

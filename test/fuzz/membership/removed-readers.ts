@@ -5,7 +5,7 @@
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
-import { KEY, LIFE_MS, PATIENT } from "../harness/settings.ts";
+import { KEY, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
@@ -26,12 +26,12 @@ export function checkLeftReaders(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, options, async ({ caches, network, pass }) => {
     const staying = nodes.filter((node) => !remove.includes(node));
     const writer = named(caches, oneOf(pick, staying));
-    await writer.set(KEY, "old", LIFE_MS);
+    await writer.set(KEY, "old", TTL_MS);
     await pass(1);
     network.cut(remove, staying);
     const changing = endOf(writer.changeMembers({ add, remove }, PATIENT));
     await Promise.race([changing, pass(CHANGE_MS)]);
-    const { error } = await endOf(writer.set(KEY, "new", LIFE_MS, BRIEF));
+    const { error } = await endOf(writer.set(KEY, "new", TTL_MS, BRIEF));
     const { value } = await endOf(named(caches, oneOf(pick, remove)).get<string>(KEY, BRIEF));
     must(
       error !== null || value !== "old",

@@ -1,7 +1,7 @@
 /** A node loses keys to a new member, and owns them again when that has left. What was deleted in between must stay deleted. */
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { hasRecord, named } from "../harness/node-states.ts";
-import { keysOf, LIFE_MS, PATIENT } from "../harness/settings.ts";
+import { keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
@@ -10,7 +10,7 @@ const GRACE_MS = 4000;
 const REPAIRED_MS = 1500;
 
 /** The node misses some of the changes, or reads its journal afterwards, or both. Returns what is wrong, or null. */
-export function checkReturningOwners(pick: RandomInt): Promise<string | null> {
+export function checkReturningReplicas(pick: RandomInt): Promise<string | null> {
   const [returning = "", first = "", second = "", added = ""] = shuffled(pick, NODES);
   const away = oneOf(pick, ["never", "for both changes", "until the second change has begun"]);
   const restarts = away === "never" || pick(2) === 0;
@@ -25,7 +25,7 @@ export function checkReturningOwners(pick: RandomInt): Promise<string | null> {
     const cache = named(caches, first);
     const keys = keysOf(10).map((key) => `${key} ${pick(100)}`);
     const deleted = keys.slice(3);
-    for (const key of keys) await cache.set(key, "old", LIFE_MS);
+    for (const key of keys) await cache.set(key, "old", TTL_MS);
     await pass(away === "never" ? 10 : REPAIRED_MS);
     if (away !== "never") network.cut([returning], [first, second, added]);
     await cache.changeMembers({ add: [added] }, PATIENT);

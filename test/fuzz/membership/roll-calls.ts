@@ -31,8 +31,8 @@ const listOf = (found: Standings): string[] =>
 
 function callRoll(pick: RandomInt): void {
   const [others, over, enough] = [FIVE.slice(1 + pick(3)), someOf(pick, ENDS), 1 + pick(6)];
-  const [sent, told, done]: [string[], string[], string[]] = [[], [], []];
-  const { rpc, pending } = playCalls({ onSent: (to) => sent.push(to), onToldLives: (to) => told.push(to) });
+  const [sent, reported, done]: [string[], string[], string[]] = [[], [], []];
+  const { rpc, pending } = playCalls({ onSent: (to) => sent.push(to), onIncarnationsSent: (to) => reported.push(to) });
   const [ends, wanted]: [string[][], string[][]] = [[], []];
   const onEnd = (standings: Standings): void => void ends.push(listOf(standings));
   const call = new RollCall(rpc, others, over, onEnd, ({ size }) => size >= enough);
@@ -57,7 +57,7 @@ function callRoll(pick: RandomInt): void {
     call.send();
     const silent = others.filter((node) => !found.has(node));
     mustEqual(sent.splice(0), silent, () => `${what()}, and asked`);
-    if (over.length > 0) mustEqual(told.splice(0), silent, () => `${what()}, and told of the ends`);
+    if (over.length > 0) mustEqual(reported.splice(0), silent, () => `${what()}, and told of the ends`);
     const moves = pick(STEPS) === 0;
     if (moves) {
       done.push("other members");

@@ -59,9 +59,9 @@ export async function checkSilentNodes(pick: RandomInt): Promise<string | null> 
   return problem === null ? null : `under ${policy}, ${problem}`;
 }
 
-function write({ within }: Scene, ...owners: readonly [Cache, ...Cache[]]): Promise<boolean> {
-  owners[0].set("k", VALUE, 60_000).catch(() => {});
-  return within(RETURN_MS, () => owners.every((cache) => votes(cache) && hasValue(cache)));
+function write({ within }: Scene, ...replicas: readonly [Cache, ...Cache[]]): Promise<boolean> {
+  replicas[0].set("k", VALUE, 60_000).catch(() => {});
+  return within(RETURN_MS, () => replicas.every((cache) => votes(cache) && hasValue(cache)));
 }
 
 /** Two of three are empty, and go on without the third. That one drops what it held. */
@@ -81,9 +81,9 @@ async function goOnWithout(scene: Scene): Promise<string | null> {
   const firstMs = await until(untilMs, () => both.some(votes));
   const which = `two empty nodes, of which ${hasRestarted ? "one" : "none"} had restarted,`;
   if (firstMs < fromMs || firstMs > untilMs) return `${which} waited ${firstMs} ms for a silent one`;
-  const life = incarnationOf(silent);
+  const incarnation = incarnationOf(silent);
   network.heal();
-  if (!(await within(RETURN_MS, () => incarnationOf(silent) > life && [silent, ...both].every(votes))))
+  if (!(await within(RETURN_MS, () => incarnationOf(silent) > incarnation && [silent, ...both].every(votes))))
     return `${which} went on without a silent one, and that one did not begin another life`;
   return [silent, ...both].some(hasValue)
     ? "a node that the others had declared over brought a value back"
@@ -129,11 +129,11 @@ async function takeBack(scene: Scene): Promise<string | null> {
   // If both have declared it over at once, the silent one has heard of that.
   const isUnheard = incarnationOf(gone) < (third.getStateSnapshot().incarnations.get(gone.self) ?? 1);
   if (!isUnheard || !(await write(scene, other, third))) return null;
-  const [life, ended] = [incarnationOf(third), incarnationOf(gone)];
+  const [incarnation, ended] = [incarnationOf(third), incarnationOf(gone)];
   network.heal();
   const isBack = await within(RETURN_MS, () => incarnationOf(gone) > ended && votes(gone) && hasValue(gone));
   await pass(FIRST.untilMs);
   const which = `a node that had declared ${isMet ? "a silent" : "a never met"} one over, and was declared over itself,`;
-  if (incarnationOf(third) !== life || !hasValue(third)) return `${which} did not take its word back`;
+  if (incarnationOf(third) !== incarnation || !hasValue(third)) return `${which} did not take its word back`;
   return isBack ? null : `${which} did not catch up`;
 }

@@ -78,15 +78,15 @@ export async function lateWrites(session: Session, draw: Draw): Promise<string |
   const [spare] = sparesOf(session);
   const isOutside = spare !== undefined && draw.uniform("outside") < 0.6;
   const writer = isOutside ? spare : draw.pick("writer", reachable(session));
-  const owner = draw.pick(
+  const replica = draw.pick(
     "owner",
     reachable(session).filter((node) => node !== writer),
   );
   // A message may take an eighth of the grace.
   const lateMs = world.room === "ample" ? TIMING.graceMs / 10 : TIMING.graceMs;
   const isLost = world.room === "ample" && draw.uniform("lost") < 0.7;
-  const isMeant = (from: string, to: string): boolean => from === writer && to === owner;
-  session.trail.push(`messages from ${writer} to ${owner} are ${isLost ? "lost" : "late"}`);
+  const isMeant = (from: string, to: string): boolean => from === writer && to === replica;
+  session.trail.push(`messages from ${writer} to ${replica} are ${isLost ? "lost" : "late"}`);
   cluster.linkDelays = (from, to, type) => {
     if (!isMeant(from, to) || (type !== "store" && type !== "policy")) return [0];
     return isLost ? [] : [lateMs];
@@ -98,6 +98,6 @@ export async function lateWrites(session: Session, draw: Draw): Promise<string |
   await clock.sleep(ms(isLost ? FORGOTTEN_MS : lateMs));
   cluster.linkDelays = null;
   await clock.sleep(ms(2 * TIMING.repairMs));
-  await getAll(session, cluster.cacheOf(owner));
-  return `${owner} hears ${writer} again`;
+  await getAll(session, cluster.cacheOf(replica));
+  return `${replica} hears ${writer} again`;
 }

@@ -70,7 +70,7 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
     sizes: sizesOf(world),
     files: createSnapshotFiles(computerOf(new FileTree(() => 0))),
   };
-  const told = (how: CacheSetup["start"]): Start => (world.isStartTold ? { start: how } : {});
+  const startOf = (how: CacheSetup["start"]): Start => (world.isStartGiven ? { start: how } : {});
 
   const moment = { atMs: 0, sent: 0 };
 
@@ -123,7 +123,7 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
     await running.open(node, {
       ...own,
       disk,
-      hidesStarts: !world.isStartTold,
+      hidesStarts: !world.isStartGiven,
       hooks: { ...hooks, holds: held.add },
     });
     holdings.set(node, held);
@@ -147,7 +147,7 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
         .members.map(({ id }) => id),
     restart(node, disk) {
       const journal = disk === "lost" ? undefined : running.diskOf(node)?.drawCrash(pick);
-      if (disk !== "cramped") return start(node, journal === undefined ? told("rejoin") : {}, journal);
+      if (disk !== "cramped") return start(node, journal === undefined ? startOf("rejoin") : {}, journal);
       return start(node, {}, journal, true).catch((error: unknown) => {
         if (!isDiskFull(error)) throw error;
         return start(node, {}, journal);
@@ -172,7 +172,7 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
     },
   };
   await Promise.all(
-    nodes.map((node, place) => start(node, { ...told("new"), incarnation: world.lives[place] })),
+    nodes.map((node, place) => start(node, { ...startOf("new"), incarnation: world.incarnations[place] })),
   );
   return cluster;
 }

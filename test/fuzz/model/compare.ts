@@ -45,7 +45,7 @@ const WAITS_MS = [30, 200, 1300];
 /** After any other event, a follower may hear that everything has changed, in place of what has. */
 const HARMLESS: ReadonlySet<EventName> = new Set(["sleep", "setBack", "deleteTag"]);
 /** A follower has heard of a change by then. */
-const TOLD_MS = 30;
+const NOTIFICATION_MS = 30;
 const LAST_TTL_MS = 100;
 /** How many steps the message of a wrong answer names. */
 const SHOWN = 12;
@@ -106,7 +106,7 @@ async function takeSteps(session: Session, draws: Draw, followers: Followers): P
   const { world, clock, happened } = session;
   const steps = world.valueLength === 0 ? STEPS : LONG_STEPS;
   // Calls wait for a cluster that starts. A follower would hear only later that everything may have changed.
-  if (!world.isStartTold) {
+  if (!world.isStartGiven) {
     await useKeys(session, draws.at(0));
     await recover(session);
     await eventually(session, () => unsettled(session));
@@ -115,11 +115,11 @@ async function takeSteps(session: Session, draws: Draw, followers: Followers): P
   for (let step = 1; step <= steps; step++) {
     await followers.begin();
     const changed = await takeStep(session, draws.at(step));
-    await clock.sleep(ms(world.hasNear ? STALE_MS + 1 : TOLD_MS));
+    await clock.sleep(ms(world.hasNear ? STALE_MS + 1 : NOTIFICATION_MS));
     if (changed.length === 0 || [...happened].some((name) => !HARMLESS.has(name))) continue;
     must(!followers.areLost(), "nothing was wrong, and a follower heard that everything may have changed");
-    const untold = followers.untold(changed);
-    must(untold === undefined, `"${untold}" had changed, and a follower did not hear of it`);
+    const unreported = followers.unreported(changed);
+    must(unreported === undefined, `"${unreported}" had changed, and a follower did not hear of it`);
   }
 }
 
@@ -160,8 +160,8 @@ async function comeToRest(session: Session, draw: Draw, followers: Followers): P
   await followers.begin();
   const changed = await changeMuch(session, drawNode(session, draw));
   await eventually(session, () => {
-    const untold = followers.untold(changed);
-    return untold === undefined ? null : `"${untold}" had changed, and a follower did not hear of it`;
+    const unreported = followers.unreported(changed);
+    return unreported === undefined ? null : `"${unreported}" had changed, and a follower did not hear of it`;
   });
   followers.end();
   await eventually(session, () => leftOver(session) ?? busy(session));

@@ -8,7 +8,7 @@ export interface Followers {
   /** Whether one has heard that every key may have changed. */
   areLost(): boolean;
   /** One of these keys that one of them still takes for unchanged. */
-  untold(keys: readonly string[]): string | undefined;
+  unreported(keys: readonly string[]): string | undefined;
   end(): void;
 }
 
@@ -35,7 +35,7 @@ export function createFollowers({ world, cluster }: Session): Followers {
       for (const own of heard) own.clear();
     },
     areLost: () => heard.some((own) => own.has(null)),
-    untold: (keys) => keys.find((key) => heard.some((own) => !own.has(key) && !own.has(null))),
+    unreported: (keys) => keys.find((key) => heard.some((own) => !own.has(key) && !own.has(null))),
     end,
   };
 }

@@ -24,8 +24,8 @@ function nextKey(session: Session, full: string): string | null {
   const [best] = Array.from({ length: CANDIDATES }, () => newName(session, "filler"))
     .filter((key) => placement.ownersOf(key).includes(full))
     .map((key) => {
-      const others = placement.ownersOf(key).filter((owner) => owner !== full);
-      return { key, records: Math.max(...others.map((owner) => recordsAt(session, owner))) };
+      const others = placement.ownersOf(key).filter((replica) => replica !== full);
+      return { key, records: Math.max(...others.map((replica) => recordsAt(session, replica))) };
     })
     .sort((a, b) => a.records - b.records);
   return best === undefined || best.records > ROOMY_RECORDS ? null : best.key;

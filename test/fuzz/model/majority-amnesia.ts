@@ -36,7 +36,7 @@ function keysAtRisk({ world, cluster, happened }: Session, forgetting: readonly 
   const placement = createPlacement({ nodes: cluster.members(), replication: world.replication });
   const held = forgetting.flatMap((node) => [...cluster.cacheOf(node).getStateSnapshot().records.keys()]);
   return held.flatMap((key) => {
-    const left = placement.ownersOf(key).filter((owner) => !forgetting.includes(owner));
+    const left = placement.ownersOf(key).filter((replica) => !forgetting.includes(replica));
     return left.length >= majorityOf(world.replication) ? [] : (namedKeyOf(key)?.key ?? []);
   });
 }

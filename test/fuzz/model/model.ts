@@ -45,9 +45,9 @@ export interface Model {
 export function createModel(earlyMs: (ttlMs: number) => number): Model {
   const entries = new Map<string, Entry>();
   /** @param lifeMs with the time in which the value is stale */
-  const endsOf = (lifeMs: number, staleMs: number, { fromMs, untilMs }: Span) => ({
-    sureUntilMs: lifeMs === Infinity ? Infinity : fromMs + lifeMs - staleMs - earlyMs(lifeMs),
-    goneFromMs: untilMs + lifeMs - staleMs + ROUNDED_MS,
+  const endsOf = (ttlMs: number, staleMs: number, { fromMs, untilMs }: Span) => ({
+    sureUntilMs: ttlMs === Infinity ? Infinity : fromMs + ttlMs - staleMs - earlyMs(ttlMs),
+    goneFromMs: untilMs + ttlMs - staleMs + ROUNDED_MS,
   });
   return {
     entryOf: (key) => entries.get(key),

@@ -142,12 +142,12 @@ async function countTogether(session: Session, draw: Draw): Promise<() => Promis
     const { value: sum = 0 } = await part.read<number>(key);
     for (const [place, { value, error }] of ends.entries()) {
       const times = digitOf(sum, place);
-      const told = value === undefined ? `was ${(error as CacheError).code}` : `returned ${value[0]}`;
+      const reported = value === undefined ? `was ${(error as CacheError).code}` : `returned ${value[0]}`;
       const isRight =
         value === undefined
           ? times <= (error instanceof IndeterminateError ? 1 : 0)
           : times === 1 && digitOf(value[0], place) === 1 && value[0] <= sum;
-      must(isRight, `an increment by ${amountOf(place)} ${told}, and the sum of all is ${sum}`);
+      must(isRight, `an increment by ${amountOf(place)} ${reported}, and the sum of all is ${sum}`);
     }
     await part.delete(key);
   };

@@ -61,13 +61,13 @@ export function disagreeing(session: Session): string | null {
   const held = new Map(reachable(session).map((node) => [node, cluster.cacheOf(node).getStateSnapshot()]));
   const keys = new Set([...held.values()].flatMap(({ records }) => [...records.keys()]));
   return firstProblem([...keys], (key) => {
-    const owners = placement.ownersOf(key).filter((owner) => held.has(owner));
-    const records = owners.map((owner) => held.get(owner)?.records.get(key));
+    const replicas = placement.ownersOf(key).filter((replica) => held.has(replica));
+    const records = replicas.map((replica) => held.get(replica)?.records.get(key));
     const versions = records.map((record) =>
       record === undefined ? "nothing" : formatVersion(record.version),
     );
     if (new Set(versions).size <= 1) return null;
-    return `${owners.join(", ")} hold ${versions.join(", ")} of "${namedKeyOf(key)?.key ?? key}"`;
+    return `${replicas.join(", ")} hold ${versions.join(", ")} of "${namedKeyOf(key)?.key ?? key}"`;
   });
 }
 
@@ -105,8 +105,8 @@ export function unrepaired(session: Session): string | null {
     if (value === undefined) return null;
     const name = valueText(value).slice(0, -1);
     const copies = held.filter(({ record }) => record.value?.includes(name) === true);
-    const owners = placement.ownersOf(copies[0]?.record.key ?? key);
-    const lacking = owners.find((owner) => !copies.some(({ node }) => node === owner));
+    const replicas = placement.ownersOf(copies[0]?.record.key ?? key);
+    const lacking = replicas.find((replica) => !copies.some(({ node }) => node === replica));
     return lacking === undefined ? null : `${lacking} owns "${key}", and lacks ${valueText(value)}`;
   });
 }

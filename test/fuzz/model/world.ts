@@ -93,7 +93,7 @@ export interface World {
   /** The first of them are the members. */
   readonly nodes: readonly string[];
   /** The number of the first incarnation of each. */
-  readonly lives: readonly number[];
+  readonly incarnations: readonly number[];
   readonly memberCount: number;
   readonly replication: number;
   readonly latencyMs: number;
@@ -109,7 +109,7 @@ export interface World {
   /** Owners confirm near copies late, so that something can come in between. */
   readonly backsLate: boolean;
   /** Whether nodes are told that they are new, or have forgotten something. Otherwise they find that out. */
-  readonly isStartTold: boolean;
+  readonly isStartGiven: boolean;
   /** The node that clients use most, so that what it remembers of a key meets the next call. */
   readonly favourite: string | null;
   readonly followerCount: number;
@@ -150,7 +150,7 @@ export function drawWorld(policy: string, draw: Draw): World {
   return {
     policy,
     nodes,
-    lives: nodes.map((node) => (isSo("lives") ? draw.int(`life ${node}`, 1, 300) : 1)),
+    incarnations: nodes.map((node) => (isSo("lives") ? draw.int(`life ${node}`, 1, 300) : 1)),
     memberCount,
     replication: Math.min(memberCount, draw.pick("replication", [1, 2, 3, 3, 3, 3, 3, 5])),
     latencyMs: draw.int("latency", 0, 2),
@@ -161,7 +161,7 @@ export function drawWorld(policy: string, draw: Draw): World {
     hasNear: isSo("near"),
     losesInvalidations: isSo("near") && isSo("invalidations"),
     backsLate: isSo("near") && isSo("backing", 0.3),
-    isStartTold: hasJournal || isSo("told"),
+    isStartGiven: hasJournal || isSo("told"),
     favourite: isSo("favourite", 0.4) ? draw.pick("favourite node", nodes) : null,
     followerCount: draw.pick("followers", [1, 1, 1, 2]),
     room,
@@ -230,7 +230,7 @@ export function worldText(world: World): string {
     ...(world.hasNear ? ["near copies"] : []),
     ...(world.losesInvalidations ? ["lost invalidations"] : []),
     ...(world.backsLate ? ["late confirmations of copies"] : []),
-    ...(world.isStartTold ? [] : ["nodes that find out whether they are new"]),
+    ...(world.isStartGiven ? [] : ["nodes that find out whether they are new"]),
     ...(world.room === "ample" ? [] : [`${world.room} room`]),
     ...(world.namespace === undefined ? [] : ["a namespace"]),
     ...(world.valueLength === 0 ? [] : ["long values"]),

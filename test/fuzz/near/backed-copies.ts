@@ -5,7 +5,7 @@ import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { hearsLate } from "../harness/skew.ts";
 import { Gate } from "../harness/held-frames.ts";
-import { keysOf, LIFE_MS } from "../harness/settings.ts";
+import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedOptions } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
@@ -26,14 +26,14 @@ export function checkDroppedCopies(pick: RandomInt): Promise<string | null> {
   };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     const [reader] = caches;
-    for (const key of keys) await oneOf(pick, caches).set(key, pick(2) === 0 ? key : [key], LIFE_MS);
+    for (const key of keys) await oneOf(pick, caches).set(key, pick(2) === 0 ? key : [key], TTL_MS);
     /** The latest use comes last. */
     let kept: string[] = [];
     for (let use = 0; use < USES; use++) {
       const [key, way] = [oneOf(pick, keys), pick(12)];
       const [wasKept, others] = [kept.includes(key), kept.filter((other) => other !== key)];
       const story = `a node should have near copies of [${kept.join()}]`;
-      if (way === 0) await oneOf(pick, caches).set(key, use, LIFE_MS);
+      if (way === 0) await oneOf(pick, caches).set(key, use, TTL_MS);
       else if (way > 4) await reader.get(key);
       else must(hasCopy(reader, key) === wasKept, `${story}, and was wrong about ${key}`);
       kept = way > 4 || (way > 0 && wasKept) ? [...others, key].slice(-recordsMax) : others;
@@ -56,16 +56,16 @@ export function checkMissedInvalidation(pick: RandomInt): Promise<string | null>
   };
   return inTimedCluster(pick, options, async ({ caches: [reader, writer], pass }) => {
     const keys = keysOf(oneOf(pick, [2, 20, 70]));
-    const [missed = "", told = ""] = shuffled(pick, keys);
-    await Promise.all(keys.map((key) => writer.set(key, "old", LIFE_MS)));
+    const [missed = "", reported = ""] = shuffled(pick, keys);
+    await Promise.all(keys.map((key) => writer.set(key, "old", TTL_MS)));
     for (const key of keys) await reader.get(key);
     await pass(1);
     must(hasCopy(reader, missed), "a node read a value, and kept no near copy of it");
     gate.rule = (_from, _to, { type }) => type === "invalidate";
-    await writer.set(missed, "new", LIFE_MS);
+    await writer.set(missed, "new", TTL_MS);
     await pass(1);
     gate.rule = null;
-    await writer.set(told, "new", LIFE_MS);
+    await writer.set(reported, "new", TTL_MS);
     await pass(1);
     must(
       reader.peek(missed)?.value !== "old",
@@ -100,7 +100,7 @@ function drawBacking(
  * The network splits. With enough owners on its side a reader keeps its copy. With one less, the others can replace the value,
  * and the copy must end in time, also if the network heals. Returns what is wrong, or null.
  */
-export function checkSplitOwners(pick: RandomInt): Promise<string | null> {
+export function checkSplitReplicas(pick: RandomInt): Promise<string | null> {
   const staleMsMax = 90 + pick(200);
   const lateMs = pick(staleMsMax >> 2);
   const [policy, kits] = withKits(pick(2) === 0 ? "quorum" : oneOf(pick, POLICIES));
@@ -108,28 +108,28 @@ export function checkSplitOwners(pick: RandomInt): Promise<string | null> {
   const key = `key ${pick(1000)}`;
   return inTimedCluster(pick, options, async ({ caches, network, pass }) => {
     const [reader] = caches;
-    await reader.set(key, "old", LIFE_MS);
+    await reader.set(key, "old", TTL_MS);
     await pass(lateMs + 1);
     await reader.get(key);
     await pass(lateMs + 1 + pick(staleMsMax));
     must(hasCopy(reader, key), "a node read a value, and kept no near copy of it");
 
-    const owners = (kits[0] as PolicyKit).placement.ownersOf(key);
-    const others = owners.filter((owner) => owner !== reader.self);
+    const replicas = (kits[0] as PolicyKit).placement.ownersOf(key);
+    const others = replicas.filter((replica) => replica !== reader.self);
     // The first owner is the last to join the reader, since it may be the only one that writes.
-    const away = others.slice(0, owners.length - needed + pick(2));
-    const heard = owners.length - away.length;
+    const away = others.slice(0, replicas.length - needed + pick(2));
+    const heard = replicas.length - away.length;
     network.cut(
       away,
       caches.map(({ self }) => self).filter((node) => !away.includes(node)),
     );
-    const story = `a node heard ${heard} of ${owners.length} owners`;
+    const story = `a node heard ${heard} of ${replicas.length} owners`;
     const writer = caches.find(({ self }) => self === away[0]);
     if (heard >= needed || writer === undefined) {
       await pass(2 * staleMsMax);
       return must(hasCopy(reader, key), `${story}, and gave up its near copy`);
     }
-    if ((await endOf(writer.set(key, "new", LIFE_MS))).error !== null) return;
+    if ((await endOf(writer.set(key, "new", TTL_MS))).error !== null) return;
     if (pick(3) === 0) network.heal();
     // A read in between must not make the copy last longer.
     const readMs = pick(staleMsMax);

@@ -12,12 +12,12 @@ import {
 import type { Json } from "../../../src/base/messages.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { recordOf } from "../wal/entries.ts";
-import { tellStories } from "../harness/stories.ts";
+import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STORIES = 8;
 const STEPS = 60;
-const LIFE = 5;
+const INCARNATION = 5;
 /** A follower takes a node for silent after that time. */
 const ANSWER_MS = 2000;
 const SILENCE_MS = 30_000;
@@ -48,18 +48,18 @@ interface Story {
 }
 
 /** Returns what is wrong, or null. */
-export async function checkToldChanges(pick: RandomInt): Promise<string | null> {
+export async function checkReportedChanges(pick: RandomInt): Promise<string | null> {
   return (
-    (await tellStories("a node with many changes", 1, (trail) => overflow(pick, trail))) ?? tellAll(pick)
+    (await runStories("a node with many changes", 1, (trail) => overflow(pick, trail))) ?? reportAll(pick)
   );
 }
 
-function tellAll(pick: RandomInt): Promise<string | null> {
-  return tellStories("a node that tells of changes", STORIES, async (trail) => {
+function reportAll(pick: RandomInt): Promise<string | null> {
+  return runStories("a node that tells of changes", STORIES, async (trail) => {
     const clock = createControlledClock();
     const sizes = { changesTold: oneOf(pick, [1, 2, 3, 8]), changesPerAnswer: oneOf(pick, [1, 2, 100]) };
-    const story: Story = { pick, clock, log: createChangeLog(clock, LIFE, 1, { sizes }), sizes, changes: [] };
-    const followers = [null, [LIFE - 1, 1]].slice(pick(2)).map((position): Follower => {
+    const story: Story = { pick, clock, log: createChangeLog(clock, INCARNATION, 1, { sizes }), sizes, changes: [] };
+    const followers = [null, [INCARNATION - 1, 1]].slice(pick(2)).map((position): Follower => {
       return { position, heard: null, askedMs: 0, isWaiting: false, wasSilent: false, answer: undefined };
     });
     for (let step = 0; step < STEPS; step++) {
@@ -76,7 +76,7 @@ function tellAll(pick: RandomInt): Promise<string | null> {
 /** A node keeps only so many characters of keys, and none when nobody asks. */
 async function overflow(pick: RandomInt, trail: string[]): Promise<void> {
   const clock = createControlledClock();
-  const log = createChangeLog(clock, LIFE, 1);
+  const log = createChangeLog(clock, INCARNATION, 1);
   const key = "k".repeat(HUGE_KEY_LENGTH);
   function note(count: number): void {
     trail.push(`${count} changes of a huge key`);
@@ -85,8 +85,8 @@ async function overflow(pick: RandomInt, trail: string[]): Promise<void> {
   for (const count of [HUGE_KEYS + pick(HUGE_KEYS), 3 + pick(10)]) {
     const position = await log.answer(null);
     note(count);
-    const [, , told] = (await log.answer(position)) as readonly Json[];
-    must((told === null) === count >= HUGE_KEYS, `it kept ${told === null ? "too few" : "them all"}`);
+    const [, , reported] = (await log.answer(position)) as readonly Json[];
+    must((reported === null) === count >= HUGE_KEYS, `it kept ${reported === null ? "too few" : "them all"}`);
   }
   clock.advanceBy(SILENCE_MS);
   note(HUGE_KEYS);
@@ -143,26 +143,26 @@ function look({ clock, changes, sizes }: Story, follower: Follower): void {
     const mayWait = heard === changes.length && sinceMs < ANSWER_MS;
     return must(!follower.isWaiting || mayWait, `a follower that knew ${heard} changes had no answer`);
   }
-  const [life, next, told] = answer as [number, number, RecordChange[] | null];
+  const [incarnation, next, reported] = answer as [number, number, RecordChange[] | null];
   const behind = changes.length - (heard ?? -Infinity);
-  if (told === null) {
+  if (reported === null) {
     must(
       behind > sizes.changesTold || follower.wasSilent,
       `it gave up on a follower that was ${behind} behind`,
     );
   } else {
-    const due = changes.slice(changes.length - behind).slice(0, Math.max(1, told.length));
-    const versions = told.map(([, ...rest]) => rest.join(" ")).join();
+    const due = changes.slice(changes.length - behind).slice(0, Math.max(1, reported.length));
+    const versions = reported.map(([, ...rest]) => rest.join(" ")).join();
     must(
-      heard !== null && isDeepStrictEqual(told, due),
+      heard !== null && isDeepStrictEqual(reported, due),
       `a follower that knew ${heard} changes heard [${versions}]`,
     );
-    must(told.length > 0 || sinceMs > 0, "an answer without news came at once");
-    const characters = told.reduce((sum, [key]) => sum + key.length, 0);
-    const fits = told.length <= sizes.changesPerAnswer && (characters <= CHARACTERS_MAX || told.length === 1);
-    must(fits, `an answer had ${told.length} keys with ${characters} characters`);
+    must(reported.length > 0 || sinceMs > 0, "an answer without news came at once");
+    const characters = reported.reduce((sum, [key]) => sum + key.length, 0);
+    const fits = reported.length <= sizes.changesPerAnswer && (characters <= CHARACTERS_MAX || reported.length === 1);
+    must(fits, `an answer had ${reported.length} keys with ${characters} characters`);
   }
-  follower.heard = told === null ? changes.length : (heard ?? 0) + told.length;
-  follower.wasSilent &&= told !== null || sinceMs >= SILENCE_MS;
-  Object.assign(follower, { position: [life, next], isWaiting: false, answer: undefined });
+  follower.heard = reported === null ? changes.length : (heard ?? 0) + reported.length;
+  follower.wasSilent &&= reported !== null || sinceMs >= SILENCE_MS;
+  Object.assign(follower, { position: [incarnation, next], isWaiting: false, answer: undefined });
 }

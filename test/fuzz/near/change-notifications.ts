@@ -6,12 +6,12 @@ import { isDeepStrictEqual } from "node:util";
 import type { Cache, KeyChange } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { hearsLate } from "../harness/skew.ts";
-import { KEY, keysOf, LIFE_MS, PATIENT, QUIET } from "../harness/settings.ts";
+import { KEY, keysOf, TTL_MS, PATIENT, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster, type TimedOptions } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const KEYS = keysOf(6);
-const TOLD_MS = 50;
+const NOTIFICATION_MS = 50;
 const LATE_MS = 5;
 /** By then a follower has stopped asking a node that is no member. */
 const LEFT_MS = 1100;
@@ -58,7 +58,7 @@ export function checkHeardChanges(pick: RandomInt): Promise<string | null> {
     await changeKeys(story, "at first");
     if (policy === "paxos") await (await follower.lock("lock"))?.release();
     await follower.get(oneOf(pick, KEYS));
-    await cluster.pass(TOLD_MS);
+    await cluster.pass(NOTIFICATION_MS);
     must(steady.length === 0, `a lock and a read were told as ${JSON.stringify(steady)}`);
     const place = pick(2);
     ends[place]?.();
@@ -81,27 +81,27 @@ async function changeKeys(story: Story, when: string): Promise<void> {
     const writer = oneOf(pick, cluster.caches.slice(1, 2 + Number(when !== "at first")));
     const namespace = oneOf(pick, [undefined, "part"]);
     const part = namespace === undefined ? writer : writer.namespace(namespace);
-    await part.set(key, when, LIFE_MS);
+    await part.set(key, when, TTL_MS);
     const operation = namesOperations ? lastWriteOf(writer) : "";
     const { version } = await part.read(key);
     const change = { key, namespace, version: String(version), operation, hasValue: true };
     due.push(...Array.from({ length: replication }, () => change));
   }
-  await cluster.pass(TOLD_MS);
+  await cluster.pass(NOTIFICATION_MS);
   for (const own of heard) {
-    const told = own
+    const reported = own
       .splice(0)
       .map((change) => (namesOperations ? change : change && { ...change, operation: "" }))
       .toSorted((one, other) => (String(one?.key) < String(other?.key) ? -1 : 1));
-    must(isDeepStrictEqual(told, due), `${when}, ${JSON.stringify(due)} was told as ${JSON.stringify(told)}`);
+    must(isDeepStrictEqual(reported, due), `${when}, ${JSON.stringify(due)} was told as ${JSON.stringify(reported)}`);
   }
 }
 
 async function hearDeletion({ cluster, replication, heard: [own = []] }: Story): Promise<void> {
   const [, writer] = cluster.caches;
-  await writer.set(KEY, 1, LIFE_MS);
+  await writer.set(KEY, 1, TTL_MS);
   await writer.delete(KEY);
-  await cluster.pass(TOLD_MS);
+  await cluster.pass(NOTIFICATION_MS);
   const count = own.filter((change) => change?.key === KEY && !change.hasValue).length;
   must(count === replication, `a value and its deletion were told as ${JSON.stringify(own)}`);
 }

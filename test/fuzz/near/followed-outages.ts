@@ -7,7 +7,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const EVENTS = 2;
 /** A follower notices a silent node within that time. */
-const TOLD_MS = 5000;
+const NOTIFICATION_MS = 5000;
 /** In that time it reaches a node that is back, though its last question was lost. */
 const BACK_MS = 4000;
 
@@ -43,8 +43,8 @@ export function checkFollowedOutages(pick: RandomInt): Promise<string | null> {
       await cluster.pass(10 + pick(1000));
       heard.clear();
       const end = await begin(cluster, follower);
-      const isTold = await cluster.within(TOLD_MS, () => heard.has(null));
-      must(isTold, `${name} (event ${number}), and a follower did not hear that every key may have changed`);
+      const isNotified = await cluster.within(NOTIFICATION_MS, () => heard.has(null));
+      must(isNotified, `${name} (event ${number}), and a follower did not hear that every key may have changed`);
       if (number === EVENTS) return;
       await end();
       await cluster.pass(BACK_MS);

@@ -2,12 +2,12 @@
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { carries, Gate } from "../harness/held-frames.ts";
 import { holds } from "../harness/node-states.ts";
-import { KEY, LIFE_MS, PATIENT } from "../harness/settings.ts";
+import { KEY, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 /** A follower hears of a change within that time. */
-const TOLD_MS = 500;
+const NOTIFICATION_MS = 500;
 
 /** A follower must hear of the second value too. Returns what is wrong, or null. */
 export function checkFollowedRivals(pick: RandomInt): Promise<string | null> {
@@ -15,21 +15,21 @@ export function checkFollowedRivals(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, [...POLICIES, "abd"]), connect: gate.connect };
   return inTimedCluster(pick, options, async ({ caches, pass, within }) => {
     const [first = caches[0], second = caches[1]] = shuffled(pick, caches);
-    let isTold = false;
+    let isNotified = false;
     await oneOf(pick, caches).followChanges(
-      (change) => void (isTold ||= change === null || change.key === KEY),
+      (change) => void (isNotified ||= change === null || change.key === KEY),
     );
     const isLoaded = pick(2) === 0;
     gate.rule = (_from, _to, message) => carries(message, "second");
-    const writing = endOf(first.set(KEY, "first", isLoaded ? TOLD_MS / 2 : LIFE_MS, PATIENT));
-    const rival = isLoaded ? null : endOf(second.set(KEY, "second", LIFE_MS, PATIENT));
-    await pass(TOLD_MS);
+    const writing = endOf(first.set(KEY, "first", isLoaded ? NOTIFICATION_MS / 2 : TTL_MS, PATIENT));
+    const rival = isLoaded ? null : endOf(second.set(KEY, "second", TTL_MS, PATIENT));
+    await pass(NOTIFICATION_MS);
     const replaced = caches.filter((cache) => holds(cache, "first"));
-    isTold = false;
+    isNotified = false;
     gate.rule = null;
     await Promise.all([writing, rival ?? second.getOrLoad(KEY, () => "second")]);
     if (!replaced.some((cache) => holds(cache, "second"))) return;
     const cause = isLoaded ? "a load" : "a write at the same time";
-    must(await within(TOLD_MS, () => isTold), `${cause} replaced a value, and a follower did not hear of it`);
+    must(await within(NOTIFICATION_MS, () => isNotified), `${cause} replaced a value, and a follower did not hear of it`);
   });
 }

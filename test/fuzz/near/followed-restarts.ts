@@ -5,7 +5,7 @@ import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const WRITES = 8;
-const TOLD_MS = 4000;
+const NOTIFICATION_MS = 4000;
 
 /** Returns what is wrong, or null. */
 export function checkFollowedRestart(pick: RandomInt): Promise<string | null> {
@@ -25,8 +25,8 @@ export function checkFollowedRestart(pick: RandomInt): Promise<string | null> {
       void endOf(restarted.set(key, number)).then(({ error }) => error === null && written.push(key));
     }
     await pass(1 + pick(150));
-    const untold = (): string | undefined => written.find((key) => !heard.has(key) && !heard.has(null));
-    const isTold = await within(TOLD_MS, () => untold() === undefined);
-    must(isTold, `a node restarted and wrote "${untold()}", and a follower heard nothing`);
+    const unreported = (): string | undefined => written.find((key) => !heard.has(key) && !heard.has(null));
+    const isNotified = await within(NOTIFICATION_MS, () => unreported() === undefined);
+    must(isNotified, `a node restarted and wrote "${unreported()}", and a follower heard nothing`);
   });
 }

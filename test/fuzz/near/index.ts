@@ -1,5 +1,5 @@
 import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkDroppedCopies, checkMissedInvalidation, checkSplitOwners } from "./backed-copies.ts";
+import { checkDroppedCopies, checkMissedInvalidation, checkSplitReplicas } from "./backed-copies.ts";
 import { checkFollowedOutages } from "./followed-outages.ts";
 import { checkFollowedRestart } from "./followed-restarts.ts";
 import { checkFollowedRivals } from "./followed-races.ts";
@@ -9,7 +9,7 @@ import { checkLeasedCopies } from "./leases.ts";
 import { checkRoughCopies } from "./network-faults.ts";
 import { checkSilentTellers } from "./silent-publishers.ts";
 import { checkSleptCopies } from "./suspend.ts";
-import { checkToldChanges } from "./change-feed.ts";
+import { checkReportedChanges } from "./change-feed.ts";
 
 /** The fuzzers of near copies, and following changes. */
 export const NEAR_FUZZERS = {
@@ -24,6 +24,6 @@ export const NEAR_FUZZERS = {
   "rough-copies": checkRoughCopies,
   "silent-tellers": checkSilentTellers,
   "slept-copies": checkSleptCopies,
-  "split-owners": checkSplitOwners,
-  "told-changes": checkToldChanges,
+  "split-owners": checkSplitReplicas,
+  "told-changes": checkReportedChanges,
 } as const satisfies Record<string, Fuzzer>;

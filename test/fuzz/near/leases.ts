@@ -6,8 +6,8 @@
 import { type CacheRecord, isNewer } from "../../../src/base/record.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { recordOf } from "../wal/entries.ts";
-import { tellStories } from "../harness/stories.ts";
-import { KEY, LIFE_MS } from "../harness/settings.ts";
+import { runStories } from "../harness/stories.ts";
+import { KEY, TTL_MS } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import type { Letter } from "./near-links.ts";
 import { NearWorld, NODES, READER, USUAL_SETTINGS } from "./near-world.ts";
@@ -29,7 +29,7 @@ const ENDINGS: Readonly<Record<string, (world: NearWorld) => void>> = {
   "its node sleeps": (world) => world.sleep(STALE_MS),
 };
 
-interface Owner {
+interface Replica {
   readonly name: string;
   readonly held: CacheRecord | undefined;
   readonly delayMs: number;
@@ -45,15 +45,15 @@ interface Story {
   readonly pick: RandomInt;
   readonly startMs: number;
   readonly world: NearWorld;
-  readonly owners: readonly Owner[];
+  readonly replicas: readonly Replica[];
   /** For how long before its end the value is stale. */
   readonly staleMs: number;
-  answers: { readonly owner: Owner; readonly askedMs: number; readonly letter: Letter }[];
+  answers: { readonly replica: Replica; readonly askedMs: number; readonly letter: Letter }[];
 }
 
 /** Returns what is wrong, or null. */
 export function checkLeasedCopies(pick: RandomInt): Promise<string | null> {
-  return tellStories("a near copy", STORIES, (trail) => {
+  return runStories("a near copy", STORIES, (trail) => {
     const story = begin(pick, trail);
     const { world, staleMs } = story;
     const { near, timers } = world;
@@ -96,27 +96,27 @@ function begin(pick: RandomInt, trail: string[]): Story {
   const staleMs = pick(2) * STEP_MS;
   trail.push(`${acknowledgedBy} owners for a write`, `${staleMs} stale ms`);
   const drawMs = (): number =>
-    oneOf(pick, [0, STEP_MS * pick(30), STEP_MS * pick(30), LIFE_MS, LIFE_MS, LIFE_MS]);
-  const owners = names.map((name): Owner => {
+    oneOf(pick, [0, STEP_MS * pick(30), STEP_MS * pick(30), TTL_MS, TTL_MS, TTL_MS]);
+  const replicas = names.map((name): Replica => {
     const record = oneOf(pick, [undefined, OLDER, COPY, COPY, COPY, COPY, COPY, NEWER]);
-    const [lifeMs, quietMs] = [drawMs(), name === READER || pick(2) === 0 ? LIFE_MS : drawMs()];
-    const held = record && { ...record, expireAtMs: world.nowMs() + lifeMs };
+    const [ttlMs, quietMs] = [drawMs(), name === READER || pick(2) === 0 ? TTL_MS : drawMs()];
+    const held = record && { ...record, expireAtMs: world.nowMs() + ttlMs };
     if (held !== undefined) world.hold(name, held);
     const [delayMs, isBehind] = [oneOf(pick, DELAYS_MS), pick(8) === 0];
     if (isBehind) world.restart(name);
     trail.push(
-      `${name} has ${JSON.stringify(held?.version)} for ${lifeMs} ms, takes ${delayMs} ms, and ends after ${quietMs} ms`,
+      `${name} has ${JSON.stringify(held?.version)} for ${ttlMs} ms, takes ${delayMs} ms, and ends after ${quietMs} ms`,
     );
     if (isBehind) trail.push(`${name} has restarted`);
     const askedMs = name === READER && !isBehind ? Infinity : null;
     return { name, held, delayMs, isBehind, silentMs: world.nowMs() + quietMs, askedMs };
   });
-  if (pick(3) > 0) meetOwners(world);
-  return { pick, startMs: world.nowMs(), world, owners, staleMs, answers: [] };
+  if (pick(3) > 0) meetReplicas(world);
+  return { pick, startMs: world.nowMs(), world, replicas, staleMs, answers: [] };
 }
 
 /** The reader knows the owners from an earlier copy. */
-function meetOwners(world: NearWorld): void {
+function meetReplicas(world: NearWorld): void {
   world.near.offer("earlier", "1", COPY.version, null, 0);
   world.deliverAll();
   world.near.drop("earlier");
@@ -124,29 +124,29 @@ function meetOwners(world: NearWorld): void {
 
 /** Questions arrive at once, and answers take their time and may come twice. */
 function carry(story: Story): void {
-  const { world, owners } = story;
+  const { world, replicas } = story;
   const nowMs = world.nowMs();
   for (const question of world.letters.splice(0)) {
-    const owner = owners.find(({ name }) => name === question.to) as Owner;
-    if (nowMs < owner.silentMs) world.deliver(question);
-    for (const letter of world.letters.splice(0)) story.answers.push({ owner, askedMs: nowMs, letter });
+    const replica = replicas.find(({ name }) => name === question.to) as Replica;
+    if (nowMs < replica.silentMs) world.deliver(question);
+    for (const letter of world.letters.splice(0)) story.answers.push({ replica, askedMs: nowMs, letter });
   }
-  story.answers = story.answers.filter(({ owner, askedMs, letter }) => {
-    if (nowMs < askedMs + owner.delayMs) return true;
+  story.answers = story.answers.filter(({ replica, askedMs, letter }) => {
+    if (nowMs < askedMs + replica.delayMs) return true;
     for (let copies = 1 + story.pick(2); copies > 0; copies--) world.deliver(letter);
-    if (!owner.isBehind) owner.askedMs = askedMs;
+    if (!replica.isBehind) replica.askedMs = askedMs;
     return false;
   });
 }
 
 /** Until when these owners allow the copy. */
-function allowedMs({ world, owners, staleMs }: Story, counts: (owner: Owner) => boolean): number {
-  const heard = owners.filter(({ askedMs }) => askedMs !== null);
+function allowedMs({ world, replicas, staleMs }: Story, counts: (replica: Replica) => boolean): number {
+  const heard = replicas.filter(({ askedMs }) => askedMs !== null);
   const backers = heard.filter(({ held = COPY }) => !isNewer(held, COPY));
   const ends = backers.flatMap(({ held }) =>
     held === undefined || isNewer(COPY, held) ? [] : held.expireAtMs,
   );
-  const isOutdated = heard.some((owner) => owner.name === READER && !backers.includes(owner));
+  const isOutdated = heard.some((replica) => replica.name === READER && !backers.includes(replica));
   if (ends.length === 0 || isOutdated) return 0;
   const leases = backers.filter(counts).map(({ askedMs }) => Number(askedMs) + STALE_MS);
   const { replication, acknowledgedBy } = world.settings;

@@ -33,14 +33,14 @@ export class NearClient {
   writesOf = (key: string): Written[] => this.written.filter(({ record }) => record.key === key);
 
   /** Only as many owners get it as must. Returns them. */
-  write(key: string, lifeMs: number, staleMs = 0): readonly string[] {
+  write(key: string, ttlMs: number, staleMs = 0): readonly string[] {
     const { world, pick } = this;
     const { acknowledgedBy } = world.settings;
     const voters = world.groups.map((group) => group.filter((name) => world.nodeOf(name).missing === null));
     if (voters.some(({ length }) => length < acknowledgedBy)) return [];
     const version = { counter: this.written.length + 1, node: "b", incarnation: 1 };
     const value = JSON.stringify(oneOf(pick, VALUES));
-    const record = { key, version, value, expireAtMs: world.nowMs() + lifeMs + staleMs, operation: 1 };
+    const record = { key, version, value, expireAtMs: world.nowMs() + ttlMs + staleMs, operation: 1 };
     const holders = voters.flatMap((group) => shuffled(pick, group).slice(0, acknowledgedBy));
     for (const name of holders) world.hold(name, record);
     this.written.push({ record, acknowledgedMs: world.nowMs(), staleMs });

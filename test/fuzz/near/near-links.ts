@@ -13,7 +13,7 @@ export class NearLink {
   readonly rpc: Rpc;
   readonly calls = new Map<number, PendingCall>();
   /** The latest incarnation of each peer that it has heard of. */
-  private readonly lives = new Map<string, number>();
+  private readonly incarnations = new Map<string, number>();
 
   constructor(from: string, incarnation: number, post: (letter: Letter) => void) {
     let request = 0;
@@ -29,8 +29,8 @@ export class NearLink {
 
   /** Returns a request that the node must handle. What comes from a former incarnation, or is meant for one, is dropped. */
   receive({ from, message }: Letter): RequestMessage | null {
-    if (message.incarnation < (this.lives.get(from) ?? 0)) return null;
-    this.lives.set(from, message.incarnation);
+    if (message.incarnation < (this.incarnations.get(from) ?? 0)) return null;
+    this.incarnations.set(from, message.incarnation);
     if (!isReply(message)) return message;
     if (message.requester === this.rpc.incarnation) this.calls.get(message.request)?.onReply(from, message);
     return null;

@@ -5,7 +5,7 @@ import { type CacheRecord, isNewer } from "../../../src/base/record.ts";
 import { createValues } from "../../../src/storage/store/serializer.ts";
 import type { Store } from "../../../src/storage/store/store.ts";
 import type { Owners } from "../../../src/base/configuration.ts";
-import { OwnerChannel } from "../../../src/replication/near/channel.ts";
+import { ReplicaChannel } from "../../../src/replication/near/channel.ts";
 import { createNearCopies, type NearCopies } from "../../../src/replication/near/near-copies.ts";
 import { createWatches, type Watches, type WatchesOptions } from "../../../src/replication/near/watches.ts";
 import type { TtlClock } from "../../../src/storage/ttl/ttl-clock.ts";
@@ -53,9 +53,9 @@ export class NearWorld {
   private readonly shifts = { reader: { wallMs: 0, monoMs: 0 }, others: { wallMs: 0, monoMs: 0 } };
   private readonly ttl = { remainingMs: ({ expireAtMs }) => expireAtMs - this.nowMs() } as TtlClock;
 
-  constructor(settings: NearSettings, owners: readonly string[]) {
+  constructor(settings: NearSettings, replicas: readonly string[]) {
     this.settings = settings;
-    this.groups = [owners];
+    this.groups = [replicas];
     for (const name of NODES) this.start(name, 1, null);
     this.near = this.createReader();
   }
@@ -146,7 +146,7 @@ export class NearWorld {
       placement: { replication, ownersOf: () => this.quorums().nodes, quorumsOf: () => this.quorums() },
       store: node.held as unknown as Store,
       mayVote: () => node.missing === null,
-      createChannel: (onLost) => new OwnerChannel(onLost),
+      createChannel: (onLost) => new ReplicaChannel(onLost),
       hooks: settings,
     });
   }

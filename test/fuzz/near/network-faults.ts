@@ -3,8 +3,8 @@
  * too stale, expired, or older than what its node has seen. When all is calm again, copies come about, last, and end with a write.
  */
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { tellStories } from "../harness/stories.ts";
-import { keysOf, LIFE_MS } from "../harness/settings.ts";
+import { runStories } from "../harness/stories.ts";
+import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { NearClient, type Written } from "./near-client.ts";
 import { type NearSettings, NearWorld, NODES, READER, USUAL_SETTINGS } from "./near-world.ts";
@@ -30,7 +30,7 @@ const FATES = ["arrives", "arrives", "arrives", "waits", "waits", "is lost", "is
 
 /** Returns what is wrong, or null. */
 export function checkRoughCopies(pick: RandomInt): Promise<string | null> {
-  return tellStories("a node with near copies", STORIES, (trail) => {
+  return runStories("a node with near copies", STORIES, (trail) => {
     const settings = drawSettings(pick);
     const world = new NearWorld(settings, shuffled(pick, NODES).slice(0, settings.replication));
     const story = { pick, world, client: new NearClient(world, pick), keys: keysOf(1 + pick(3)) };
@@ -54,7 +54,7 @@ function drawSettings(pick: RandomInt): NearSettings {
     staleMsMax: STALE_MS,
     recordsMax: oneOf(pick, [1, 2, 100]),
     watchesMax: oneOf(pick, [1, 2, 100]),
-    sizes: { nearSlots: oneOf(pick, [1, 16]), watcherSilenceMs: oneOf(pick, [STALE_MS / 2, LIFE_MS]) },
+    sizes: { nearSlots: oneOf(pick, [1, 16]), watcherSilenceMs: oneOf(pick, [STALE_MS / 2, TTL_MS]) },
   };
 }
 
@@ -68,8 +68,8 @@ function carry({ pick, world }: Story, fates: readonly [string[], string[]]): vo
 }
 
 function write({ pick, client, keys }: Story): string {
-  const [key, lifeMs] = [oneOf(pick, keys), oneOf(pick, [LIFE_MS, LIFE_MS, 1 + pick(2 * STALE_MS)])];
-  return `write ${key} for ${lifeMs} ms to [${client.write(key, lifeMs, pick(2) * STALE_MS).join()}]`;
+  const [key, ttlMs] = [oneOf(pick, keys), oneOf(pick, [TTL_MS, TTL_MS, 1 + pick(2 * STALE_MS)])];
+  return `write ${key} for ${ttlMs} ms to [${client.write(key, ttlMs, pick(2) * STALE_MS).join()}]`;
 }
 
 /** A slow read may bring a value that was replaced meanwhile. */
@@ -155,7 +155,7 @@ function calmDown(story: Story): void {
   pass(STALE_MS);
   const key = oneOf(pick, keys);
   for (const lastingMs of [pick(3) * STALE_MS, 2 * STALE_MS]) {
-    client.write(key, LIFE_MS);
+    client.write(key, TTL_MS);
     const written = client.written.at(-1) as Written;
     for (const name of world.groups.flat()) world.hold(name, written.record);
     pass(0);

@@ -19,7 +19,7 @@ const WATCHED_MS = SILENCE_MS + AGAIN_MS + ROUND_MS;
 interface Story extends TimedCluster {
   readonly isSilentAtFirst: boolean;
   /** When the follower has heard that every key may have changed. */
-  readonly toldMs: number[];
+  readonly notifiedMs: number[];
 }
 
 /** Returns what is wrong, or null. */
@@ -27,10 +27,10 @@ export function checkSilentTellers(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: oneOf(pick, POLICIES), timing: QUIET, connect: gate.connect };
   return inTimedCluster(pick, options, async (cluster) => {
-    const story: Story = { ...cluster, isSilentAtFirst: pick(2) === 0, toldMs: [] };
+    const story: Story = { ...cluster, isSilentAtFirst: pick(2) === 0, notifiedMs: [] };
     const end = await begin(story);
     await cluster.pass(pick(1500));
-    must(story.toldMs.length === 0, "a follower had just begun, and heard that every key may have changed");
+    must(story.notifiedMs.length === 0, "a follower had just begun, and heard that every key may have changed");
     await keepSilent(story);
     await goDownTwice(story);
     end();
@@ -39,11 +39,11 @@ export function checkSilentTellers(pick: RandomInt): Promise<string | null> {
   });
 }
 
-async function begin({ caches, clock, network, isSilentAtFirst, toldMs }: Story): Promise<() => void> {
+async function begin({ caches, clock, network, isSilentAtFirst, notifiedMs }: Story): Promise<() => void> {
   const startMs = clock.now().monoMs;
   if (isSilentAtFirst) network.cut(["a"], ["c"]);
   const end = await caches[0].followChanges((change) => {
-    if (change === null) toldMs.push(clock.now().monoMs);
+    if (change === null) notifiedMs.push(clock.now().monoMs);
   });
   const waitedMs = clock.now().monoMs - startMs;
   const isPunctual = isSilentAtFirst ? waitedMs >= SILENCE_MS && waitedMs <= ROUND_MS : waitedMs === 0;
@@ -51,11 +51,11 @@ async function begin({ caches, clock, network, isSilentAtFirst, toldMs }: Story)
   return end;
 }
 
-async function keepSilent({ clock, network, pass, isSilentAtFirst, toldMs }: Story): Promise<void> {
+async function keepSilent({ clock, network, pass, isSilentAtFirst, notifiedMs }: Story): Promise<void> {
   network.cut(["a"], ["c"]);
   const sinceMs = clock.now().monoMs;
   await pass(WATCHED_MS);
-  const times = toldMs.splice(0).map((atMs) => atMs - sinceMs);
+  const times = notifiedMs.splice(0).map((atMs) => atMs - sinceMs);
   const [first = Infinity, second = Infinity] = times;
   const isInTime = isSilentAtFirst
     ? first <= AGAIN_MS + ROUND_MS
@@ -65,16 +65,16 @@ async function keepSilent({ clock, network, pass, isSilentAtFirst, toldMs }: Sto
   network.heal();
 }
 
-async function goDownTwice({ network, pass, restart, toldMs }: Story): Promise<void> {
+async function goDownTwice({ network, pass, restart, notifiedMs }: Story): Promise<void> {
   network.leave("c");
   await pass(2 * AGAIN_MS + ROUND_MS);
-  must(toldMs.length === 1, `a silent node went down, and a follower was told ${toldMs.length} times`);
+  must(notifiedMs.length === 1, `a silent node went down, and a follower was told ${notifiedMs.length} times`);
   await restart(["c"], "rejoin");
   await pass(ROUND_MS);
-  toldMs.length = 0;
+  notifiedMs.length = 0;
   network.leave("c");
   await pass(ROUND_MS);
-  must(toldMs.length > 0, "a node went down a second time, and a follower was not told");
+  must(notifiedMs.length > 0, "a node went down a second time, and a follower was not told");
 }
 
 async function isAsking({ pass }: Story, gate: Gate): Promise<boolean> {

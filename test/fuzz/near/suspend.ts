@@ -4,7 +4,7 @@ import { KEY } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-const LIFE_MS = 400;
+const TTL_MS = 400;
 /** A node notices a longer sleep. */
 const SLEEP_MS_MIN = 12;
 
@@ -14,9 +14,9 @@ export function checkSleptCopies(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), replication: oneOf(pick, [1, 2, 3]), nearCopies };
   const sleepMs = SLEEP_MS_MIN + pick(oneOf(pick, [10, 300]));
   return inTimedCluster(pick, options, async ({ caches, shift, pass }) => {
-    await oneOf(pick, caches).set(KEY, 1, LIFE_MS);
+    await oneOf(pick, caches).set(KEY, 1, TTL_MS);
     for (const cache of caches) await cache.get(KEY);
-    await pass(LIFE_MS - sleepMs + 1);
+    await pass(TTL_MS - sleepMs + 1);
     shift.wallMs += sleepMs;
     for (const cache of caches) {
       must(

@@ -7,20 +7,20 @@ import { type CacheRecord, isNewer } from "../../../src/base/record.ts";
 import type { RenewReply, WatchReply } from "../../../src/base/messages.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { recordOf, textOf } from "../wal/entries.ts";
-import { tellStories } from "../harness/stories.ts";
+import { runStories } from "../harness/stories.ts";
 import { keysOf } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { NearWorld, USUAL_SETTINGS } from "./near-world.ts";
 
 const STORIES = 6;
 const STEPS = 100;
-const OWNER = "b";
+const REPLICA = "b";
 const KEYS = keysOf(3);
 const SILENCE_MS = 100;
 
 interface Peer {
   readonly name: string;
-  life: number;
+  incarnation: number;
   /** Null until the owner has answered this incarnation. */
   channel: number | null;
   /** Those that it has had, in any incarnation. */
@@ -41,9 +41,9 @@ interface Story {
 
 /** Returns what is wrong, or null. */
 export function checkKeptWatches(pick: RandomInt): Promise<string | null> {
-  return tellStories("an owner that backs near copies", STORIES, (trail) => {
+  return runStories("an owner that backs near copies", STORIES, (trail) => {
     const sizes = { ...USUAL_SETTINGS.sizes, watcherSilenceMs: SILENCE_MS };
-    const world = new NearWorld({ ...USUAL_SETTINGS, watchesMax: 1 + pick(KEYS.length), sizes }, [OWNER]);
+    const world = new NearWorld({ ...USUAL_SETTINGS, watchesMax: 1 + pick(KEYS.length), sizes }, [REPLICA]);
     const story = { pick, world, peers: ["a", "c", "d"].map(createPeer) };
     const steps = [watch, watch, watch, watch, hold, hold, renew, wait, oneOf(pick, [forget, restart])];
     for (let step = 0; step < STEPS; step++) trail.push(oneOf(pick, steps)(story));
@@ -52,13 +52,13 @@ export function checkKeptWatches(pick: RandomInt): Promise<string | null> {
 
 function createPeer(name: string): Peer {
   const [channels, copies] = [new Set<number>(), new Map<string, CacheRecord>()];
-  return { name, life: 1, channel: null, channels, sequence: 0, askedMs: 0, wasSilent: false, copies };
+  return { name, incarnation: 1, channel: null, channels, sequence: 0, askedMs: 0, wasSilent: false, copies };
 }
 
 /** It is close to the one that the owner holds. */
 function drawRecord({ pick, world }: Story): CacheRecord {
   const key = oneOf(pick, KEYS);
-  const counter = world.nodeOf(OWNER).held.get(key)?.version.counter ?? 1;
+  const counter = world.nodeOf(REPLICA).held.get(key)?.version.counter ?? 1;
   return recordOf(key, counter + pick(2), oneOf(pick, ["a", "c"]));
 }
 
@@ -66,8 +66,8 @@ function watch(story: Story): string {
   const { pick, world, peers } = story;
   const [peer, record] = [oneOf(pick, peers), drawRecord(story)];
   const { key, version } = record;
-  const { watches, held } = world.nodeOf(OWNER);
-  const request = { type: "watch", incarnation: peer.life, request: 1, key, version } as const;
+  const { watches, held } = world.nodeOf(REPLICA);
+  const request = { type: "watch", incarnation: peer.incarnation, request: 1, key, version } as const;
   const reply = watches.answerWatch(peer.name, request) as WatchReply;
   noteChannel(world, peer, reply);
   const own = held.get(key);
@@ -80,15 +80,15 @@ function watch(story: Story): string {
     peer.copies.set(key, record);
   }
   const surplus = [...peer.copies.keys()].slice(0, -world.settings.watchesMax);
-  requireTold(story, (other) => (other === peer ? surplus : []));
+  requireReported(story, (other) => (other === peer ? surplus : []));
   must(reply.sequence === peer.sequence, `it counted ${reply.sequence} of ${peer.sequence} invalidations`);
   return asked;
 }
 
 function renew({ pick, world, peers }: Story): string {
   const peer = oneOf(pick, peers);
-  const request = { type: "renew", incarnation: peer.life, request: 1 } as const;
-  const reply = world.nodeOf(OWNER).watches.answerRenew(peer.name, request);
+  const request = { type: "renew", incarnation: peer.incarnation, request: 1 } as const;
+  const reply = world.nodeOf(REPLICA).watches.answerRenew(peer.name, request);
   noteChannel(world, peer, reply);
   must(reply.sequence === peer.sequence, `it counted ${reply.sequence} of ${peer.sequence} invalidations`);
   return `${peer.name} renews`;
@@ -97,8 +97,8 @@ function renew({ pick, world, peers }: Story): string {
 function hold(story: Story): string {
   const record = drawRecord(story);
   const { key } = record;
-  story.world.hold(OWNER, record);
-  requireTold(story, ({ copies }) => (isNewer(record, copies.get(key) ?? record) ? [key] : []));
+  story.world.hold(REPLICA, record);
+  requireReported(story, ({ copies }) => (isNewer(record, copies.get(key) ?? record) ? [key] : []));
   return `it gets ${textOf(record)}`;
 }
 
@@ -111,7 +111,7 @@ function wait({ pick, world, peers }: Story): string {
 
 function forget({ pick, world, peers }: Story): string {
   const key = oneOf(pick, KEYS);
-  world.nodeOf(OWNER).watches.forget(key);
+  world.nodeOf(REPLICA).watches.forget(key);
   for (const { copies } of peers) copies.delete(key);
   return `${key} ends`;
 }
@@ -119,7 +119,7 @@ function forget({ pick, world, peers }: Story): string {
 /** The owner hears of that only with the next question. */
 function restart(story: Story): string {
   const peer = oneOf(story.pick, story.peers);
-  Object.assign(peer, { life: peer.life + 1, channel: null });
+  Object.assign(peer, { incarnation: peer.incarnation + 1, channel: null });
   return `${peer.name} restarts, and ${renew({ ...story, peers: [peer] })}`;
 }
 
@@ -135,19 +135,19 @@ function noteChannel(world: NearWorld, peer: Peer, { channel }: WatchReply | Ren
 }
 
 /** A peer that was silent may hear nothing, and then it must get another channel. */
-function requireTold({ world, peers }: Story, dueOf: (peer: Peer) => readonly string[]): void {
+function requireReported({ world, peers }: Story, dueOf: (peer: Peer) => readonly string[]): void {
   const letters = world.letters.splice(0);
   for (const peer of peers) {
     const keys = dueOf(peer);
-    const told = letters.flatMap(({ to, message }) =>
+    const reported = letters.flatMap(({ to, message }) =>
       to === peer.name && message.type === "invalidate"
         ? [[message.key, message.holder, message.channel, message.sequence]]
         : [],
     );
-    if (peer.wasSilent && told.length < keys.length) peer.channel = null;
+    if (peer.wasSilent && reported.length < keys.length) peer.channel = null;
     if (peer.channel === null) continue;
-    const due = keys.map((key) => [key, peer.life, peer.channel, ++peer.sequence]);
-    must(isDeepStrictEqual(told, due), `${peer.name} was told [${told.join()}], and not [${due.join()}]`);
+    const due = keys.map((key) => [key, peer.incarnation, peer.channel, ++peer.sequence]);
+    must(isDeepStrictEqual(reported, due), `${peer.name} was told [${reported.join()}], and not [${due.join()}]`);
     for (const key of keys) peer.copies.delete(key);
   }
 }

@@ -13,7 +13,7 @@ export const after = (ballot: Version): Version => ({ ...ballot, counter: ballot
 
 export class GivenWords {
   /** Each with the record that the owner told of. */
-  private readonly promises: { readonly ballot: Version; readonly told: Version | null }[] = [];
+  private readonly promises: { readonly ballot: Version; readonly reported: Version | null }[] = [];
   /** The last one. */
   private vote: Version | null = null;
   /** No new record gets a vote up to this counter. */
@@ -80,7 +80,7 @@ export class GivenWords {
       must(kind === "look" || disk === "kept", `${what}, before its disk had the promise`);
       if (answer.isVoted) this.requireFreeVote(held as Version, what);
       if (held === null) this.barred = Math.max(this.barred, answer.forgotten);
-      if (kind === "prepare") this.promises.push({ ballot, told: held });
+      if (kind === "prepare") this.promises.push({ ballot, reported: held });
     } else if (answer?.outcome === "full") {
       must(disk === "full" || (disk === "kept" && store.isFull()), `${what}, and had room`);
     } else must(answer !== null && kind !== "look", what);
@@ -88,8 +88,8 @@ export class GivenWords {
 
   /** Whoever has a promise for a higher ballot must have heard of the record. Otherwise both could win. */
   private requireFreeVote(version: Version, what: string): void {
-    for (const { ballot, told } of this.promises) {
-      const isHidden = compareVersions(ballot, version) > 0 && compareMaybeVersions(told, version) < 0;
+    for (const { ballot, reported } of this.promises) {
+      const isHidden = compareVersions(ballot, version) > 0 && compareMaybeVersions(reported, version) < 0;
       if (isHidden) must(false, `${what}, and had promised ${formatVersion(ballot)} without that record`);
     }
   }

@@ -12,7 +12,7 @@ import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { after, GivenWords } from "./acceptor-model.ts";
-import { type Exchange, LoneOwner } from "./lone-acceptor.ts";
+import { type Exchange, LoneReplica } from "./lone-acceptor.ts";
 
 const STEPS = 500;
 /** Counters grow so slowly that many ballots differ only in their node or its incarnation. */
@@ -24,7 +24,7 @@ const REFUSALS_MAX = 2;
 
 interface Turn {
   readonly pick: RandomInt;
-  readonly owner: LoneOwner;
+  readonly replica: LoneReplica;
   readonly all: ReadonlyMap<string, GivenWords>;
   readonly words: GivenWords;
   readonly key: string;
@@ -33,53 +33,53 @@ interface Turn {
 
 const asking =
   (kind: AskKind) =>
-  ({ pick, owner, words, key, ballot }: Turn): void => {
+  ({ pick, replica, words, key, ballot }: Turn): void => {
     const isRuledOut = kind !== "look" && words.rulesOut(ballot);
-    const { answer } = owner.ask({ kind, key, ballot });
-    const isRight = !isRuledOut || !owner.mayVote || answer?.outcome === "refuses";
+    const { answer } = replica.ask({ kind, key, ballot });
+    const isRight = !isRuledOut || !replica.mayVote || answer?.outcome === "refuses";
     must(
       isRight,
       `an owner did not refuse the ${kind} ${formatVersion(ballot)}, and had promised a higher ballot`,
     );
-    if (pick(2) === 0) owner.sync();
+    if (pick(2) === 0) replica.sync();
   };
 
-function copy({ owner, key, ballot }: Turn): void {
-  if (ballot.counter > owner.kit.store.forgotten()) owner.copy({ key, ballot });
+function copy({ replica, key, ballot }: Turn): void {
+  if (ballot.counter > replica.kit.store.forgotten()) replica.copy({ key, ballot });
 }
 
-function endWrite({ pick, owner }: Turn): void {
-  owner.writes.shift()?.(oneOf(pick, ["kept", "kept", "full", "failed"] as const));
+function endWrite({ pick, replica }: Turn): void {
+  replica.writes.shift()?.(oneOf(pick, ["kept", "kept", "full", "failed"] as const));
 }
 
-function move({ owner, all }: Turn): void {
+function move({ replica, all }: Turn): void {
   for (const words of all.values()) words.noteMove();
-  owner.move();
+  replica.move();
 }
 
-function drop({ owner, words, key }: Turn): void {
-  owner.sync();
-  const held = owner.kit.store.get(key);
+function drop({ replica, words, key }: Turn): void {
+  replica.sync();
+  const held = replica.kit.store.get(key);
   if (held === undefined) return;
-  owner.kit.store.drop([{ key, version: held.version }]);
+  replica.kit.store.drop([{ key, version: held.version }]);
   words.noteDrop();
 }
 
 /** Whoever catches up from this owner learns a counter that covers all its promises. */
-function handOn({ owner: { node, kit }, words }: Turn): void {
-  const told = Math.max(node.promised?.() ?? 0, kit.store.promisedUpTo(), kit.store.forgotten());
+function handOn({ replica: { node, kit }, words }: Turn): void {
+  const reported = Math.max(node.promised?.() ?? 0, kit.store.promisedUpTo(), kit.store.forgotten());
   const promised = words.open?.counter ?? 0;
-  must(told >= promised, `an owner had promised the counter ${promised}, and would hand on ${told}`);
+  must(reported >= promised, `an owner had promised the counter ${promised}, and would hand on ${reported}`);
 }
 
 /** A proposer without rivals goes above what it was refused with. Then it gets every vote, and its votes go on counting. */
-function proposeAlone({ pick, owner, key, ballot: first }: Turn): void {
-  const { store } = owner.kit;
-  owner.mayVote = true;
+function proposeAlone({ pick, replica, key, ballot: first }: Turn): void {
+  const { store } = replica.kit;
+  replica.mayVote = true;
   function ask(kind: AskKind, ballot: Version): Exchange["answer"] {
-    owner.sync();
-    const exchange = owner.ask({ kind, key, ballot });
-    owner.sync();
+    replica.sync();
+    const exchange = replica.ask({ kind, key, ballot });
+    replica.sync();
     return exchange.answer;
   }
   let ballot = first;
@@ -93,7 +93,7 @@ function proposeAlone({ pick, owner, key, ballot: first }: Turn): void {
   if (store.isFull() || ballot.counter <= store.promisedUpTo()) return;
   const votes = [ask("accept", ballot), ask("accept", ballot)];
   if (pick(3) === 0) {
-    owner.copy({ key: DROPPED, ballot: after(ballot) });
+    replica.copy({ key: DROPPED, ballot: after(ballot) });
     store.drop([{ key: DROPPED, version: after(ballot) }]);
   }
   votes.push(ask("accept", after(ballot)));
@@ -103,10 +103,10 @@ function proposeAlone({ pick, owner, key, ballot: first }: Turn): void {
     `a ballot, its repetition and the next one got: ${outcomes.join()}`,
   );
   for (const kind of ["look", "prepare", "look"] as const) {
-    const told = ask(kind, after(after(ballot)));
+    const reported = ask(kind, after(after(ballot)));
     must(
-      told?.outcome === "holds" && told.isVoted,
-      `an owner had voted, and said ${JSON.stringify(told)} to a ${kind}`,
+      reported?.outcome === "holds" && reported.isVoted,
+      `an owner had voted, and said ${JSON.stringify(reported)} to a ${kind}`,
     );
   }
 }
@@ -115,14 +115,14 @@ const USUAL = [asking("look"), asking("prepare"), asking("accept"), asking("acce
 const RARE = [move, drop, drop, proposeAlone];
 
 /** Returns what is wrong, or null. */
-export function checkOwnerRules(pick: RandomInt): Promise<string | null> {
+export function checkReplicaRules(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits("paxos");
   const hooks = { ...NO_HOOKS, sizes: { promisedKeys: oneOf(pick, [2, 3, 100]) } };
   const limits = oneOf(pick, [{}, { recordsMax: 2 }, { bytesMax: 15 }]);
   return inTimedCluster(pick, { policy, nodes: ["a"], hooks, limits, timing: QUIET }, async () => {
     const kit = kits[0] as PolicyKit;
     const all = new Map(KEYS.map((key) => [key, new GivenWords(key, kit.store)]));
-    const owner = new LoneOwner(kit, (exchange) => all.get(exchange.key)?.hear(exchange));
+    const replica = new LoneReplica(kit, (exchange) => all.get(exchange.key)?.hear(exchange));
     const last = new Map<string, Version>();
     for (let step = 0; step < STEPS; step++) {
       const [key, words] = oneOf(pick, [...all]);
@@ -130,8 +130,8 @@ export function checkOwnerRules(pick: RandomInt): Promise<string | null> {
       const fresh = { counter, node: oneOf(pick, ["b", "c"]), incarnation: 1 + pick(2) };
       const ballot = oneOf(pick, [fresh, fresh, last.get(key), words.open]) ?? fresh;
       last.set(key, ballot);
-      owner.mayVote = pick(12) > 0;
-      oneOf(pick, pick(12) === 0 ? RARE : USUAL)({ pick, owner, all, words, key, ballot });
+      replica.mayVote = pick(12) > 0;
+      oneOf(pick, pick(12) === 0 ? RARE : USUAL)({ pick, replica, all, words, key, ballot });
     }
   });
 }

@@ -3,9 +3,9 @@ import type { Clock } from "@phyxius/clock";
 import type { Cache } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { shifted } from "../harness/skew.ts";
-import { FIVE, KEY, LIFE_MS, NO_REPAIR } from "../harness/settings.ts";
+import { FIVE, KEY, TTL_MS, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks, ownersAmong } from "../harness/watched-links.ts";
+import { createLinks, replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const TRIP_MS = 6;
@@ -13,9 +13,9 @@ const STEPS = 14;
 const HEALTH_MS = 100;
 const SKEW_MS = 400;
 const CHANGES: readonly ((cache: Cache) => Promise<unknown>)[] = [
-  (cache) => cache.set(KEY, 1, LIFE_MS),
+  (cache) => cache.set(KEY, 1, TTL_MS),
   (cache) => cache.increment(KEY),
-  (cache) => cache.touch(KEY, LIFE_MS),
+  (cache) => cache.touch(KEY, TTL_MS),
 ];
 
 /** Makes calls one after the other, and counts their round trips. */
@@ -32,9 +32,9 @@ function createMeter({ clock, pass }: TimedCluster) {
 }
 
 async function takeTurns(pick: RandomInt, cluster: TimedCluster, users: readonly Cache[]): Promise<void> {
-  const [owners, within] = [ownersAmong(FIVE), createMeter(cluster)];
+  const [replicas, within] = [replicasAmong(FIVE), createMeter(cluster)];
   let cache = oneOf(pick, users);
-  await within(3, `a change at ${cache.self}`, cache.set(KEY, 0, LIFE_MS));
+  await within(3, `a change at ${cache.self}`, cache.set(KEY, 0, TTL_MS));
   let last: Cache | null = cache;
   for (let step = 0; step < STEPS; step++) {
     if (pick(2) === 0) cache = oneOf(pick, users);
@@ -45,7 +45,7 @@ async function takeTurns(pick: RandomInt, cluster: TimedCluster, users: readonly
       last = null;
     }
     // An owner knows of every ballot. Any other node may have to be refused first.
-    const trips = (): number => (cache === last ? 1 : owners.includes(self) ? 2 : 3);
+    const trips = (): number => (cache === last ? 1 : replicas.includes(self) ? 2 : 3);
     if (pick(4) === 0) {
       await within(trips(), `a conflict at ${self}`, cache.compareAndSet(KEY, null, 0));
       await within(1, "a read elsewhere", oneOf(pick, users).get(KEY));
@@ -58,7 +58,7 @@ async function takeTurns(pick: RandomInt, cluster: TimedCluster, users: readonly
 /** Clocks differ and go back, and one owner may be away for so long that the others suspect it. Returns what is wrong, or null. */
 export function checkBallotCosts(pick: RandomInt): Promise<string | null> {
   const links = createLinks(TRIP_MS / 2);
-  const away = oneOf(pick, [undefined, oneOf(pick, ownersAmong(FIVE))]);
+  const away = oneOf(pick, [undefined, oneOf(pick, replicasAmong(FIVE))]);
   const clockOf = (_node: string, clock: Clock): Clock =>
     shifted(clock, { wallMs: pick(SKEW_MS), monoMs: 0 });
   const timing = { ...NO_REPAIR, healthMs: HEALTH_MS };

@@ -4,7 +4,7 @@ import { createAutomaton } from "../../../sim/engine/check/model-search/automato
 import { createDepthFirstSearch } from "../../../sim/engine/check/model-search/depth-first-search.ts";
 import type { Call } from "../../../sim/engine/check/models/call.ts";
 import { endOf, failKnown, must } from "../../../sim/cache/workload/api/api-call.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 
 /** Null for no value. */
 type State = number | null;
@@ -20,7 +20,7 @@ const KINDS = {
     effect: (state) => [state, state],
   },
   set: {
-    run: (cache, key, input, options) => cache.set(key, input, LIFE_MS, options),
+    run: (cache, key, input, options) => cache.set(key, input, TTL_MS, options),
     effect: (_state, input) => [input, null],
   },
   delete: {
@@ -32,12 +32,12 @@ const KINDS = {
     effect: (state, input) => [(state ?? 0) + input, (state ?? 0) + input],
   },
   touch: {
-    run: (cache, key, _input, options) => cache.touch(key, LIFE_MS, options),
+    run: (cache, key, _input, options) => cache.touch(key, TTL_MS, options),
     effect: (state) => [state, state !== null],
   },
   take: {
     run: async (cache, key, input, options) =>
-      (await cache.compareAndSet(key, null, input, LIFE_MS, options)).isSet,
+      (await cache.compareAndSet(key, null, input, TTL_MS, options)).isSet,
     effect: (state, input) => [state ?? input, state === null],
   },
 } satisfies Record<string, Kind>;

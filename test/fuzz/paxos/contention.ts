@@ -4,7 +4,7 @@
  */
 import { type Cache, IndeterminateError, StoreFullError } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { KEY, LIFE_MS, NO_REPAIR, PATIENT } from "../harness/settings.ts";
+import { KEY, TTL_MS, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks, type Links } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -120,7 +120,7 @@ export function checkCrowdedMoves(pick: RandomInt): Promise<string | null> {
       await gather(scene, crowd, oneOf(pick, [member, next]), false);
       await moving;
       await finish(scene, crowd);
-      await next.set(KEY, round, LIFE_MS, PATIENT);
+      await next.set(KEY, round, TTL_MS, PATIENT);
       must(
         next.peek(KEY)?.value === round,
         "a node had become the only member, and a peek did not find its value",

@@ -14,8 +14,8 @@ export function checkKeptPromises(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: "paxos", syncMs: 1 + pick(3), timing: NO_REPAIR, connect: gate.connect };
   return inTimedCluster(pick, options, async ({ caches, network, pass, restart }) => {
-    const [early, late, owner] = shuffled(pick, caches) as [Cache, Cache, Cache];
-    const before = pick(2) === 0 ? 0 : await owner.increment(KEY);
+    const [early, late, replica] = shuffled(pick, caches) as [Cache, Cache, Cache];
+    const before = pick(2) === 0 ? 0 : await replica.increment(KEY);
     await pass(oneOf(pick, PAUSES_MS));
     network.cut([early.self], [late.self]);
     const held = new Set([early.self, late.self]);
@@ -26,7 +26,7 @@ export function checkKeptPromises(pick: RandomInt): Promise<string | null> {
     const counting = Promise.all([first, second]);
     counting.catch(() => {});
     await pass(30);
-    await restart([owner.self]);
+    await restart([replica.self]);
     held.delete(early.self);
     await Promise.race([first, pass(1000)]);
     held.clear();

@@ -2,7 +2,7 @@
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { carries, Gate } from "../harness/held-frames.ts";
 import { votes } from "../harness/node-states.ts";
-import { KEY, LIFE_MS, NO_REPAIR } from "../harness/settings.ts";
+import { KEY, TTL_MS, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -20,10 +20,10 @@ export function checkKeptVotes(pick: RandomInt): Promise<string | null> {
     connect: gate.connect,
   };
   return inTimedCluster(pick, options, async ({ caches, pass, within, restart }) => {
-    for (let left = pick(3); left > 0; left--) await oneOf(pick, caches).set(KEY, "before", LIFE_MS);
-    await oneOf(pick, caches).set(KEY, "last", LIFE_MS);
+    for (let left = pick(3); left > 0; left--) await oneOf(pick, caches).set(KEY, "before", TTL_MS);
+    await oneOf(pick, caches).set(KEY, "last", TTL_MS);
     await pass(pick(2) * NOTED_MS);
-    for (let left = pick(30); left > 0; left--) await caches[0].set("other", left, LIFE_MS);
+    for (let left = pick(30); left > 0; left--) await caches[0].set("other", left, TTL_MS);
     await pass(NOTED_MS);
     const back = await restart(caches.map(({ self }) => self));
     must(

@@ -7,7 +7,7 @@ import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-const OWNERS = FIVE.slice(0, 3);
+const REPLICAS = FIVE.slice(0, 3);
 const SMALL = "small";
 const LARGE = "a value that is larger";
 /** The key and the small value fill a node. */
@@ -19,12 +19,12 @@ const WRITES: readonly ((cache: Cache, key: string, value: string) => Promise<un
 ];
 
 /** Returns what is wrong, or null. */
-export function checkFullOwners(pick: RandomInt): Promise<string | null> {
-  const limitsOf = Object.fromEntries(OWNERS.map((owner) => [owner, CRAMPED]));
+export function checkFullReplicas(pick: RandomInt): Promise<string | null> {
+  const limitsOf = Object.fromEntries(REPLICAS.map((replica) => [replica, CRAMPED]));
   const options = {
     policy: "paxos",
     nodes: FIVE.slice(0, 4),
-    members: OWNERS,
+    members: REPLICAS,
     limitsOf,
     timing: QUIET,
     connect: createLinks(TRIP_MS / 2).connect,
@@ -48,13 +48,13 @@ export function checkFullOwners(pick: RandomInt): Promise<string | null> {
 
 /** The owners have used up their reserve too, or one of them has. Returns what is wrong, or null. */
 export function checkRefusedVotes(pick: RandomInt): Promise<string | null> {
-  const full = shuffled(pick, OWNERS).slice(0, 1 + pick(2));
+  const full = shuffled(pick, REPLICAS).slice(0, 1 + pick(2));
   const links = createLinks(TRIP_MS);
-  const limitsOf = Object.fromEntries(full.map((owner) => [owner, { recordsMax: 2 }]));
+  const limitsOf = Object.fromEntries(full.map((replica) => [replica, { recordsMax: 2 }]));
   const options = {
     policy: "paxos",
     nodes: FIVE.slice(0, 4),
-    members: OWNERS,
+    members: REPLICAS,
     limitsOf,
     timing: QUIET,
     connect: links.connect,
@@ -71,7 +71,7 @@ export function checkRefusedVotes(pick: RandomInt): Promise<string | null> {
       .getAuditLog({ key: KEY, type: "cache.replication.failure" })
       .map((event) => "nodeId" in event && event.nodeId);
     must(
-      full.every((owner) => blamed.includes(owner)),
+      full.every((replica) => blamed.includes(replica)),
       `${what}, and the audit log named [${blamed.join()}]`,
     );
     must(

@@ -2,14 +2,14 @@ import type { Fuzzer } from "../harness/fuzzer.ts";
 import { checkBallotCosts } from "./ballot-costs.ts";
 import { checkCrowdedKeys, checkCrowdedMoves } from "./contention.ts";
 import { checkForgottenChange } from "./forgotten-changes.ts";
-import { checkFullOwners, checkRefusedVotes } from "./full-acceptors.ts";
+import { checkFullReplicas, checkRefusedVotes } from "./full-acceptors.ts";
 import { checkKeptPromises } from "./durable-promises.ts";
 import { checkKeptVotes } from "./durable-votes.ts";
 import { checkKnownEnds } from "./relative-ttl.ts";
 import { checkLockSuccessors } from "./lock-successors.ts";
 import { checkNamedChanges } from "./exactly-once.ts";
 import { checkInheritedPromises, checkOutbidRead } from "./outside-proposers.ts";
-import { checkOwnerRules } from "./acceptor.ts";
+import { checkReplicaRules } from "./acceptor.ts";
 import { checkSharedTrips, checkTurns } from "./waiting-calls.ts";
 
 /** The fuzzers of the policy `paxos`. */
@@ -18,7 +18,7 @@ export const PAXOS_FUZZERS = {
   "crowded-keys": checkCrowdedKeys,
   "crowded-moves": checkCrowdedMoves,
   "forgotten-change": checkForgottenChange,
-  "full-owners": checkFullOwners,
+  "full-owners": checkFullReplicas,
   "inherited-promises": checkInheritedPromises,
   "kept-promises": checkKeptPromises,
   "kept-votes": checkKeptVotes,
@@ -26,7 +26,7 @@ export const PAXOS_FUZZERS = {
   "lock-successors": checkLockSuccessors,
   "named-changes": checkNamedChanges,
   "outbid-read": checkOutbidRead,
-  "owner-rules": checkOwnerRules,
+  "owner-rules": checkReplicaRules,
   "refused-votes": checkRefusedVotes,
   "shared-trips": checkSharedTrips,
   turns: checkTurns,

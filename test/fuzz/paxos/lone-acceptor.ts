@@ -10,7 +10,7 @@ import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { PolicyNode } from "../../../src/policies/policy.ts";
 import type { ReplyMessage } from "../../../src/base/messages.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 
 interface Question {
   readonly kind: AskKind;
@@ -26,7 +26,7 @@ export interface Exchange extends Question {
   record: CacheRecord | null;
 }
 
-export class LoneOwner {
+export class LoneReplica {
   readonly kit: PolicyKit;
   readonly node: PolicyNode;
   mayVote = true;
@@ -41,7 +41,7 @@ export class LoneOwner {
   constructor(kit: PolicyKit, hear: (exchange: Exchange) => void) {
     const membership: Membership = Object.create(kit.membership, {
       epoch: { get: () => this.epoch },
-      onMove: { value: (told: () => void) => this.whenMoved.push(told) },
+      onMove: { value: (callback: () => void) => this.whenMoved.push(callback) },
     });
     this.kit = kit;
     this.hear = hear;
@@ -79,7 +79,7 @@ export class LoneOwner {
   /** The members change. */
   move(): void {
     this.epoch++;
-    for (const told of this.whenMoved) told(this.kit.membership.configuration);
+    for (const callback of this.whenMoved) callback(this.kit.membership.configuration);
   }
 
   /** The disk keeps all that waits for it. */
@@ -88,7 +88,7 @@ export class LoneOwner {
   }
 
   private recordOf({ key, ballot }: Omit<Question, "kind">): CacheRecord {
-    return { key, version: ballot, value: "1", expireAtMs: this.kit.ttl.nowMs() + LIFE_MS, operation: 1 };
+    return { key, version: ballot, value: "1", expireAtMs: this.kit.ttl.nowMs() + TTL_MS, operation: 1 };
   }
 
   private write(done: (end: WriteEnd) => unknown): void {

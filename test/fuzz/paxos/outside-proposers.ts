@@ -2,25 +2,25 @@
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
 import { named, votes } from "../harness/node-states.ts";
-import { FIVE, KEY, LIFE_MS, NO_REPAIR, PATIENT } from "../harness/settings.ts";
+import { FIVE, KEY, TTL_MS, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks } from "../harness/watched-links.ts";
 import { shuffled, type RandomInt } from "../harness/random.ts";
 
-const OWNERS = ["a", "b", "c"];
+const REPLICAS = ["a", "b", "c"];
 const OUTSIDERS = ["d", "e"];
-const CLUSTER = { policy: "paxos", nodes: FIVE, members: OWNERS, timing: NO_REPAIR };
+const CLUSTER = { policy: "paxos", nodes: FIVE, members: REPLICAS, timing: NO_REPAIR };
 /** More than all other changes add together. */
 const MUCH = 1000;
 
 /** An owner restarts empty between its promise and the votes. It learns of that promise as it catches up. */
 export function checkInheritedPromises(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
-  const [unasked = "", emptied = "", witness = ""] = shuffled(pick, OWNERS);
+  const [unasked = "", emptied = "", witness = ""] = shuffled(pick, REPLICAS);
   const [early = "", late = ""] = shuffled(pick, OUTSIDERS);
   return inTimedCluster(pick, { ...CLUSTER, connect: gate.connect }, async (cluster) => {
     const { caches, network, pass, restart, within } = cluster;
-    const count = (node: string) => endOf(named(caches, node).increment(KEY, 1, LIFE_MS, PATIENT));
+    const count = (node: string) => endOf(named(caches, node).increment(KEY, 1, TTL_MS, PATIENT));
     network.cut([late], [unasked]);
     network.cut([early], [witness]);
     const held = new Set(OUTSIDERS);
@@ -48,12 +48,12 @@ export function checkInheritedPromises(pick: RandomInt): Promise<string | null> 
 /** A slow read sees a change that one owner has voted for. Others outbid the read, so it may give that change only if that wins. */
 export function checkOutbidRead(pick: RandomInt): Promise<string | null> {
   const links = createLinks(1);
-  const [lone = "", ...others] = shuffled(pick, OWNERS);
+  const [lone = "", ...others] = shuffled(pick, REPLICAS);
   const [writer = "", reader = ""] = shuffled(pick, OUTSIDERS);
   return inTimedCluster(pick, { ...CLUSTER, connect: links.connect }, async ({ caches, network, pass }) => {
     await named(caches, writer).set(KEY, 0);
     network.cut([writer, lone], others);
-    await endOf(named(caches, writer).increment(KEY, MUCH, LIFE_MS, { deadlineMs: 20 }));
+    await endOf(named(caches, writer).increment(KEY, MUCH, TTL_MS, { deadlineMs: 20 }));
 
     const slowMs = 10 + pick(20);
     links.delayOf = (from, to) => (to === reader ? slowMs - Number(from === lone) : 1);

@@ -15,7 +15,7 @@ type Lie = (cache: Cache) => Partial<Cache>;
 afterEach(() => void vi.restoreAllMocks());
 
 /** Every cache that a fuzzer opens from now on tells this lie. */
-function tell(lie: Lie): void {
+function notify(lie: Lie): void {
   const { createCache, openCache } = library;
   const lying = (cache: Cache): Cache => Object.assign(Object.create(cache) as Cache, lie(cache));
   vi.spyOn(library, "createCache").mockImplementation((setup) => lying(createCache(setup)));
@@ -61,7 +61,7 @@ test.each<[string, Fuzzer, Lie, RegExp]>([
     /was undefined/,
   ],
 ])("a check notices a cache that %s", async (_, check, lie, problem) => {
-  tell(lie);
+  notify(lie);
   expect(await firstProblem(check, TRIES, problem)).toMatch(problem);
 });
 

@@ -4,7 +4,7 @@ import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "../loadin
 import { checkLongLoads, checkPauses, checkWaitingWrites } from "../ttl/exact-times.ts";
 import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "../loading/late-generations.ts";
 import { checkFollowedRestart } from "../near/followed-restarts.ts";
-import { checkDroppedCopies, checkMissedInvalidation, checkSplitOwners } from "../near/backed-copies.ts";
+import { checkDroppedCopies, checkMissedInvalidation, checkSplitReplicas } from "../near/backed-copies.ts";
 import { checkAwaitedVote, checkRareWrite, checkSilentOfFive } from "../membership/empty-voters.ts";
 import { checkForgottenKeys } from "../membership/forgotten-keys.ts";
 import { checkBusyBarriers } from "../repair/barriers-under-load.ts";
@@ -35,13 +35,13 @@ import { checkKeptPromises } from "../paxos/durable-promises.ts";
 import { checkForgottenChange } from "../paxos/forgotten-changes.ts";
 import { checkUnreadableValue } from "../api/unreadable-values.ts";
 import { checkLateHits, checkUsualDeadlines } from "../api/slow-replies.ts";
-import { checkGoneOwners } from "../loading/down-replicas.ts";
+import { checkGoneReplicas } from "../loading/down-replicas.ts";
 import { checkDriftingEnds } from "../ttl/clock-drift.ts";
 import { checkMissedWrites } from "../replication/missed-writes.ts";
 import { checkSilentMembers } from "../membership/silent-members.ts";
 import { checkIdleNodes } from "../repair/idle-timers.ts";
 import { checkMovingKeys } from "../membership/moving-keys.ts";
-import { checkSilentOwners } from "../api/silent-replicas.ts";
+import { checkSilentReplicas } from "../api/silent-replicas.ts";
 import { checkRivalLoads } from "../loading/concurrent-loads.ts";
 import { checkLeftReaders } from "../membership/removed-readers.ts";
 import { checkFarClocks } from "../ttl/clock-offsets.ts";
@@ -49,7 +49,7 @@ import { checkManyKeys } from "../api/many-keys.ts";
 import { checkMixedEnds } from "../ttl/mixed-expiries.ts";
 import { checkFollowedRivals } from "../near/followed-races.ts";
 import { checkLostConductor } from "../membership/coordinator-failure.ts";
-import { checkReturningOwners } from "../membership/returning-replicas.ts";
+import { checkReturningReplicas } from "../membership/returning-replicas.ts";
 import { checkSleptCopies } from "../near/suspend.ts";
 import { checkRivalClears } from "../loading/concurrent-clears.ts";
 import { checkLongKeys } from "../api/long-keys.ts";
@@ -136,7 +136,7 @@ const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
   ],
   [checkListedTags, listsNothing, "listed or counted"],
   [checkDroppedCopies, () => ({ peek: () => undefined }), "was wrong about"],
-  [checkSplitOwners, () => ({ peek: () => undefined }), "kept no near copy"],
+  [checkSplitReplicas, () => ({ peek: () => undefined }), "kept no near copy"],
   [checkAwaitedVote, () => ({ get: () => new Promise(() => {}) }), "did not answer the call"],
   [checkRareWrite, findsAlways("old"), "a restart undid a write"],
   [
@@ -229,7 +229,7 @@ const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
     "and took 100 ms",
   ],
   [
-    checkGoneOwners,
+    checkGoneReplicas,
     (cache) => ({
       lookupOrLoad: (key, loader, options) =>
         cache
@@ -243,7 +243,7 @@ const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
   [checkMissedWrites, findsAlways("old"), 'a read found "old"'],
   [checkSilentMembers, findsAlways(undefined), "a new node did not find a value"],
   [checkMovingKeys, findsAlways(1), "members changed"],
-  [checkSilentOwners, () => ({ lookup: async () => ({ status: "miss" }) }), 'and a lookup with "miss"'],
+  [checkSilentReplicas, () => ({ lookup: async () => ({ status: "miss" }) }), 'and a lookup with "miss"'],
   [checkRivalLoads, () => ({ get: async <T>() => "from a" as T }), "and then it was from a"],
   [checkLeftReaders, () => ({ get: async () => undefined }), "a change of members lost a value"],
   [checkFarClocks, () => ({ remainingMs: async () => 1 }), "a new value had 1 ms left"],
@@ -251,7 +251,7 @@ const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
   [checkMixedEnds, () => ({ get: async <T>() => 1 as T }), "lived longer"],
   [checkFollowedRivals, () => ({ followChanges: async () => () => {} }), "a follower did not hear"],
   [checkLostConductor, findsAlways(undefined), "lost a value"],
-  [checkReturningOwners, findsAlways("old"), "came back"],
+  [checkReturningReplicas, findsAlways("old"), "came back"],
   [checkSleptCopies, findsAlways(1), "was served after it"],
   [
     checkRivalClears,
@@ -289,11 +289,11 @@ const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
   [
     checkFollowedForgetting,
     (cache) => {
-      let tell: ((change: null) => void) | undefined;
+      let notify: ((change: null) => void) | undefined;
       return {
-        followChanges: (listener) => cache.followChanges((tell = listener)),
+        followChanges: (listener) => cache.followChanges((notify = listener)),
         getStateSnapshot() {
-          tell?.(null);
+          notify?.(null);
           return cache.getStateSnapshot();
         },
       };

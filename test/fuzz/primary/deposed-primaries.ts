@@ -7,7 +7,7 @@ import type { Version } from "../../../src/base/version.ts";
 import { epochOf } from "../../../src/policies/primary/epochs.ts";
 import { playTimes } from "../membership/member-parts.ts";
 import { FIVE, KEY } from "../harness/settings.ts";
-import { ownersAmong } from "../harness/watched-links.ts";
+import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import type { Sent } from "./fake-node.ts";
 import { epochIn, FOLLOWS, FakePrimary, recordOf } from "./fake-primary.ts";
@@ -21,7 +21,7 @@ const versionAt = (node: FakePrimary): Version | null => node.store.get(KEY)?.ve
 
 /** Returns a node that leads the key, by right or after a takeover, and may have found a record. */
 function lead(pick: RandomInt, hasDisk: boolean): FakePrimary {
-  const [self = "", other = ""] = ownersAmong(FIVE, REPLICATION);
+  const [self = "", other = ""] = replicasAmong(FIVE, REPLICATION);
   const start = pick(2) === 0 ? "first" : "caught up";
   const node = new FakePrimary({ self, replication: REPLICATION, hasDisk, start });
   if (pick(2) === 0) node.store.apply(recordOf(other, start === "first" ? 0 : pick(5), 4));

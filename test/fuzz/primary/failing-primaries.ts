@@ -4,7 +4,7 @@ import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { named, votes } from "../harness/node-states.ts";
 import { KEY, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
-import { ownersAmong } from "../harness/watched-links.ts";
+import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const NODES = ["a", "b", "c"];
@@ -24,17 +24,17 @@ export function checkFailingPrimaries(pick: RandomInt): Promise<string | null> {
     timing: { ...NO_REPAIR, healthMs: HEALTH_MS },
   };
   return inTimedCluster(pick, options, async (cluster) => {
-    const names = ownersAmong(NODES, replication);
+    const names = replicasAmong(NODES, replication);
     const caches = [
       ...cluster.caches,
       ...(await cluster.restart(hasRejoined ? names.slice(-1) : [], "rejoin")),
     ];
     let living = NODES.map((node) => named(caches, node));
-    const owners = names.map((node) => named(caches, node));
+    const replicas = names.map((node) => named(caches, node));
     must(await cluster.within(HEALTH_MS, () => living.every(votes)), "a node did not catch up");
     let value = 0;
     await oneOf(pick, living).set(KEY, value);
-    for (const primary of owners.slice(0, -1)) {
+    for (const primary of replicas.slice(0, -1)) {
       await cluster.pass(SENT_MS + pick(HEALTH_MS));
       await fail(pick, cluster, primary);
       living = living.filter((cache) => cache !== primary);

@@ -15,7 +15,7 @@ import { createAbsoluteTtlClock } from "../../../src/storage/ttl/ttl-clock.ts";
 import type { PolicyReply, PolicyRequest } from "../../../src/base/messages.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { createParts, type MemberParts, membersNamed, mustEqual } from "../membership/member-parts.ts";
-import { OWN_LIFE, playCalls, type FakeCalls } from "../membership/fake-calls.ts";
+import { OWN_INCARNATION, playCalls, type FakeCalls } from "../membership/fake-calls.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import { FIVE } from "../harness/settings.ts";
 
@@ -62,9 +62,9 @@ export class FakeNode {
     const { self, replication, start, recordsMax = 100 } = options;
     const { configuration = firstConfiguration(membersNamed(FIVE)) } = options;
     const peers = FIVE.filter((node) => node !== self);
-    const life = { incarnation: OWN_LIFE, mustCatchUp: start === "empty" };
+    const incarnation = { incarnation: OWN_INCARNATION, mustCatchUp: start === "empty" };
     this.story = [`a node began with ${JSON.stringify(options)}`];
-    this.parts = createParts(this.clock, { self, peers, configuration, replication, ...life });
+    this.parts = createParts(this.clock, { self, peers, configuration, replication, ...incarnation });
     if (start === "first") this.parts.catchUp.begin(true);
     const ttl = { ...createAbsoluteTtlClock(this.clock), setBackMs: () => this.backMs };
     this.store = createStore(this.parts.state, ttl, { recordsMax, graceMs: null });
@@ -140,7 +140,7 @@ export class FakeNode {
       clock,
       store,
       hooks,
-      incarnation: OWN_LIFE,
+      incarnation: OWN_INCARNATION,
       timing: TIMING as PolicyKit["timing"],
       rpc: this.calls.rpc,
       handover: createHandover(self, parts.state, parts.membership, parts.catchUp, numbers),

@@ -6,9 +6,9 @@ import { writeWriteVersion } from "../../../src/replication/policy-bodies.ts";
 import { counterAt } from "../../../src/policies/primary/epochs.ts";
 import type { Answer, AskKind } from "../../../src/policies/primary/messages.ts";
 import type { Json, PolicyReply, PolicyRequest } from "../../../src/base/messages.ts";
-import { OWN_LIFE } from "../membership/fake-calls.ts";
+import { OWN_INCARNATION } from "../membership/fake-calls.ts";
 import { START_MS } from "../harness/virtual-time.ts";
-import { KEY, keysOf, LIFE_MS } from "../harness/settings.ts";
+import { KEY, keysOf, TTL_MS } from "../harness/settings.ts";
 import { FakeNode, type Sent } from "./fake-node.ts";
 
 /** The node through which clients ask. */
@@ -36,7 +36,7 @@ export interface Asked {
 /** What another owner has written in that epoch. */
 export function recordOf(node: string, epoch: number, sequence: number, key = KEY): CacheRecord {
   const version = { counter: counterAt(epoch) + sequence, node, incarnation: 1 };
-  return { key, version, value: `"${epoch}.${sequence}"`, expireAtMs: START_MS + LIFE_MS, operation: 0 };
+  return { key, version, value: `"${epoch}.${sequence}"`, expireAtMs: START_MS + TTL_MS, operation: 0 };
 }
 
 export const epochIn = ({ body }: Sent): number => (body as { readonly epoch: number }).epoch;
@@ -46,7 +46,7 @@ export class FakePrimary extends FakeNode {
   private lastNumber = 0;
 
   othersOf(key = KEY): string[] {
-    return this.parts.membership.ownersOf(key).filter((owner) => owner !== this.parts.self);
+    return this.parts.membership.ownersOf(key).filter((replica) => replica !== this.parts.self);
   }
 
   /** Keys of which it is the first owner. */
@@ -56,11 +56,11 @@ export class FakePrimary extends FakeNode {
 
   ask(wish: Wish): Asked {
     const number = ++this.lastNumber;
-    const { kind, key = KEY, expected = null, expireAtMs = START_MS + LIFE_MS } = wish;
+    const { kind, key = KEY, expected = null, expireAtMs = START_MS + TTL_MS } = wish;
     const { value = kind === "delete" || kind === "touch" ? null : `${number}` } = wish;
     const version = { counter: 0, node: CLIENT, incarnation: 1 };
     const record = kind === "get" ? null : { key, version, value, expireAtMs, operation: number };
-    const body = { number, oldestOpen: 1, attempt: 1, life: OWN_LIFE, expected };
+    const body = { number, oldestOpen: 1, attempt: 1, life: OWN_INCARNATION, expected };
     const answers: Asked["answers"] = [];
     const repeat = (): void => {
       this.note(`request ${number} came with ${JSON.stringify(wish)}`);
@@ -96,7 +96,7 @@ export class FakePrimary extends FakeNode {
   /** A peer answers a request of the node. */
   answer({ to, request, kind, key }: Sent, body: Json, record: CacheRecord | null = null): void {
     this.note(`${to} answered its ${kind} of "${key}" with ${JSON.stringify([body, record?.version])}`);
-    const head = { incarnation: 1, request, requester: OWN_LIFE, known: [] };
+    const head = { incarnation: 1, request, requester: OWN_INCARNATION, known: [] };
     this.calls.pending.get(request)?.onReply(to, { type: "policy-reply", ...head, record, body });
   }
 

@@ -38,30 +38,30 @@ interface Course {
   primary: string;
   last: Ask | null;
   /** The incarnation of each owner for which the request is meant. */
-  readonly lives: Map<string, number>;
+  readonly incarnations: Map<string, number>;
   /** What the operation must give. */
   end: unknown;
 }
 
-class Owners {
+class Replicas {
   course: Course | null = null;
   /** How to end each operation that is open, by the number of its request. */
   readonly open = new Map<number, () => void>();
-  private readonly lives = new Map(FIVE.map((id) => [id, 1]));
+  private readonly incarnations = new Map(FIVE.map((id) => [id, 1]));
   private readonly pick: RandomInt;
   private readonly node: FakeNode;
 
   constructor(pick: RandomInt, node: FakeNode) {
     this.pick = pick;
     this.node = node;
-    this.lives.set(node.parts.self, node.parts.incarnations.latestOf(node.parts.self));
+    this.incarnations.set(node.parts.self, node.parts.incarnations.latestOf(node.parts.self));
   }
 
   readonly gather: PolicyKit["gather"] = (_, { targets, request }) => {
     const course = this.course as Course;
     const { primary } = course;
     this.node.mustEqual(targets, [primary], "it asked");
-    const incarnation = this.lives.get(primary) as number;
+    const incarnation = this.incarnations.get(primary) as number;
     const body = this.answer(course, readAsk(request as PolicyRequest) as Ask, incarnation);
     this.node.note(`${primary} in life ${incarnation} answered ${JSON.stringify([course.last, body])}`);
     this.node.parts.incarnations.hear(primary, incarnation);
@@ -70,15 +70,15 @@ class Owners {
     return { ended: Promise.resolve("complete"), replies, answers: () => ({}) } as never;
   };
 
-  private restart(owner: string): void {
-    if (owner === this.node.parts.self) return;
-    this.lives.set(owner, (this.lives.get(owner) as number) + 1);
-    this.node.parts.incarnations.hear(owner, this.lives.get(owner) as number);
+  private restart(replica: string): void {
+    if (replica === this.node.parts.self) return;
+    this.incarnations.set(replica, (this.incarnations.get(replica) as number) + 1);
+    this.node.parts.incarnations.hear(replica, this.incarnations.get(replica) as number);
   }
 
-  private answer(course: Course, ask: Ask, life: number): Json {
+  private answer(course: Course, ask: Ask, incarnation: number): Json {
     const { pick, node } = this;
-    const { primary, last, lives } = course;
+    const { primary, last, incarnations } = course;
     const isNext =
       last === null ? !this.open.has(ask.number) : ask.number === last.number && ask.attempt > last.attempt;
     const isOldest = ask.oldestOpen === Math.min(ask.number, ...this.open.keys());
@@ -89,12 +89,12 @@ class Owners {
     course.last = ask;
     // A node that has restarted cannot know the incarnation of an owner that it has not met.
     const isGuess =
-      !lives.has(primary) && primary !== node.parts.self && !node.parts.incarnations.isMet(primary);
-    if (!lives.has(primary)) lives.set(primary, life);
+      !incarnations.has(primary) && primary !== node.parts.self && !node.parts.incarnations.isMet(primary);
+    if (!incarnations.has(primary)) incarnations.set(primary, incarnation);
     if (isGuess) node.must(ask.life !== 1, `it took ${primary} for being in its first life`);
-    else node.mustEqual(ask.life, lives.get(primary), `it meant its request for this life of ${primary}`);
+    else node.mustEqual(ask.life, incarnations.get(primary), `it meant its request for this life of ${primary}`);
     course.end = IndeterminateError.name;
-    if (ask.life !== life) return { outcome: "unknown" };
+    if (ask.life !== incarnation) return { outcome: "unknown" };
     if (pick(3) > 0) return { outcome: "elsewhere", leader: (course.primary = oneOf(pick, FIVE.slice(2))) };
     if (pick(4) === 0) return { outcome: "unknown" };
     const isNonsense = pick(3) === 0;
@@ -105,13 +105,13 @@ class Owners {
   }
 }
 
-async function operate(pick: RandomInt, node: FakeNode, owners: Owners, ask: AskPrimary): Promise<void> {
+async function operate(pick: RandomInt, node: FakeNode, replicas: Replicas, ask: AskPrimary): Promise<void> {
   const suspects = pick(4) === 0 ? FIVE : someOf(pick, FIVE);
   const { membership, self } = node.parts;
   node.suspect(suspects);
   const leaders = groupsOf(membership.configuration, REPLICATION, KEY).at(-1) as string[];
   const primary = leaders.find((id) => id === self || !suspects.includes(id)) ?? leaders[0] ?? self;
-  const course: Course = { mayHaveHappened: pick(2) === 0, primary, last: null, lives: new Map(), end: null };
+  const course: Course = { mayHaveHappened: pick(2) === 0, primary, last: null, incarnations: new Map(), end: null };
   const finalizers: (() => void)[] = [];
   const context = { defer: (finalizer: () => void) => finalizers.push(finalizer) };
   const operation = {
@@ -120,24 +120,24 @@ async function operate(pick: RandomInt, node: FakeNode, owners: Owners, ask: Ask
     mayHaveHappened: course.mayHaveHappened,
     context,
   } as unknown as Operation;
-  owners.course = course;
+  replicas.course = course;
   const { value, error } = await endOf(ask(operation, "set", HELD));
   if (error !== null && !(error instanceof IndeterminateError || error instanceof UnavailableError))
     throw error;
   node.mustEqual(value ?? error?.constructor.name, course.end, "the operation gave");
-  owners.open.set(course.last?.number ?? 0, () => finalizers.forEach((finalizer) => finalizer()));
+  replicas.open.set(course.last?.number ?? 0, () => finalizers.forEach((finalizer) => finalizer()));
 }
 
 async function askPrimaries(pick: RandomInt): Promise<void> {
   const node = new FakeNode({ self: oneOf(pick, FIVE), replication: REPLICATION });
   if (pick(3) === 0) node.move(shuffled(pick, FIVE).slice(pick(3)));
-  const owners = new Owners(pick, node);
-  const ask = createAsking({ ...node.kit, gather: owners.gather });
+  const replicas = new Replicas(pick, node);
+  const ask = createAsking({ ...node.kit, gather: replicas.gather });
   for (let left = OPERATIONS; left > 0; left--) {
-    await operate(pick, node, owners, ask);
-    for (const [number, end] of left === 1 ? [...owners.open] : someOf(pick, [...owners.open])) {
+    await operate(pick, node, replicas, ask);
+    for (const [number, end] of left === 1 ? [...replicas.open] : someOf(pick, [...replicas.open])) {
       end();
-      owners.open.delete(number);
+      replicas.open.delete(number);
     }
   }
   node.mustBeIdle();

@@ -49,9 +49,9 @@ function holdRights(pick: RandomInt): void {
   const rights = createRights({ ...node.kit, catchUp: { ...catchUp, isFirst: () => isFirst } });
   let hasAll = configuration.epoch === 1 && idsOf(configuration.members).includes(SELF);
   while (membership.epoch < history.length) {
-    const isFirstOwner = (key: string): boolean =>
-      groupsOf(membership.configuration, replication, key).every(([owner]) => owner === SELF);
-    const wanted = hasAll && isFirst ? KEYS.filter(isFirstOwner) : [];
+    const isFirstReplica = (key: string): boolean =>
+      groupsOf(membership.configuration, replication, key).every(([replica]) => replica === SELF);
+    const wanted = hasAll && isFirst ? KEYS.filter(isFirstReplica) : [];
     node.mustEqual(
       KEYS.filter((key) => rights.holds(key)),
       wanted,

@@ -5,7 +5,7 @@
 import { encodeStored } from "../../../src/storage/store/stored-value.ts";
 import { playTimes } from "../membership/member-parts.ts";
 import { FIVE } from "../harness/settings.ts";
-import { ownersAmong } from "../harness/watched-links.ts";
+import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { TIMING } from "./fake-node.ts";
 import { FakePrimary, recordOf } from "./fake-primary.ts";
@@ -46,7 +46,7 @@ function drawRequest(pick: RandomInt, node: FakePrimary, { seen }: Register): Re
 
 function order(pick: RandomInt): void {
   const [replication, hasDisk, isFull] = [1 + pick(3), pick(4) > 0, pick(10) === 0];
-  const self = ownersAmong(FIVE, replication)[0] as string;
+  const self = replicasAmong(FIVE, replication)[0] as string;
   const node = new FakePrimary({
     self,
     replication,

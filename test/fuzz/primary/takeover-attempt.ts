@@ -12,7 +12,7 @@ const ROUNDS = { answers: 4, silence: 12 };
 export interface Scene {
   readonly pick: RandomInt;
   readonly node: FakePrimary;
-  readonly owners: readonly string[];
+  readonly replicas: readonly string[];
   readonly suspects: readonly string[];
   /** The highest epoch of which the node has heard. */
   heard: number;
@@ -85,10 +85,10 @@ function disturb(scene: Scene, epoch: number, share: number): "rival" | "move" |
 
 /** Plays the attempt that begins with this message. Returns whether the node leads now, and has answered the read. */
 export function attempt(scene: Scene, lead: Sent, read: Asked): boolean {
-  const { pick, node, owners } = scene;
+  const { pick, node, replicas } = scene;
   const [epoch, held] = [epochIn(lead), node.store.get(KEY)];
   scene.forgotten = held === undefined ? node.store.forgotten() : 0;
-  const isOwn = epoch % owners.length === owners.indexOf(node.parts.self);
+  const isOwn = epoch % replicas.length === replicas.indexOf(node.parts.self);
   node.must(
     isOwn && epoch > scene.heard,
     `it asked for epoch ${epoch} after it had heard of epoch ${scene.heard}`,
@@ -99,7 +99,7 @@ export function attempt(scene: Scene, lead: Sent, read: Asked): boolean {
     return false;
   }
   const { silent, records, isRefused } = answerAll(scene, lead.request);
-  const isEmpty = silent.size === owners.length - 1 && !node.parts.catchUp.isDone();
+  const isEmpty = silent.size === replicas.length - 1 && !node.parts.catchUp.isDone();
   const isWriting = node.disk.length > 0;
   const late = isWriting ? disturb(scene, epoch, 3) : null;
   const end = isWriting ? oneOf(pick, ["kept", "kept", "kept", "full", "failed"] as const) : "kept";

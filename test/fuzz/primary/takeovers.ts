@@ -8,7 +8,7 @@ import { formatVersion } from "../../../src/base/version.ts";
 import { counterAt, epochOf } from "../../../src/policies/primary/epochs.ts";
 import { playTimes, someOf } from "../membership/member-parts.ts";
 import { FIVE, KEY } from "../harness/settings.ts";
-import { ownersAmong } from "../harness/watched-links.ts";
+import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { type Sent, SIZES } from "./fake-node.ts";
 import { type Asked, FakePrimary, recordOf } from "./fake-primary.ts";
@@ -43,15 +43,15 @@ function mustLead({ node, heard, forgotten }: Scene): void {
 }
 
 /** It sends a write to the first owner that it does not suspect. Returns that write, which it must never carry out. */
-function sendElsewhere({ pick, node, owners }: Scene): Asked | null {
-  const rank = owners.indexOf(node.parts.self);
+function sendElsewhere({ pick, node, replicas }: Scene): Asked | null {
+  const rank = replicas.indexOf(node.parts.self);
   if (rank === 0) return null;
   const place = rank < 0 ? 0 : pick(rank);
-  node.suspect(rank < 0 ? someOf(pick, owners) : owners.slice(0, place));
+  node.suspect(rank < 0 ? someOf(pick, replicas) : replicas.slice(0, place));
   const write = node.ask({ kind: "set" });
   node.mustEqual(
     [write.answers, node.sent],
-    [[{ outcome: "elsewhere", leader: owners[place], record: null }], []],
+    [[{ outcome: "elsewhere", leader: replicas[place], record: null }], []],
     "it answered and sent",
   );
   return write;
@@ -69,18 +69,18 @@ function drawPast(scene: Scene): void {
 
 function takeOver(pick: RandomInt): void {
   const replication = 2 + pick(3);
-  const owners = ownersAmong(FIVE, replication);
-  const self = oneOf(pick, pick(8) === 0 ? FIVE : owners);
+  const replicas = replicasAmong(FIVE, replication);
+  const self = oneOf(pick, pick(8) === 0 ? FIVE : replicas);
   const node = new FakePrimary({
     self,
     replication,
     start: pick(3) === 0 ? "empty" : "caught up",
     hasDisk: pick(3) > 0,
   });
-  const suspects = [...owners.slice(0, owners.indexOf(self)), ...someOf(pick, node.othersOf())];
-  const scene: Scene = { pick, node, owners, suspects, heard: 0, forgotten: 0 };
+  const suspects = [...replicas.slice(0, replicas.indexOf(self)), ...someOf(pick, node.othersOf())];
+  const scene: Scene = { pick, node, replicas, suspects, heard: 0, forgotten: 0 };
   const refused = sendElsewhere(scene);
-  if (!owners.includes(self)) return;
+  if (!replicas.includes(self)) return;
   drawPast(scene);
   node.suspect(suspects);
   for (let left = ATTEMPTS; left > 0; left--) {

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Json, Message } from "../../../src/base/messages.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { hasRecord } from "../harness/node-states.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { amongFakePeers, SELF, type Stage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
@@ -39,7 +39,7 @@ export function checkBarrierAnswers(pick: RandomInt): Promise<string | null> {
         must(answer === undefined, "the node had not caught up, and answered a barrier");
         kit.catchUp.begin(false);
       }
-      mustTell(stage, ask, begun);
+      mustReport(stage, ask, begun);
       const wrong = oneOf<Json>(pick, [true, {}, ...NO_ENTRIES.map((entry) => [["b", 1, 0], entry])]);
       must(ask(wrong) === undefined, `the node confirmed ${JSON.stringify(wrong)} as a list of requests`);
       const upTo = pick(50);
@@ -51,14 +51,14 @@ export function checkBarrierAnswers(pick: RandomInt): Promise<string | null> {
   });
 }
 
-function createAsk({ onSend, tell }: Stage): Ask {
+function createAsk({ onSend, deliver }: Stage): Ask {
   const head = { type: "policy", incarnation: 1, kind: "barrier", key: "", record: null } as const;
   const sent: Message[] = [];
   let requests = 0;
   onSend((_to, message) => void sent.push(message));
   return (body) => {
     sent.length = 0;
-    tell("b", { ...head, request: ++requests, body });
+    deliver("b", { ...head, request: ++requests, body });
     return sent.find((message) => message.type === "policy-reply")?.body;
   };
 }
@@ -73,19 +73,19 @@ function begin(pick: RandomInt, { kit, nowMs }: Stage, key: string): Work {
   return { sinceMs, end: () => kit.hints.settle("b", record) };
 }
 
-function mustTell({ kit, nowMs }: Stage, ask: Ask, begun: readonly Work[]): void {
+function mustReport({ kit, nowMs }: Stage, ask: Ask, begun: readonly Work[]): void {
   const usedUpTo = kit.rpc.lastRequest;
   const { lastRequest, ...times } = ask(null) as { readonly lastRequest: number };
   const oldestMs = Math.min(...begun.map(({ sinceMs }) => sinceMs));
   const wanted = { nowMs: nowMs(), sinceMs: begun.length === 0 ? null : oldestMs };
-  const told = `the node told a barrier ${JSON.stringify({ ...times, lastRequest })}`;
-  must(isDeepStrictEqual(times, wanted), `${told}, and not ${JSON.stringify(wanted)}`);
-  must(lastRequest >= usedUpTo, `${told}, and had made request ${usedUpTo}`);
+  const reported = `the node told a barrier ${JSON.stringify({ ...times, lastRequest })}`;
+  must(isDeepStrictEqual(times, wanted), `${reported}, and not ${JSON.stringify(wanted)}`);
+  must(lastRequest >= usedUpTo, `${reported}, and had made request ${usedUpTo}`);
 }
 
-function mustIgnore({ cache, kit, tell }: Stage, key: string, request: number, upTo: number): void {
-  const record = recordOf(key, 1, "1", kit.ttl.nowMs() + LIFE_MS);
-  tell("c", { type: "store", incarnation: 1, request, record });
+function mustIgnore({ cache, kit, deliver }: Stage, key: string, request: number, upTo: number): void {
+  const record = recordOf(key, 1, "1", kit.ttl.nowMs() + TTL_MS);
+  deliver("c", { type: "store", incarnation: 1, request, record });
   const [found, wanted] = [hasRecord(cache, key), request > upTo].map((is) => (is ? "took" : "ignored"));
   must(found === wanted, `requests up to ${upTo} were over, and the node ${found} request ${request}`);
 }

@@ -3,7 +3,7 @@ import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { hearsLate } from "../harness/skew.ts";
 import { hasRecord } from "../harness/node-states.ts";
-import { keysOf, LIFE_MS, SOON_MS } from "../harness/settings.ts";
+import { keysOf, TTL_MS, SOON_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedOptions } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -42,7 +42,7 @@ export function checkBusyBarriers(pick: RandomInt): Promise<string | null> {
       works.push(work);
       void pass(20 + pick(200)).then(() => ((work.last = kit.rpc.nextRequest()), end()));
     }
-    for (const key of keys) await oneOf(pick, caches).set(key, 1, LIFE_MS);
+    for (const key of keys) await oneOf(pick, caches).set(key, 1, TTL_MS);
     kits.forEach(begin);
     const [earlier, key, busy] = [[...works], oneOf(pick, keys), oneOf(pick, kits)];
     await oneOf(pick, caches).delete(key);

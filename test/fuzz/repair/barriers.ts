@@ -5,18 +5,18 @@
 import type { CacheRecord } from "../../../src/index.ts";
 import { generationKeyOf, tagKeyOf } from "../../../src/base/key-names.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { keysOf, LIFE_MS } from "../harness/settings.ts";
-import { type FakeOwners, playOwners } from "./fake-replicas.ts";
+import { keysOf, TTL_MS } from "../harness/settings.ts";
+import { type FakeReplicas, playReplicas } from "./fake-replicas.ts";
 import { amongFakePeers, type FakeOptions, SELF, type Stage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
 import { type FakeWork, playWork, WORK_MS_MAX } from "./fake-work.ts";
 import { createLinkDelays, LATE_MS_MAX, type LinkDelays } from "./link-delays.ts";
 
-const OWNERS = ["b", "c"];
+const REPLICAS = ["b", "c"];
 /** It is no member, and has work like any other node. */
 const GUEST = "d";
-const NODES = [SELF, ...OWNERS, GUEST];
+const NODES = [SELF, ...REPLICAS, GUEST];
 const RETRIES = { retryMs: 20, retryMsMax: 40 };
 const GRACE_MS = 128_000;
 /** These stay, and keep the room short. */
@@ -32,7 +32,7 @@ const ROOMS: readonly Partial<FakeOptions>[] = [
 ];
 
 interface Cast {
-  readonly owners: FakeOwners;
+  readonly replicas: FakeReplicas;
   readonly work: FakeWork;
   readonly linkDelays: LinkDelays;
 }
@@ -41,7 +41,7 @@ function drawOptions(pick: RandomInt): FakeOptions {
   return {
     ...oneOf(pick, ROOMS),
     peers: NODES.slice(1),
-    members: [SELF, ...OWNERS],
+    members: [SELF, ...REPLICAS],
     works: ["expiry"],
     clockSkewMs: oneOf(pick, [0, 600]),
     timing: { ...RETRIES, expiryMs: oneOf(pick, [120, 120, 120, 1500]), graceMs: GRACE_MS },
@@ -64,12 +64,12 @@ export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
       work.mustBeOver(present, settledMs);
     }
 
-    const treat = (owner: string) => ({ delaysMs: linkDelays.delaysOf(owner), refuses: () => false });
-    const owners = playOwners(stage, { treat, onDrop, incarnationOf: work.incarnationOf });
-    for (const key of LASTING) owners.put(recordOf(key, 1, null, kit.ttl.nowMs() + pick(2) * LIFE_MS));
-    await disturb(pick, stage, { owners, work, linkDelays });
+    const treat = (replica: string) => ({ delaysMs: linkDelays.delaysOf(replica), refuses: () => false });
+    const replicas = playReplicas(stage, { treat, onDrop, incarnationOf: work.incarnationOf });
+    for (const key of LASTING) replicas.put(recordOf(key, 1, null, kit.ttl.nowMs() + pick(2) * TTL_MS));
+    await disturb(pick, stage, { replicas, work, linkDelays });
     linkDelays.isCalm = true;
-    await mustMakeRoom(pick, stage, { owners, work, linkDelays });
+    await mustMakeRoom(pick, stage, { replicas, work, linkDelays });
   });
 }
 
@@ -77,7 +77,7 @@ export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
 async function disturb(
   pick: RandomInt,
   stage: Stage,
-  { owners, work, linkDelays: { silent } }: Cast,
+  { replicas, work, linkDelays: { silent } }: Cast,
 ): Promise<void> {
   const { cache, kit, after, pass, reset } = stage;
   const guestLeaves = pick(2 * EVENTS);
@@ -87,10 +87,10 @@ async function disturb(
       // Nothing comes over a connection after it has broken.
       after(LATE_MS_MAX, () => reset(GUEST));
     }
-    const [peer, way] = [oneOf(pick, event < guestLeaves ? [...OWNERS, GUEST] : OWNERS), pick(12)];
+    const [peer, way] = [oneOf(pick, event < guestLeaves ? [...REPLICAS, GUEST] : REPLICAS), pick(12)];
     if (event % 3 === 0) {
       const [value, endMs] = [oneOf(pick, [null, null, "1"]), kit.ttl.nowMs() - pick(2) * pick(1500)];
-      owners.put(recordOf(`key ${pick(4)}`, event + 1, value, endMs));
+      replicas.put(recordOf(`key ${pick(4)}`, event + 1, value, endMs));
     }
     for (const node of NODES) if (pick(2) === 0) work.begin(node);
     if (way < 2) work.restart(peer, way === 0);
@@ -113,13 +113,13 @@ async function disturb(
 async function mustMakeRoom(
   pick: RandomInt,
   { cache, kit, pass }: Stage,
-  { owners, work, linkDelays }: Cast,
+  { replicas, work, linkDelays }: Cast,
 ): Promise<void> {
   const barrierMs = 4 * (RETRIES.retryMsMax + RETRIES.retryMs + 2 * linkDelays.oneWayMs) + 2 * WORK_MS_MAX;
-  const hasValue = [...owners.held.values()].some(({ value }) => value !== null);
+  const hasValue = [...replicas.held.values()].some(({ value }) => value !== null);
   const servedMs = hasValue ? 2 * kit.clockSkewMs + GRACE_MS / 100 : 0;
   const limitMs = 3 * kit.timing.expiryMs + 2 * barrierMs + servedMs;
-  for (let waitedMs = 0; owners.held.size > LASTING.length; waitedMs += WORK_MS_MAX / 2) {
+  for (let waitedMs = 0; replicas.held.size > LASTING.length; waitedMs += WORK_MS_MAX / 2) {
     must(
       waitedMs < limitMs,
       `room was short, all had answered for ${waitedMs} ms, and ended records were left`,

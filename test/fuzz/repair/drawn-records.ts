@@ -1,7 +1,7 @@
 /** Records that replicas easily get wrong: their keys sort differently in a dictionary, and their versions share counters. */
 import type { CacheRecord } from "../../../src/index.ts";
 import type { Sizes } from "../../../src/base/sizes.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STEMS = ["a", "B", "_", "\u00e9", "Z", "\uff5e", "\u{1f352}", "a b"];
@@ -16,7 +16,7 @@ export const MIXED_KEYS = STEMS.flatMap((stem) =>
 export function drawRecord(pick: RandomInt, key: string, rank: number, nowMs: number): CacheRecord {
   const version = { counter: 1 + (rank >> 1), node: rank % 2 === 0 ? "b" : "c", incarnation: 1 };
   const value = oneOf(pick, [null, "1", "1", `"${"l".repeat(300)}"`]);
-  const expireAtMs = nowMs + (value === null || pick(6) === 0 ? 0 : LIFE_MS);
+  const expireAtMs = nowMs + (value === null || pick(6) === 0 ? 0 : TTL_MS);
   return { key, version, value, expireAtMs, operation: rank };
 }
 

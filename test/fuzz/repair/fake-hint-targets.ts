@@ -13,7 +13,7 @@ export const HINT_MS = (3 / 8) * GRACE_MS;
 export const LONG = { length: 70_000, takesMs: 4200 };
 
 interface Hint {
-  readonly owner: string;
+  readonly replica: string;
   readonly record: CacheRecord;
   readonly writtenMs: number;
   /** A long value may be on its way until then. */
@@ -27,15 +27,15 @@ export interface FakeTakers {
   /** All owners store every hint, and answer. */
   isCalm: boolean;
   /** Gives the node a hint. */
-  readonly add: (owner: string, record: CacheRecord, writtenMs: number) => void;
+  readonly add: (replica: string, record: CacheRecord, writtenMs: number) => void;
   /** Breaks the connection, and a long value on it is lost. */
-  readonly reset: (owner: string) => void;
+  readonly reset: (replica: string) => void;
 }
 
 export const isLong = ({ value }: CacheRecord): boolean => value?.length === LONG.length;
 
 export function playTakers(pick: RandomInt, stage: Stage): FakeTakers {
-  const { kit, after, nowMs, tell } = stage;
+  const { kit, after, nowMs, deliver } = stage;
   const hints = new Map<string, Hint>();
   /** When each owner last confirmed a hint, and when it was last sent one. */
   const [tookMs, sentMs] = [new Map<string, number>(), new Map<string, number>()];
@@ -43,39 +43,39 @@ export function playTakers(pick: RandomInt, stage: Stage): FakeTakers {
     hints,
     silent: new Set(),
     isCalm: false,
-    add(owner, record, writtenMs) {
-      kit.hints.add(owner, record, writtenMs);
-      hints.set(`${owner} ${record.key}`, { owner, record, writtenMs, arrivesMs: 0 });
+    add(replica, record, writtenMs) {
+      kit.hints.add(replica, record, writtenMs);
+      hints.set(`${replica} ${record.key}`, { replica, record, writtenMs, arrivesMs: 0 });
     },
-    reset(owner) {
-      for (const hint of hints.values()) if (hint.owner === owner) hint.arrivesMs = 0;
-      stage.reset(owner);
+    reset(replica) {
+      for (const hint of hints.values()) if (hint.replica === replica) hint.arrivesMs = 0;
+      stage.reset(replica);
     },
   };
 
-  function mustBeDue({ owner, writtenMs, arrivesMs }: Hint): void {
+  function mustBeDue({ replica, writtenMs, arrivesMs }: Hint): void {
     const ageMs = nowMs() - writtenMs;
     must(ageMs <= HINT_MS, `the node sent a hint ${ageMs} ms after its write`);
     must(nowMs() >= arrivesMs, "the node sent a long value again while it could be on its way");
-    const isSpared = sentMs.get(owner) !== nowMs() || nowMs() - (tookMs.get(owner) ?? -Infinity) <= ROUND_MS;
-    must(isSpared, `${owner} had not confirmed a hint for a round, and the node sent it several`);
-    sentMs.set(owner, nowMs());
+    const isSpared = sentMs.get(replica) !== nowMs() || nowMs() - (tookMs.get(replica) ?? -Infinity) <= ROUND_MS;
+    must(isSpared, `${replica} had not confirmed a hint for a round, and the node sent it several`);
+    sentMs.set(replica, nowMs());
   }
 
-  function take(owner: string, request: StoreRequest): void {
-    const name = `${owner} ${request.record.key}`;
+  function take(replica: string, request: StoreRequest): void {
+    const name = `${replica} ${request.record.key}`;
     const hint = hints.get(name) as Hint;
     const isOpen = hint?.record.version.counter === request.record.version.counter;
     must(isOpen, `the node sent the hint "${name}", which was answered, replaced or void`);
     mustBeDue(hint);
     if (isLong(hint.record)) hint.arrivesMs = nowMs() + LONG.takesMs;
-    if (!takers.isCalm && (takers.silent.has(owner) || pick(6) === 0)) return;
+    if (!takers.isCalm && (takers.silent.has(replica) || pick(6) === 0)) return;
     const [{ arrivesMs }, isStored] = [hint, takers.isCalm || pick(5) > 0];
     after(1 + pick((isLong(hint.record) ? LONG.takesMs : ROUND_MS) - 1), () => {
       if (hint.arrivesMs !== arrivesMs) return;
       if (hints.get(name) === hint) hints.delete(name);
-      if (isStored) tookMs.set(owner, nowMs());
-      tell(owner, { type: "store-reply", ...headOf(request), isStored });
+      if (isStored) tookMs.set(replica, nowMs());
+      deliver(replica, { type: "store-reply", ...headOf(request), isStored });
     });
   }
 

@@ -1,7 +1,7 @@
 /** A fake peer that gives its records in pages. It restarts, and keeps a list of the pages that have reached the node. */
 import type { CacheRecord } from "../../../src/index.ts";
 import type { PullReply, PullRequest } from "../../../src/base/messages.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { type Stage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { headOf, recordOf } from "./fake-messages.ts";
@@ -23,23 +23,23 @@ export interface FakeGiver {
   /** It loses, repeats and delays nothing. */
   isCalm: boolean;
   isSilent: boolean;
-  life: number;
+  incarnation: number;
   requests: number;
   held(): readonly CacheRecord[];
   write(key: string): void;
 }
 
-export function playGiver(pick: RandomInt, { kit, after, onSend, tell }: Stage): FakeGiver {
+export function playGiver(pick: RandomInt, { kit, after, onSend, deliver }: Stage): FakeGiver {
   const records = new Map<string, CacheRecord>();
   let counter = 0;
   const giver: FakeGiver = {
     pages: [],
     isCalm: false,
     isSilent: false,
-    life: 1,
+    incarnation: 1,
     requests: 0,
     held: () => [...records.keys()].toSorted().map((key) => records.get(key) as CacheRecord),
-    write: (key) => void records.set(key, recordOf(key, ++counter, "1", kit.ttl.nowMs() + LIFE_MS)),
+    write: (key) => void records.set(key, recordOf(key, ++counter, "1", kit.ttl.nowMs() + TTL_MS)),
   };
 
   function replyTo(request: PullRequest): PullReply {
@@ -53,7 +53,7 @@ export function playGiver(pick: RandomInt, { kit, after, onSend, tell }: Stage):
     const given = newer.slice(0, 1 + pick(3));
     return {
       type: "pull-reply",
-      ...headOf(request, giver.life),
+      ...headOf(request, giver.incarnation),
       known: pick(2) === 0 ? [] : [{ node: "c", incarnation: 2 + pick(9) }],
       records: given,
       coveredTo: given.length < newer.length ? (given.at(-1)?.key ?? null) : null,
@@ -77,7 +77,7 @@ export function playGiver(pick: RandomInt, { kit, after, onSend, tell }: Stage):
           kit.rpc.awaits(request.request) && page.reply.incarnation >= kit.incarnations.latestOf(GIVER);
         const isFirst = !giver.pages.some((other) => other.request.request === request.request);
         if (isHeard && isFirst) giver.pages.push(page);
-        tell(GIVER, page.reply, page.epoch);
+        deliver(GIVER, page.reply, page.epoch);
       });
     }
   });

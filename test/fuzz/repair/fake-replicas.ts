@@ -14,9 +14,9 @@ export interface Treatment {
   readonly refuses: (key: string) => boolean;
 }
 
-export interface OwnersOptions {
-  readonly treat: (owner: string, request: SettleRequest) => Treatment;
-  readonly incarnationOf: (owner: string) => number;
+export interface ReplicasOptions {
+  readonly treat: (replica: string, request: SettleRequest) => Treatment;
+  readonly incarnationOf: (replica: string) => number;
   /**
    * The node has dropped the record.
    * @param settledMs since when it has had the word of all other owners, in this configuration, from incarnations that were alive together
@@ -24,7 +24,7 @@ export interface OwnersOptions {
   readonly onDrop: (record: CacheRecord, settledMs: number) => void;
 }
 
-export interface FakeOwners {
+export interface FakeReplicas {
   /** What the node must hold. */
   readonly held: ReadonlyMap<string, CacheRecord>;
   readonly put: (record: CacheRecord) => void;
@@ -32,67 +32,67 @@ export interface FakeOwners {
 }
 
 interface Word {
-  readonly owner: string;
-  readonly life: number;
+  readonly replica: string;
+  readonly incarnation: number;
   readonly record: CacheRecord;
   readonly atMs: number;
   /** The latest incarnations of the owners, as the node knew them then. */
-  readonly lives: ReadonlyMap<string, number>;
+  readonly incarnations: ReadonlyMap<string, number>;
 }
 
-export function playOwners(stage: Stage, { treat, incarnationOf, onDrop }: OwnersOptions): FakeOwners {
-  const { cache, kit, after, nowMs, tell } = stage;
+export function playReplicas(stage: Stage, { treat, incarnationOf, onDrop }: ReplicasOptions): FakeReplicas {
+  const { cache, kit, after, nowMs, deliver } = stage;
   const { membership, incarnations } = kit;
   const held = new Map<string, CacheRecord>();
   let words: Word[] = [];
   /** Whom the node has told to forget which counter of which key. */
-  const told = new Set<string>();
+  const reported = new Set<string>();
   const othersOf = (key: string): readonly string[] =>
-    membership.ownersOf(key).filter((owner) => owner !== SELF);
+    membership.ownersOf(key).filter((replica) => replica !== SELF);
 
-  function answer(owner: string, request: SettleRequest): void {
+  function answer(replica: string, request: SettleRequest): void {
     const length = request.records.slice(0, -1).reduce((sum, { key }) => sum + key.length, 0);
-    must(length < sizeOf(kit.hooks, "charactersPerPage"), `the node sent ${owner} more keys than fit a page`);
+    must(length < sizeOf(kit.hooks, "charactersPerPage"), `the node sent ${replica} more keys than fit a page`);
     const records = request.records.map((sent) => {
       const record = held.get(sent.key);
       const isHeld = record !== undefined && isDeepStrictEqual(sent, { ...record, value: null });
       must(
         isHeld,
-        `the node held ${JSON.stringify(record)}, and asked ${owner} to hold ${JSON.stringify(sent)}`,
+        `the node held ${JSON.stringify(record)}, and asked ${replica} to hold ${JSON.stringify(sent)}`,
       );
       must(
-        othersOf(sent.key).includes(owner),
-        `the node asked ${owner} to hold "${sent.key}", which it does not own`,
+        othersOf(sent.key).includes(replica),
+        `the node asked ${replica} to hold "${sent.key}", which it does not own`,
       );
       return record as CacheRecord;
     });
-    const [{ delaysMs, refuses }, life, { epoch }] = [
-      treat(owner, request),
-      incarnationOf(owner),
+    const [{ delaysMs, refuses }, incarnation, { epoch }] = [
+      treat(replica, request),
+      incarnationOf(replica),
       membership,
     ];
     const refused = records.map(({ key }) => key).filter(refuses);
     for (const delayMs of delaysMs) {
       after(delayMs, () => {
-        const lives = new Map(
+        const incarnationByNode = new Map(
           membership.others.map((node) => [
             node,
-            Math.max(incarnations.latestOf(node), node === owner ? life : 0),
+            Math.max(incarnations.latestOf(node), node === replica ? incarnation : 0),
           ]),
         );
         const confirmed =
           epoch === membership.epoch ? records.filter(({ key }) => !refused.includes(key)) : [];
-        words.push(...confirmed.map((record) => ({ owner, life, record, atMs: nowMs(), lives })));
-        tell(owner, { type: "settle-reply", ...headOf(request, life), refused }, epoch);
+        words.push(...confirmed.map((record) => ({ replica, incarnation, record, atMs: nowMs(), incarnations: incarnationByNode })));
+        deliver(replica, { type: "settle-reply", ...headOf(request, incarnation), refused }, epoch);
       });
     }
   }
 
   function settledMsOf(record: CacheRecord): number {
     const [others, given] = [othersOf(record.key), words.filter((word) => word.record === record)];
-    const last = given.find(({ lives }, place) =>
+    const last = given.find(({ incarnations }, place) =>
       others.every((other) =>
-        given.slice(0, place + 1).some(({ owner, life }) => owner === other && life === lives.get(other)),
+        given.slice(0, place + 1).some(({ replica, incarnation }) => replica === other && incarnation === incarnations.get(other)),
       ),
     );
     must(
@@ -114,8 +114,8 @@ export function playOwners(stage: Stage, { treat, incarnationOf, onDrop }: Owner
       onDrop(record, settledMsOf(record));
       const others = othersOf(key);
       after(0, () => {
-        const untold = others.find((owner) => !told.delete(`${owner} ${version.counter} ${key}`));
-        must(untold === undefined, `the node dropped "${key}", and did not tell ${untold}`);
+        const unreported = others.find((replica) => !reported.delete(`${replica} ${version.counter} ${key}`));
+        must(unreported === undefined, `the node dropped "${key}", and did not tell ${unreported}`);
       });
     }
   }
@@ -123,9 +123,9 @@ export function playOwners(stage: Stage, { treat, incarnationOf, onDrop }: Owner
   stage.onSend((to, message) => {
     if (message.type === "settle") answer(to, message);
     if (message.type !== "forget") return;
-    for (const { key, version } of message.held) told.add(`${to} ${version.counter} ${key}`);
+    for (const { key, version } of message.held) reported.add(`${to} ${version.counter} ${key}`);
     after(1, () => {
-      const kept = message.held.find(({ key, version }) => told.has(`${to} ${version.counter} ${key}`));
+      const kept = message.held.find(({ key, version }) => reported.has(`${to} ${version.counter} ${key}`));
       must(kept === undefined, `the node told ${to} to forget "${kept?.key}", and that was not due there`);
     });
   });

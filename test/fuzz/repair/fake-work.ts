@@ -17,7 +17,7 @@ interface Work {
 }
 
 /** One incarnation of a node. */
-interface Life {
+interface FakeIncarnation {
   readonly node: string;
   readonly incarnation: number;
   /** Its monotonic clock is ahead of the real node's by that. */
@@ -25,13 +25,13 @@ interface Life {
   readonly works: Work[];
   readonly nextRequest: () => number;
   /** Up to which request it ignores an incarnation of another node. */
-  readonly ignored: Map<Life, number>;
+  readonly ignored: Map<FakeIncarnation, number>;
 }
 
 export interface FakeWork {
   readonly incarnationOf: (node: string) => number;
   /** The real node hears of the new incarnation at once, or with its next answer. */
-  readonly restart: (peer: string, isTold: boolean) => void;
+  readonly restart: (peer: string, isReported: boolean) => void;
   /** The node, which may be the real one, begins some work. */
   readonly begin: (node: string) => void;
   /** All work that these nodes had begun by then must be over, and all of them must ignore its requests. */
@@ -40,8 +40,8 @@ export interface FakeWork {
 
 export function playWork(pick: RandomInt, stage: Stage, linkDelays: LinkDelays): FakeWork {
   const { delaysOf } = linkDelays;
-  const { kit, after, nowMs, tell } = stage;
-  const own: Life = {
+  const { kit, after, nowMs, deliver } = stage;
+  const own: FakeIncarnation = {
     node: SELF,
     incarnation: 1,
     aheadMs: 0,
@@ -49,52 +49,52 @@ export function playWork(pick: RandomInt, stage: Stage, linkDelays: LinkDelays):
     nextRequest: () => kit.rpc.nextRequest(),
     ignored: new Map(),
   };
-  const lives = [own, ...kit.peers.map((peer) => drawLife(pick, peer, 1))];
-  const latestOf = (node: string): Life => lives.findLast((life) => life.node === node) as Life;
-  const find = (node: string, incarnation: number): Life | undefined =>
-    lives.find((life) => life.node === node && life.incarnation === incarnation);
+  const incarnations = [own, ...kit.peers.map((peer) => drawIncarnation(pick, peer, 1))];
+  const latestOf = (node: string): FakeIncarnation => incarnations.findLast((incarnation) => incarnation.node === node) as FakeIncarnation;
+  const find = (node: string, incarnation: number): FakeIncarnation | undefined =>
+    incarnations.find((nodeIncarnation) => nodeIncarnation.node === node && nodeIncarnation.incarnation === incarnation);
 
   function begin(node: string): void {
-    const life = latestOf(node);
-    const work: Work = { sinceMs: nowMs(), first: life.nextRequest(), last: null };
-    const end = life === own ? kit.underWay.begin(work.sinceMs) : null;
-    life.works.push(work);
-    after(1 + pick(WORK_MS_MAX), () => ((work.last = life.nextRequest()), end?.()));
+    const incarnation = latestOf(node);
+    const work: Work = { sinceMs: nowMs(), first: incarnation.nextRequest(), last: null };
+    const end = incarnation === own ? kit.underWay.begin(work.sinceMs) : null;
+    incarnation.works.push(work);
+    after(1 + pick(WORK_MS_MAX), () => ((work.last = incarnation.nextRequest()), end?.()));
   }
 
-  function answerOf(life: Life, { body }: PolicyRequest): Json {
+  function answerOf(nodeIncarnation: FakeIncarnation, { body }: PolicyRequest): Json {
     if (body === null) {
-      if (pick(3) === 0) begin(life.node);
-      const oldest = life.works.find(({ last }) => last === null);
-      const sinceMs = oldest === undefined ? null : oldest.sinceMs + life.aheadMs;
-      return { nowMs: nowMs() + life.aheadMs, sinceMs, lastRequest: life.nextRequest() };
+      if (pick(3) === 0) begin(nodeIncarnation.node);
+      const oldest = nodeIncarnation.works.find(({ last }) => last === null);
+      const sinceMs = oldest === undefined ? null : oldest.sinceMs + nodeIncarnation.aheadMs;
+      return { nowMs: nowMs() + nodeIncarnation.aheadMs, sinceMs, lastRequest: nodeIncarnation.nextRequest() };
     }
     for (const { node, incarnation, request } of readOver(body) ?? []) {
-      const other = find(node, incarnation) as Life;
+      const other = find(node, incarnation) as FakeIncarnation;
       const isAwaited = other.works.some(({ first, last }) => last === null && first <= request);
-      must(!isAwaited, `the node told ${life.node} to ignore a request that ${node} still waited for`);
-      life.ignored.set(other, Math.max(request, life.ignored.get(other) ?? 0));
+      must(!isAwaited, `the node told ${nodeIncarnation.node} to ignore a request that ${node} still waited for`);
+      nodeIncarnation.ignored.set(other, Math.max(request, nodeIncarnation.ignored.get(other) ?? 0));
     }
     return true;
   }
 
   function hear(peer: string, request: PolicyRequest): void {
-    const life = latestOf(peer);
-    const reply = { ...headOf(request, life.incarnation), record: null, body: answerOf(life, request) };
+    const incarnation = latestOf(peer);
+    const reply = { ...headOf(request, incarnation.incarnation), record: null, body: answerOf(incarnation, request) };
     for (const delayMs of delaysOf(peer))
-      after(delayMs, () => tell(peer, { type: "policy-reply", ...reply }));
+      after(delayMs, () => deliver(peer, { type: "policy-reply", ...reply }));
     const restartsSoon = reply.body === true && !linkDelays.isCalm && pick(8) === 0;
     if (restartsSoon) after(1 + pick(10), () => void (linkDelays.silent.has(peer) || restart(peer, true)));
   }
 
-  function restart(peer: string, isTold: boolean): void {
+  function restart(peer: string, isReported: boolean): void {
     const incarnation = latestOf(peer).incarnation + 1;
-    lives.push(drawLife(pick, peer, incarnation));
-    if (isTold) tell(peer, { type: "ping", incarnation, request: 0 });
+    incarnations.push(drawIncarnation(pick, peer, incarnation));
+    if (isReported) deliver(peer, { type: "ping", incarnation, request: 0 });
   }
 
-  function ignoredBy(life: Life, other: Life): number {
-    if (life !== own) return life.ignored.get(other) ?? 0;
+  function ignoredBy(nodeIncarnation: FakeIncarnation, other: FakeIncarnation): number {
+    if (nodeIncarnation !== own) return nodeIncarnation.ignored.get(other) ?? 0;
     const { incarnation = 0, request = 0 } = kit.rpc.ignoredOf(other.node) ?? {};
     return incarnation === other.incarnation ? request : 0;
   }
@@ -109,14 +109,14 @@ export function playWork(pick: RandomInt, stage: Stage, linkDelays: LinkDelays):
     incarnationOf: (node) => latestOf(node).incarnation,
     restart,
     mustBeOver(nodes, untilMs) {
-      const known = nodes.map((node) => find(node, kit.incarnations.latestOf(node)) as Life);
-      for (const life of known) {
-        for (const { last } of life.works.filter(({ sinceMs }) => sinceMs <= untilMs)) {
-          must(last !== null, `the node dropped a record while older work of ${life.node} was under way`);
-          const heeding = known.find((other) => other !== life && ignoredBy(other, life) < (last ?? 0));
+      const known = nodes.map((node) => find(node, kit.incarnations.latestOf(node)) as FakeIncarnation);
+      for (const incarnation of known) {
+        for (const { last } of incarnation.works.filter(({ sinceMs }) => sinceMs <= untilMs)) {
+          must(last !== null, `the node dropped a record while older work of ${incarnation.node} was under way`);
+          const heeding = known.find((other) => other !== incarnation && ignoredBy(other, incarnation) < (last ?? 0));
           must(
             heeding === undefined,
-            `the node dropped a record while ${heeding?.node} would take an older request of ${life.node}`,
+            `the node dropped a record while ${heeding?.node} would take an older request of ${incarnation.node}`,
           );
         }
       }
@@ -124,7 +124,7 @@ export function playWork(pick: RandomInt, stage: Stage, linkDelays: LinkDelays):
   };
 }
 
-function drawLife(pick: RandomInt, node: string, incarnation: number): Life {
+function drawIncarnation(pick: RandomInt, node: string, incarnation: number): FakeIncarnation {
   let requests = 0;
   return {
     node,

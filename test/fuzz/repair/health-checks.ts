@@ -72,7 +72,7 @@ export function checkPingRounds(pick: RandomInt): Promise<string | null> {
 
 /** Peers answer at once, late, twice or never, and their connections break. Returns the rounds, and how to break a connection. */
 function playPings(pick: RandomInt, stage: Stage, nodes: ReadonlyMap<string, NodeInfo>) {
-  const { after, nowMs, tell } = stage;
+  const { after, nowMs, deliver } = stage;
   const rounds: Round[] = [];
   const drawDelayMs = (): number =>
     oneOf(pick, [0, pick(HEALTH_MS), pick(HEALTH_MS), HEALTH_MS + 1 + pick(50)]);
@@ -105,7 +105,7 @@ function playPings(pick: RandomInt, stage: Stage, nodes: ReadonlyMap<string, Nod
     for (let copies = oneOf(pick, [0, 1, 1, 2]); copies > 0; copies--) {
       after(drawDelayMs(), () => {
         if (nodes.has(to)) note(round, to, nowMs() - round.sentMs);
-        tell(to, { type: "pong", ...headOf(ping) });
+        deliver(to, { type: "pong", ...headOf(ping) });
       });
     }
     if (pick(5) === 0) after(drawDelayMs(), () => reset(to));
@@ -137,9 +137,9 @@ function conclude(
       checked = [{ nodeId, latencyMs, status: node.status, avgLatencyMs: node.avgLatencyMs ?? null }];
     }
     const hasFailed = checked[0]?.latencyMs === null;
-    const isTold =
+    const isReported =
       error === undefined ? !hasFailed : hasFailed && error.includes(RESET) === (outcome === RESET);
-    must(isTold, `${heard}, the node told of the failure "${error}" of ${nodeId}`);
+    must(isReported, `${heard}, the node told of the failure "${error}" of ${nodeId}`);
     const found = [
       event.nodes.filter((node) => node.nodeId === nodeId),
       cache.getStateSnapshot().nodes.get(nodeId),

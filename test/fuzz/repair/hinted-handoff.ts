@@ -4,7 +4,7 @@
  */
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { keysOf, LIFE_MS } from "../harness/settings.ts";
+import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { amongFakePeers, type FakeOptions, SELF, type Stage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import {
@@ -18,14 +18,14 @@ import {
 } from "./fake-hint-targets.ts";
 import { recordOf } from "./fake-messages.ts";
 
-const OWNERS = ["b", "c"];
-const MEMBERS = [SELF, ...OWNERS];
+const REPLICAS = ["b", "c"];
+const MEMBERS = [SELF, ...REPLICAS];
 const NEXT_MEMBERS = [SELF, "b", "d"];
 const KEYS = keysOf(10);
 const PER_ROUND = 5;
 const ROUNDS = 12;
 const OPTIONS: FakeOptions = {
-  peers: [...OWNERS, "d"],
+  peers: [...REPLICAS, "d"],
   members: MEMBERS,
   works: ["hints"],
   hooks: { ...NO_HOOKS, sizes: { hintsPerRound: PER_ROUND } },
@@ -42,7 +42,7 @@ export function checkHandedHints(pick: RandomInt): Promise<string | null> {
     if (pick(3) === 0) {
       move(NEXT_MEMBERS, MEMBERS);
       move(NEXT_MEMBERS, null);
-      for (const [name, { owner }] of hints) if (!NEXT_MEMBERS.includes(owner)) hints.delete(name);
+      for (const [name, { replica }] of hints) if (!NEXT_MEMBERS.includes(replica)) hints.delete(name);
     }
     takers.isCalm = true;
     const hasLong = [...hints.values()].some(({ record }) => isLong(record));
@@ -61,16 +61,16 @@ async function disturb(pick: RandomInt, stage: Stage, { add, reset, silent }: Fa
   let counter = 0;
 
   function write(key: string, value: string | null): void {
-    const record = recordOf(key, ++counter, value, kit.ttl.nowMs() + oneOf(pick, [0, LIFE_MS]));
+    const record = recordOf(key, ++counter, value, kit.ttl.nowMs() + oneOf(pick, [0, TTL_MS]));
     const ageMs = value === "1" && pick(3) === 0 ? HINT_MS - pick(3 * ROUND_MS) : 0;
-    for (const owner of OWNERS) if (pick(4) > 0) add(owner, record, nowMs() - ageMs);
+    for (const replica of REPLICAS) if (pick(4) > 0) add(replica, record, nowMs() - ageMs);
   }
 
   write(oneOf(pick, KEYS), "l".repeat(LONG.length));
   for (let round = 1; round <= ROUNDS; round++) {
-    const owner = oneOf(pick, OWNERS);
-    if (pick(3) === 0 && !silent.delete(owner)) silent.add(owner);
-    if (pick(6) === 0) reset(owner);
+    const replica = oneOf(pick, REPLICAS);
+    if (pick(3) === 0 && !silent.delete(replica)) silent.add(replica);
+    if (pick(6) === 0) reset(replica);
     if (pick(3) === 0) shift.wallMs = pick(20 * ROUND_MS) - 10 * ROUND_MS;
     await pass(pick(2 * ROUND_MS));
     const missed = KEYS.filter(() => round === ROUNDS || pick(8) === 0);

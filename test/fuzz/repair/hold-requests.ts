@@ -6,7 +6,7 @@ import type { CacheRecord } from "../../../src/index.ts";
 import type { SettleReply } from "../../../src/base/messages.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { hasRecord } from "../harness/node-states.ts";
-import { FIVE, keysOf, LIFE_MS } from "../harness/settings.ts";
+import { FIVE, keysOf, TTL_MS } from "../harness/settings.ts";
 import { amongFakePeers, type Stage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
@@ -21,7 +21,7 @@ export function checkVouchedRecords(pick: RandomInt): Promise<string | null> {
   const [recordsMax, syncMs] = [oneOf(pick, [2, 4, 100]), oneOf(pick, [undefined, SYNC_MS])];
   const options = { peers: MEMBERS.slice(1), members: MEMBERS, works: [], limits: { recordsMax }, syncMs };
   return amongFakePeers(pick, options, async (stage) => {
-    const { cache, kit, move, pass, tell } = stage;
+    const { cache, kit, move, pass, deliver } = stage;
     const { membership, catchUp } = kit;
     let asked = { records: [] as CacheRecord[], epoch: 0, answers: 0 };
     stage.onSend((_to, reply) => {
@@ -33,11 +33,11 @@ export function checkVouchedRecords(pick: RandomInt): Promise<string | null> {
     for (let request = 1; request <= QUESTIONS; request++) {
       if (pick(5) === 0) catchUp.startOver();
       else catchUp.begin(false);
-      const [keys, endMs] = [KEYS.filter(() => pick(3) === 0), kit.ttl.nowMs() - pick(LIFE_MS)];
+      const [keys, endMs] = [KEYS.filter(() => pick(3) === 0), kit.ttl.nowMs() - pick(TTL_MS)];
       const records = keys.map((key) => recordOf(key, 1 + pick(request), null, endMs));
       asked = { records, epoch: membership.epoch, answers: 0 };
-      tell("b", { type: "settle", incarnation: 1, request, records });
-      if (pick(3) === 0) tell("c", { type: "ping", incarnation: request + 1, request: 1 });
+      deliver("b", { type: "settle", incarnation: 1, request, records });
+      if (pick(3) === 0) deliver("c", { type: "ping", incarnation: request + 1, request: 1 });
       if (pick(4) === 0) move(MEMBERS, null);
       await pass(5 * SYNC_MS);
       const isAnswered = asked.answers === 1 || asked.epoch < membership.epoch;
@@ -64,6 +64,6 @@ function mustBeTrue(
   must(found === wanted, `the node could not vouch for [${wanted}], and refused [${found}]`);
   const isWilling = !hasRoom || !catchUp.isDone() || !lacking.some((key) => membership.mayHold(key));
   must(isWilling, `the node had room, and refused [${found}]`);
-  const life = reply.known.find(({ node }) => node === "c")?.incarnation ?? 1;
-  must(life === incarnations.latestOf("c"), "the node vouched for records, and kept a restart to itself");
+  const incarnation = reply.known.find(({ node }) => node === "c")?.incarnation ?? 1;
+  must(incarnation === incarnations.latestOf("c"), "the node vouched for records, and kept a restart to itself");
 }

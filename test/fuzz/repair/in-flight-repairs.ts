@@ -2,7 +2,7 @@
 import type { Clock } from "@phyxius/clock";
 import type { Transport } from "../../../src/wire/transport/transport.ts";
 import { messageTypeOf } from "../../../src/wire/message-kind.ts";
-import { keysOf, LIFE_MS } from "../harness/settings.ts";
+import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -28,7 +28,7 @@ export function checkCountedRepairs(pick: RandomInt): Promise<string | null> {
   const options = { policy, connect, limits: { hintsMax: 1 } };
   return inTimedCluster(pick, options, async ({ caches: [cache], network, pass, restart }) => {
     network.cut(["c"], ["a", "b"]);
-    for (const key of keysOf(2 + pick(4))) await cache.set(key, 1, LIFE_MS);
+    for (const key of keysOf(2 + pick(4))) await cache.set(key, 1, TTL_MS);
     network.heal();
     await pass(REPAIRED_MS);
     await restart(["c"], "rejoin");

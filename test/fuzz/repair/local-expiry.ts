@@ -7,7 +7,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
 
 const TIMING = { expiryMs: 100, graceMs: 400 };
-const LIFE_MS_MAX = 600;
+const TTL_MS_MAX = 600;
 
 /** Returns what is wrong, or null. */
 export function checkLoneClearing(pick: RandomInt): Promise<string | null> {
@@ -15,12 +15,12 @@ export function checkLoneClearing(pick: RandomInt): Promise<string | null> {
   return amongFakePeers(pick, { ...options, works: ["expiry"] }, async ({ cache, kit, pass }) => {
     const startMs = kit.ttl.nowMs();
     const records = keysOf(8).map((key) =>
-      recordOf(key, 1, oneOf(pick, [null, "1"]), startMs + pick(LIFE_MS_MAX)),
+      recordOf(key, 1, oneOf(pick, [null, "1"]), startMs + pick(TTL_MS_MAX)),
     );
-    let told = 0;
-    cache.subscribe((event) => void (event.type === "cache.cleanup.completed" && (told += event.evictions)));
+    let reported = 0;
+    cache.subscribe((event) => void (event.type === "cache.cleanup.completed" && (reported += event.evictions)));
     kit.store.applyAll(records);
-    while (told < records.length) {
+    while (reported < records.length) {
       await pass(1 + pick(TIMING.expiryMs));
       for (const { key, expireAtMs } of records) {
         const [overMs, isHeld] = [kit.ttl.nowMs() - expireAtMs - TIMING.graceMs, hasRecord(cache, key)];
@@ -28,7 +28,7 @@ export function checkLoneClearing(pick: RandomInt): Promise<string | null> {
         must(isRight, `${overMs} ms after its grace, the node ${isHeld ? "held" : "had dropped"} "${key}"`);
       }
       const dropped = records.length - cache.getStateSnapshot().records.size;
-      must(told === dropped, `the node dropped ${dropped} records, and told of ${told}`);
+      must(reported === dropped, `the node dropped ${dropped} records, and told of ${reported}`);
     }
   });
 }

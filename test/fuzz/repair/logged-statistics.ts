@@ -1,7 +1,7 @@
 /** The statistics in the audit log are those that `getStats` gives at that moment. */
 import { isDeepStrictEqual } from "node:util";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { KEY, keysOf, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { KEY, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -12,7 +12,7 @@ export function checkLoggedStatistics(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     const cache = oneOf(pick, caches);
     for (const key of keysOf(3)) {
-      await oneOf(pick, caches).set(key, 1, LIFE_MS);
+      await oneOf(pick, caches).set(key, 1, TTL_MS);
       for (let reads = 2 + pick(3); reads > 0; reads--)
         await Promise.all([cache.get(key), cache.get(KEY), pass(1)]);
       await pass(statisticsMs + 1);

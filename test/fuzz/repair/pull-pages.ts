@@ -35,7 +35,7 @@ export function checkGivenPages(pick: RandomInt): Promise<string | null> {
       for (const key of own) if (pick(4) === 0) store.apply(drawRecord(pick, key, pick(RANKS), ttl.nowMs()));
       if (pick(3) === 0) store.noteForgotten(pick(round));
       if (pick(3) === 0) store.notePromised(pick(round));
-      if (pick(3) === 0) stage.tell("c", { type: "ping", incarnation: round + 1, request: 1 });
+      if (pick(3) === 0) stage.deliver("c", { type: "ping", incarnation: round + 1, request: 1 });
       if (pick(4) === 0) catchUp.startOver();
       else catchUp.begin(false);
       const keys = own.filter((key) => membership.ownersOf(key).includes(ASKER));
@@ -47,17 +47,17 @@ export function checkGivenPages(pick: RandomInt): Promise<string | null> {
   });
 }
 
-function createAsk({ kit, onSend, tell }: Stage): Scene["ask"] {
+function createAsk({ kit, onSend, deliver }: Stage): Scene["ask"] {
   const sent: Message[] = [];
   let request = 0;
   onSend((to, message) => void (to === ASKER && "requester" in message && sent.push(message)));
   return <Reply extends Message>(fields: Partial<RequestMessage>) => {
-    tell(ASKER, { ...fields, incarnation: 1, request: ++request } as RequestMessage);
+    deliver(ASKER, { ...fields, incarnation: 1, request: ++request } as RequestMessage);
     const reply = sent.pop() as PullReply | undefined;
     must(reply?.request === request, `the node did not answer a ${fields.type}`);
-    const life = reply?.known.find(({ node }) => node === "c")?.incarnation ?? 1;
+    const incarnation = reply?.known.find(({ node }) => node === "c")?.incarnation ?? 1;
     must(
-      life === kit.incarnations.latestOf("c"),
+      incarnation === kit.incarnations.latestOf("c"),
       `the node answered a ${fields.type}, and kept a restart to itself`,
     );
     return reply as Reply;
@@ -85,8 +85,8 @@ function pull(pick: RandomInt, scene: Scene): void {
     incarnations.toldTo(ASKER),
     Math.max(store.forgotten(), store.promisedUpTo()),
   ];
-  const told = `the node told a puller ${JSON.stringify(found)} of what it missed, knew and had forgotten`;
-  must(isDeepStrictEqual(found, standing), `${told}, and not ${JSON.stringify(standing)}`);
+  const reported = `the node told a puller ${JSON.stringify(found)} of what it missed, knew and had forgotten`;
+  must(isDeepStrictEqual(found, standing), `${reported}, and not ${JSON.stringify(standing)}`);
 }
 
 function fetchSome(pick: RandomInt, scene: Scene): void {

@@ -60,7 +60,7 @@ export function checkWholePulls(pick: RandomInt): Promise<string | null> {
 
     const acts = [
       ...[0, 1, 2].map(() => () => giver.write(oneOf(pick, KEYS))),
-      () => giver.life++,
+      () => giver.incarnation++,
       () => pulls.urge(GIVER),
       () => pulls.begin(GIVER, pick(2) === 0),
       () => pulls.tend(() => pick(2) === 0),

@@ -1,7 +1,7 @@
 /** When room is short, deleted keys make room within seconds: also on slow machines, after wall clocks went back, and after an owner has refused records. */
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { hasRecord } from "../harness/node-states.ts";
-import { keysOf, LIFE_MS, QUIET, SOON_MS } from "../harness/settings.ts";
+import { keysOf, TTL_MS, QUIET, SOON_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -23,7 +23,7 @@ export function checkSlowRounds(pick: RandomInt): Promise<string | null> {
   const options = { policy: "quorum", members, timing, limits: { recordsMax: keys.length } };
   return inTimedCluster(pick, options, async (cluster) => {
     const [cache] = cluster.caches;
-    for (const key of keys) await cache.set(key, 1, LIFE_MS);
+    for (const key of keys) await cache.set(key, 1, TTL_MS);
     cluster.slowDown(() => pick(800) / 1000);
     await cluster.pass(pick(2000));
     const backMs = oneOf(pick, [0, 0, 2 * SOON_MS]);
@@ -49,7 +49,7 @@ export function checkRefusedRecords(pick: RandomInt): Promise<string | null> {
     const cutAt = 2 + pick(keys.length);
     for (const [place, key] of keys.entries()) {
       if (place === cutAt) network.cut(["c"], ["a", "b"]);
-      await endOf(writer.set(key, 1, LIFE_MS));
+      await endOf(writer.set(key, 1, TTL_MS));
     }
     await pass(pick(400));
     network.heal();

@@ -27,12 +27,12 @@ export function checkRepairPace(pick: RandomInt): Promise<string | null> {
   const timing = { repairMs: oneOf(pick, [400, 1000]), retryMs: RETRY_MS };
   let members = drawMembers();
   return amongFakePeers(pick, { peers: PEERS, members, works: ["repair"], timing }, async (stage) => {
-    const { kit, move, reset, tell } = stage;
+    const { kit, move, reset, deliver } = stage;
     const listen = createListen(stage);
     for (let change = 0; change < CHANGES; change++) {
       if (pick(2) === 0) reset(oneOf(pick, kit.membership.others));
       await mustTakeTurns(stage, listen);
-      for (const peer of PEERS) tell(peer, { type: "ping", incarnation: 1, request: 1 });
+      for (const peer of PEERS) deliver(peer, { type: "ping", incarnation: 1, request: 1 });
       const [old, next] = [members, drawMembers()];
       move(next, old);
       await mustHurry(

@@ -13,7 +13,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 /** The docs say about 2 ms. */
 const STEP_MS_MAX = 4;
 /** Longer than all rounds together. */
-const LONG_LIFE_MS = 600_000;
+const LONG_TTL_MS = 600_000;
 
 /** Few of many records are due. No step looks through all the others. Returns what is wrong, or null. */
 export function checkLongSearches(pick: RandomInt): Promise<string | null> {
@@ -31,7 +31,7 @@ export function checkLongSearches(pick: RandomInt): Promise<string | null> {
     const [cache] = cluster.caches;
     await cache.setMany(
       keys.map((key) => [key, 1]),
-      LONG_LIFE_MS,
+      LONG_TTL_MS,
     );
     const ended = [oneOf(pick, keys), oneOf(pick, keys)];
     for (const key of ended) await cache.delete(key);
@@ -48,13 +48,13 @@ export function checkShortSteps(pick: RandomInt): Promise<string | null> {
   const keys = keysOf(130 + pick(40));
   const recordMs = (4 + pick(2)) / 100;
   return inTimedCluster(pick, { policy, members: ["a"] }, async ({ caches: [cache], clock, shift }) => {
-    for (const key of keys) await cache.set(key, 1, LONG_LIFE_MS);
+    for (const key of keys) await cache.set(key, 1, LONG_TTL_MS);
     function spend(durationMs: number): true {
       shift.monoMs += durationMs;
       shift.wallMs += durationMs;
       return true;
     }
-    const steps = createShortSteps(clock, LONG_LIFE_MS);
+    const steps = createShortSteps(clock, LONG_TTL_MS);
     const due = createDueRecords(kits.find(({ self }) => self === "a") as PolicyKit, steps, () =>
       spend(recordMs),
     );

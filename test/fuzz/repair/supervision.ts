@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { BackgroundWork } from "../../../src/replication/repair/background.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { KEY, LIFE_MS } from "../harness/settings.ts";
+import { KEY, TTL_MS } from "../harness/settings.ts";
 import { amongFakePeers, type Stage } from "../harness/fake-peers.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
@@ -35,15 +35,15 @@ export function checkSupervisedWork(pick: RandomInt): Promise<string | null> {
   return amongFakePeers(pick, { peers: ["b", "c"], works: WORKS, timing }, async (stage) => {
     const { cache, kit, nowMs, pass, within } = stage;
     kit.store.apply(recordOf(KEY, 1, null, 0));
-    kit.hints.add("b", recordOf("hint", 1, "1", kit.ttl.nowMs() + LIFE_MS), nowMs());
-    const { told, lastMs } = watchRounds(stage, periods);
+    kit.hints.add("b", recordOf("hint", 1, "1", kit.ttl.nowMs() + TTL_MS), nowMs());
+    const { reported, lastMs } = watchRounds(stage, periods);
     const often = oneOf(pick, WORKS);
     for (const failing of [[often, ...WORKS.filter((work) => work !== often && pick(2) === 0)], [often]]) {
       await pass(pick(1000));
       for (const work of failing) cache.background.fail(work);
-      await within(RESTART_MS_MAX, () => told.length >= 2 * failing.length);
+      await within(RESTART_MS_MAX, () => reported.length >= 2 * failing.length);
       const wanted = failing.flatMap((work) => [`${work} failed`, `${work} restarted`]);
-      const found = told.splice(0);
+      const found = reported.splice(0);
       must(
         isDeepStrictEqual(found.toSorted(), wanted.toSorted()),
         `${failing.join()} failed, and the node told of [${found.join()}]`,
@@ -53,7 +53,7 @@ export function checkSupervisedWork(pick: RandomInt): Promise<string | null> {
     const idle = WORKS.find((work) => nowMs() - (lastMs.get(work) ?? -Infinity) > periods[work]);
     must(idle === undefined, `the node did not go on with the work "${idle}"`);
     await cache.stop();
-    must(told.length === 0, `the node stopped, and told of [${told.join()}]`);
+    must(reported.length === 0, `the node stopped, and told of [${reported.join()}]`);
   });
 }
 
@@ -62,7 +62,7 @@ function watchRounds(
   { cache, judged, nowMs, onSend }: Stage,
   periods: Readonly<Record<BackgroundWork, number>>,
 ) {
-  const told: string[] = [];
+  const reported: string[] = [];
   const lastMs = new Map<string, number>();
   const turns: string[] = [];
 
@@ -85,15 +85,15 @@ function watchRounds(
   cache.subscribe(
     judged((event) => {
       if (event.type === "cache.stats.snapshot") note("statistics");
-      if (event.type === "cache.background.restarted") told.push(`${event.process} restarted`);
+      if (event.type === "cache.background.restarted") reported.push(`${event.process} restarted`);
       if (event.type !== "cache.background.failure") return;
       must(
         event.error.includes(event.process),
         `a process failed, and the node gave the reason "${event.error}"`,
       );
-      told.push(`${event.process} failed`);
+      reported.push(`${event.process} failed`);
       lastMs.delete(event.process);
     }),
   );
-  return { told, lastMs };
+  return { reported, lastMs };
 }

@@ -5,8 +5,8 @@
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { FIVE, keysOf, LIFE_MS } from "../harness/settings.ts";
-import { type FakeOwners, playOwners, type Treatment } from "./fake-replicas.ts";
+import { FIVE, keysOf, TTL_MS } from "../harness/settings.ts";
+import { type FakeReplicas, playReplicas, type Treatment } from "./fake-replicas.ts";
 import { amongFakePeers, type FakeOptions, SELF, type Stage } from "../harness/fake-peers.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
@@ -51,21 +51,21 @@ export function checkSettledTogether(pick: RandomInt): Promise<string | null> {
   const options = drawOptions(pick);
   return amongFakePeers(pick, options, async (stage) => {
     const { cache, kit, after, nowMs, pass } = stage;
-    const lives = new Map(PEERS.map((peer) => [peer, 1]));
+    const incarnations = new Map(PEERS.map((peer) => [peer, 1]));
     const [stubborn, unwanted] = [oneOf(pick, PEERS), oneOf(pick, KEYS)];
     let isCalm = false;
 
     function restart(peer: string): void {
-      const incarnation = (lives.get(peer) ?? 1) + 1;
-      lives.set(peer, incarnation);
-      stage.tell(peer, { type: "ping", incarnation, request: 1 });
+      const incarnation = (incarnations.get(peer) ?? 1) + 1;
+      incarnations.set(peer, incarnation);
+      stage.deliver(peer, { type: "ping", incarnation, request: 1 });
     }
 
-    function treat(owner: string): Treatment {
-      const isUnwanted = (key: string): boolean => owner === stubborn && key === unwanted;
+    function treat(replica: string): Treatment {
+      const isUnwanted = (key: string): boolean => replica === stubborn && key === unwanted;
       if (isCalm) return { delaysMs: [pick(STEP_MS)], refuses: isUnwanted };
       const delayMs = oneOf(pick, [0, pick(STEP_MS), pick(EXPIRY_MS), pick(3 * EXPIRY_MS)]);
-      if (pick(8) === 0) after(delayMs + 1, () => restart(owner));
+      if (pick(8) === 0) after(delayMs + 1, () => restart(replica));
       const delaysMs = oneOf(pick, [[delayMs], [delayMs], [delayMs], [delayMs, delayMs], []]);
       return { delaysMs, refuses: (key) => isUnwanted(key) || pick(8) === 0 };
     }
@@ -79,14 +79,14 @@ export function checkSettledTogether(pick: RandomInt): Promise<string | null> {
       );
     }
 
-    const owners = playOwners(stage, { treat, onDrop, incarnationOf: (peer) => lives.get(peer) ?? 1 });
-    await disturb(pick, stage, owners, options.members);
+    const replicas = playReplicas(stage, { treat, onDrop, incarnationOf: (peer) => incarnations.get(peer) ?? 1 });
+    await disturb(pick, stage, replicas, options.members);
     isCalm = true;
     const isBlocked = (key: string): boolean =>
       key === unwanted && kit.membership.ownersOf(key).includes(stubborn);
-    await mustDropInTime(stage, owners, isBlocked);
+    await mustDropInTime(stage, replicas, isBlocked);
     await pass(3 * EXPIRY_MS);
-    const isIdle = [...owners.held.keys()].some(isBlocked) || cache.getStats().unanswered === 0;
+    const isIdle = [...replicas.held.keys()].some(isBlocked) || cache.getStats().unanswered === 0;
     must(isIdle, "the node had dropped all that had ended, and still waited for answers");
   });
 }
@@ -95,7 +95,7 @@ export function checkSettledTogether(pick: RandomInt): Promise<string | null> {
 async function disturb(
   pick: RandomInt,
   stage: Stage,
-  { put, move }: FakeOwners,
+  { put, move }: FakeReplicas,
   first: readonly string[],
 ): Promise<void> {
   const { kit, pass, shift } = stage;
@@ -103,7 +103,7 @@ async function disturb(
 
   function write(key: string): void {
     const value = oneOf(pick, [null, "1"]);
-    const endMs = value !== null && pick(3) === 0 ? LIFE_MS : -pick(oneOf(pick, [1, 3, 6]) * GRACE_MS);
+    const endMs = value !== null && pick(3) === 0 ? TTL_MS : -pick(oneOf(pick, [1, 3, 6]) * GRACE_MS);
     const record = recordOf(key, ++counter, value, kit.ttl.nowMs() + endMs);
     const changes = [record.version, { counter: 0, node: "c", incarnation: 1 }];
     put(pick(3) === 0 ? { ...record, changes } : record);
@@ -132,7 +132,7 @@ async function disturb(
 /** Each owner in its turn settles what has ended, one grace after the one before. */
 async function mustDropInTime(
   { kit, pass }: Stage,
-  { held }: FakeOwners,
+  { held }: FakeReplicas,
   isBlocked: (key: string) => boolean,
 ): Promise<void> {
   const calmMs = kit.ttl.nowMs();
@@ -140,7 +140,7 @@ async function mustDropInTime(
   const roundsMs = 5 * EXPIRY_MS + steps * STEP_MS;
   // What had ended may have some time left again, since the wall was set back.
   const ended = [...held.values()].filter(
-    ({ key, expireAtMs }) => expireAtMs < calmMs + LIFE_MS / 4 && !isBlocked(key),
+    ({ key, expireAtMs }) => expireAtMs < calmMs + TTL_MS / 4 && !isBlocked(key),
   );
   const limits = ended.map(({ key, expireAtMs }) => {
     const dueMs = expireAtMs + (kit.membership.ownersOf(key).indexOf(SELF) + 0.5) * GRACE_MS;

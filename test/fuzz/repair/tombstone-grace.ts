@@ -2,7 +2,7 @@
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { hasRecord, named } from "../harness/node-states.ts";
-import { FIVE, KEY, keysOf, LIFE_MS } from "../harness/settings.ts";
+import { FIVE, KEY, keysOf, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
@@ -39,7 +39,7 @@ export function checkFollowedForgetting(pick: RandomInt): Promise<string | null>
   return inTimedCluster(pick, options, async ({ caches, pass, within }) => {
     const heard: unknown[] = [];
     const stop = await oneOf(pick, caches).followChanges((change) => void heard.push(change));
-    await oneOf(pick, caches).set(KEY, 1, pick(2) === 0 ? BRIEF_MS : LIFE_MS / 60);
+    await oneOf(pick, caches).set(KEY, 1, pick(2) === 0 ? BRIEF_MS : TTL_MS / 60);
     await oneOf(pick, caches).delete(KEY);
     await pass(BRIEF_MS);
     const count = heard.length;

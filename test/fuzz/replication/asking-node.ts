@@ -14,18 +14,18 @@ export class AskingNode {
   nowMs = 0;
   /** The answer times that hedged reads have measured. */
   readonly latencies: number[] = [];
-  owners: Owners = { nodes: [], groups: [] };
+  replicas: Owners = { nodes: [], groups: [] };
   /** Null while the node may not vote. */
   ownAnswer: ReplyMessage | null = null;
   /** The timer of a hedged read, while it runs. */
   widen: (() => void) | null = null;
-  readonly lives = new Map<string, number>();
+  readonly incarnations = new Map<string, number>();
   readonly listeners = new Map<number, PendingCall>();
   readonly sent: { readonly to: string; readonly request: number }[] = [];
   private lastRequest = 1;
 
   incarnationOf(node: string): number {
-    return this.lives.get(node) ?? 1;
+    return this.incarnations.get(node) ?? 1;
   }
 
   host(isHedged: boolean): QuorumCallHost {
@@ -37,14 +37,14 @@ export class AskingNode {
       forget: (request: number) => void this.listeners.delete(request),
       awaits: (request: number) => this.listeners.has(request),
     };
-    const membership = Object.defineProperty({ quorumsOf: () => this.owners }, "epoch", {
+    const membership = Object.defineProperty({ quorumsOf: () => this.replicas }, "epoch", {
       get: () => this.epoch,
     });
     const incarnations = Object.defineProperty(
       { latestOf: (node: string) => this.incarnationOf(node) },
       "restarted",
       {
-        get: () => [...this.lives].map(([node, incarnation]) => ({ node, incarnation })),
+        get: () => [...this.incarnations].map(([node, incarnation]) => ({ node, incarnation })),
       },
     );
     const parts = { rpc, membership, incarnations } as unknown as QuorumCallHost;

@@ -33,10 +33,10 @@ export class Gifts {
   }
 
   /** A gift counts if it comes from the present incarnation of its giver, and is better than the one before. */
-  note(peer: string, gift: Pulled, votes: Votes, isPresentLife: boolean): void {
+  note(peer: string, gift: Pulled, votes: Votes, isPresentIncarnation: boolean): void {
     this.last.set(peer, gift);
     const reserves = this.inTime().get(peer)?.missing.length ?? Infinity;
-    if (!this.isDone && isPresentLife && gift.missing.length < reserves) {
+    if (!this.isDone && isPresentIncarnation && gift.missing.length < reserves) {
       this.kept.set(peer, gift);
       this.votes = mergeVotes(this.votes, votes);
       this.isDone = this.votes.accepted === null && this.hasAll();
@@ -85,10 +85,10 @@ export class Gifts {
   ): Map<string, Pulled> {
     const gifts = [...this.kept].filter(([peer]) => group.includes(peer));
     if (isAllNeeded && this.membership.configuration.previous === null) return new Map(gifts);
-    const told = gifts.flatMap(([peer, { known }]) => known.filter(({ node }) => node !== peer));
+    const reported = gifts.flatMap(([peer, { known }]) => known.filter(({ node }) => node !== peer));
     return new Map(
       gifts.filter(([peer, gift]) =>
-        told.every((life) => life.node !== peer || life.incarnation <= gift.incarnation),
+        reported.every((incarnation) => incarnation.node !== peer || incarnation.incarnation <= gift.incarnation),
       ),
     );
   }

@@ -42,31 +42,31 @@ function createScene(pick: RandomInt, clock: Clock, replication: number, configu
     hasFixedOwners: true,
     steps: new Steps(clock, Infinity),
   });
-  const lives = createIncarnations(state, new Set([SELF, ...PEERS]));
-  const catchUp = createCatchUp(SELF, state, membership, lives, needed);
-  return { pick, state, membership, lives, catchUp, gifts: new Gifts(membership, needed) };
+  const incarnations = createIncarnations(state, new Set([SELF, ...PEERS]));
+  const catchUp = createCatchUp(SELF, state, membership, incarnations, needed);
+  return { pick, state, membership, incarnations, catchUp, gifts: new Gifts(membership, needed) };
 }
 
 type Scene = ReturnType<typeof createScene>;
 
-function give({ pick, membership, lives, catchUp, gifts }: Scene): string {
+function give({ pick, membership, incarnations, catchUp, gifts }: Scene): string {
   const { others, configuration } = membership;
   const [restarted, peer] = [oneOf(pick, others), oneOf(pick, others)];
-  if (pick(3) === 0) lives.learn(restarted, lives.latestOf(restarted) + 1);
-  const incarnation = lives.latestOf(peer) - Number(pick(8) === 0);
+  if (pick(3) === 0) incarnations.learn(restarted, incarnations.latestOf(restarted) + 1);
+  const incarnation = incarnations.latestOf(peer) - Number(pick(8) === 0);
   const everybody = nodesOf(configuration);
   const some = everybody.filter((node) => node !== peer && pick(3) === 0);
   const missing = oneOf(pick, [[], [], [], some, some, everybody]);
-  const known = lives.restarted.filter(({ node }) => pick(node === SELF ? 4 : 2) === 0);
+  const known = incarnations.restarted.filter(({ node }) => pick(node === SELF ? 4 : 2) === 0);
   const pulled: Pulled = { incarnation, missing, known };
   const ballot = { counter: 1 + pick(9), node: peer, incarnation };
   const accepted = pick(6) === 0 ? { ballot, configuration } : null;
   const votes: Votes = pick(3) === 0 ? { promised: ballot, accepted } : NO_VOTES;
-  let isTold = false;
-  catchUp.onProgress(() => void (isTold = true));
+  let isNotified = false;
+  catchUp.onProgress(() => void (isNotified = true));
   catchUp.notePulled(peer, pulled, votes);
-  gifts.note(peer, pulled, votes, incarnation === lives.latestOf(peer));
-  mustMatch(`${peer} gave`, { isTold }, { isTold: true });
+  gifts.note(peer, pulled, votes, incarnation === incarnations.latestOf(peer));
+  mustMatch(`${peer} gave`, { isNotified }, { isNotified: true });
   return `${peer} gave ${JSON.stringify({ ...pulled, isBound: votes.accepted !== null })}`;
 }
 
@@ -114,7 +114,7 @@ export function tryVotingAgain(pick: RandomInt, clock: Clock): void {
 }
 
 /** The only member has nobody to wait for. */
-export function tryOnlyOwner(pick: RandomInt, clock: Clock): void {
+export function tryOnlyReplica(pick: RandomInt, clock: Clock): void {
   const members = [{ id: SELF, zone: null }];
   const { catchUp } = createScene(pick, clock, 1, { epoch: 1, members, previous: null });
   const seen = { isDone: catchUp.isDone(), votes: catchUp.mayVote(oneOf(pick, KEYS)) };

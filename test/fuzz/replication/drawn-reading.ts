@@ -1,7 +1,7 @@
 /** What the owners hold when a read begins, and what follows from that. */
 import type { CacheRecord } from "../../../src/index.ts";
 import { isValue } from "../../../src/storage/store/stored-value.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
 import { closeVersions, give, recordsOf, type Scene, tripMs } from "./scene.ts";
 
@@ -20,31 +20,31 @@ export interface Reading {
 }
 
 export function drawReading(scene: Scene): Reading {
-  const { pick, key, owners, voters, read, clock, clockSkewMs, counter } = scene;
+  const { pick, key, replicas, voters, read, clock, clockSkewMs, counter } = scene;
   const [startMs, answersMs] = [clock.now().wallMs, tripMs(scene, read)];
-  const lifetimes = [LIFE_MS, LIFE_MS, 0, answersMs - MOMENT_MS, answersMs + MOMENT_MS];
+  const lifetimes = [TTL_MS, TTL_MS, 0, answersMs - MOMENT_MS, answersMs + MOMENT_MS];
   const made = closeVersions(scene).map((version, place): CacheRecord => {
     const value = oneOf(pick, [null, NO_VALUE, ...lifetimes.map(() => String(place))]);
-    const leftMs = value === NO_VALUE ? LIFE_MS : oneOf(pick, lifetimes);
+    const leftMs = value === NO_VALUE ? TTL_MS : oneOf(pick, lifetimes);
     const expireAtMs = startMs + (value === null ? 0 : clockSkewMs + leftMs);
     return { key, version, value, expireAtMs, operation: 1 };
   });
   const choices = [0, 1, 2].slice(pick(3)).map(() => made[pick(made.length + 1)]);
-  for (const owner of owners) {
+  for (const replica of replicas) {
     const record = oneOf(pick, choices);
-    if (record !== undefined) give(scene, owner, record);
+    if (record !== undefined) give(scene, replica, record);
     // What it has forgotten of other keys is no version of this one.
-    else if (pick(2) === 0) owner.kit.store.noteForgotten(counter + 1);
+    else if (pick(2) === 0) replica.kit.store.noteForgotten(counter + 1);
   }
   const heard = voters.slice(0, read);
   const [newest] = recordsOf(scene, heard);
-  const isAgreed = heard.every((owner) => owner.recordOf(key) === newest);
+  const isAgreed = heard.every((replica) => replica.recordOf(key) === newest);
   if (answersMs === 0 || pick(3) > 0) return { startMs, made, newest, isAgreed, replacement: undefined };
   const version = { counter: counter + 2, node: "y", incarnation: 1 };
-  const replacement = { key, version, value: "9", expireAtMs: startMs + LIFE_MS, operation: 1 };
+  const replacement = { key, version, value: "9", expireAtMs: startMs + TTL_MS, operation: 1 };
   void scene
     .pass(answersMs - 2 * MOMENT_MS)
-    .then(() => owners.map((owner) => give(scene, owner, replacement)));
+    .then(() => replicas.map((replica) => give(scene, replica, replacement)));
   return { startMs, made: [...made, replacement], newest, isAgreed, replacement };
 }
 
@@ -65,5 +65,5 @@ export function presentAt(
 /** A value that ends during a call may cost more round trips. */
 export function mayReadAgain(scene: Scene, { startMs, newest }: Reading): boolean {
   const leftMs = (newest?.expireAtMs ?? 0) - scene.clockSkewMs - startMs;
-  return leftMs > 0 && leftMs < LIFE_MS;
+  return leftMs > 0 && leftMs < TTL_MS;
 }

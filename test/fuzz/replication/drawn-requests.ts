@@ -16,7 +16,7 @@ export interface Question extends Partial<QuorumCallOptions> {
   readonly request: QuorumRequest;
   readonly isAboutMembers?: true;
   readonly mayHedge?: true;
-  readonly answer: (pick: RandomInt, life: number) => Answer;
+  readonly answer: (pick: RandomInt, incarnation: number) => Answer;
 }
 
 const configuration = firstConfiguration([]);
@@ -33,11 +33,11 @@ function readOf(wants: "record" | "version"): Question {
   return {
     request: { type: "read", ...ASKED, key: KEY, wants },
     ...(wants === "record" && { mayHedge: true }),
-    answer(pick, life) {
+    answer(pick, incarnation) {
       const version = versionOf(1 + pick(9));
       const record = wants === "record" && pick(3) > 0 ? { ...RECORD, version } : null;
       const said = { version: wants === "record" && record === null ? null : `${version.counter}.n@1` };
-      const reply = { type: "read-reply", ...headOf(life), version, record, isFull: pick(2) === 0 } as const;
+      const reply = { type: "read-reply", ...headOf(incarnation), version, record, isFull: pick(2) === 0 } as const;
       return { reply, said, isRefusal: false };
     },
   };
@@ -49,11 +49,11 @@ export const QUESTIONS: readonly Question[] = [
   readOf("version"),
   {
     request: { type: "store", ...ASKED, record: RECORD },
-    answer(pick, life) {
+    answer(pick, incarnation) {
       const said = oneOf(pick, ["stored", "stored", "stored", "full", "ahead"] as const);
       const [isStored, isAhead] = [said === "stored", said === "ahead"];
       return {
-        reply: { type: "store-reply", ...headOf(life), isStored, isAhead },
+        reply: { type: "store-reply", ...headOf(incarnation), isStored, isAhead },
         said,
         isRefusal: !isStored,
       };
@@ -63,18 +63,18 @@ export const QUESTIONS: readonly Question[] = [
     request: { type: "policy", ...ASKED, kind: "own", key: KEY, record: null, body: null },
     refuses: (reply) => reply.type === "policy-reply" && reply.body === false,
     says: ({ body }) => (body === true ? "stored" : null),
-    answer(pick, life) {
+    answer(pick, incarnation) {
       const body = pick(3) > 0;
-      const reply = { type: "policy-reply", ...headOf(life), record: null, body } as const;
+      const reply = { type: "policy-reply", ...headOf(incarnation), record: null, body } as const;
       return { reply, said: body ? "stored" : null, isRefusal: !body };
     },
   },
   {
     request: { type: "vote", ...ASKED, epoch: 1, ballot: versionOf(1), configuration },
     isAboutMembers: true,
-    answer(pick, life) {
+    answer(pick, incarnation) {
       const [isGranted, votes] = [pick(3) > 0, { promised: null, accepted: null }];
-      const reply = { type: "vote-reply", ...headOf(life), isGranted, votes } as const;
+      const reply = { type: "vote-reply", ...headOf(incarnation), isGranted, votes } as const;
       return { reply, said: null, isRefusal: !isGranted };
     },
   },
@@ -82,7 +82,7 @@ export const QUESTIONS: readonly Question[] = [
     (request): Question => ({
       request: { ...request, ...ASKED },
       isAboutMembers: true,
-      answer: (_pick, life) => ({ reply: { ...MOVED_ON, incarnation: life }, said: null, isRefusal: false }),
+      answer: (_pick, incarnation) => ({ reply: { ...MOVED_ON, incarnation }, said: null, isRefusal: false }),
     }),
   ),
 ];

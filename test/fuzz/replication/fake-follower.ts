@@ -6,13 +6,13 @@ import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { PolicyNode } from "../../../src/policies/policy.ts";
 import type { Json, PolicyRequest, ReplyMessage } from "../../../src/base/messages.ts";
 import { KEY } from "../harness/settings.ts";
-import { ownersAmong } from "../harness/watched-links.ts";
+import { replicasAmong } from "../harness/watched-links.ts";
 
-export const [PRIMARY, SUCCESSOR, FOLLOWER] = ownersAmong(["a", "b", "c"]) as [string, string, string];
+export const [PRIMARY, SUCCESSOR, FOLLOWER] = replicasAmong(["a", "b", "c"]) as [string, string, string];
 /** The number of each request, and the incarnation of its sender. */
 export const ASKED = { request: 1000, incarnation: 1 };
 
-export class Owner {
+export class Replica {
   kit!: PolicyKit;
   node!: PolicyNode;
   end: WriteEnd = "kept";

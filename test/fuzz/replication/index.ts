@@ -1,5 +1,5 @@
 import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkFollowingOwners } from "./followers.ts";
+import { checkFollowingReplicas } from "./followers.ts";
 import { checkLastMoments } from "./expiry-agreement.ts";
 import { checkLoadsInPlace } from "./loads-in-place.ts";
 import { checkMissedWrites } from "./missed-writes.ts";
@@ -15,7 +15,7 @@ export const REPLICATION_FUZZERS = {
   "abd-reads": checkAbdReads,
   "abd-writes": checkAbdWrites,
   costs: checkCosts,
-  "following-owners": checkFollowingOwners,
+  "following-owners": checkFollowingReplicas,
   "hedged-reads": checkHedgedReads,
   "last-keys": checkLastKeys,
   "last-moments": checkLastMoments,

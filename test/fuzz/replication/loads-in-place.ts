@@ -3,7 +3,7 @@ import type { Cache } from "../../../src/index.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import { named } from "../harness/node-states.ts";
 import type { VirtualTime } from "../harness/virtual-time.ts";
-import { keysOf, LIFE_MS, QUIET } from "../harness/settings.ts";
+import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { createLinks, type Links } from "../harness/watched-links.ts";
 import { withKits } from "../harness/with-kits.ts";
@@ -19,20 +19,20 @@ interface Scene extends VirtualTime {
   readonly policy: string;
   readonly cache: Cache;
   /** In their order. */
-  readonly owners: readonly PolicyKit[];
+  readonly replicas: readonly PolicyKit[];
 }
 
 type Past = (scene: Scene) => Promise<unknown>;
 
 /** All owners but the last one forget a deletion. */
-async function forget({ key, cache, owners, pass }: Scene): Promise<void> {
+async function forget({ key, cache, replicas, pass }: Scene): Promise<void> {
   await cache.delete(key);
   await pass(SETTLED_MS);
-  for (const { store } of owners.slice(0, 2)) store.drop([store.get(key) ?? []].flat());
+  for (const { store } of replicas.slice(0, 2)) store.drop([store.get(key) ?? []].flat());
 }
 
 const makeStale: Past = ({ key, cache }) =>
-  cache.getOrLoad(key, () => "old", { ttlMs: SOON_MS, staleMs: LIFE_MS });
+  cache.getOrLoad(key, () => "old", { ttlMs: SOON_MS, staleMs: TTL_MS });
 
 const PASTS: readonly (readonly [string, Past])[] = [
   ["no value", async () => {}],
@@ -45,13 +45,13 @@ const PASTS: readonly (readonly [string, Past])[] = [
 
 const CALLS = {
   get: (cache: Cache, key: string) => cache.get(key),
-  touch: (cache: Cache, key: string) => cache.touch(key, 2 * LIFE_MS),
+  touch: (cache: Cache, key: string) => cache.touch(key, 2 * TTL_MS),
   set: (cache: Cache, key: string) => cache.set(key, "written"),
   delete: (cache: Cache, key: string) => cache.delete(key),
 };
 
 async function tryLoad(pick: RandomInt, scene: Scene, caches: readonly Cache[], links: Links): Promise<void> {
-  const { key, policy, cache, owners, pass } = scene;
+  const { key, policy, cache, replicas, pass } = scene;
   const [met, makePast] = oneOf(pick, PASTS);
   const calls = [0, 1]
     .slice(pick(3))
@@ -61,13 +61,13 @@ async function tryLoad(pick: RandomInt, scene: Scene, caches: readonly Cache[], 
   await makePast(scene);
   await pass(SETTLED_MS);
   // The load reads from other owners than those that confirm its value.
-  slowDown(owners[2]);
+  slowDown(replicas[2]);
   let isStored: boolean | undefined;
   const unsubscribe = cache.subscribe(
     (event) => void (event.type === "cache.load.completed" && ({ isStored } = event)),
   );
   await cache.getOrLoad(key, async () => {
-    slowDown(owners[1]);
+    slowDown(replicas[1]);
     for (const call of calls) await CALLS[call](oneOf(pick, caches), key);
     return "loaded";
   });
@@ -88,9 +88,9 @@ export function checkLoadsInPlace(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, { policy, nodes, timing: QUIET, connect: links.connect }, async (cluster) => {
     for (const key of keysOf(STORIES)) {
       const names = kits[0]?.placement.ownersOf(key) ?? [];
-      const owners = names.flatMap((name) => kits.filter(({ self }) => self === name));
+      const replicas = names.flatMap((name) => kits.filter(({ self }) => self === name));
       const cache = named(cluster.caches, oneOf(pick, names.slice(0, 2)));
-      await tryLoad(pick, { ...cluster, key, policy: policy.name, cache, owners }, cluster.caches, links);
+      await tryLoad(pick, { ...cluster, key, policy: policy.name, cache, replicas }, cluster.caches, links);
     }
   });
 }

@@ -3,7 +3,7 @@ import { type Cache, IndeterminateError } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { FIVE, KEY, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks, ownersAmong } from "../harness/watched-links.ts";
+import { createLinks, replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 /** More nodes than a record of `paxos` names as its last authors. */
@@ -39,8 +39,8 @@ export function checkRenewedMeanwhile(pick: RandomInt): Promise<string | null> {
   const links = createLinks(1);
   const options = { policy: oneOf(pick, POLICIES), nodes: FIVE, connect: links.connect };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
-    const owners = ownersAmong(FIVE);
-    const [reader, writer] = caches.filter(({ self }) => !owners.includes(self)) as [Cache, Cache];
+    const replicas = replicasAmong(FIVE);
+    const [reader, writer] = caches.filter(({ self }) => !replicas.includes(self)) as [Cache, Cache];
     const ttlMs = 40 + pick(30);
     await writer.set(KEY, "old", ttlMs);
     links.delayOf = (_from, to) => (to === reader.self ? ttlMs + 5 : 1);

@@ -5,7 +5,7 @@ import { aheadOf } from "../harness/skew.ts";
 import { named } from "../harness/node-states.ts";
 import { FIVE, KEY, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks, ownersAmong } from "../harness/watched-links.ts";
+import { createLinks, replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const NODES = [...FIVE, "f"];
@@ -14,9 +14,9 @@ const ROUNDS = 4;
 
 /** Returns what is wrong, or null. */
 export function checkMissedWrites(pick: RandomInt): Promise<string | null> {
-  const [links, owners] = [createLinks(1), ownersAmong(NODES)];
+  const [links, replicas] = [createLinks(1), replicasAmong(NODES)];
   // They hold nothing of the key, so they know no earlier version.
-  const writers = NODES.filter((node) => !owners.includes(node));
+  const writers = NODES.filter((node) => !replicas.includes(node));
   const options = {
     policy: oneOf(pick, [...SAFE_POLICIES, "quorum", "quorum"]),
     nodes: NODES,
@@ -27,7 +27,7 @@ export function checkMissedWrites(pick: RandomInt): Promise<string | null> {
   };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     for (let round = 1; round <= ROUNDS; round++) {
-      const deaf = shuffled(pick, owners);
+      const deaf = shuffled(pick, replicas);
       let last = "";
       for (const [turn, writer] of shuffled(pick, writers).entries()) {
         links.delayOf = (_from, to) => (to === deaf[turn] ? Infinity : 1);

@@ -6,7 +6,7 @@ import { KEY } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { mustMatch } from "./expected.ts";
 
-const OWNERS = 5;
+const REPLICAS = 5;
 const HEAD = { incarnation: 1, request: 1, requester: 1, known: [] };
 
 /** The one that counts most comes last. */
@@ -18,7 +18,7 @@ const RECORDS = ["a", "b"].flatMap((node) =>
 );
 
 export function tryNewestAnswer(pick: RandomInt): void {
-  const held = Array.from({ length: 1 + pick(OWNERS) }, () => oneOf(pick, [...RECORDS, null]));
+  const held = Array.from({ length: 1 + pick(REPLICAS) }, () => oneOf(pick, [...RECORDS, null]));
   const isOwn = pick(2) === 0;
   const replies = held.flatMap((record): (ReplyMessage | null)[] => [
     isOwn

@@ -9,7 +9,7 @@ import { AskingNode, SELF } from "./asking-node.ts";
 import { type Question, QUESTIONS } from "./drawn-requests.ts";
 import { mustMatch } from "./expected.ts";
 import { QuorumModel } from "./quorum-model.ts";
-import { askSelf, type Calling, drawOwners, drawStep, mayRestart } from "./quorum-steps.ts";
+import { askSelf, type Calling, drawReplicas, drawStep, mayRestart } from "./quorum-steps.ts";
 
 const STEPS_MAX = 14;
 
@@ -17,7 +17,7 @@ export async function tryQuorumCall(pick: RandomInt): Promise<void> {
   const lingers = pick(2) === 0;
   const scene = drawCall(pick, lingers);
   const { node, question, model, call } = scene;
-  const done = [`a ${question.request.type} needs ${model.needed} of ${JSON.stringify(node.owners)}`];
+  const done = [`a ${question.request.type} needs ${model.needed} of ${JSON.stringify(node.replicas)}`];
   start(scene, done);
   while (model.end === null && done.length < STEPS_MAX) {
     const [name, step] = drawStep(scene);
@@ -38,11 +38,11 @@ export async function tryQuorumCall(pick: RandomInt): Promise<void> {
 function drawCall(pick: RandomInt, lingers: boolean): Calling {
   const [node, question, count] = [new AskingNode(), oneOf(pick, QUESTIONS), 1 + pick(5)];
   const [hasTargets, isHedged] = [question.isAboutMembers ?? pick(6) === 0, pick(3) > 0];
-  node.owners = drawOwners(pick, count, !hasTargets);
-  const model = new QuorumModel(node.owners, Math.max(1, count - pick(3)));
-  model.isTimed = isHedged && question.mayHedge === true && node.owners.groups.length === 1;
+  node.replicas = drawReplicas(pick, count, !hasTargets);
+  const model = new QuorumModel(node.replicas, Math.max(1, count - pick(3)));
+  model.isTimed = isHedged && question.mayHedge === true && node.replicas.groups.length === 1;
   const granted = question.mayHedge || pick(2) === 0 ? undefined : grant(pick, node, question, model);
-  const targets = hasTargets ? node.owners.nodes : undefined;
+  const targets = hasTargets ? node.replicas.nodes : undefined;
   const options = { ...question, needed: model.needed, targets, granted, lingers };
   return { pick, node, question, model, call: new QuorumCall(node.host(isHedged), options), hasTargets };
 }
@@ -62,9 +62,9 @@ function start(scene: Calling, done: readonly string[]): void {
 /** Answers of an earlier call, which count unless members have changed since. */
 function grant(pick: RandomInt, node: AskingNode, question: Question, model: QuorumModel): Granted {
   const epoch = node.epoch - pick(2);
-  const replies = node.owners.nodes.map((owner) => {
+  const replies = node.replicas.nodes.map((replica) => {
     const given = pick(2) === 0 ? question.answer(pick, 1) : null;
-    if (given !== null && epoch === node.epoch) model.counted.set(owner, given);
+    if (given !== null && epoch === node.epoch) model.counted.set(replica, given);
     return given?.reply ?? null;
   });
   return { epoch, replies };

@@ -14,17 +14,17 @@ export class QuorumModel {
   readonly asked = new Map<string, number>();
   /** A hedged read measures how long answers take. */
   isTimed = false;
-  owners: Owners;
+  replicas: Owners;
   readonly needed: number;
 
-  constructor(owners: Owners, needed: number) {
-    this.owners = owners;
+  constructor(replicas: Owners, needed: number) {
+    this.replicas = replicas;
     this.needed = needed;
   }
 
   /** The other nodes whose answers are missing. */
   silent(): string[] {
-    return this.owners.nodes.filter((node) => node !== SELF && !this.counted.has(node));
+    return this.replicas.nodes.filter((node) => node !== SELF && !this.counted.has(node));
   }
 
   spared(): string[] {
@@ -44,7 +44,7 @@ export class QuorumModel {
 
   /** Compares all that the call tells of its answers. */
   compare(pick: RandomInt, done: string, call: QuorumCall): void {
-    const { nodes } = this.owners;
+    const { nodes } = this.replicas;
     const gone = new Set(nodes.filter(() => pick(3) === 0));
     const numbers = new Map([...this.counted.values()].map(({ reply }) => [reply, 1 + pick(9)]));
     const numberOf = (reply: ReplyMessage): number => numbers.get(reply) ?? 0;
@@ -78,7 +78,7 @@ export class QuorumModel {
   }
 
   private groups(): string[][] {
-    return this.owners.groups.map((places) => places.map((place) => this.owners.nodes[place] as string));
+    return this.replicas.groups.map((places) => places.map((place) => this.replicas.nodes[place] as string));
   }
 
   private hasEnough(counts: (node: string, answer: Answer | undefined) => boolean): boolean {

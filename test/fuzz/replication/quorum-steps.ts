@@ -24,7 +24,7 @@ export interface Calling {
 /** Returns whom the node must ask if the call goes on. */
 type Step = (scene: Calling) => readonly string[];
 
-export function drawOwners(pick: RandomInt, count: number, mayChange: boolean): Owners {
+export function drawReplicas(pick: RandomInt, count: number, mayChange: boolean): Owners {
   const groups = Array.from({ length: mayChange ? 1 + pick(2) : 1 }, () =>
     shuffled(pick, NODES).slice(-count),
   );
@@ -36,13 +36,13 @@ export function drawOwners(pick: RandomInt, count: number, mayChange: boolean): 
 export function askSelf({ pick, node, question, model }: Calling): void {
   const own = pick(3) > 0 ? question.answer(pick, 1) : null;
   node.ownAnswer = own?.reply ?? null;
-  if (own !== null && model.owners.nodes.includes(SELF) && !model.counted.has(SELF))
+  if (own !== null && model.replicas.nodes.includes(SELF) && !model.counted.has(SELF))
     model.counted.set(SELF, own);
 }
 
 export function mayRestart({ pick, node }: Calling): void {
   const peer = oneOf(pick, NODES.slice(1));
-  if (pick(2) === 0) node.lives.set(peer, node.incarnationOf(peer) + 1);
+  if (pick(2) === 0) node.incarnations.set(peer, node.incarnationOf(peer) + 1);
 }
 
 const answer: Step = (scene) => {
@@ -93,13 +93,13 @@ const repeatToFormerLife: Step = (scene) => {
 const move: Step = (scene) => {
   const { pick, node, question, model, call, hasTargets } = scene;
   const { request } = call.request;
-  let isTold = false;
-  call.whenMoved = () => void (isTold = true);
+  let isNotified = false;
+  call.whenMoved = () => void (isNotified = true);
   node.epoch++;
-  node.owners = drawOwners(pick, model.owners.groups[0]?.length ?? 0, true);
+  node.replicas = drawReplicas(pick, model.replicas.groups[0]?.length ?? 0, true);
   if (question.isAboutMembers) model.end = "superseded";
   else {
-    if (!hasTargets) model.owners = node.owners;
+    if (!hasTargets) model.replicas = node.replicas;
     model.counted.clear();
     model.asked.clear();
     model.isTimed = false;
@@ -108,16 +108,16 @@ const move: Step = (scene) => {
   }
   call.onMove();
   must(!node.listeners.has(request), "members changed, and a call went on listening to earlier answers");
-  must(isTold || model.end !== null, "members changed, and a call did not tell its operation");
+  must(isNotified || model.end !== null, "members changed, and a call did not tell its operation");
   if (model.end === null) mustMatch("members changed", call.grant(Boolean), { epoch: node.epoch });
   return model.silent();
 };
 
 const reset: Step = ({ pick, model, call }) => {
-  const [peer, told] = [oneOf(pick, [...model.asked.keys(), ...NODES.slice(1, 3)]), [] as string[]];
-  call.whenReset = (gone) => void told.push(gone);
+  const [peer, notified] = [oneOf(pick, [...model.asked.keys(), ...NODES.slice(1, 3)]), [] as string[]];
+  call.whenReset = (gone) => void notified.push(gone);
   call.onReset(peer);
-  mustMatch(`${peer} was gone`, { told }, { told: [peer] });
+  mustMatch(`${peer} was gone`, { notified }, { notified: [peer] });
   return model.asked.has(peer) && !model.counted.has(peer) ? model.spared() : [];
 };
 

@@ -2,14 +2,14 @@
 import type { Cache } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
-import { KEY, LIFE_MS, PATIENT, QUIET } from "../harness/settings.ts";
+import { KEY, TTL_MS, PATIENT, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks, ownersAmong } from "../harness/watched-links.ts";
+import { createLinks, replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const NODES = ["a", "b", "c", "d"];
-const OWNERS = ownersAmong(NODES);
-const READER = NODES.find((node) => !OWNERS.includes(node));
+const REPLICAS = replicasAmong(NODES);
+const READER = NODES.find((node) => !REPLICAS.includes(node));
 const [RENEWAL_MS, SHORT_MS, LATE_MS] = [20, 30, 40];
 
 const CALLS: Readonly<Record<string, (cache: Cache) => Promise<boolean>>> = {
@@ -22,14 +22,14 @@ function tryPolicy(pick: RandomInt, policy: string): Promise<string | null> {
   links.delayOf = (_from, to) => (to === READER ? LATE_MS : 0);
   const options = { policy, nodes: NODES, timing: { ...QUIET, ...PATIENT }, connect: links.connect };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
-    const writer = named(caches, oneOf(pick, OWNERS));
+    const writer = named(caches, oneOf(pick, REPLICAS));
     for (const [name, call] of Object.entries(CALLS)) {
       const renewals = 1 + pick(5);
       await writer.set(KEY, 0, SHORT_MS);
       const found = call(named(caches, READER));
       for (let count = 1; count <= renewals; count++) {
         await pass(RENEWAL_MS);
-        await writer.set(KEY, count, count < renewals ? SHORT_MS : LIFE_MS);
+        await writer.set(KEY, count, count < renewals ? SHORT_MS : TTL_MS);
       }
       must(await found, `a slow ${name} missed a value that was renewed ${renewals} times before it ended`);
     }

@@ -9,7 +9,7 @@ import { tryPolicyNumbers } from "./policy-numbers.ts";
 import { tryQuorumCall } from "./quorum-calls.ts";
 import { tryDigests, tryKnownDigest, trySharedKeys, tryShrinkingTree } from "./shared-keys.ts";
 import { tryRevisions, tryStamps } from "./version-order.ts";
-import { tryOnlyOwner, tryVotingAgain } from "./catch-up.ts";
+import { tryOnlyReplica, tryVotingAgain } from "./catch-up.ts";
 
 type Trial = (pick: RandomInt, clock: Clock) => void | Promise<void>;
 
@@ -43,7 +43,7 @@ export function checkRepairParts(pick: RandomInt, clock: Clock): Promise<string 
   return tryAll(pick, clock, [
     [tryVotingAgain, 8],
     [trySharedKeys, 1],
-    [tryOnlyOwner, 1],
+    [tryOnlyReplica, 1],
     [tryShrinkingTree, 1],
     [tryDigests, 2],
     [tryKnownDigest, 1],

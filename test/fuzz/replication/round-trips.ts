@@ -4,7 +4,7 @@ import type { Cache } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { FIVE, KEY, keysOf, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks, ownersAmong } from "../harness/watched-links.ts";
+import { createLinks, replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const ONE_WAY_MS = 3;
@@ -30,8 +30,8 @@ const TRIPS: Readonly<Record<string, Partial<Record<Call, number>>>> = {
 export function checkCosts(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, [...POLICIES, "paxos"]);
   const trips = TRIPS[policy] ?? {};
-  const owners = ownersAmong(FIVE);
-  const slow = pick(3) === 0 ? owners[1 + pick(2)] : undefined;
+  const replicas = replicasAmong(FIVE);
+  const slow = pick(3) === 0 ? replicas[1 + pick(2)] : undefined;
   const slowMs = oneOf(pick, [4 * TRIP_MS, Infinity]);
   const links = createLinks(ONE_WAY_MS);
   links.delayOf = (from, to) => (from === slow || to === slow ? slowMs : ONE_WAY_MS);
@@ -54,7 +54,7 @@ export function checkCosts(pick: RandomInt): Promise<string | null> {
         await pass(2 * TRIP_MS);
         const sent = links.sent.length - before;
         const most = (trips[call] ?? 0) + (policy === "paxos" && last === null ? 1 : 0);
-        const others = owners.filter((owner) => owner !== cache.self).length;
+        const others = replicas.filter((replica) => replica !== cache.self).length;
         const sentMax = policy !== "async-primary" ? 2 * others * most : call === "get" ? 2 : 6;
         must(
           took <= most && (slow !== undefined || sent <= sentMax),
@@ -111,7 +111,7 @@ export function checkHedgedReads(pick: RandomInt): Promise<string | null> {
   };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
     const cache = oneOf(pick, caches);
-    const others = ownersAmong(FIVE, replication).filter((owner) => owner !== cache.self);
+    const others = replicasAmong(FIVE, replication).filter((replica) => replica !== cache.self);
     const needed = read - (replication - others.length);
     await cache.set(KEY, 1);
     await pass(usualMs);

@@ -3,7 +3,7 @@ import type { CacheRecord } from "../../../src/index.ts";
 import { compareMaybeVersions, formatVersion, type Version } from "../../../src/base/version.ts";
 import type { CacheEvent } from "../../../src/base/observe/events.ts";
 import { problemOf, must } from "../../../sim/cache/workload/api/api-call.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { oneOf, shuffled } from "../harness/random.ts";
 import { DEADLINE_MS, LIMITS, type Stage, type ScriptedNode } from "./scripted-cluster.ts";
 
@@ -15,7 +15,7 @@ export interface Scene extends Stage {
   readonly key: string;
   readonly asker: ScriptedNode;
   /** The nearest first. */
-  readonly owners: readonly ScriptedNode[];
+  readonly replicas: readonly ScriptedNode[];
   /** Those of them that answer. They are enough for reads and for writes. */
   readonly voters: readonly ScriptedNode[];
   /** Above the counters of earlier stories. It may be ahead of the clocks, as far as that is allowed. */
@@ -34,20 +34,20 @@ function drawScene(stage: Stage, key: string): Scene {
     node.reset();
     node.distanceMs = 2 * place;
   }
-  const owners = nodes.filter(({ name }) => asker.kit.placement.ownersOf(key).includes(name));
-  const silent = new Set(shuffled(pick, owners).slice(0, pick(owners.length - Math.max(read, write) + 1)));
-  for (const owner of owners) {
-    if (!silent.has(owner)) owner.votes = oneOf(pick, ["on all keys", "on this key"] as const);
-    else if (owner === asker || pick(2) === 0) owner.votes = "not";
-    else owner.distanceMs = Infinity;
+  const replicas = nodes.filter(({ name }) => asker.kit.placement.ownersOf(key).includes(name));
+  const silent = new Set(shuffled(pick, replicas).slice(0, pick(replicas.length - Math.max(read, write) + 1)));
+  for (const replica of replicas) {
+    if (!silent.has(replica)) replica.votes = oneOf(pick, ["on all keys", "on this key"] as const);
+    else if (replica === asker || pick(2) === 0) replica.votes = "not";
+    else replica.distanceMs = Infinity;
   }
   links.sent.length = 0;
   links.delayOf = (...ends) =>
     nodes.reduce((sum, node) => (ends.includes(node.name) ? sum + node.distanceMs : sum), 0);
-  const voters = owners.filter((owner) => !silent.has(owner));
+  const voters = replicas.filter((replica) => !silent.has(replica));
   const counter = (Math.floor(clock.now().wallMs) + oneOf(pick, [-20, 0, 20, 20])) * STAMPS_PER_MS;
-  const notes = [`${asker.name} asks ${namesOf(owners).join()}, of which ${namesOf(voters).join()} answer`];
-  return { ...stage, key, asker, owners, voters, counter, notes };
+  const notes = [`${asker.name} asks ${namesOf(replicas).join()}, of which ${namesOf(voters).join()} answer`];
+  return { ...stage, key, asker, replicas, voters, counter, notes };
 }
 
 export async function play(stage: Stage, stories: readonly Story[]): Promise<void> {
@@ -69,13 +69,13 @@ export function compareRecords(one: CacheRecord | undefined, other: CacheRecord 
 }
 
 /** The records of these owners, the newest first. */
-export function recordsOf({ key }: Scene, owners: readonly ScriptedNode[]): CacheRecord[] {
-  return owners.flatMap((owner) => owner.recordOf(key) ?? []).toSorted((a, b) => compareRecords(b, a));
+export function recordsOf({ key }: Scene, replicas: readonly ScriptedNode[]): CacheRecord[] {
+  return replicas.flatMap((replica) => replica.recordOf(key) ?? []).toSorted((a, b) => compareRecords(b, a));
 }
 
 /** The owners that hold this record or a newer one. */
-export function holdersOf({ key, owners }: Scene, record: CacheRecord | undefined): ScriptedNode[] {
-  return owners.filter((owner) => compareRecords(owner.recordOf(key), record) >= 0);
+export function holdersOf({ key, replicas }: Scene, record: CacheRecord | undefined): ScriptedNode[] {
+  return replicas.filter((replica) => compareRecords(replica.recordOf(key), record) >= 0);
 }
 
 /** Versions in their order, each as close to the one before as it can be. */
@@ -86,11 +86,11 @@ export function closeVersions({ counter }: Scene): Version[] {
   return [write, { ...write, revision: load }, ...writes.map((other) => ({ ...write, ...other }))];
 }
 
-export function give({ notes }: Scene, owner: ScriptedNode, record: CacheRecord): void {
-  owner.kit.store.apply(record);
+export function give({ notes }: Scene, replica: ScriptedNode, record: CacheRecord): void {
+  replica.kit.store.apply(record);
   const { version, value, expireAtMs } = record;
-  const leftMs = expireAtMs - owner.kit.ttl.nowMs();
-  notes.push(`${owner.name} holds ${value} as ${formatVersion(version)} for ${leftMs} ms`);
+  const leftMs = expireAtMs - replica.kit.ttl.nowMs();
+  notes.push(`${replica.name} holds ${value} as ${formatVersion(version)} for ${leftMs} ms`);
 }
 
 /** Gives a node other keys until it reaches a limit, or until its reserve is used up too. */
@@ -103,7 +103,7 @@ export function cram(
   const { store, ttl } = node.kit;
   const value = JSON.stringify("x".repeat(limit === "bytesMax" ? LIMITS.bytesMax * 0.6 : 1));
   const version = { counter: 1, node: "y", incarnation: 1 };
-  const other = { version, value, expireAtMs: ttl.nowMs() + LIFE_MS, operation: 1 };
+  const other = { version, value, expireAtMs: ttl.nowMs() + TTL_MS, operation: 1 };
   const isEnough = (): boolean => hasReserve && store.isFull();
   let count = 0;
   while (!isEnough() && store.apply({ ...other, key: `other ${count}` })) count++;

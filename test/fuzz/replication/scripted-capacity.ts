@@ -1,7 +1,7 @@
 /** A call succeeds if enough owners have room. If they have not, its error and its events tell what each of them has done. */
 import { IndeterminateError, StoreFullError, UnavailableError } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
 import { mustMatch } from "./expected.ts";
 import {
@@ -20,18 +20,18 @@ import { LIMITS, type ScriptedNode } from "./scripted-cluster.ts";
 import { drawPast } from "./scripted-writes.ts";
 
 export async function tryCrampedWrite(scene: Scene): Promise<void> {
-  const { pick, key, asker, owners, voters, write, isAbd } = scene;
-  const known = drawPast(scene)[owners.length - write];
+  const { pick, key, asker, replicas, voters, write, isAbd } = scene;
+  const known = drawPast(scene)[replicas.length - write];
   const [limit, hasReserve] = [oneOf(pick, ["recordsMax", "bytesMax"] as const), pick(2) === 0];
   for (const node of scene.nodes) if (pick(3) > 0) cram(scene, node, limit, hasReserve);
   const value = oneOf(pick, [2, 2000, 20_000, 20_000]);
   const lacksRoom = ({ kit }: ScriptedNode): boolean => !kit.store.hasRoomFor({ key, value: String(value) });
-  const [full, asksFirst] = [owners.filter(lacksRoom), isAbd || lacksRoom(asker)];
-  const isBlocked = asksFirst && voters.slice(0, write).filter(lacksRoom).length > owners.length - write;
-  const hasRoom = voters.filter((owner) => !full.includes(owner)).length >= write;
+  const [full, asksFirst] = [replicas.filter(lacksRoom), isAbd || lacksRoom(asker)];
+  const isBlocked = asksFirst && voters.slice(0, write).filter(lacksRoom).length > replicas.length - write;
+  const hasRoom = voters.filter((replica) => !full.includes(replica)).length >= write;
   const { error } = await endOf(asker.cache.set(key, value));
   await scene.pass(SETTLED_MS);
-  const keepers = owners.filter((owner) => owner.recordOf(key)?.value === String(value));
+  const keepers = replicas.filter((replica) => replica.recordOf(key)?.value === String(value));
   scene.notes.push(`a set of ${value} ended with ${String(error)}, and ${namesOf(keepers).join()} kept it`);
   must(error === null || !hasRoom, "enough owners had room");
   must(
@@ -39,7 +39,7 @@ export async function tryCrampedWrite(scene: Scene): Promise<void> {
     "a write must be refused exactly if too many say so first",
   );
   must(error === null || error instanceof IndeterminateError || keepers.length === 0, "it has happened");
-  must(isAbd || !keepers.some((owner) => full.includes(owner)), "an owner without room kept it");
+  must(isAbd || !keepers.some((replica) => full.includes(replica)), "an owner without room kept it");
   const [written] = recordsOf(scene, keepers);
   must(
     error !== null || written === undefined || compareRecords(written, known) > 0,
@@ -55,7 +55,7 @@ const REFUSALS = {
 
 /** Only these owners may refuse. If too many do, the error and the audit log name them, and say why. */
 export function requireRefusals(
-  { asker, owners, write }: Scene,
+  { asker, replicas, write }: Scene,
   error: unknown,
   mayRefuse: readonly string[],
   reason: keyof typeof REFUSALS,
@@ -71,7 +71,7 @@ export function requireRefusals(
   if (!(error instanceof IndeterminateError)) return;
   mustMatch("the error", error.answers ?? {}, { needed: write });
   const refused = error.answers?.replicas.filter(({ said }) => said === reason) ?? [];
-  if (refused.length <= owners.length - write) {
+  if (refused.length <= replicas.length - write) {
     must(silent.length > 0, `all have answered, and too few of them said "${reason}"`);
     return;
   }
@@ -94,10 +94,10 @@ export async function tryCrampedDelete(scene: Scene): Promise<void> {
 
 /** Under `abd`, a read fails if no majority can hold what it has found. Otherwise the next read could miss that. */
 export async function tryCrampedRead(scene: Scene): Promise<void> {
-  const { pick, key, asker, owners, voters, write, clock } = scene;
+  const { pick, key, asker, replicas, voters, write, clock } = scene;
   const [holder, version] = [oneOf(pick, voters.slice(0, write)), oneOf(pick, closeVersions(scene))];
-  give(scene, holder, { key, version, value: "1", expireAtMs: clock.now().wallMs + LIFE_MS, operation: 1 });
-  for (const owner of owners) cram(scene, owner, "recordsMax", false);
+  give(scene, holder, { key, version, value: "1", expireAtMs: clock.now().wallMs + TTL_MS, operation: 1 });
+  for (const replica of replicas) cram(scene, replica, "recordsMax", false);
   const { value, error } = await endOf(asker.cache.get(key));
   const done = `a get that too few have room for ended with ${String(value ?? error)}`;
   must(error instanceof UnavailableError && error.answers?.needed === write, done);
@@ -105,14 +105,14 @@ export async function tryCrampedRead(scene: Scene): Promise<void> {
 
 /** With `lru`, no owner gets a value that is larger than all its room. */
 export async function tryOversized(scene: Scene): Promise<void> {
-  const { key, asker, owners } = scene;
+  const { key, asker, replicas } = scene;
   const value = "x".repeat(LIMITS.bytesMax);
   const { error } = await endOf(asker.cache.set(key, value));
   must(error instanceof StoreFullError, `a set of too large a value ended with ${String(error)}`);
   await asker.cache.getOrLoad(key, () => value);
   await scene.pass(SETTLED_MS);
   const seen = {
-    kept: recordsOf(scene, owners).length,
+    kept: recordsOf(scene, replicas).length,
     refused: eventsOf(asker, "cache.replication.failure").length,
   };
   mustMatch("a load of too large a value", seen, { kept: 0, refused: 0 });

@@ -33,7 +33,7 @@ export class ScriptedNode {
   /** The highest counter in the journal of its last incarnation. */
   recoveredUpTo = 0;
   /** This node has heard that the other one owns no key any more. */
-  formerOwner: string | undefined;
+  formerReplica: string | undefined;
   readonly events: CacheEvent[] = [];
   readonly shift: Shift = { wallMs: 0, monoMs: 0 };
   readonly name: string;
@@ -53,7 +53,7 @@ export class ScriptedNode {
     const forgottenEver = (): number => Math.max(kit.store.forgottenEver(), this.recoveredUpTo);
     const catchUp = { ...kit.catchUp, isDone, mayVote: () => this.votes !== "not" };
     const ownersOf = (key: string): string[] =>
-      kit.placement.ownersOf(key).filter((name) => name !== this.formerOwner);
+      kit.placement.ownersOf(key).filter((name) => name !== this.formerReplica);
     const placement = { ...kit.placement, replication: kit.placement.replication, ownersOf };
     return { ...kit, catchUp, placement, store: { ...kit.store, forgottenEver } };
   }
@@ -66,7 +66,7 @@ export class ScriptedNode {
     this.events.length = 0;
     this.votes = "on all keys";
     this.recoveredUpTo = 0;
-    this.formerOwner = undefined;
+    this.formerReplica = undefined;
   }
 }
 

@@ -1,7 +1,7 @@
 /** What a node under `quorum` does for owners that answer late, or never. */
 import type { CacheRecord } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
 import { mustMatch } from "./expected.ts";
 import { closeVersions, compareRecords, give, namesOf, type Scene, SETTLED_MS, tripMs } from "./scene.ts";
@@ -16,21 +16,21 @@ export async function requireHints(
   written: CacheRecord | undefined,
   sinceMs: number,
 ): Promise<void> {
-  const { pick, asker, owners, voters, write } = scene;
+  const { pick, asker, replicas, voters, write } = scene;
   const { hints, underWay } = asker.kit;
   const isAlone = tripMs(scene, write) === 0;
   // A node that is enough by itself asks the others only if it has to wait for its disk.
   if (scene.isAbd || (isAlone && asker.kit.isDurable)) return;
-  const missed = owners.filter((owner) => owner !== asker && (isAlone || !voters.includes(owner)));
+  const missed = replicas.filter((replica) => replica !== asker && (isAlone || !voters.includes(replica)));
   await scene.pass(SETTLED_MS);
   const oldest = (count: number): object => ({ sinceMs: count > 0 ? sinceMs : Infinity });
   mustMatch("the work under way", { sinceMs: underWay.oldestMs() }, oldest(missed.length));
-  asker.formerOwner = pick(2) === 0 ? missed[0]?.name : undefined;
-  const expected = namesOf(missed).filter((name) => name !== asker.formerOwner);
+  asker.formerReplica = pick(2) === 0 ? missed[0]?.name : undefined;
+  const expected = namesOf(missed).filter((name) => name !== asker.formerReplica);
   await scene.pass(2 * DEADLINE_MS);
   mustMatch("the work under way", { sinceMs: underWay.oldestMs() }, oldest(expected.length));
-  const hinted = owners.filter(({ name }) => compareRecords(hints.for(name, 1)[0], written) === 0);
-  const done = `after a write, and with the former owner ${asker.formerOwner}`;
+  const hinted = replicas.filter(({ name }) => compareRecords(hints.for(name, 1)[0], written) === 0);
+  const done = `after a write, and with the former owner ${asker.formerReplica}`;
   mustMatch(
     done,
     { hinted: namesOf(hinted), count: hints.size },
@@ -39,14 +39,14 @@ export async function requireHints(
 }
 
 /** A read is under way until its last answer. That owner is repaired, unless others may have forgotten a deletion by then. */
-export async function tryLateOwner(scene: Scene): Promise<void> {
+export async function tryLateReplica(scene: Scene): Promise<void> {
   const { pick, key, asker, voters, read, clock } = scene;
   if (voters.length === read || tripMs(scene, read) === 0) return;
   const [late, isTooLate] = [voters.at(-1) as ScriptedNode, pick(2) === 0];
   late.distanceMs = (tripMs(scene, read) + LATE_MS) / 2 + (isTooLate ? MARGIN_MS : -MARGIN_MS);
   const [version, { wallMs, monoMs }] = [oneOf(pick, closeVersions(scene)), clock.now()];
-  const record = { key, version, value: "1", expireAtMs: wallMs + LIFE_MS, operation: 1 };
-  for (const owner of voters.slice(0, read)) give(scene, owner, record);
+  const record = { key, version, value: "1", expireAtMs: wallMs + TTL_MS, operation: 1 };
+  for (const replica of voters.slice(0, read)) give(scene, replica, record);
   await asker.cache.get(key);
   await scene.pass(1);
   mustMatch("a read awaits an answer", { sinceMs: asker.kit.underWay.oldestMs() }, { sinceMs: monoMs });

@@ -2,7 +2,7 @@
 import { shuffled, type RandomInt } from "../harness/random.ts";
 import { play, type Story } from "./scene.ts";
 import { inScriptedCluster } from "./scripted-cluster.ts";
-import { tryLateOwner } from "./scripted-hints.ts";
+import { tryLateReplica } from "./scripted-hints.ts";
 import { tryCrampedLoad, tryLoad } from "./scripted-loads.ts";
 import { tryRead, tryTouch } from "./scripted-reads.ts";
 import { tryCrampedDelete, tryCrampedRead, tryCrampedWrite, tryOversized } from "./scripted-capacity.ts";
@@ -25,7 +25,7 @@ export function checkAbdWrites(pick: RandomInt): Promise<string | null> {
 }
 
 export function checkQuorumReads(pick: RandomInt): Promise<string | null> {
-  const stories = [...READS, ...times(3, tryLateOwner)];
+  const stories = [...READS, ...times(3, tryLateReplica)];
   return inScriptedCluster(pick, { policy: "quorum", eviction: "lru" }, (stage) => play(stage, stories));
 }
 

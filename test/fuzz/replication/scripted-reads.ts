@@ -5,7 +5,7 @@
 import type { CacheRecord } from "../../../src/index.ts";
 import { formatVersion } from "../../../src/base/version.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
 import { drawReading, mayReadAgain, presentAt, type Reading } from "./drawn-reading.ts";
 import { mustMatch } from "./expected.ts";
@@ -36,20 +36,20 @@ export async function tryRead(scene: Scene): Promise<void> {
 
 /** A get asks each owner once. It sends no owner a record twice, and none that this owner has said to hold. */
 function requestsMax(scene: Scene, { newest, isAgreed }: Reading): number {
-  const { key, asker, owners, voters, read, isAbd } = scene;
-  const told = [...new Set(recordsOf(scene, voters))];
-  function storesAt(owner: ScriptedNode): number {
-    const held = owner.recordOf(key);
-    if (!isAbd) return told.filter((record) => compareRecords(record, held) > 0).length;
-    return isAgreed || (held === newest && voters.slice(0, read).includes(owner)) ? 0 : 1;
+  const { key, asker, replicas, voters, read, isAbd } = scene;
+  const reported = [...new Set(recordsOf(scene, voters))];
+  function storesAt(replica: ScriptedNode): number {
+    const held = replica.recordOf(key);
+    if (!isAbd) return reported.filter((record) => compareRecords(record, held) > 0).length;
+    return isAgreed || (held === newest && voters.slice(0, read).includes(replica)) ? 0 : 1;
   }
-  return owners.reduce((sum, owner) => (owner === asker ? sum : sum + 1 + storesAt(owner)), 0);
+  return replicas.reduce((sum, replica) => (replica === asker ? sum : sum + 1 + storesAt(replica)), 0);
 }
 
 export async function tryTouch(scene: Scene): Promise<void> {
   const { pick, key, asker, clock, read, write } = scene;
   const reading = drawReading(scene);
-  const [ttlMs, [newestOfAll]] = [oneOf(pick, [LIFE_MS / 2, 2 * LIFE_MS]), recordsOf(scene, scene.voters)];
+  const [ttlMs, [newestOfAll]] = [oneOf(pick, [TTL_MS / 2, 2 * TTL_MS]), recordsOf(scene, scene.voters)];
   const isTouched = await asker.cache.touch(key, ttlMs);
   const [tookMs, mostMs] = [clock.now().wallMs - reading.startMs, tripMs(scene, read) + tripMs(scene, write)];
   const found = presentAt(scene, reading, reading.startMs + tripMs(scene, read));
@@ -60,7 +60,7 @@ export async function tryTouch(scene: Scene): Promise<void> {
     must(touched.length === 0, "a touch found nothing, and has left a record");
     return requireRepair(scene, reading, newestOfAll);
   }
-  const newer = recordsOf(scene, scene.owners).filter((record) => compareRecords(record, found) > 0);
+  const newer = recordsOf(scene, scene.replicas).filter((record) => compareRecords(record, found) > 0);
   must(newer.length >= write, `only ${newer.length} owners hold a touch that was confirmed`);
   const expireAtMs = Math.max(found.expireAtMs, reading.startMs + ttlMs);
   const next = reading.made[reading.made.indexOf(found) + 1];
@@ -73,7 +73,7 @@ export async function tryTouch(scene: Scene): Promise<void> {
 function newRecords(scene: Scene, { made }: Reading): CacheRecord[] {
   const isSame = (one: CacheRecord, other: CacheRecord): boolean =>
     compareRecords(one, other) === 0 && one.value === other.value && one.expireAtMs === other.expireAtMs;
-  return recordsOf(scene, scene.owners).filter((record) => !made.some((other) => isSame(record, other)));
+  return recordsOf(scene, scene.replicas).filter((record) => !made.some((other) => isSame(record, other)));
 }
 
 /** `abd` stores the newest at a majority before it returns. `quorum` hands it to all who answer, also to late ones. */
@@ -82,6 +82,6 @@ async function requireRepair(scene: Scene, { newest }: Reading, newestOfAll?: Ca
   if (isAbd) must(holdersOf(scene, newest).length >= write, "no majority holds what was read");
   await scene.pass(SETTLED_MS);
   if (isAbd || tripMs(scene, read) === 0) return;
-  const behind = voters.find((owner) => !holdersOf(scene, newestOfAll).includes(owner));
+  const behind = voters.find((replica) => !holdersOf(scene, newestOfAll).includes(replica));
   must(behind === undefined, `${behind?.name} has answered a read, and stays behind the others`);
 }

@@ -4,7 +4,7 @@
  */
 import { type CacheRecord, IndeterminateError, UnavailableError } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
-import { LIFE_MS } from "../harness/settings.ts";
+import { TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
 import { mustMatch } from "./expected.ts";
 import {
@@ -29,32 +29,32 @@ const KINDS_OF_PAST = [true, false].flatMap((holds) =>
 
 /** Returns for each owner a record that it holds or stands for, the newest first. A write that hears of it must follow it. */
 export function drawPast(scene: Scene): CacheRecord[] {
-  const { pick, key, owners, clock } = scene;
+  const { pick, key, replicas, clock } = scene;
   const usual = oneOf(pick, KINDS_OF_PAST);
-  const past = owners.flatMap((owner) => {
+  const past = replicas.flatMap((replica) => {
     const [version, value] = [oneOf(pick, closeVersions(scene)), oneOf(pick, [OLD, OLD, null])];
-    const record = { key, version, value, expireAtMs: clock.now().wallMs + LIFE_MS, operation: 1 };
+    const record = { key, version, value, expireAtMs: clock.now().wallMs + TTL_MS, operation: 1 };
     const { holds, lost } = pick(4) > 0 ? usual : oneOf(pick, KINDS_OF_PAST);
-    if (holds) give(scene, owner, record);
+    if (holds) give(scene, replica, record);
     if (lost === undefined) return holds ? [record] : [];
     const counter = version.counter + (holds ? 3 : 0);
-    scene.notes.push(`${owner.name} has ${lost} ${counter}`);
-    if (lost === "forgotten") owner.kit.store.noteForgotten(counter);
-    else owner.recoveredUpTo = counter;
+    scene.notes.push(`${replica.name} has ${lost} ${counter}`);
+    if (lost === "forgotten") replica.kit.store.noteForgotten(counter);
+    else replica.recoveredUpTo = counter;
     return [{ ...record, version: { ...version, counter } }];
   });
   return past.toSorted((a, b) => compareRecords(b, a));
 }
 
 export async function tryWrite(scene: Scene): Promise<void> {
-  const { pick, key, asker, owners, write, clock } = scene;
+  const { pick, key, asker, replicas, write, clock } = scene;
   // Every quorum of owners has one who knows of this.
-  const known = drawPast(scene)[owners.length - write];
-  const [before, value] = [recordsOf(scene, owners), oneOf(pick, [null, 2])];
+  const known = drawPast(scene)[replicas.length - write];
+  const [before, value] = [recordsOf(scene, replicas), oneOf(pick, [null, 2])];
   const { wallMs, monoMs } = clock.now();
-  await (value === null ? asker.cache.delete(key) : asker.cache.set(key, value, LIFE_MS));
-  const written = recordsOf(scene, owners).find((record) => !before.includes(record));
-  const expected = { value: value && String(value), expireAtMs: wallMs + (value === null ? 0 : LIFE_MS) };
+  await (value === null ? asker.cache.delete(key) : asker.cache.set(key, value, TTL_MS));
+  const written = recordsOf(scene, replicas).find((record) => !before.includes(record));
+  const expected = { value: value && String(value), expireAtMs: wallMs + (value === null ? 0 : TTL_MS) };
   mustMatch("a confirmed write", written ?? {}, expected);
   must(compareRecords(written, known) > 0, "a confirmed write comes before what enough owners knew");
   must(holdersOf(scene, written).length >= write, "too few owners hold a confirmed write");
@@ -67,27 +67,27 @@ export async function tryWrite(scene: Scene): Promise<void> {
   await scene.pass(SETTLED_MS);
   if (tripMs(scene, write) === 0) return;
   // Also an owner that may not vote yet keeps what it is given.
-  const without = owners.find(
-    (owner) => owner.distanceMs < Infinity && !holdersOf(scene, written).includes(owner),
+  const without = replicas.find(
+    (replica) => replica.distanceMs < Infinity && !holdersOf(scene, written).includes(replica),
   );
   must(without === undefined, `${without?.name} got a write, and has not kept it`);
 }
 
 /** From some moment on, the node hears nothing. It may say that nothing has happened only if that is so. */
 export async function tryUnheardWrite(scene: Scene): Promise<void> {
-  const { pick, key, asker, owners, links, clock } = scene;
+  const { pick, key, asker, replicas, links, clock } = scene;
   drawPast(scene);
-  const [before, { delayOf }] = [recordsOf(scene, owners), links];
+  const [before, { delayOf }] = [recordsOf(scene, replicas), links];
   const startMs = clock.now().monoMs;
   const deafMs = startMs + pick(2) * tripMs(scene, scene.read);
   links.delayOf = (from, to) =>
     to === asker.name && clock.now().monoMs >= deafMs ? Infinity : delayOf(from, to);
   const { cache } = asker;
-  const calls = [() => cache.set(key, 2), () => cache.delete(key), () => cache.touch(key, 2 * LIFE_MS)];
+  const calls = [() => cache.set(key, 2), () => cache.delete(key), () => cache.touch(key, 2 * TTL_MS)];
   const { error } = await endOf<unknown>(oneOf(pick, [...calls, ...calls.slice(-1)])());
   const isUnsent = scene.isAbd && deafMs === startMs;
   must(!isUnsent || error instanceof UnavailableError, `a write that no owner got said ${String(error)}`);
   const isNew = (record: CacheRecord): boolean => before.every((old) => compareRecords(old, record) !== 0);
   const isOpen = error === null || error instanceof IndeterminateError;
-  must(isOpen || !recordsOf(scene, owners).some(isNew), `an owner holds a write that said ${String(error)}`);
+  must(isOpen || !recordsOf(scene, replicas).some(isNew), `an owner holds a write that said ${String(error)}`);
 }

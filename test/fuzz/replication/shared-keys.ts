@@ -35,9 +35,9 @@ function recordOf(key: string, version: Version): CacheRecord {
 
 export function trySharedKeys(pick: RandomInt, clock: Clock): void {
   const state = createAtom(createInitialState(SELF, PEERS, FIRST), clock);
-  const ownersOf = (key: string): string[] =>
+  const replicasOf = (key: string): string[] =>
     NODES.filter((_, place) => place !== (hashText(key) + placement.epoch) % NODES.length);
-  const placement = { epoch: 1, ownerSetOf: ownersOf, commonOwners: null };
+  const placement = { epoch: 1, ownerSetOf: replicasOf, commonOwners: null };
   const [recordsPerStep, waitMs, recordsPerLeaf] = [4 + 3 * pick(12), pick(12), 1 + pick(6)];
   const timers = createControlledClock();
   const views = createSharedRecords(SELF, state, placement, recordsPerStep);
@@ -66,7 +66,7 @@ export function trySharedKeys(pick: RandomInt, clock: Clock): void {
     if (pick(2) === 0) continue;
     const peer = oneOf(pick, PEERS);
     const shared = [...records.keys()]
-      .filter((key) => [SELF, peer].every((node) => ownersOf(key).includes(node)))
+      .filter((key) => [SELF, peer].every((node) => replicasOf(key).includes(node)))
       .toSorted()
       .map((key) => records.get(key) as CacheRecord);
     const textsOf = (view: readonly CacheRecord[]): string[] =>

@@ -2,7 +2,7 @@
 import type { Clock } from "@phyxius/clock";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { aheadOf } from "../harness/skew.ts";
-import { KEY, LIFE_MS } from "../harness/settings.ts";
+import { KEY, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -28,13 +28,13 @@ export function checkFarClocks(pick: RandomInt): Promise<string | null> {
       const [writer, reader] = [oneOf(pick, caches), oneOf(pick, caches)];
       const value = pick(4) === 0 ? undefined : number;
       const { error } = await endOf(
-        value === undefined ? writer.delete(KEY) : writer.set(KEY, value, LIFE_MS),
+        value === undefined ? writer.delete(KEY) : writer.set(KEY, value, TTL_MS),
       );
       must(error === null, `${what}, and a write at ${writer.self} failed: ${String(error)}`);
       const found = await reader.get<number>(KEY);
       must(found === value, `${what}, ${writer.self} wrote ${value}, and ${reader.self} read ${found}`);
-      const leftMs = (await reader.remainingMs(KEY)) ?? LIFE_MS;
-      must(leftMs <= LIFE_MS && leftMs > 0.9 * LIFE_MS, `${what}, and a new value had ${leftMs} ms left`);
+      const leftMs = (await reader.remainingMs(KEY)) ?? TTL_MS;
+      must(leftMs <= TTL_MS && leftMs > 0.9 * TTL_MS, `${what}, and a new value had ${leftMs} ms left`);
     }
   });
 }

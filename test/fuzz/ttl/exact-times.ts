@@ -6,7 +6,7 @@ import { load, lookUpOrLoad } from "../../../sim/cache/workload/api/load-methods
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const KEY = "value";
-const LIFE_MS = 400;
+const TTL_MS = 400;
 const LONG_MS = 60_000;
 const SYNC_MS = 8;
 const STALE_PAUSE_MS = 1000;
@@ -16,11 +16,11 @@ function drawPart(pick: RandomInt): (cache: Cache) => KeyedOperations {
 }
 
 const WRITES: Readonly<Record<string, (part: KeyedOperations) => Promise<unknown>>> = {
-  set: (part) => part.set(KEY, 1, LIFE_MS),
-  setMany: (part) => part.setMany([[KEY, 1]], LIFE_MS),
-  "set with a tag": (part) => part.set(KEY, 1, LIFE_MS, { tags: ["tag"] }),
-  touch: (part) => part.touch(KEY, LIFE_MS),
-  getOrLoad: (part) => part.getOrLoad(KEY, () => 1, { ttlMs: LIFE_MS }),
+  set: (part) => part.set(KEY, 1, TTL_MS),
+  setMany: (part) => part.setMany([[KEY, 1]], TTL_MS),
+  "set with a tag": (part) => part.set(KEY, 1, TTL_MS, { tags: ["tag"] }),
+  touch: (part) => part.touch(KEY, TTL_MS),
+  getOrLoad: (part) => part.getOrLoad(KEY, () => 1, { ttlMs: TTL_MS }),
 };
 
 /** All wall clocks go back while writes of one key wait for the disk, and for each other. Returns what is wrong, or null. */
@@ -35,24 +35,24 @@ export function checkWaitingWrites(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, options, async ({ caches, shift, pass }) => {
     const any = (): KeyedOperations => partOf(oneOf(pick, caches));
     // Then the key has a primary, and so has the tag.
-    await any().set(KEY, 0, LIFE_MS / 2, { tags: ["tag"] });
+    await any().set(KEY, 0, TTL_MS / 2, { tags: ["tag"] });
     if (pick(2) === 0) await any().delete(KEY);
     const names = Array.from({ length: 2 + pick(2) }, () => oneOf(pick, Object.keys(WRITES)));
     const writing = Promise.all(names.map((name, place) => pass(place).then(() => WRITES[name]?.(any()))));
-    const byMs = LIFE_MS / 2 + pick(5 * LIFE_MS);
+    const byMs = TTL_MS / 2 + pick(5 * TTL_MS);
     await Promise.all([writing, pass(names.length + pick(SYNC_MS)).then(() => (shift.wallMs -= byMs))]);
-    const what = `the wall clock went back by ${byMs} ms during ${names.join(", ")} for ${LIFE_MS} ms`;
+    const what = `the wall clock went back by ${byMs} ms during ${names.join(", ")} for ${TTL_MS} ms`;
     for (const cache of caches) {
       const leftMs = (await partOf(cache).remainingMs(KEY)) ?? 0;
-      must(leftMs <= LIFE_MS, `${what}, and then ${cache.self} found a value with ${leftMs} ms left`);
+      must(leftMs <= TTL_MS, `${what}, and then ${cache.self} found a value with ${leftMs} ms left`);
     }
-    await pass(LIFE_MS);
+    await pass(TTL_MS);
     for (const cache of caches) {
       must((await partOf(cache).get(KEY)) === undefined, `${what}, and ${cache.self} found a value later`);
     }
     await any().set(KEY, 2, LONG_MS);
     const leftMs = (await any().remainingMs(KEY)) ?? 0;
-    must(leftMs > LONG_MS - LIFE_MS / 2, `${what}, and a new value for ${LONG_MS} ms had ${leftMs} ms left`);
+    must(leftMs > LONG_MS - TTL_MS / 2, `${what}, and a new value for ${LONG_MS} ms had ${leftMs} ms left`);
   });
 }
 
@@ -68,19 +68,19 @@ export function checkLongLoads(pick: RandomInt): Promise<string | null> {
       const isTooLong = pick(2) === 0;
       const tookMs = quarterMs + (isTooLong ? 1 : -1) * (2 + pick(20));
       const value = pick(3) === 0 ? undefined : key;
-      const lifeMs = 2 * quarterMs + pick(quarterMs);
+      const ttlMs = 2 * quarterMs + pick(quarterMs);
       const times =
         value === undefined
-          ? { negativeTtlMs: lifeMs, staleMs: pick(2) * LIFE_MS }
-          : { ttlMs: oneOf(pick, [lifeMs, () => lifeMs]) };
+          ? { negativeTtlMs: ttlMs, staleMs: pick(2) * TTL_MS }
+          : { ttlMs: oneOf(pick, [ttlMs, () => ttlMs]) };
       if (pick(2) === 0) await any().delete(key);
-      const more = { tags: oneOf(pick, [[], [key]]), waitForOthersMs: pick(2) * LIFE_MS };
+      const more = { tags: oneOf(pick, [[], [key]]), waitForOthersMs: pick(2) * TTL_MS };
       const loader = () => pass(tookMs).then(() => value);
       const given = await load(pick(6), any(), key, loader, { ...times, ...more });
-      const what = `a loader gave ${value} for ${lifeMs} ms after ${tookMs} ms`;
+      const what = `a loader gave ${value} for ${ttlMs} ms after ${tookMs} ms`;
       must(given === value, `${what}, and its caller got ${given}`);
       const kept = value === undefined ? "negative" : "hit";
-      await pass(lifeMs - tookMs - 1);
+      await pass(ttlMs - tookMs - 1);
       const { status } = await any().lookup(key);
       must(status === (isTooLong ? "miss" : kept), `${what}, and a read just before the end was a ${status}`);
       await pass(1);
@@ -120,7 +120,7 @@ export function checkPauses(pick: RandomInt): Promise<string | null> {
       must(await callsLoader(partOf(other)), `${what}, and another node paused`);
       must(await callsLoader(partOf(cache), "another"), `${what}, and another key paused`);
       must(await callsLoader(cache.namespace("another")), `${what}, and another namespace paused`);
-      shift.wallMs -= pick(2) * LIFE_MS;
+      shift.wallMs -= pick(2) * TTL_MS;
       await pass((pauseMs ?? STALE_PAUSE_MS) - 5);
       must(!(await callsLoader(partOf(cache))), `${what}, and the node called it before the pause was over`);
     }

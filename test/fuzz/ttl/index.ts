@@ -1,5 +1,5 @@
 import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkCountedLives } from "./ttl-bounds.ts";
+import { checkCountedTtls } from "./ttl-bounds.ts";
 import { checkDriftingEnds } from "./clock-drift.ts";
 import { checkLongLoads, checkPauses, checkWaitingWrites } from "./exact-times.ts";
 import { checkFarClocks } from "./clock-offsets.ts";
@@ -8,7 +8,7 @@ import { checkSteppedClocks } from "./stepped-clocks.ts";
 
 /** The fuzzers of times to live, and of clocks that go wrong. */
 export const TTL_FUZZERS = {
-  "counted-lives": checkCountedLives,
+  "counted-lives": checkCountedTtls,
   "drifting-ends": checkDriftingEnds,
   "far-clocks": checkFarClocks,
   "long-loads": checkLongLoads,

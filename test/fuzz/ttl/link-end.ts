@@ -15,7 +15,7 @@ import type { RandomInt } from "../harness/random.ts";
 
 export const PEERS = ["b", "c"];
 /** The life of the node at this end. Nodes that do not count their lives take the number from the wall clock. */
-export const LIFE = 1_800_000_000_003;
+export const INCARNATION = 1_800_000_000_003;
 export const MILLION = 1_000_000;
 /** With one of a later release, so that the node has a version to choose. */
 const FORMATS = [...WIRE_FORMATS, { ...(WIRE_FORMATS.at(-1) as WireFormat), version: WIRE_VERSION + 1 }];
@@ -41,14 +41,14 @@ export function createEnd(pick: RandomInt, clockDriftPpm: number): End {
     self: "a",
     peers: PEERS,
     send: (_to, frame) => void (sent = frame),
-    onFrame: (told) => void (receive = told),
+    onFrame: (callback) => void (receive = callback),
     onReset() {},
   };
   const clock = {
     nowMs: pick(MILLION),
     now: (): Instant => ({ monoMs: ms(clock.nowMs), wallMs: ms(pick(MILLION)) }),
   };
-  const link = createRelativeLink({ transport, codec: newCodec(), clock, life: () => LIFE, clockDriftPpm });
+  const link = createRelativeLink({ transport, codec: newCodec(), clock, incarnation: () => INCARNATION, clockDriftPpm });
   link.transport.onFrame((_from, frame) => void (read = link.codec.decode(frame)));
   return {
     clock,

@@ -7,7 +7,7 @@ import { TICK_MS } from "../../../src/storage/ttl/ttl-clock.ts";
 import type { Message } from "../../../src/base/messages.ts";
 import { drawMessage } from "../components/drawn-messages.ts";
 import { must, problemOf } from "../../../sim/cache/workload/api/api-call.ts";
-import { createEnd, type End, LIFE, MILLION } from "./link-end.ts";
+import { createEnd, type End, INCARNATION, MILLION } from "./link-end.ts";
 import { recordOf } from "../repair/fake-messages.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -15,7 +15,7 @@ const STORIES = 4;
 const MESSAGES = 40;
 /** What floating point numbers may lose. */
 const ROUNDING_MS = 1e-6;
-const PING: Message = { type: "ping", incarnation: LIFE, request: 1 };
+const PING: Message = { type: "ping", incarnation: INCARNATION, request: 1 };
 
 interface Side extends End {
   /** How far its clock advances in a true millisecond. */
@@ -64,7 +64,7 @@ function tryClocks(pick: RandomInt, ppm: number): void {
       number,
       number,
     ];
-    const drawn = { ...drawMessage(pick), incarnation: LIFE };
+    const drawn = { ...drawMessage(pick), incarnation: INCARNATION };
     const sent = withTimes(drawn, (name) => (name === "expireAtMs" ? endMs : sender.rate * leftMs));
     const earlyMs = receiver.rate * pingMs + 4 * drift * (gapMs + leftMs) + 2 * TICK_MS;
     const read = withTimes(carry(sender, receiver, sent, pick(2) * pick(50)) as Message, (name, foundMs) => {

@@ -7,7 +7,7 @@ import { readStamp, type Stamp, STAMP_BYTES, stamped, withoutStamp } from "../..
 import { TICK_MS } from "../../../src/storage/ttl/ttl-clock.ts";
 import { WIRE_VERSION } from "../../../src/wire/codec.ts";
 import { must, problemOf } from "../../../sim/cache/workload/api/api-call.ts";
-import { createEnd, type End, LIFE, MILLION, PEERS } from "./link-end.ts";
+import { createEnd, type End, INCARNATION, MILLION, PEERS } from "./link-end.ts";
 import { recordOf } from "../repair/fake-messages.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -15,41 +15,41 @@ const STEPS = 40;
 const NO_STAMPS: readonly Stamp[] = [
   { sentMs: Number.NaN, receiver: null },
   { sentMs: Infinity, receiver: null },
-  { sentMs: 1, receiver: { life: LIFE, aheadMs: Infinity } },
-  { sentMs: 1, receiver: { life: LIFE, aheadMs: Number.NaN } },
-  { sentMs: 1, receiver: { life: -1, aheadMs: 0 } },
-  { sentMs: 1, receiver: { life: 1.5, aheadMs: 0 } },
+  { sentMs: 1, receiver: { incarnation: INCARNATION, aheadMs: Infinity } },
+  { sentMs: 1, receiver: { incarnation: INCARNATION, aheadMs: Number.NaN } },
+  { sentMs: 1, receiver: { incarnation: -1, aheadMs: 0 } },
+  { sentMs: 1, receiver: { incarnation: 1.5, aheadMs: 0 } },
 ];
 
 /** Returns what is wrong, or null. */
 export function checkStampedFrames(pick: RandomInt): string | null {
   const ppm = oneOf(pick, [0, 1000, 50_000]);
   const [end, slowest] = [createEnd(pick, ppm), (MILLION - ppm) / (MILLION + ppm)];
-  const known = new Map<string, { readonly life: number; readonly aheadMs: number }>();
+  const known = new Map<string, { readonly incarnation: number; readonly aheadMs: number }>();
   try {
     for (let step = 0; step < STEPS; step++) {
       end.clock.nowMs += pick(1000);
-      const [peer, life, sentMs] = [
+      const [peer, incarnation, sentMs] = [
         oneOf(pick, PEERS),
         1 + pick(2 + (step >> 3)),
         end.clock.nowMs + pick(2000),
       ];
-      mustRefuse(pick, end, peer, life);
-      mustTake(pick, end, peer, life, sentMs);
+      mustRefuse(pick, end, peer, incarnation);
+      mustTake(pick, end, peer, incarnation, sentMs);
       const [before, aheadMs] = [known.get(peer), sentMs - slowest * end.clock.nowMs];
-      if (before === undefined || life > before.life || (life === before.life && aheadMs > before.aheadMs))
-        known.set(peer, { life, aheadMs });
+      if (before === undefined || incarnation > before.incarnation || (incarnation === before.incarnation && aheadMs > before.aheadMs))
+        known.set(peer, { incarnation, aheadMs });
       const to = oneOf(pick, PEERS);
-      const { sentMs: toldMs, receiver } = mustPass(pick, end, to);
+      const { sentMs: reportedMs, receiver } = mustPass(pick, end, to);
       const lossMs = (known.get(to)?.aheadMs ?? 0) - (receiver?.aheadMs ?? 0);
-      const isBest = receiver?.life === known.get(to)?.life && lossMs >= 0 && lossMs <= 2 * TICK_MS;
+      const isBest = receiver?.incarnation === known.get(to)?.incarnation && lossMs >= 0 && lossMs <= 2 * TICK_MS;
       must(
         isBest,
         `a node knew ${JSON.stringify(known.get(to))} of a peer's clock, and told it ${JSON.stringify(receiver)}`,
       );
       must(
-        toldMs === end.clock.nowMs,
-        `a node stamped a frame with ${toldMs} when its clock showed ${end.clock.nowMs}`,
+        reportedMs === end.clock.nowMs,
+        `a node stamped a frame with ${reportedMs} when its clock showed ${end.clock.nowMs}`,
       );
     }
     return null;
@@ -61,7 +61,7 @@ export function checkStampedFrames(pick: RandomInt): string | null {
 /** The frames claim a clock that is far ahead, so the node must not believe them. */
 function mustRefuse(pick: RandomInt, { plain, hear }: End, peer: string, incarnation: number): void {
   const frame = plain.encode({ type: "ping", incarnation, request: 1 });
-  const whole = stamped(frame, { sentMs: 100 * MILLION, receiver: { life: LIFE, aheadMs: pick(1000) } });
+  const whole = stamped(frame, { sentMs: 100 * MILLION, receiver: { incarnation: INCARNATION, aheadMs: pick(1000) } });
   const flipped = (place: number): Uint8Array => whole.with(place, (whole[place] as number) ^ (1 << pick(8)));
   const damaged = [
     ["version", frame],
@@ -87,13 +87,13 @@ function mustTake(
   incarnation: number,
   sentMs: number,
 ): void {
-  const [epoch, leftMs, life] = [1 + pick(5), pick(5000), oneOf(pick, [LIFE, LIFE, LIFE - 1, LIFE + 1])];
+  const [epoch, leftMs, incarnationNumber] = [1 + pick(5), pick(5000), oneOf(pick, [INCARNATION, INCARNATION, INCARNATION - 1, INCARNATION + 1])];
   const frame = plain.encode(
     { type: "store", incarnation, request: 1, record: recordOf("key", 1, "1", sentMs + leftMs) },
     epoch,
   );
-  const read = hear(peer, stamped(frame, { sentMs, receiver: { life, aheadMs: pick(3 * MILLION) } }));
-  if (life !== LIFE)
+  const read = hear(peer, stamped(frame, { sentMs, receiver: { incarnation: incarnationNumber, aheadMs: pick(3 * MILLION) } }));
+  if (incarnationNumber !== INCARNATION)
     return must(
       read === "clock",
       `a node took a deadline for another of its lives as ${JSON.stringify(read)}`,
@@ -111,7 +111,7 @@ function mustTake(
 /** Behind the stamp, the frame is what it would be without one. Returns the stamp. */
 function mustPass(pick: RandomInt, { plain, codec, say }: End, to: string): Stamp {
   const said = [
-    { type: "ping", incarnation: LIFE, request: 1 },
+    { type: "ping", incarnation: INCARNATION, request: 1 },
     1 + pick(5),
     WIRE_VERSION + pick(2),
   ] as const;

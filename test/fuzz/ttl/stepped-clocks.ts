@@ -6,7 +6,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const KEYS = ["one", "two", "three"];
 const ROUNDS = 5;
-const LIVES_MS = [100, 300, 2000];
+const TTLS_MS = [100, 300, 2000];
 const STEPS_MS = [20, 150, 1000];
 const PAUSES_MS = [1, 40, 120];
 
@@ -18,7 +18,7 @@ async function change(
   leftMs: number,
   isPaxos: boolean,
 ): Promise<number> {
-  const ttlMs = oneOf(pick, LIVES_MS);
+  const ttlMs = oneOf(pick, TTLS_MS);
   const way = pick(5);
   if (way === 0 || (way === 1 && leftMs === 0)) return cache.set(key, 1, ttlMs).then(() => ttlMs);
   if (way === 2) return cache.touch(key, ttlMs).then(() => (leftMs === 0 ? 0 : Math.max(leftMs, ttlMs)));
@@ -41,16 +41,16 @@ export function checkSteppedClocks(pick: RandomInt): Promise<string | null> {
         for (const key of KEYS) {
           // A time to live runs from the call, which may have to wait for a later ballot.
           const calledMs = nowMs();
-          const lifeMs = await change(pick, oneOf(pick, caches), key, leftMs(key), policy === "paxos");
-          ends.set(key, calledMs + lifeMs);
+          const ttlMs = await change(pick, oneOf(pick, caches), key, leftMs(key), policy === "paxos");
+          ends.set(key, calledMs + ttlMs);
         }
         await pass(oneOf(pick, PAUSES_MS));
         shift.wallMs -= oneOf(pick, STEPS_MS);
         await pass(pick(2) * oneOf(pick, PAUSES_MS));
         for (const key of KEYS.filter(() => pick(3) > 0)) {
-          const toldMs = (await oneOf(pick, caches).remainingMs(key)) ?? 0;
+          const reportedMs = (await oneOf(pick, caches).remainingMs(key)) ?? 0;
           const what = `after ${round} steps back of the wall clock, a value had ${leftMs(key)} ms left`;
-          must(toldMs === leftMs(key), `${what}, and a node said ${toldMs} ms`);
+          must(reportedMs === leftMs(key), `${what}, and a node said ${reportedMs} ms`);
         }
       }
     },

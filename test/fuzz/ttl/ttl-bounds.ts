@@ -3,7 +3,7 @@
  * the docs allow. A value has no end only if it was written without one, however old it is and however often it has moved.
  */
 import { createControlledClock, ms } from "@phyxius/clock";
-import { isEndless, recordedTtlMs, toldRemainingMs } from "../../../src/storage/ttl/forever.ts";
+import { isEndless, recordedTtlMs, publicRemainingMs } from "../../../src/storage/ttl/forever.ts";
 import {
   createAbsoluteTtlClock,
   createRelativeTtlClock,
@@ -22,7 +22,7 @@ const YEAR_MS = 31_557_600_000;
 const TRANSFERS_MAX = 50;
 
 /** Returns what is wrong, or null. */
-export function checkCountedLives(pick: RandomInt): string | null {
+export function checkCountedTtls(pick: RandomInt): string | null {
   for (let story = 0; story < STORIES; story++) {
     const problem = tryWall(pick) ?? tryDrift(pick) ?? tryForever(pick);
     if (problem !== null) return problem;
@@ -81,9 +81,9 @@ function tryForever(pick: RandomInt): string | null {
     power(slowestRate(), pick(TRANSFERS_MAX)) * recordedTtlMs(ttlMs) - pick(2) * pick(20) * YEAR_MS;
   // The clock of whoever reads it may be behind.
   const leftMs = oneOf(pick, [aged, recordedTtlMs(ttlMs) + pick(1000)]);
-  const [toldMs, hasNoEnd] = [toldRemainingMs(leftMs), ttlMs === Infinity];
+  const [reportedMs, hasNoEnd] = [publicRemainingMs(leftMs), ttlMs === Infinity];
   if (isEndless(Number.MAX_SAFE_INTEGER))
     return "a node took an end that no node can have written for none at all";
-  if (toldMs === (hasNoEnd ? Infinity : leftMs) && isEndless(leftMs) === hasNoEnd) return null;
-  return `a value for ${ttlMs} ms had ${leftMs} ms left, and a node told ${toldMs} ms, or was wrong about whether it ends`;
+  if (reportedMs === (hasNoEnd ? Infinity : leftMs) && isEndless(leftMs) === hasNoEnd) return null;
+  return `a value for ${ttlMs} ms had ${leftMs} ms left, and a node told ${reportedMs} ms, or was wrong about whether it ends`;
 }

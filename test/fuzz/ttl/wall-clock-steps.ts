@@ -68,9 +68,9 @@ function tryEnds(pick: RandomInt): string | null {
       backMs += byMs;
       for (const each of all()) each.endMs -= byMs;
     } else if (way === 6) wall.aheadMs += pick(200);
-    const [toldMs, nowMs] = [pick(2) === 0 ? backMs : ttl.setBackMs(), ttl.nowMs()];
-    if (toldMs !== backMs)
-      return `the wall went back by ${backMs} ms in all, and a node counted ${toldMs} ms`;
+    const [reportedMs, nowMs] = [pick(2) === 0 ? backMs : ttl.setBackMs(), ttl.nowMs()];
+    if (reportedMs !== backMs)
+      return `the wall went back by ${backMs} ms in all, and a node counted ${reportedMs} ms`;
     for (const { record, endMs } of all()) {
       const [found, wantedMs] = [ttl.asSetNow(record), Math.max(0, endMs - nowMs - skewMs)];
       const [leftMs, isServed] = [Math.max(0, ttl.remainingMs(found)), ttl.isServable(found, nowMs)];

@@ -9,7 +9,7 @@ import { InvalidArgumentError } from "../../../src/base/errors.ts";
 import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { UnluckyComputer } from "./faulty-computer.ts";
-import { tellStories } from "../harness/stories.ts";
+import { runStories } from "../harness/stories.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const FOLDER = "/journal";
@@ -21,8 +21,8 @@ const START_BYTES = 2000;
 /** Returns what is wrong, or null. */
 export async function checkReserves(pick: RandomInt): Promise<string | null> {
   return (
-    (await tellStories("the reserve of a journal", 1, (trail) => useReserve(pick, trail))) ??
-    tellStories("the note of the number of copies", 2, (trail) => useNote(pick, trail))
+    (await runStories("the reserve of a journal", 1, (trail) => useReserve(pick, trail))) ??
+    runStories("the note of the number of copies", 2, (trail) => useNote(pick, trail))
   );
 }
 

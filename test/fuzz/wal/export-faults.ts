@@ -63,8 +63,8 @@ async function exportWithMishap(pick: RandomInt, machine: UnluckyComputer, open:
   const { error } = await endOf(cache.exportTo(FILE));
   machine.plan(mishap, Infinity);
   const code = NO_ROOM.includes(mishap) ? "disk-full" : "disk-failed";
-  const isTold = machine.met === null ? error === null : error instanceof DiskError && error.code === code;
-  must(isTold, `it ended with ${String(error)}`);
+  const isReported = machine.met === null ? error === null : error instanceof DiskError && error.code === code;
+  must(isReported, `it ended with ${String(error)}`);
   await requireWhole(String(error).includes("as it was") ? 1 : 2);
   await fill(3);
   await Promise.all([cache.exportTo(FILE), cache.exportTo(FILE)]);

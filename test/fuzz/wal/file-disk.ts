@@ -9,7 +9,7 @@ import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { computerOf } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { type End, endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { NO_ROOM, UnluckyComputer } from "./faulty-computer.ts";
-import { tellStories } from "../harness/stories.ts";
+import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const FOLDER = "/data/journal";
@@ -35,7 +35,7 @@ interface Expected {
 
 /** Returns what is wrong, or null. */
 export function checkDiskCalls(pick: RandomInt): Promise<string | null> {
-  return tellStories("a disk in a folder", STORIES, async (trail) => {
+  return runStories("a disk in a folder", STORIES, async (trail) => {
     const files = new FileTree(() => 0);
     const machine = new UnluckyComputer(files);
     const expected = await prepare(pick, machine.lucky);

@@ -15,7 +15,7 @@ import { intercepted, MISHAPS, systemError, UnluckyComputer } from "./faulty-com
 const FOLDER = "/data/of/node";
 const LOG = `${FOLDER}/log`;
 const KEYS = ["a", "b", "c", "d", "e", "f"];
-const LIVES = 3;
+const INCARNATIONS = 3;
 const ROUNDS = 4;
 const CALLS_MAX = 30;
 /** A write has ended by then, and a node has mended its journal. */
@@ -46,11 +46,11 @@ export async function checkUnluckyJournal(pick: RandomInt): Promise<string | nul
 }
 
 async function liveAll(story: Story): Promise<void> {
-  for (let life = 1; life <= LIVES; life++) await live(story, life);
+  for (let incarnation = 1; incarnation <= INCARNATIONS; incarnation++) await live(story, incarnation);
   await noticeDamage(story.pick, computerOf(story.files));
 }
 
-async function live(story: Story, life: number): Promise<void> {
+async function live(story: Story, incarnation: number): Promise<void> {
   const { pick, time, files, policy, possible, trail } = story;
   const machine = new UnluckyComputer(files);
   const logSlackBytes = oneOf(pick, [1, 500, 100_000]);
@@ -70,10 +70,10 @@ async function live(story: Story, life: number): Promise<void> {
     limitBytes = 2 * (await machine.lucky.stat(LOG)).size + logSlackBytes;
     for (const [key, values] of possible)
       must(values.includes(await cache.get(key)), `"${key}" lost its confirmed value in a crash`);
-    if (life < LIVES) machine.plan(oneOf(pick, MISHAPS), pick(CALLS_MAX));
+    if (incarnation < INCARNATIONS) machine.plan(oneOf(pick, MISHAPS), pick(CALLS_MAX));
     for (let round = 1; round <= ROUNDS && !machine.isOff; round++) {
       const [metBefore, syncsBefore] = [machine.met, machine.syncCount];
-      const isConfirmed = await writeAll(story, machine, cache, `${life}.${round}`);
+      const isConfirmed = await writeAll(story, machine, cache, `${incarnation}.${round}`);
       if (machine.met !== metBefore) {
         trail.push(String(machine.met));
         if (pick(2) === 0) return;

@@ -10,7 +10,7 @@ import {
 } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { endOf, must, problemOf } from "../../../sim/cache/workload/api/api-call.ts";
 import { intercepted, systemError } from "./faulty-computer.ts";
-import { tellStories } from "../harness/stories.ts";
+import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STEPS = 50;
@@ -26,7 +26,7 @@ interface Folder {
 
 /** Returns what is wrong, or null. */
 export function checkFolderOwners(pick: RandomInt): Promise<string | null> {
-  return tellStories("two folders with journals", 1, async (trail) => {
+  return runStories("two folders with journals", 1, async (trail) => {
     const files = new FileTree(() => 0);
     const start = (): SimulatedComputer =>
       createSimulatedComputer({ files, sync: async () => {}, takeRoom() {} });

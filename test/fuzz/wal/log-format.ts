@@ -2,9 +2,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { createLogFormat, type LogEntry } from "../../../src/storage/wal/log-format.ts";
 import { signOf } from "../../../src/storage/wal/vote-log.ts";
-import { firstLife, recordOf } from "./entries.ts";
+import { firstIncarnationState, recordOf } from "./entries.ts";
 
-const { promised: _, ...PLAIN } = firstLife();
+const { promised: _, ...PLAIN } = firstIncarnationState();
 const RECORD = recordOf("caf\u00e9", 300);
 const KNOWN = [
   { node: "b", incarnation: 2 },
@@ -22,13 +22,13 @@ const BYTES = [
 
 /** Returns what is wrong, or null. */
 export function checkJournalBytes(): string | null {
-  const lives = [
+  const incarnationStates = [
     { ...PLAIN, known: KNOWN },
     { ...PLAIN, known: KNOWN, forgotten: 300 },
     { ...PLAIN, known: KNOWN, isWhole: true, forgotten: 300, promised: 400 },
     { ...PLAIN, forgotten: 2, promised: 400, votes: [signOf(RECORD), 7] },
   ];
-  const entries: LogEntry[] = lives.map((life) => ({ type: "life", life }));
+  const entries: LogEntry[] = incarnationStates.map((life) => ({ type: "life", life }));
   entries.push({ type: "record", record: RECORD });
   const format = createLogFormat();
   for (const [place, entry] of entries.entries()) {

@@ -16,8 +16,8 @@ import { computerOf } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { FakeDisk } from "../harness/fake-disk.ts";
 import { systemError } from "./faulty-computer.ts";
-import { firstLife, recordOf } from "./entries.ts";
-import { tellStories } from "../harness/stories.ts";
+import { firstIncarnationState, recordOf } from "./entries.ts";
+import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const FOLDER = "/journal";
@@ -36,7 +36,7 @@ const REFUSALS = ["EACCES", "EPERM", "EROFS", "EBUSY", "EMFILE", "ENFILE"];
 
 /** Returns what is wrong, or null. */
 export function checkOtherReleases(pick: RandomInt): Promise<string | null> {
-  return tellStories("a node with files of others", 1, async (trail) => {
+  return runStories("a node with files of others", 1, async (trail) => {
     const computer = computerOf(new FileTree(() => 0));
     await readVersions(pick, trail);
     await readFirstRelease(trail);
@@ -45,8 +45,8 @@ export function checkOtherReleases(pick: RandomInt): Promise<string | null> {
   });
 }
 
-function inVersion(life: Uint8Array, version: number): Uint8Array {
-  const bytes = Buffer.from(life);
+function inVersion(incarnation: Uint8Array, version: number): Uint8Array {
+  const bytes = Buffer.from(incarnation);
   const end = bytes.length - CHECKSUM_BYTES;
   bytes[VERSION_AT] = version;
   bytes.writeUInt32LE(checksumOf(bytes, FRAME_AT, end), end);
@@ -54,20 +54,20 @@ function inVersion(life: Uint8Array, version: number): Uint8Array {
 }
 
 async function readVersions(pick: RandomInt, trail: string[]): Promise<void> {
-  const { promised: _, ...plain } = firstLife();
+  const { promised: _, ...plain } = firstIncarnationState();
   const record = recordOf("key", 1 + pick(1000));
   for (let version = 1; version <= LATEST_VERSION + 1; version++) {
     trail.push(`a journal of version ${version}`);
     const format = createLogFormat();
-    const life =
+    const incarnationState =
       version === 1 ? { ...plain, membership: null } : version < 7 ? plain : { ...plain, policyState: "1" };
-    const head = version === 1 ? format.life(life) : inVersion(format.life(life), version);
+    const head = version === 1 ? format.life(incarnationState) : inVersion(format.life(incarnationState), version);
     const { value, error } = await endOf(
       readLog(new FakeDisk(Buffer.concat([head, format.record(record)])), format),
     );
     const isRead = isDeepStrictEqual(
       [value?.status, value?.life, value?.records.get("key")],
-      ["whole", life, record],
+      ["whole", incarnationState, record],
     );
     const isRefused = error instanceof InvalidArgumentError && error.code === "invalid-options";
     must(version > LATEST_VERSION ? isRefused : isRead, `it was found ${value?.status ?? String(error)}`);
@@ -108,7 +108,7 @@ async function importHeads(pick: RandomInt, computer: Computer, trail: string[])
 
 async function failToOpen(computer: Computer, trail: string[]): Promise<void> {
   const first = createDiskOn(computer, FOLDER, 100);
-  await first.append(createLogFormat().life(firstLife()));
+  await first.append(createLogFormat().life(firstIncarnationState()));
   for (const code of [...REFUSALS, "EIO"]) {
     trail.push(`a journal that meets ${code}`);
     const open: Computer["open"] = (path, flags) =>

@@ -12,8 +12,8 @@ import type { CacheRecord } from "../../../src/base/record.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { FakeDisk } from "../harness/fake-disk.ts";
 import { keysOf } from "../harness/settings.ts";
-import { firstLife, KEYS, recordOf, textOf } from "./entries.ts";
-import { tellStories } from "../harness/stories.ts";
+import { firstIncarnationState, KEYS, recordOf, textOf } from "./entries.ts";
+import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { RecordMap } from "../../../src/base/records/record-map.ts";
 
@@ -28,9 +28,9 @@ const SECOND = 1_024_000;
 /** Returns what is wrong, or null. */
 export async function checkPromisesAndVotes(pick: RandomInt): Promise<string | null> {
   return (
-    (await tellStories("the promises of a journal", STORIES, (trail) => promise(pick, trail))) ??
-    (await tellStories("the votes of a journal", STORIES, (trail) => vote(pick, trail))) ??
-    tellStories("many votes of a journal", 1, (trail) => voteOften(pick, trail))
+    (await runStories("the promises of a journal", STORIES, (trail) => promise(pick, trail))) ??
+    (await runStories("the votes of a journal", STORIES, (trail) => vote(pick, trail))) ??
+    runStories("many votes of a journal", 1, (trail) => voteOften(pick, trail))
   );
 }
 
@@ -42,7 +42,7 @@ function promise(pick: RandomInt, trail: string[]): void {
     readonly counter: number;
     readonly done: (end: WriteEnd) => void;
   }[] = [];
-  const told = new Set<number>();
+  const reported = new Set<number>();
   let counter = 0;
   const keepLife = (done: (end: WriteEnd) => void): void =>
     void writes.push({ upTo: log.upTo() ?? 0, counter, done });
@@ -56,19 +56,19 @@ function promise(pick: RandomInt, trail: string[]): void {
       trail.push(`up to ${write.upTo}: ${end}`);
       if (end === "kept") safe = Math.max(safe, write.upTo);
       write.done(end);
-      must(end !== "kept" || told.has(write.counter), `nobody was told that ${write.counter} was kept`);
+      must(end !== "kept" || reported.has(write.counter), `nobody was told that ${write.counter} was kept`);
       continue;
     }
     const before = log.upTo() ?? 0;
     const own = Math.max(1, oneOf(pick, [safe, before, highest]) + oneOf(pick, [-1, 0, 1, 1, 3 * SECOND]));
     [counter, highest] = [own, Math.max(highest, own)];
     trail.push(`promise ${own}`);
-    told.delete(own);
+    reported.delete(own);
     log.keep(own, () => {
       must(own <= safe, `a node promised ${own}, and its next life would know of ${safe}`);
-      told.add(own);
+      reported.add(own);
     });
-    must(own > safe || told.has(own), "a promise waited for the disk without need");
+    must(own > safe || reported.has(own), "a promise waited for the disk without need");
     must(own <= before || (log.upTo() ?? 0) >= own + SECOND / 2, "the next promise will need a sync too");
   }
 }
@@ -127,7 +127,7 @@ async function voteOften(pick: RandomInt, trail: string[]): Promise<void> {
   clock.advanceBy(SECOND_MS);
   must(noted.length === voted.length, `${noted.length} were noted`);
   const options = { disk, clock, format, retryMs: 1, retryMsMax: 1, random: () => 0, slackBytes: 1 };
-  await startRecordLog(options, firstLife(), records, false, log.has);
+  await startRecordLog(options, firstIncarnationState(), records, false, log.has);
   must(disk.safe.length < RECORD_BYTES_MAX * records.size, `they took ${disk.safe.length} bytes`);
   const found = await readLog(disk, format);
   must(found.records.size === records.size, `${found.records.size} records were left`);

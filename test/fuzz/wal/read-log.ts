@@ -4,14 +4,14 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { type Disk, UnopenedError } from "../../../src/storage/wal/disk.ts";
-import { createLogFormat, type Life } from "../../../src/storage/wal/log-format.ts";
+import { createLogFormat, type IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import { type FoundLog, readLog } from "../../../src/storage/wal/read-log.ts";
 import { signOf } from "../../../src/storage/wal/vote-log.ts";
 import { type CacheRecord, isNewer } from "../../../src/base/record.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { FakeDisk } from "../harness/fake-disk.ts";
-import { epochOf, firstLife, inEpoch, keptKeys, KEYS, recordOf, textOf, wasOwned } from "./entries.ts";
-import { tellStories } from "../harness/stories.ts";
+import { epochOf, firstIncarnationState, inEpoch, keptKeys, KEYS, recordOf, textOf, wasReplicaHere } from "./entries.ts";
+import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STORIES = 20;
@@ -21,14 +21,14 @@ const LARGE_BYTES = 70_000;
 
 interface Journal {
   readonly entries: Uint8Array[];
-  life: Life;
+  incarnationState: IncarnationState;
   readonly records: Map<string, CacheRecord>;
   readonly votes: Set<string>;
 }
 
 /** Returns what is wrong, or null. */
 export function checkReadJournals(pick: RandomInt): Promise<string | null> {
-  return tellStories("a journal", STORIES, async (trail) => {
+  return runStories("a journal", STORIES, async (trail) => {
     const journal = drawJournal(pick, trail);
     const whole = Buffer.concat(journal.entries);
     const [ending, tail, status] = drawEnding(pick);
@@ -41,8 +41,8 @@ export function checkReadJournals(pick: RandomInt): Promise<string | null> {
     requireContent(found, journal);
     const isCounted = found.droppedBytes <= tail.length && found.droppedBytes > 0 === tail.length > 0;
     must(isCounted, `${found.droppedBytes} bytes were dropped, and its end had ${tail.length}`);
-    const isTold = status === "whole" ? found.problem === null : found.problem?.includes(` ${whole.length} `);
-    must(isTold === true, `the problem after byte ${whole.length} was given as ${found.problem}`);
+    const isReported = status === "whole" ? found.problem === null : found.problem?.includes(` ${whole.length} `);
+    must(isReported === true, `the problem after byte ${whole.length} was given as ${found.problem}`);
     await failToRead(pick, bytes, pick(2) === 0 ? pick(bytes.length) : bytes.length - 1, status, read);
     const headless = await read(
       new FakeDisk(Buffer.concat([createLogFormat().record(recordOf("", 1)), bytes])),
@@ -53,8 +53,8 @@ export function checkReadJournals(pick: RandomInt): Promise<string | null> {
 
 function drawJournal(pick: RandomInt, trail: string[]): Journal {
   const format = createLogFormat();
-  const life = firstLife();
-  const journal: Journal = { entries: [format.life(life)], life, records: new Map(), votes: new Set() };
+  const incarnationState = firstIncarnationState();
+  const journal: Journal = { entries: [format.life(incarnationState)], incarnationState, records: new Map(), votes: new Set() };
   const { entries, records, votes } = journal;
   const written: CacheRecord[] = [];
   for (let left = pick(ENTRIES_MAX); left > 0; left--) {
@@ -70,12 +70,12 @@ function drawJournal(pick: RandomInt, trail: string[]): Journal {
       votes.delete(record.key);
       continue;
     }
-    const [from, voted] = [epochOf(journal.life), written.filter(() => way > 3 && pick(2) === 0)];
+    const [from, voted] = [epochOf(journal.incarnationState), written.filter(() => way > 3 && pick(2) === 0)];
     const to = from + (way === 4 ? 0 : pick(3));
     trail.push(`epoch ${to} with votes for [${voted.map(textOf).join()}]`);
-    journal.life = { ...inEpoch(journal.life, to), forgotten: pick(3), promised: 3 + pick(3) };
-    entries.push(format.life({ ...journal.life, votes: voted.map(signOf) }));
-    for (const key of KEYS.filter((each) => !wasOwned(each, from, to))) {
+    journal.incarnationState = { ...inEpoch(journal.incarnationState, to), forgotten: pick(3), promised: 3 + pick(3) };
+    entries.push(format.life({ ...journal.incarnationState, votes: voted.map(signOf) }));
+    for (const key of KEYS.filter((each) => !wasReplicaHere(each, from, to))) {
       records.delete(key);
       votes.delete(key);
     }
@@ -101,8 +101,8 @@ function drawEnding(pick: RandomInt): readonly [name: string, tail: Uint8Array, 
   ] as const);
 }
 
-function requireContent(found: FoundLog, { life, records, votes }: Journal): void {
-  must(isDeepStrictEqual(found.life, life), `its life was read as ${JSON.stringify(found.life)}`);
+function requireContent(found: FoundLog, { incarnationState, records, votes }: Journal): void {
+  must(isDeepStrictEqual(found.life, incarnationState), `its life was read as ${JSON.stringify(found.life)}`);
   const held = [...found.records.values()].map(textOf).join();
   must(isDeepStrictEqual(new Map(found.records), records), `its records were read as [${held}]`);
   must(isDeepStrictEqual(found.votes, votes), `its votes were read as [${[...found.votes].join()}]`);

@@ -10,7 +10,7 @@ import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { KEYS } from "./entries.ts";
 import { LoggingNode } from "./fake-node.ts";
 import { FakeDisk, type Outcome } from "../harness/fake-disk.ts";
-import { tellStories } from "../harness/stories.ts";
+import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STORIES = 10;
@@ -32,7 +32,7 @@ interface Story {
 
 /** Returns what is wrong, or null. */
 export function checkJournalSteps(pick: RandomInt): Promise<string | null> {
-  return tellStories("a journal", STORIES, async (trail) => {
+  return runStories("a journal", STORIES, async (trail) => {
     const story = await begin(pick, trail);
     for (let step = 0; step < STEPS; step++) await (pick(5) < 2 ? act(story) : stepDisk(story));
     if (pick(4) > 0) {
@@ -92,8 +92,8 @@ async function stepDisk({ pick, trail, disk, node, outcomes }: Story): Promise<v
   const [{ safe }, { failureCount }, endCount] = [disk, node, node.ends.length];
   await disk.step(outcome);
   must(disk.jobs.filter((job) => job.name === "replace").length <= 1, "it began two rewrites at once");
-  const isTold = node.failureCount > failureCount;
-  must(isTold || name !== "replace" || outcome !== "disk-failed", "nobody was told of the failure");
+  const isReported = node.failureCount > failureCount;
+  must(isReported || name !== "replace" || outcome !== "disk-failed", "nobody was told of the failure");
   const hasFailed = node.failureCount > 0 || node.ends.includes("failed");
   must(outcomes.includes("disk-failed") || !hasFailed, "a full disk counted as a failure");
   must(outcomes.includes("disk-full") || !node.ends.includes("full"), "a failure counted as a full disk");
@@ -109,7 +109,7 @@ async function recover({ trail, clock, disk, node }: Story): Promise<void> {
     clock.advanceBy(RETRY.retryMsMax);
   }
   must(node.ends.length === node.callCount, `${node.callCount} calls had ${node.ends.length} answers`);
-  await node.requireSafe(new FakeDisk(disk.safe), node.askedLife);
+  await node.requireSafe(new FakeDisk(disk.safe), node.askedIncarnation);
   must(disk.jobs.length === 0 && clock.getPendingTimerCount() === 0, "it did not come to rest");
 }
 
@@ -141,10 +141,10 @@ async function grow({ trail, disk, node, log, slackBytes }: Story): Promise<void
 async function close({ pick, trail, clock, disk, node, log, outcomes }: Story): Promise<void> {
   trail.push("close");
   log.close();
-  const told = (): string => [node.ends.length, node.failureCount, node.rewrittenBytes.length].join();
-  const before = told();
+  const reported = (): string => [node.ends.length, node.failureCount, node.rewrittenBytes.length].join();
+  const before = reported();
   for (let left = disk.jobs.length; left > 0; left--) await disk.step(oneOf(pick, outcomes));
   node.write(log, KEYS);
   must(disk.jobs.length === 0 && clock.getPendingTimerCount() === 0, "it went on with its work");
-  must(told() === before, "it called its owner back");
+  must(reported() === before, "it called its owner back");
 }

@@ -10,7 +10,7 @@ import { DiskError, InvalidArgumentError, StoppedError } from "../../../src/inde
 import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { intercepted, systemError, UnluckyComputer } from "./faulty-computer.ts";
-import { tellStories } from "../harness/stories.ts";
+import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STORIES = 5;
@@ -40,7 +40,7 @@ interface Story {
 
 /** Returns what is wrong, or null. */
 export function checkSnapshotFiles(pick: RandomInt): Promise<string | null> {
-  return tellStories("a snapshot", STORIES, async (trail) => {
+  return runStories("a snapshot", STORIES, async (trail) => {
     const story = createStory(pick, trail);
     const { lucky } = story.machine;
     await lucky.writeFile(FILE, EARLIER);

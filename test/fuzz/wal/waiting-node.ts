@@ -11,7 +11,7 @@ export interface Write {
   /** Without those whose keys have gone to other owners since. */
   records: readonly CacheRecord[];
   /** The number of the incarnation that it keeps; 0 if it keeps records. */
-  readonly life: number;
+  readonly incarnation: number;
   readonly done: (end: WriteEnd) => void;
   /** `no-room`: the journal has kept a record for which the memory had no room. */
   end: WriteEnd | "no-room" | null;
@@ -24,8 +24,8 @@ export class WaitingNode {
   /** For each request that it has handled, whether the disk had all that its last answer tells. */
   readonly wasSafe = new Map<RequestMessage, boolean>();
   /** Numbers that rise with all that the node must remember besides records. */
-  life = 1;
-  keptLife = 1;
+  incarnation = 1;
+  keptIncarnation = 1;
   mayVote = true;
   /** Whether its next answer on members binds it to something new. */
   binds = (): boolean => false;
@@ -38,11 +38,11 @@ export class WaitingNode {
           const before = this.newest(record.key);
           must(before === undefined || isNewer(record, before), `${textOf(record)} was written needlessly`);
         }
-        this.writes.push({ records, life: 0, done, end: null });
+        this.writes.push({ records, incarnation: 0, done, end: null });
       },
       keepLife: (done) => {
-        if (this.life === this.keptLife) done("kept");
-        else this.writes.push({ records: [], life: this.life, done, end: null });
+        if (this.incarnation === this.keptIncarnation) done("kept");
+        else this.writes.push({ records: [], incarnation: this.incarnation, done, end: null });
       },
     };
     this.ahead = createWriteAhead({
@@ -65,8 +65,8 @@ export class WaitingNode {
   }
 
   private answer(request: RequestMessage): ReplyMessage {
-    if (request.type !== "store" && request.type !== "pull" && this.binds()) this.life++;
-    this.wasSafe.set(request, this.life === this.keptLife);
+    if (request.type !== "store" && request.type !== "pull" && this.binds()) this.incarnation++;
+    this.wasSafe.set(request, this.incarnation === this.keptIncarnation);
     return { type: "pong", incarnation: 1, request: request.request, requester: 1, known: [] };
   }
 }

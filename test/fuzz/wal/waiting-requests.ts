@@ -11,7 +11,7 @@ import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { keysOf } from "../harness/settings.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { recordOf, textOf } from "./entries.ts";
-import { tellStories } from "../harness/stories.ts";
+import { runStories } from "../harness/stories.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { WaitingNode, type Write } from "./waiting-node.ts";
 
@@ -40,7 +40,7 @@ interface Story {
 
 /** Returns what is wrong, or null. */
 export function checkWaitingRequests(pick: RandomInt, clock: Clock): Promise<string | null> {
-  return tellStories("a node with a slow journal", STORIES, async (trail) => {
+  return runStories("a node with a slow journal", STORIES, async (trail) => {
     const [policy, kits] = withKits("abd");
     const transport = createInMemoryNetwork({ nodes: NODES }).join("a");
     const limits = { recordsMax: oneOf(pick, [1, 2, 100]) };
@@ -64,7 +64,7 @@ function play(story: Story, trail: string[]): void {
     if (way === 0) trail.push(moveOn(story));
     else if (way < 10) trail.push(endWrite(story));
     else {
-      calls.push(way < 13 ? askOfLife(story) : askToStore(story));
+      calls.push(way < 13 ? askOfIncarnation(story) : askToStore(story));
       trail.push((calls.at(-1) as Call).name);
     }
     calls = calls.filter((call) => !isOver(call));
@@ -90,7 +90,7 @@ function moveOn({ kit: { membership }, node }: Story): string {
   const next = previous === null ? { members: others, previous: members } : { members, previous: null };
   membership.adopt({ epoch: epoch + 1, ...next });
   for (const write of node.writes) write.records = write.records.filter(({ key }) => membership.mayHold(key));
-  node.life++;
+  node.incarnation++;
   return `epoch ${membership.epoch}`;
 }
 
@@ -99,7 +99,7 @@ function endWrite({ pick, kit: { store }, node }: Story): string {
   if (write === undefined) return "nothing";
   const end = oneOf(pick, ["kept", "kept", "kept", "full", "failed"] as const);
   const before = KEYS.map((key) => store.get(key));
-  if (end === "kept") node.keptLife = Math.max(node.keptLife, write.life);
+  if (end === "kept") node.keptIncarnation = Math.max(node.keptIncarnation, write.incarnation);
   write.done(end);
   const isMissing = end === "kept" && store.wanted(write.records).length > 0;
   must(!isMissing || store.isFull(), "the journal kept a record, and the node did not");
@@ -155,13 +155,13 @@ function askToStore(story: Story): Call {
 }
 
 /** What the node knows of incarnations and members is on the disk before it tells of that. */
-function askOfLife(story: Story): Call {
+function askOfIncarnation(story: Story): Call {
   const { pick, kit, node } = story;
   const [{ epoch }, { length }] = [kit.membership, node.writes];
   const type = oneOf(pick, ["pull", "pull", "inform", "vote", "take-over"]);
   const request = { type, ...HEAD } as RequestMessage;
   const answers: string[] = [];
-  node.life += pick(2);
+  node.incarnation += pick(2);
   serve(story, request, answers);
   const needs = node.writes.slice(length, length + 1);
   const right: Call["right"] = (worst) => {

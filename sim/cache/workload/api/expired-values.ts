@@ -13,7 +13,7 @@ const PAUSE_MS = 50;
 /** A look needs some time, or says nothing. */
 const LOOK_MS = 100;
 
-interface Life {
+interface TtlCase {
   readonly cache: Cache;
   readonly clock: Clock;
   readonly part: Namespace;
@@ -23,7 +23,7 @@ interface Life {
 }
 
 /** Each writes the key once, and lets its value end. Returns false if nobody can know whether it was stored. */
-const ENDS: readonly ((life: Life) => Promise<boolean>)[] = [
+const ENDS: readonly ((ttlCase: TtlCase) => Promise<boolean>)[] = [
   async function expired({ clock, part, id, left }) {
     await part.set(ENDED, id, SHORT_MS, left());
     await waitForEnd({ clock, left });

@@ -4,7 +4,7 @@ import { type ApiCall, API_NAMESPACE, failKnown, FOREVER_MS, must } from "./api-
 
 const KEYS = ["a", "b", "c", "d"];
 /** Most changes are told within that time. */
-const TOLD_MS = 30;
+const NOTIFICATION_MS = 30;
 
 /** Some end it when they hear the first change, though more may have come with it. The others do so later. */
 export async function follow({ cache, clock, id, number, left }: ApiCall): Promise<void> {
@@ -37,10 +37,10 @@ export async function follow({ cache, clock, id, number, left }: ApiCall): Promi
     // It waits for machines that are silent.
     await Promise.race([begun, clock.sleep(ms(Math.ceil(left().deadlineMs / 2)))]);
     await write();
-    await clock.sleep(ms(Math.min(TOLD_MS, left().deadlineMs)));
+    await clock.sleep(ms(Math.min(NOTIFICATION_MS, left().deadlineMs)));
     stop();
     await write();
-    await clock.sleep(ms(Math.min(TOLD_MS, left().deadlineMs)));
+    await clock.sleep(ms(Math.min(NOTIFICATION_MS, left().deadlineMs)));
   } finally {
     void begun.then(stop);
   }

@@ -24,7 +24,7 @@ export async function listen(apiCall: ApiCall): Promise<void> {
   const namespace = `${API_NAMESPACE} told to ${id}`;
   const part = cache.namespace(namespace);
   const copies = copiesOf(apiCall);
-  while (!(await copies.isTold())) await clock.sleep(ms(Math.min(LOOK_MS, left().deadlineMs)));
+  while (!(await copies.isFollowing())) await clock.sleep(ms(Math.min(LOOK_MS, left().deadlineMs)));
 
   /** Returns false if the program has not heard of it, and perhaps never will. */
   async function hears(heard: Heard, what: string, isSo: () => boolean): Promise<boolean> {
@@ -39,7 +39,7 @@ export async function listen(apiCall: ApiCall): Promise<void> {
   }
 
   const heard = copies.hear(namespace);
-  const told = (key: string) => heard.changes.filter((change) => change.key === key);
+  const changesOf = (key: string) => heard.changes.filter((change) => change.key === key);
   await part.setMany(
     KEYS.map((key) => [key, id]),
     FOREVER_MS,
@@ -49,25 +49,25 @@ export async function listen(apiCall: ApiCall): Promise<void> {
   for (const key of KEYS) {
     const count = holders.filter(({ keys }) => keys.includes(key)).length;
     const what = `from all ${count} nodes that hold it that "${key}" was written`;
-    if (!(await hears(heard, what, () => told(key).length >= count))) return;
+    if (!(await hears(heard, what, () => changesOf(key).length >= count))) return;
     const { version } = await part.read(key, left());
     // A repeated write may leave an earlier attempt at some node.
     const isAttempt = (other: string): boolean =>
       mayRepeatWrites(apiCall.policy) && parseInt(other) < parseInt(version ?? "");
-    const others = told(key).filter(
+    const others = changesOf(key).filter(
       (change) => (change.version !== version && !isAttempt(change.version)) || !change.hasValue,
     );
     must(
       others.length === 0,
       `"${key}" has the version ${version}, and ${JSON.stringify(others[0])} was told`,
     );
-    const hasLast = () => told(key).some((change) => change.version === version);
+    const hasLast = () => changesOf(key).some((change) => change.version === version);
     if (count > 0 && !hasLast() && !(await hears(heard, `of the version ${version} of "${key}"`, hasLast)))
       return;
   }
   const [first = ""] = KEYS;
   await part.delete(first, left());
-  const isGone = () => told(first).some(({ hasValue }) => !hasValue);
+  const isGone = () => changesOf(first).some(({ hasValue }) => !hasValue);
   if (!(await hears(heard, `that "${first}" was deleted`, isGone))) return;
   const later = copies.hear(namespace);
   await part.clear(left());

@@ -18,10 +18,10 @@ interface Source {
 /** Gives the value when it is told to, or after a while. */
 function createSource(clock: Clock, value: string): Source {
   let answer = (): void => {};
-  const isTold = new Promise<void>((resolve) => (answer = resolve));
+  const isNotified = new Promise<void>((resolve) => (answer = resolve));
   return {
     async load() {
-      await Promise.race([isTold, clock.sleep(ms(LOAD_MS))]);
+      await Promise.race([isNotified, clock.sleep(ms(LOAD_MS))]);
       return value;
     },
     answer,

@@ -51,8 +51,8 @@ async function failOnce(apiCall: ApiCall): Promise<void> {
   const { value, error } = await endOf(fail(part, key, left()));
   must(error !== null, `the loader failed, but the answer is ${JSON.stringify(value)}`);
   if (!(error instanceof LoadError)) throw error;
-  const isTold = fail !== FAILING[0] || (error.cause instanceof Error && error.cause.message === key);
-  must(isTold, `a loader failed with "${key}", and the caller was told of ${String(error.cause)}`);
+  const isReported = fail !== FAILING[0] || (error.cause instanceof Error && error.cause.message === key);
+  must(isReported, `a loader failed with "${key}", and the caller was told of ${String(error.cause)}`);
   const again = await load(number + 1, part, key, () => id, left());
   must(again === id, `a source gave "${id}" after it had failed once, but the answer is "${again}"`);
   await part.delete(key, left());

@@ -17,7 +17,7 @@ export interface Heard {
 export interface OutsideCopies {
   read(key: string, options: OperationOptions): Promise<string | null>;
   /** Whether every node tells of changes. Nobody asks them to before this is called. */
-  isTold(): Promise<boolean>;
+  isFollowing(): Promise<boolean>;
   hear(namespace: string): Heard;
   /** When the program has heard of any change last, by the monotonic clock. */
   readonly heardMs: number;
@@ -45,7 +45,7 @@ export function createOutsideCopies(cache: Cache, clock: Clock): OutsideCopies {
     hasBegun = true;
   }
 
-  async function isTold(): Promise<boolean> {
+  async function isFollowing(): Promise<boolean> {
     if (begunMs === null) {
       begunMs = clock.now().monoMs;
       void follow();
@@ -63,7 +63,7 @@ export function createOutsideCopies(cache: Cache, clock: Clock): OutsideCopies {
   }
 
   return {
-    isTold,
+    isFollowing,
     get heardMs() {
       return heardMs;
     },
@@ -73,7 +73,7 @@ export function createOutsideCopies(cache: Cache, clock: Clock): OutsideCopies {
       return heard;
     },
     async read(key, options) {
-      if (!(await isTold())) return ask(key, options);
+      if (!(await isFollowing())) return ask(key, options);
       const known = kept.get(key);
       if (known !== undefined) return known;
       const reading = ask(key, options);

@@ -114,8 +114,8 @@ export async function ask({ cache, id, number, isCalm, left }: ApiCall): Promise
   const { error: failure } = await endOf(cache.ask(peer, FAIL, id, left()));
   // Its time may have run out first.
   left();
-  const isTold = failure instanceof UnavailableError && failure.message.includes(id);
-  must(isTold, `a program failed with "${id}", and who had asked heard of ${String(failure)}`);
+  const isReported = failure instanceof UnavailableError && failure.message.includes(id);
+  must(isReported, `a program failed with "${id}", and who had asked heard of ${String(failure)}`);
   const { error: refusal } = await endOf(cache.ask(peer, TALK, id, left()));
   must(refusal instanceof UnavailableError, `a program gave an answer that is too long, and it came`);
   // Whoever was asked says so at once.

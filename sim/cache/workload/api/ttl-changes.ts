@@ -5,7 +5,7 @@ import { choiceOf, type ApiCall, API_NAMESPACE, must } from "./api-call.ts";
 import { changeElsewhere } from "./peer-programs.ts";
 import { load, lookUpOrLoad } from "./load-methods.ts";
 
-interface Life {
+interface TtlCase {
   readonly cache: Cache;
   readonly clock: Clock;
   readonly part: Namespace;
@@ -27,14 +27,14 @@ const LOAD_MS = 30;
 const SLOW = 1.25;
 
 /** A value that may be served for an hour, and for another one while it is loaded again. Returns whether it is stored. */
-async function isLoaded({ part, key, options, way }: Life): Promise<boolean> {
+async function isLoaded({ part, key, options, way }: TtlCase): Promise<boolean> {
   const times = { ttlMs: HOUR_MS, staleMs: HOUR_MS };
   const loaded = await lookUpOrLoad(way, part, key, () => 1, { ...times, ...options() });
   return loaded.status === "loaded" && loaded.isStored;
 }
 
 /** Each returns for how long the value lives from then on, or null if that is unknown. */
-const CHANGES: readonly ((life: Life) => Promise<number | null>)[] = [
+const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
   /** A stale value is only given to those who load it again, also where a near copy was made of it. */
   async function stale({ clock, part, key, options, way }) {
     const loader = () => clock.sleep(ms(LOAD_MS)).then(() => 1);
@@ -44,15 +44,15 @@ const CHANGES: readonly ((life: Life) => Promise<number | null>)[] = [
   },
 
   /** The time for which the loaded value might be stale is over with it. */
-  async function counted(life) {
-    if (!(await isLoaded(life))) return null;
-    await life.part.increment(life.key, 1, HOUR_MS, life.options());
+  async function counted(ttlCase) {
+    if (!(await isLoaded(ttlCase))) return null;
+    await ttlCase.part.increment(ttlCase.key, 1, HOUR_MS, ttlCase.options());
     return HOUR_MS;
   },
 
-  async function countedAsItWas(life) {
-    if (!(await isLoaded(life))) return null;
-    await life.part.increment(life.key, 1, undefined, life.options());
+  async function countedAsItWas(ttlCase) {
+    if (!(await isLoaded(ttlCase))) return null;
+    await ttlCase.part.increment(ttlCase.key, 1, undefined, ttlCase.options());
     return HOUR_MS;
   },
 
@@ -74,9 +74,9 @@ const CHANGES: readonly ((life: Life) => Promise<number | null>)[] = [
     return SHORT_MS;
   },
 
-  async function counting(life) {
-    if (!(await isLoaded(life))) return null;
-    await life.part.increment(life.key, 1, SHORT_MS, life.options());
+  async function counting(ttlCase) {
+    if (!(await isLoaded(ttlCase))) return null;
+    await ttlCase.part.increment(ttlCase.key, 1, SHORT_MS, ttlCase.options());
     return SHORT_MS;
   },
 
@@ -95,19 +95,19 @@ const CHANGES: readonly ((life: Life) => Promise<number | null>)[] = [
   },
 
   /** The last touch counts, also of a value that was loaded. */
-  async function touchedTwice(life) {
-    if (!(await isLoaded(life))) return null;
-    const { part, key, options } = life;
+  async function touchedTwice(ttlCase) {
+    if (!(await isLoaded(ttlCase))) return null;
+    const { part, key, options } = ttlCase;
     for (const ttlMs of [DAY_MS, 3 * DAY_MS]) await part.touch(key, ttlMs, options());
     return 3 * DAY_MS;
   },
 
   async function decidedByValue({ part, key, options, way }) {
-    const lifeMs = way % 2 === 0 ? DAY_MS : Number.POSITIVE_INFINITY;
+    const lifetimeMs = way % 2 === 0 ? DAY_MS : Number.POSITIVE_INFINITY;
     const ttlMs = (value: string): number => Number(value);
     const tags = [`life of ${key}`];
-    const loaded = await lookUpOrLoad(way, part, key, () => String(lifeMs), { ttlMs, tags, ...options() });
-    return loaded.status === "loaded" && loaded.isStored ? lifeMs : null;
+    const loaded = await lookUpOrLoad(way, part, key, () => String(lifetimeMs), { ttlMs, tags, ...options() });
+    return loaded.status === "loaded" && loaded.isStored ? lifetimeMs : null;
   },
 
   /** Given to its caller, and not stored. */
@@ -141,9 +141,9 @@ const CHANGES: readonly ((life: Life) => Promise<number | null>)[] = [
   },
 
   /** A change is told how much time is left, without that in which the value is stale. */
-  async function told(life) {
-    if (!(await isLoaded(life))) return null;
-    const { part, key, options } = life;
+  async function remainingOf(ttlCase) {
+    if (!(await isLoaded(ttlCase))) return null;
+    const { part, key, options } = ttlCase;
     const change = (entry?: Entry) => ({ result: null, next: { value: 2, ttlMs: entry?.remainingMs } });
     await part.updateEntry(key, change, options());
     return HOUR_MS;
@@ -152,20 +152,20 @@ const CHANGES: readonly ((life: Life) => Promise<number | null>)[] = [
 
 export async function lives({ cache, clock, id, number, left }: ApiCall): Promise<void> {
   const key = `life ${id}`;
-  const life: Life = { cache, clock, part: cache.namespace(API_NAMESPACE), key, options: left, way: number };
-  const ttlMs = await choiceOf(CHANGES, { id })(life);
+  const ttlCase: TtlCase = { cache, clock, part: cache.namespace(API_NAMESPACE), key, options: left, way: number };
+  const ttlMs = await choiceOf(CHANGES, { id })(ttlCase);
   if (ttlMs === null) return;
   if (ttlMs <= SHORT_MS) {
     const waitMs = Math.ceil(ttlMs * SLOW);
     // The client does not wait for longer.
     if (left().deadlineMs <= waitMs) return;
     await clock.sleep(ms(waitMs));
-    const { status } = await life.part.lookup(key, left());
+    const { status } = await ttlCase.part.lookup(key, left());
     const isOver = status === "miss" || status === "unavailable";
     must(isOver, `"${key}" was to live ${ttlMs} ms, and was found after that, as a ${status}`);
     return;
   }
-  const leftMs = (await life.part.remainingMs(key, left())) ?? 0;
+  const leftMs = (await ttlCase.part.remainingMs(key, left())) ?? 0;
   must(isUpTo(ttlMs, leftMs), `"${key}" was to live ${ttlMs} ms, and ends in ${leftMs} ms`);
 }
 

@@ -72,9 +72,9 @@ export async function watch({ cache, id, left }: ApiCall): Promise<void> {
       const { value, error } = await endOf(run());
       if (error instanceof StoppedError) return;
       if (error !== null && !(error instanceof CacheError)) throw error;
-      const told = heard.slice(before).filter(({ type }) => edgeOf(type) !== null);
+      const reported = heard.slice(before).filter(({ type }) => edgeOf(type) !== null);
       if (error?.code === "not-supported") {
-        must(told.length === 0, `${name} is not supported, and the node told of ${textOf(told)}`);
+        must(reported.length === 0, `${name} is not supported, and the node told of ${textOf(reported)}`);
         continue;
       }
       const end =
@@ -83,10 +83,10 @@ export async function watch({ cache, id, left }: ApiCall): Promise<void> {
           : { type: `${name}.error`, code: error.code };
       const expected: readonly Fields[] = [{ type: `${name}.started`, ...begins }, end];
       const isRight =
-        told.length === expected.length &&
-        expected.every((fields, place) => says(told[place] as CacheEvent, fields));
-      must(isRight, `a node told of ${textOf(told)}, and not of ${textOf(expected)}`);
-      must(told[0]?.operation === told[1]?.operation, `an operation has two names in ${textOf(told)}`);
+        reported.length === expected.length &&
+        expected.every((fields, place) => says(reported[place] as CacheEvent, fields));
+      must(isRight, `a node told of ${textOf(reported)}, and not of ${textOf(expected)}`);
+      must(reported[0]?.operation === reported[1]?.operation, `an operation has two names in ${textOf(reported)}`);
     }
     const errors = heard.filter(({ type }) => type.includes(".error"));
     must(isDeepStrictEqual(failures, errors), `of ${textOf(errors)}, a program heard ${textOf(failures)}`);
@@ -100,8 +100,8 @@ export async function watch({ cache, id, left }: ApiCall): Promise<void> {
 }
 
 function says(event: CacheEvent, fields: Fields): boolean {
-  const told: Fields = { ...event };
-  return Object.entries(fields).every(([name, value]) => isDeepStrictEqual(told[name], value));
+  const reported: Fields = { ...event };
+  return Object.entries(fields).every(([name, value]) => isDeepStrictEqual(reported[name], value));
 }
 
 /** The log has the latest of what was told. And whoever asks for a part of it gets that, and nothing else. */

@@ -25,7 +25,7 @@ interface Word {
   readonly values: Map<string, string>;
 }
 
-export interface OwnerWatch {
+export interface ReplicaWatch {
   /** @param give answers the request, at once or later */
   answer(from: string, request: DataRequest, give: () => ReplyMessage | null): ReplyMessage | null;
   saidLater(to: string, reply: ReplyMessage): void;
@@ -33,10 +33,10 @@ export interface OwnerWatch {
   readonly moved: () => void;
 }
 
-export function watchOwner(
+export function watchReplica(
   { self, membership, store }: Pick<PolicyKit, "self" | "membership" | "store">,
-  tell: (contradiction: string) => void,
-): OwnerWatch {
+  report: (contradiction: string) => void,
+): ReplicaWatch {
   const words = new Map<string, Word>();
   /** By key: the highest ballot that it has promised, until it votes for that or a later one. */
   const openPromises = new Map<string, Version>();
@@ -60,7 +60,7 @@ export function watchOwner(
     );
     if (broken === undefined) return;
     const [vote, promised] = [formatVersion(version), formatVersion(broken.ballot)];
-    tell(`${self} voted for ${vote} of "${key}", though it had promised ${promised} and not told of that`);
+    report(`${self} voted for ${vote} of "${key}", though it had promised ${promised} and not told of that`);
   }
 
   function said({ kind, key, record: asked, body }: PolicyRequest, reply: PolicyReply): void {
@@ -82,7 +82,7 @@ export function watchOwner(
     const ballot = readWriteVersion(body);
     if (ballot === null || readAnswer(reply)?.outcome !== "holds") return;
     if (compareVersions(ballot, nextBallot(held)) >= 0) return;
-    tell(
+    report(
       `${self} promised ${formatVersion(ballot)} of "${key}", below the ballot that follows ${formatVersion(held)}`,
     );
   }
@@ -94,7 +94,7 @@ export function watchOwner(
     const name = formatVersion(version);
     const before = values.get(name) ?? value;
     values.set(name, value);
-    if (before !== value) tell(`two values of "${key}" were to be stored as ${name}`);
+    if (before !== value) report(`two values of "${key}" were to be stored as ${name}`);
   }
 
   return {
@@ -109,7 +109,7 @@ export function watchOwner(
       if (reply?.type !== "policy-reply") return reply;
       const isVote = isNew && record !== null && readAnswer(reply)?.outcome === "accepts";
       if (isVote && record.version.counter <= wordOn(key).forgotten) {
-        tell(`${self} voted for ${formatVersion(record.version)} of "${key}", which it had called forgotten`);
+        report(`${self} voted for ${formatVersion(record.version)} of "${key}", which it had called forgotten`);
       }
       if (kind === "prepare" && !isNew) prepared(request, reply, held.version);
       said(request, reply);
@@ -119,7 +119,7 @@ export function watchOwner(
       for (const [key, ballot] of openPromises) {
         const held = store.get(key)?.version.counter ?? store.forgotten();
         if (Math.max(store.promisedUpTo(), held) >= ballot.counter) continue;
-        tell(`members changed, and ${self} forgot that it had promised ${formatVersion(ballot)} of "${key}"`);
+        report(`members changed, and ${self} forgot that it had promised ${formatVersion(ballot)} of "${key}"`);
       }
       openPromises.clear();
     },

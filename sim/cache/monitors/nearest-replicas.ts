@@ -10,14 +10,14 @@ export function sparedTheNearest(
   spared: readonly string[],
 ): string | null {
   const infoOf = (node: string): NodeInfo | null => ask(self, ({ peerOf }) => peerOf?.(node));
-  for (const owner of asked) {
-    const one = infoOf(owner);
+  for (const replica of asked) {
+    const one = infoOf(replica);
     if (one === null) continue;
     const nearer = spared.find((other) => {
       const info = infoOf(other);
       return info !== null && isNearer(info, one);
     });
-    if (nearer !== undefined) return `${self.id} asked ${owner}, which is ${one.status}, before ${nearer}`;
+    if (nearer !== undefined) return `${self.id} asked ${replica}, which is ${one.status}, before ${nearer}`;
   }
   return null;
 }

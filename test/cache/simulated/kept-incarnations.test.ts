@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { watchKeptIncarnations } from "../../../sim/cache/monitors/kept-incarnations.ts";
-import type { Life } from "../../../src/storage/wal/log-format.ts";
+import type { IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import type { FoundLog } from "../../../src/storage/wal/read-log.ts";
 import type { LogOwner, RecordLog } from "../../../src/storage/wal/record-log.ts";
 import type { Standing } from "../../../src/base/witness.ts";
@@ -20,27 +20,27 @@ const whole = { status: "whole", life, problem: null } as unknown as FoundLog;
 
 function contradictionOf(
   found: FoundLog,
-  { disks = 1, changes = {}, safe = life }: { disks?: number; changes?: object; safe?: Life } = {},
+  { disks = 1, changes = {}, safe = life }: { disks?: number; changes?: object; safe?: IncarnationState } = {},
 ): unknown {
-  const told: unknown[] = [];
+  const reported: unknown[] = [];
   const plan = cachePlan(changes);
-  const lifeOn = (number: number, incarnation: number): MachineEnv =>
+  const incarnationOn = (number: number, incarnation: number): MachineEnv =>
     ({
       id: "n1",
       incarnation,
       disk: { number },
-      journal: ({ contradiction }: { contradiction: unknown }) => told.push(contradiction),
+      journal: ({ contradiction }: { contradiction: unknown }) => reported.push(contradiction),
     }) as unknown as MachineEnv;
   const log = {
     follow() {},
     keepLife: (done: (end: "kept") => void) => done("kept"),
   } as unknown as RecordLog;
   const journal = { found() {}, life: () => safe };
-  const watched = watchKeptIncarnations(lifeOn(1, 1), plan, journal).watch(log, { ...life, promised: 0 });
+  const watched = watchKeptIncarnations(incarnationOn(1, 1), plan, journal).watch(log, { ...life, promised: 0 });
   watched.follow({ life: () => life } as unknown as LogOwner);
   watched.keepLife(() => {});
-  watchKeptIncarnations(lifeOn(disks, 2), plan, journal).found(found);
-  return told[0];
+  watchKeptIncarnations(incarnationOn(disks, 2), plan, journal).found(found);
+  return reported[0];
 }
 
 test("what a journal had to keep is found in it", () => {
@@ -68,54 +68,54 @@ test("what a node has caught up with, its journal says in the end", () => {
   const leftoversOf = (isWhole: boolean, safe: boolean): number | undefined => {
     const machine = { id: "n1", incarnation: 1, disk: { number: 1 } } as unknown as MachineEnv;
     const journal = { found() {}, life: () => ({ ...life, isWhole: safe }) };
-    const lives = watchKeptIncarnations(machine, cachePlan(), journal);
-    lives.watch({} as RecordLog, { ...life, isWhole });
-    return lives.leftovers()[0]?.level;
+    const incarnations = watchKeptIncarnations(machine, cachePlan(), journal);
+    incarnations.watch({} as RecordLog, { ...life, isWhole });
+    return incarnations.leftovers()[0]?.level;
   };
   expect([leftoversOf(true, true), leftoversOf(false, false), leftoversOf(true, false)]).toEqual([0, 0, 1]);
 });
 
 test("what a node reads in its journal, it knows from then on", () => {
   const record = { key: "one" };
-  const toldOf = (begun: Partial<Life>, isVote = true, promisedUpTo = 7): unknown => {
-    const told: unknown[] = [];
+  const reportsOf = (begun: Partial<IncarnationState>, isVote = true, promisedUpTo = 7): unknown => {
+    const reported: unknown[] = [];
     const machine = {
       id: "n1",
       incarnation: 2,
       disk: { number: 1 },
-      journal: ({ contradiction }: { contradiction: unknown }) => told.push(contradiction),
+      journal: ({ contradiction }: { contradiction: unknown }) => reported.push(contradiction),
     } as unknown as MachineEnv;
     const standing = () => ({ promisedUpTo }) as Standing;
-    const lives = watchKeptIncarnations(machine, cachePlan(), { found() {}, life: () => life }, standing);
-    lives.found({ ...whole, life: { ...life, forgotten: 5 }, votes: new Set(["one"]) });
+    const incarnations = watchKeptIncarnations(machine, cachePlan(), { found() {}, life: () => life }, standing);
+    incarnations.found({ ...whole, life: { ...life, forgotten: 5 }, votes: new Set(["one"]) });
     const log = { follow() {} } as unknown as RecordLog;
     const owner = {
       life: () => ({ ...life, incarnation: 3, forgotten: 5, ...begun }),
       live: () => [record],
       isVote: () => isVote,
     };
-    lives.watch(log, life).follow(owner as unknown as LogOwner);
-    return told[0];
+    incarnations.watch(log, life).follow(owner as unknown as LogOwner);
+    return reported[0];
   };
-  expect(toldOf({})).toBeUndefined();
-  expect(toldOf({ forgotten: 0 })).toMatch(/versions up to 5 were forgotten, and knows it up to 0/);
-  expect(toldOf({ promised: 0 })).toMatch(/a promise up to 7/);
-  expect(toldOf({}, true, 6)).toMatch(/a promise up to 7, and heeds one up to 6/);
-  expect(toldOf({}, false)).toMatch(/a vote for "one", and does not know of it/);
+  expect(reportsOf({})).toBeUndefined();
+  expect(reportsOf({ forgotten: 0 })).toMatch(/versions up to 5 were forgotten, and knows it up to 0/);
+  expect(reportsOf({ promised: 0 })).toMatch(/a promise up to 7/);
+  expect(reportsOf({}, true, 6)).toMatch(/a promise up to 7, and heeds one up to 6/);
+  expect(reportsOf({}, false)).toMatch(/a vote for "one", and does not know of it/);
 });
 
 test("what a full disk has refused, a journal tells later", () => {
-  const levelAfter = (safe: Partial<Life>, known = life.known): number | undefined => {
+  const levelAfter = (safe: Partial<IncarnationState>, known = life.known): number | undefined => {
     const machine = { id: "n1", incarnation: 1, disk: { number: 1 } } as unknown as MachineEnv;
-    const lives = watchKeptIncarnations(machine, cachePlan(), {
+    const incarnations = watchKeptIncarnations(machine, cachePlan(), {
       found() {},
       life: () => ({ ...life, ...safe }),
     });
     const keepLife = (done: (end: "full") => void) => done("full");
-    const log = lives.watch({ follow() {}, keepLife } as unknown as RecordLog, life);
+    const log = incarnations.watch({ follow() {}, keepLife } as unknown as RecordLog, life);
     log.keepLife(() => {});
     log.follow({ life: () => ({ ...life, known }) } as unknown as LogOwner);
-    return lives.leftovers()[1]?.level;
+    return incarnations.leftovers()[1]?.level;
   };
   expect([levelAfter({}), levelAfter({ promised: 6 }), levelAfter({ known: [] })]).toEqual([0, 1, 1]);
   // That node has left.

@@ -9,10 +9,10 @@ import { evicts } from "../adapter/cache-settings.ts";
 const READS_ITSELF: ReadonlySet<string> = new Set(["abd", "quorum", "paxos"]);
 
 /** The same policy, which reports nodes that name the wrong place. */
-export function tellingSources(
+export function checkingSources(
   policy: Policy,
   plan: Pick<Plan, "changes" | "thresholds">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
 ): Policy {
   /** Whether a value may come and go again while it is read. */
   const mayLeave = plan.changes !== undefined || evicts(plan);
@@ -33,7 +33,7 @@ export function tellingSources(
               if (found === null || found.version === null || heldIn(kit, key) !== before) return;
               if (before === null && (mayLeave || kit.membership.isFlushed(key, epoch))) return;
               const problem = problemOf(policy, found, before);
-              if (problem !== null) tell(`${kit.self} found "${key}" ${problem}`);
+              if (problem !== null) report(`${kit.self} found "${key}" ${problem}`);
             },
             () => {},
           );

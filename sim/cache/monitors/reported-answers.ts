@@ -13,7 +13,7 @@ import type { ReplyMessage } from "../../../src/base/messages.ts";
 type Said = ReturnType<QuorumCall["answers"]>["replicas"][number]["said"];
 
 /** The same policy, which reports nodes that name answers nobody gave. */
-export function tellingAnswers(policy: Policy, tell: (contradiction: string) => void): Policy {
+export function checkingAnswers(policy: Policy, report: (contradiction: string) => void): Policy {
   return {
     ...policy,
     create(kit) {
@@ -22,10 +22,10 @@ export function tellingAnswers(policy: Policy, tell: (contradiction: string) => 
       const note: Note = (operation, heard) => void heardBy.set(operation, heard);
       return policy.create({
         ...kit,
-        gather: watchAnswers(kit, tell, note),
+        gather: watchAnswers(kit, report, note),
         emit(event) {
           const problem = problemOf(event, heardBy);
-          if (problem !== null) tell(`${kit.self} wrote to its audit log ${problem}`);
+          if (problem !== null) report(`${kit.self} wrote to its audit log ${problem}`);
           kit.emit(event);
         },
       });
@@ -55,7 +55,7 @@ function problemOf(event: CacheEvent, heardBy: ReadonlyMap<string, Heard>): stri
 /** Asks owners as before, and compares the answers that the node names with those that have arrived. */
 export function watchAnswers(
   { self, gather, incarnations }: Pick<PolicyKit, "self" | "gather" | "incarnations">,
-  tell: (contradiction: string) => void,
+  report: (contradiction: string) => void,
   note: Note = () => {},
 ): PolicyKit["gather"] {
   return (operation, options) => {
@@ -78,20 +78,20 @@ export function watchAnswers(
       onReply(from, reply);
     };
     const checkedAnswers: QuorumCall["answers"] = () => {
-      const told = answers();
-      for (const { node, said } of told.replicas) {
+      const reported = answers();
+      for (const { node, said } of reported.replicas) {
         const reply = answerOf(node);
-        const isSilent = told.silent.includes(node);
-        if (isSilent === told.answered.includes(node)) {
-          tell(`${self} names ${node} both among those that answered and those that did not, or nowhere`);
+        const isSilent = reported.silent.includes(node);
+        if (isSilent === reported.answered.includes(node)) {
+          report(`${self} names ${node} both among those that answered and those that did not, or nowhere`);
         } else if (reply !== null && (isSilent || !isSaid(said, reply, call))) {
           const what = isSilent ? "was silent" : `said ${JSON.stringify(said)}`;
-          tell(
+          report(
             `${self} told of a ${operation.kind} of "${operation.key}" that ${node} ${what}, which is not true`,
           );
         }
       }
-      return told;
+      return reported;
     };
     call.onReply = noteReply;
     call.answers = checkedAnswers;

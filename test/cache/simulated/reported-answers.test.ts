@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { watchAnswers } from "../../../sim/cache/monitors/told-answers.ts";
+import { watchAnswers } from "../../../sim/cache/monitors/reported-answers.ts";
 import type { GatherOptions, Operation, PolicyKit } from "../../../src/index.ts";
 import type { StoreReply } from "../../../src/base/messages.ts";
 
 /** What it is told of when n2 has answered, and an error names these. */
-function toldOf(answered: readonly string[], said: string | null = "stored", life = 1): readonly string[] {
-  const told: string[] = [];
+function reportsOf(answered: readonly string[], said: string | null = "stored", incarnation = 1): readonly string[] {
+  const reported: string[] = [];
   const targets = ["n2", "n3"];
   const call = {
     targets,
@@ -19,21 +19,21 @@ function toldOf(answered: readonly string[], said: string | null = "stored", lif
       needed: 2,
     }),
   };
-  const kit = { self: "n1", gather: () => call, incarnations: { latestOf: () => life } };
-  const gather = watchAnswers(kit as unknown as PolicyKit, (contradiction) => void told.push(contradiction));
+  const kit = { self: "n1", gather: () => call, incarnations: { latestOf: () => incarnation } };
+  const gather = watchAnswers(kit as unknown as PolicyKit, (contradiction) => void reported.push(contradiction));
   const operation = { kind: "set", key: "k" } as Operation;
   const watched = gather(operation, {} as GatherOptions);
   const head = { incarnation: 1, request: 7, requester: 1, known: [] };
   const stored: StoreReply = { type: "store-reply", ...head, isStored: true };
   watched.onReply("n2", stored);
   watched.answers();
-  return told;
+  return reported;
 }
 
 test("errors name those that have answered, and what they said", () => {
-  expect(toldOf(["n2"])).toEqual([]);
-  expect(toldOf([])).toEqual(['n1 told of a set of "k" that n2 was silent, which is not true']);
-  expect(toldOf(["n2"], "full")).toEqual(['n1 told of a set of "k" that n2 said "full", which is not true']);
+  expect(reportsOf(["n2"])).toEqual([]);
+  expect(reportsOf([])).toEqual(['n1 told of a set of "k" that n2 was silent, which is not true']);
+  expect(reportsOf(["n2"], "full")).toEqual(['n1 told of a set of "k" that n2 said "full", which is not true']);
   // It has restarted since.
-  expect(toldOf([], null, 2)).toEqual([]);
+  expect(reportsOf([], null, 2)).toEqual([]);
 });

@@ -5,7 +5,7 @@ import { votesTooEarly } from "../../../sim/cache/monitors/lost-memory.ts";
 import { createPlacementWatch } from "../../../sim/cache/monitors/placement-watch.ts";
 import { readyTooEarly } from "../../../sim/cache/monitors/readiness.ts";
 import type { CacheRecord } from "../../../src/index.ts";
-import { countUntold } from "../../../src/replication/membership/incarnations.ts";
+import { countUnreported } from "../../../src/replication/membership/incarnations.ts";
 import { createConfiguredPlacement } from "../../../src/replication/membership/placement.ts";
 import { createInitialState } from "../../../src/base/state.ts";
 
@@ -20,13 +20,13 @@ const ZONES = new Map([
 function known(
   ids: readonly string[],
   epoch = 1,
-  ownersOf?: (key: string) => readonly string[],
+  replicasOf?: (key: string) => readonly string[],
   zones: ReadonlyMap<string, string> = new Map(),
 ) {
   const members = ids.map((id) => ({ id, zone: zones.get(id) ?? null }));
   const configuration = { epoch, members, previous: null };
   const placement = createConfiguredPlacement(configuration, 3);
-  return { configuration, ownersOf: ownersOf ?? ((key: string) => placement.ownersOf(key)) };
+  return { configuration, ownersOf: replicasOf ?? ((key: string) => placement.ownersOf(key)) };
 }
 
 test("the owners that the cache finds are right for any members", () => {
@@ -89,7 +89,7 @@ const RECORD: CacheRecord = {
   operation: 2,
 };
 
-function owner(id: string, held: CacheRecord | null, emptiedUs?: number): SeenNode {
+function replica(id: string, held: CacheRecord | null, emptiedUs?: number): SeenNode {
   const owners = { nodes: ["n1", "n2", "n3"], groups: [[0, 1, 2]] };
   const insight = {
     voteOn: () => ({ epoch: 1, owners, record: held, forgotten: 0 }),
@@ -104,7 +104,7 @@ test.each([
   { name: "with it", held: RECORD, emptiedUs: 20, isTooEarly: false },
   { name: "without what was confirmed later", held: null, emptiedUs: 5, isTooEarly: false },
 ])("a node that lost its memory votes $name", ({ held, emptiedUs, isTooEarly }) => {
-  const nodes = [owner("n1", RECORD), owner("n2", RECORD), owner("n3", held, emptiedUs)];
+  const nodes = [replica("n1", RECORD), replica("n2", RECORD), replica("n3", held, emptiedUs)];
   const view = {
     ...createView(),
     nodes: new Map(nodes.map((node) => [node.id, node])),
@@ -119,8 +119,8 @@ test.each([
 ])("while members change, $name that lost its memory votes without a record", ({ old, isTooEarly }) => {
   const owners = { nodes: ["n1", "n2", "n3", "n4"], groups: [old, [1, 2, 3]] };
   const voteOn = () => ({ epoch: 2, owners, record: null, forgotten: 0 });
-  const emptied = { ...owner("n3", null, 20), insights: [{ voteOn }] };
-  const nodes = [owner("n1", RECORD), owner("n2", RECORD), emptied, owner("n4", null)];
+  const emptied = { ...replica("n3", null, 20), insights: [{ voteOn }] };
+  const nodes = [replica("n1", RECORD), replica("n2", RECORD), emptied, replica("n4", null)];
   const view = {
     ...createView(),
     nodes: new Map(nodes.map((node) => [node.id, node])),
@@ -130,7 +130,7 @@ test.each([
 });
 
 test("a node is not ready before it can have found a majority", () => {
-  const view = { nodes: new Map([["n1", owner("n1", null)]]), endedUs: new Map([["n2", 50]]) };
+  const view = { nodes: new Map([["n1", replica("n1", null)]]), endedUs: new Map([["n2", 50]]) };
   const members = ["n1", "n2", "n3"];
   expect(readyTooEarly(view, "n1", members, 40)).toBeNull();
   expect(readyTooEarly(view, "n1", members, 60)).toContain("though n2, n3 were down since it started");
@@ -142,6 +142,6 @@ test("lives that a node knows and does not tell are counted", () => {
   const state = createInitialState("n1", ["n2"], options);
   const restarted = [...state.incarnations].map(([node, incarnation]) => ({ node, incarnation }));
   const latestOf = (node: string) => state.incarnations.get(node) ?? 1;
-  expect(countUntold(state, { restarted, latestOf })).toBe(0);
-  expect(countUntold(state, { restarted: [], latestOf })).toBe(1);
+  expect(countUnreported(state, { restarted, latestOf })).toBe(0);
+  expect(countUnreported(state, { restarted: [], latestOf })).toBe(1);
 });
