@@ -4,7 +4,7 @@ import type { Rpc } from "../../src/wire/transport/rpc.ts";
 import { NEAR } from "./near.ts";
 import { plant } from "./plant.ts";
 
-/** How long a copy may live, whatever its owners say: five minutes. */
+/** How long a copy may live, whatever its replicas say: five minutes. */
 const COPY_MS = 300_000;
 
 /** A near copy lives for a fixed time instead of for what is left of its value's. */

@@ -5,7 +5,7 @@ import { abd } from "../../src/policies/abd.ts";
 import { NEAR } from "./near.ts";
 import { plant } from "./plant.ts";
 
-/** What an owner grants counts from when its answer comes, not from when it was asked for. */
+/** What a replica grants counts from when its answer comes, not from when it was asked for. */
 class LateChannel extends ReplicaChannel {
   private readonly clock: Clock;
   private readonly staleMsMax: number;

@@ -3,7 +3,7 @@ import { abd } from "../../src/policies/abd.ts";
 import { NEAR } from "./near.ts";
 import { plant } from "./plant.ts";
 
-/** Owners do not tell those who have copies that a key has changed. */
+/** Replicas do not notify those who have copies that a key has changed. */
 export const neverInvalidates = plant(
   abd,
   { parts: { createWatches: (options) => ({ ...createWatches(options), noteHeld() {} }) } },

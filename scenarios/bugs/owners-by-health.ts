@@ -2,7 +2,7 @@ import { abd } from "../../src/policies/abd.ts";
 import { looksHealthy } from "./health-view.ts";
 import { plant, withAsking } from "./plant.ts";
 
-/** Whoever looks unhealthy from here is replaced, as an owner, by the next node that does not. */
+/** Whoever looks unhealthy from here is replaced, as a replica, by the next node that does not. */
 export const ownersByHealth = plant(abd, {
   policy: withAsking(abd, (_options, { key }, kit) => {
     const { self, peers, placement } = kit;

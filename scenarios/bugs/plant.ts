@@ -31,7 +31,7 @@ export interface Defect {
   readonly policy?: Policy;
   /** Parts of the node instead of the sound ones. */
   readonly parts?: Partial<NodeParts>;
-  /** What the program tells the node besides. */
+  /** Further options that the program gives the node. */
   readonly givenOptions?: Partial<CacheOptions>;
   /** What the node has of its machine. */
   readonly machine?: (machine: MachineEnv) => MachineEnv;

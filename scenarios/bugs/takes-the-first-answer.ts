@@ -2,7 +2,7 @@ import { createProposer } from "../../src/policies/paxos/proposer.ts";
 import { paxos } from "../../src/policies/paxos.ts";
 import { plant, withPaxosParts } from "./plant.ts";
 
-/** A proposer goes on from what the first owner holds that answers, and not from the newest. */
+/** A proposer goes on from what the first replica holds that answers, and not from the newest. */
 export const takesTheFirstAnswer = plant(
   paxos,
   withPaxosParts({

@@ -3,7 +3,7 @@ import { readAnswer } from "../../src/policies/paxos/messages.ts";
 import { paxos } from "../../src/policies/paxos.ts";
 import { plant, withPaxosParts } from "./plant.ts";
 
-/** An owner confirms a record of an older ballot than it has promised to vote for. */
+/** A replica confirms a record of an older ballot than it has promised to vote for. */
 export const votesBelowItsPromise = plant(
   paxos,
   withPaxosParts({

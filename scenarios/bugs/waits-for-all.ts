@@ -1,7 +1,7 @@
 import { abd } from "../../src/policies/abd.ts";
 import { plant, withAsking } from "./plant.ts";
 
-/** A write waits for all of its owners, however long. */
+/** A write waits for all of its replicas, however long. */
 export const waitsForAll = plant(abd, {
   policy: {
     ...withAsking(abd, ({ request }, { kind }, { placement }) =>

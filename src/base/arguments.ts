@@ -28,7 +28,7 @@ export function requireKey(key: unknown, limits: Limits, what = "key"): asserts 
   }
 }
 
-/** A version as `lookup` tells it, or null for none. */
+/** A version as `lookup` returns it, or null for none. */
 export function requireVersion(version: unknown): asserts version is string | null {
   if (version === null || (typeof version === "string" && version.length > 0)) return;
   throw new InvalidArgumentError(

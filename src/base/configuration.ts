@@ -25,7 +25,7 @@ export interface Configuration {
 export interface MemberChange {
   /** Nodes that the transport knows and that are no members, or members, with the zone in which they are by now. */
   readonly add?: readonly (string | Member)[] | undefined;
-  /** Members that are up: each is told when it may stop. */
+  /** Members that are up: each is notified when it may stop. */
   readonly drain?: readonly string[] | undefined;
   /** Members that are gone for good. */
   readonly remove?: readonly string[] | undefined;
@@ -152,7 +152,7 @@ export interface Owners {
   /** Each once; the best first, while no change of members is under way. */
   readonly nodes: readonly string[];
   /**
-   * Places in `nodes`. A decision needs enough of every group: of the key's owners or, during a change of members,
+   * Places in `nodes`. A decision needs enough of every group: of the key's replicas or, during a change of members,
    * of its old ones and of its new ones. All groups are of the same size, N.
    */
   readonly groups: readonly (readonly number[])[];

@@ -56,7 +56,7 @@ export interface ReplicaAnswer {
 
 /** The answers of all replicas that were asked. */
 export interface ReplicaAnswers {
-  /** In the order of the key's owners. */
+  /** In the order of the key's replicas. */
   readonly replicas: readonly ReplicaAnswer[];
   readonly answered: readonly string[];
   readonly silent: readonly string[];
@@ -117,7 +117,7 @@ export class IndeterminateError extends CacheError {
   }
 }
 
-/** Too many owners of the key have no room for a new one. The write certainly did not happen. */
+/** Too many replicas of the key have no room for a new one. The write certainly did not happen. */
 export class StoreFullError extends CacheError {
   constructor(message: string) {
     super("store-full", message);

@@ -19,15 +19,15 @@ export interface Hooks {
   /** Does not return if the machine crashes here. */
   crashpoint(point: Crashpoint): void;
   /**
-   * Told once, when a part of a node is made, of what that part holds only while something is under way, and how to count it.
+   * Called once, when a part of a node is made, of what that part holds only while something is under way, and how to count it.
    * Some time after the last operation nothing may be left: whatever is then stays for ever.
    *
    * @param what in the plural
    */
   readonly holds?: ((what: string, count: () => number) => void) | undefined;
-  /** Told how to free what outlives a node in its process if nobody stops it, as when a simulated machine crashes. */
+  /** Called with a function that frees what outlives a node in its process if nobody stops it, as when a simulated machine crashes. */
   readonly whenCutOff?: ((free: () => void) => void) | undefined;
-  /** Told how many records the node has just read or written, and how many bytes it has hashed. Virtual time does not show how long that takes. */
+  /** Called with how many records the node has just read or written, and how many bytes it has hashed. Virtual time does not show how long that takes. */
   readonly onWork?: ((records: number, hashedBytes: number) => void) | undefined;
   readonly witness?: Witness | undefined;
   /** Sizes to use in place of the usual ones. */

@@ -10,9 +10,9 @@ import { StartTimes } from "./start-times.ts";
 export const IN_FLIGHT = {
   /** From the beginning of an operation to the last that it asks replicas for. */
   operation: 1 / 4,
-  /** From the end of a read to the last owner that is brought up to what was read. */
+  /** From the end of a read to the last replica that is brought up to what was read. */
   lateAnswers: 1 / 8,
-  /** From the beginning of a write to the last time that it is handed to an owner that had missed it. */
+  /** From the beginning of a write to the last time that it is handed to a replica that had missed it. */
   hint: 3 / 8,
 } as const;
 

@@ -5,26 +5,26 @@ import type { CacheRecord } from "./record.ts";
 import type { Version } from "./version.ts";
 
 /**
- * What nodes say to each other. Every request carries the life of its sender and a number that is unique in that
- * life; the reply repeats both, so that a node never takes a reply to its former life for one of its own.
+ * What nodes say to each other. Every request carries the incarnation of its sender and a number that is unique in that
+ * incarnation; the reply repeats both, so that a node never takes a reply to its former incarnation for one of its own.
  */
 
-/** One node's latest life that somebody has heard of. */
+/** One node's latest incarnation that somebody has heard of. */
 export interface KnownIncarnation {
   readonly node: string;
   readonly incarnation: number;
 }
 
 interface Request {
-  /** The life of the sender, counted from 1. */
+  /** The incarnation of the sender, counted from 1. */
   readonly incarnation: number;
   readonly request: number;
 }
 
 interface Reply {
-  /** The life of the replica that answers. */
+  /** The incarnation of the replica that answers. */
   readonly incarnation: number;
-  /** The request that it answers, and the life of the node that had asked. */
+  /** The request that it answers, and the incarnation of the node that had asked. */
   readonly request: number;
   readonly requester: number;
   /** Every node that the replica knows to have restarted, itself too; empty while there is none. */
@@ -40,7 +40,7 @@ export interface ReadRequest extends Request {
 
 export interface ReadReply extends Reply {
   readonly type: "read-reply";
-  /** Where nothing is held, a version as high as any that the replica has forgotten, or null. A writer is told the higher of the two. */
+  /** Where nothing is held, a version as high as any that the replica has forgotten, or null. A writer gets the higher of the two. */
   readonly version: Version | null;
   /** When the record was wanted. With `abd` also when the replica has no room for a larger one. */
   readonly record: CacheRecord | null;
@@ -65,7 +65,7 @@ export interface StoreReply extends Reply {
   readonly type: "store-reply";
   /** False: there is no room for a new key. True: the replica now holds this version or a newer one. */
   readonly isStored: boolean;
-  /** Stored, that is, a newer version is held: this one. Told where the policy wants to know. */
+  /** Stored, that is, a newer version is held: this one. Sent where the policy wants to know. */
   readonly newer?: Version;
   /** Not stored, since its version is a stamp too far ahead of the replica's clock. */
   readonly isAhead?: boolean;
@@ -113,7 +113,7 @@ export interface PullReply extends Reply {
   readonly forgotten?: number | undefined;
 }
 
-/** Tells of a configuration that was decided; whoever knows a newer one answers with that. */
+/** Reports a configuration that was decided; whoever knows a newer one answers with that. */
 export interface InformRequest extends Request {
   readonly type: "inform";
   readonly configuration: Configuration;
@@ -141,7 +141,7 @@ export interface TakeOverRequest extends Request {
 }
 
 /**
- * The configuration in which the replica is: it was told of this one or a newer one, or has taken over all, or must
+ * The configuration in which the replica is: it was notified of this one or a newer one, or has taken over all, or must
  * refuse a request of an older epoch.
  */
 export interface ConfigurationReply extends Reply {
@@ -149,16 +149,16 @@ export interface ConfigurationReply extends Reply {
   readonly configuration: Configuration;
 }
 
-/** Asks an owner to tell of whatever replaces a version of a key: the sender has a copy of it. */
+/** Asks a replica to report whatever replaces a version of a key: the sender has a copy of it. */
 export interface WatchRequest extends Request {
   readonly type: "watch";
   readonly key: string;
   readonly version: Version;
 }
 
-/** How an owner numbers what it tells one peer: in a channel, which has a number too. */
+/** How a replica numbers its notifications to one peer: in a channel, which has a number too. */
 interface Channelled {
-  /** Unique in the life of the owner. */
+  /** Unique in the incarnation of the replica. */
   readonly channel: number;
   /** How many invalidations it has sent in this channel. */
   readonly sequence: number;
@@ -166,13 +166,13 @@ interface Channelled {
 
 export interface WatchReply extends Reply, Channelled {
   readonly type: "watch-reply";
-  /** False: the owner holds a newer version, or has no room for another watch. */
+  /** False: the replica holds a newer version, or has no room for another watch. */
   readonly isWatched: boolean;
-  /** For how long the version may be served, in milliseconds from now; null when the owner does not hold it. */
+  /** For how long the version may be served, in milliseconds from now; null when the replica does not hold it. */
   readonly remainingMs: number | null;
 }
 
-/** Asks an owner how much it has sent. */
+/** Asks a replica how much it has sent. */
 export interface RenewRequest extends Request {
   readonly type: "renew";
 }
@@ -184,7 +184,7 @@ export interface RenewReply extends Reply, Channelled {
 /** A version that the receiver has a copy of was replaced. Nobody answers. */
 export interface InvalidateMessage extends Request, Channelled {
   readonly type: "invalidate";
-  /** The life of the receiver that watched. */
+  /** The incarnation of the receiver that watched. */
   readonly holder: number;
   readonly key: string;
 }
@@ -222,7 +222,7 @@ export interface FetchRequest extends Request {
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [name: string]: Json };
 
 /**
- * Tells an owner of records that nobody needs any more but to keep older ones of their keys out, and asks it to hold
+ * Tells a replica of records that nobody needs any more but to keep older ones of their keys out, and asks it to hold
  * these versions, or newer ones.
  */
 export interface SettleRequest extends Request {
@@ -237,7 +237,7 @@ export interface SettleReply extends Reply {
   readonly refused: readonly string[];
 }
 
-/** Every owner has held these versions or newer ones: whoever holds just these may drop them. Nobody answers. */
+/** Every replica has held these versions or newer ones: whoever holds just these may drop them. Nobody answers. */
 export interface ForgetMessage extends Request {
   readonly type: "forget";
   readonly held: readonly HeldVersion[];

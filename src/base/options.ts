@@ -18,7 +18,7 @@ export interface Limits {
   readonly journalEntriesMax: number;
   /** How much longer the journal on disk may be than twice its size after the last rewrite. */
   readonly logSlackBytes: number;
-  /** The most records that are kept for owners that did not confirm them. */
+  /** The most records that are kept for replicas that did not confirm them. */
   readonly hintsMax: number;
 }
 
@@ -35,8 +35,8 @@ export interface Timing {
   readonly retryMsMax: number;
   readonly expiryMs: number;
   /**
-   * How long deleted and expired records are kept at least. If keys have owners, they are kept until each
-   * owner has stored the deletion. An operation sends no requests after a quarter of this time.
+   * How long deleted and expired records are kept at least. If keys have replicas, they are kept until each
+   * replica has stored the deletion. An operation sends no requests after a quarter of this time.
    */
   readonly graceMs: number;
   readonly healthMs: number;

@@ -1,9 +1,9 @@
 /**
  * The touch of a loaded value, for releases that have no word for it: as a revision like any other. What it touches is in
  * its name, which puts it where it belongs for them too: behind that load, and before all others that are newer. (But for
- * loads of the same node in a later life, which they put before it.)
+ * loads of the same node in a later incarnation, which they put before it.)
  *
- *     loader's node, 0, its life, the touch's number, toucher's node, 0, length of the first
+ *     loader's node, 0, its incarnation, the touch's number, toucher's node, 0, length of the first
  */
 import type { Revision } from "./version.ts";
 
@@ -28,7 +28,13 @@ export function wholeRevision(plain: Revision): Revision {
   const incarnationNumber = numberIn(name.slice(incarnationAt, incarnationAt + DIGITS));
   const touch = numberIn(name.slice(incarnationAt + DIGITS, nodeAt));
   const endAt = name.length - DIGITS - 1;
-  if (name[incarnationAt - 1] !== END || name[endAt] !== END || endAt < nodeAt || incarnationNumber === null || touch === null)
+  if (
+    name[incarnationAt - 1] !== END ||
+    name[endAt] !== END ||
+    endAt < nodeAt ||
+    incarnationNumber === null ||
+    touch === null
+  )
     return plain;
   return {
     number,

@@ -9,7 +9,7 @@ export interface PolicyParameter {
   /** Words that stand for the values 0, 1 and so on, as in `raft(reads=lease)`. */
   readonly names?: readonly string[] | undefined;
   readonly min: number;
-  /** The largest value, and the usual one, for so many owners of a key. */
+  /** The largest value, and the usual one, for so many replicas of a key. */
   readonly maxFor: (replication: number) => number;
   readonly usualFor: (replication: number) => number;
 }

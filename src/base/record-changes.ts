@@ -4,7 +4,7 @@
  * Whoever proposes a change and hears from too few may find, when it asks again, that others have gone on meanwhile: from its
  * change, or from what was there before. To make the change again in the first case would be to make it twice. So a record
  * says which changes led to it, as far as that still matters: a node makes one change of a key at a time, so the last one
- * of each node tells of all of them. A record that nobody else has changed says so by its version alone.
+ * of each node reports all of them. A record that nobody else has changed says so by its version alone.
  *
  * A touch is a change that leaves the value of an earlier write. As its revision it names that write, so that a load which began
  * before it knows that nothing else was written.

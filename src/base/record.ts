@@ -15,7 +15,7 @@ export interface CacheRecord {
    * extends it.
    */
   readonly expireAtMs: number;
-  /** Which operation wrote it, as its coordinator numbers its own: the node and life of the version, or of its revision. */
+  /** Which operation wrote it, as its coordinator numbers its own: the node and incarnation of the version, or of its revision. */
   readonly operation: number;
   /**
    * The last change of each node that the record contains, the newest first; left out while it is the version's alone. For

@@ -27,7 +27,7 @@ export interface NodeInfo {
 
 /** All that a peer held of what both own was taken over. */
 export interface Pulled {
-  /** The life of the peer that gave it. */
+  /** The incarnation of the peer that gave it. */
   readonly incarnation: number;
   /** From whom that peer itself still missed something. */
   readonly missing: readonly string[];
@@ -64,7 +64,7 @@ export interface CacheState {
   readonly promisedUpTo: number;
   /** In the order in which the transport lists them. */
   readonly nodes: OrderedMap<string, NodeInfo>;
-  /** The latest known life of every node that is known to have restarted, this one too. */
+  /** The latest known incarnation of every node that is known to have restarted, this one too. */
   readonly incarnations: Map<string, number>;
   readonly catchUp: CatchUp;
   readonly membership: MembershipState;
@@ -98,14 +98,14 @@ export function recordsOf(state: Atom<CacheState>): RecordMap {
 /** What the initial state depends on, besides the names of the nodes. */
 export interface InitialStateOptions {
   readonly incarnation: number;
-  /** An earlier life of this node stored what others may count on. */
+  /** An earlier incarnation of this node stored what others may count on. */
   readonly mustCatchUp: boolean;
   readonly replication: number;
   /** The one that the cluster started with. */
   readonly configuration: Configuration;
 }
 
-/** What an earlier life left. */
+/** What an earlier incarnation left. */
 export interface Recovered {
   readonly records: Map<string, CacheRecord>;
   readonly forgotten: number;

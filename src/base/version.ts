@@ -2,7 +2,7 @@
  * The order of writes to one key.
  *
  * A version names one write and never another: `counter` alone could be issued twice (by two coordinators that
- * saw the same past, or by one coordinator before and after it lost its memory), so the node and the life of
+ * saw the same past, or by one coordinator before and after it lost its memory), so the node and the incarnation of
  * that node belong to it.
  */
 export interface Version {
@@ -10,7 +10,7 @@ export interface Version {
   readonly counter: number;
   /** The coordinator of the write. */
   readonly node: string;
-  /** Which life of the coordinator, counted from 1. */
+  /** Which incarnation of the coordinator, counted from 1. */
   readonly incarnation: number;
   /** Present when it was not written by a set or a delete but follows from the one that is named before. */
   readonly revision?: Revision | undefined;
@@ -23,7 +23,7 @@ export interface Version {
 export interface Revision {
   /** 1 or more, and more than that of any other revision of the same write that its maker knew of. */
   readonly number: number;
-  /** Who made it, in which life: it names one revision and never another. */
+  /** Who made it, in which incarnation: it names one revision and never another. */
   readonly node: string;
   readonly incarnation: number;
   /** Present when a loaded value was touched since: it is newer than that load, and older than every later load. */

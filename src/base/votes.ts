@@ -2,7 +2,7 @@
 import type { Configuration } from "./configuration.ts";
 import type { Version } from "./version.ts";
 
-/** Unique in the cluster: no node uses a number twice in one life. */
+/** Unique in the cluster: no node uses a number twice in one incarnation. */
 export type Ballot = Version;
 
 export interface Proposal {

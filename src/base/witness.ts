@@ -12,48 +12,48 @@ import type { ReplyMessage, RequestMessage } from "./messages.ts";
 type Records = CacheState["records"];
 
 export interface Witness {
-  /** Told what to ask a node, by each part that has something to say. */
+  /** Called by each part of a node with the functions that inspect it. */
   meet(insight: Insight): void;
-  /** Told of a record when enough owners have confirmed that they hold it, or a newer one. No later read may miss it. */
+  /** Notified of a record when enough replicas have confirmed that they hold it, or a newer one. No later read may miss it. */
   confirmed(record: CacheRecord): void;
-  /** Told when a node holds another record of a key, or none any more. */
+  /** Called when a node holds another record of a key, or none any more. */
   changed(before: CacheRecord | undefined, after: CacheRecord | undefined): void;
-  /** Told when a node looks at the record of a key for somebody. Where values are evicted, it goes later then. */
+  /** Called when a node looks at the record of a key for somebody. Where values are evicted, it goes later then. */
   used?(key: string): void;
   /**
-   * Told when a node begins to compare what it holds with a peer. Returns what to call when it is done, and has everything that the
+   * Called when a node begins to compare what it holds with a peer. Returns what to call when it is done, and has everything that the
    * peer held then. If the peer did not name everything, it may lack something.
    */
   compares(peer: string): (isNamed: boolean) => void;
   /**
-   * Told when a node begins to take over all that a peer holds and knows now. Returns what to call when it has done so.
+   * Called when a node begins to take over all that a peer holds and knows now. Returns what to call when it has done so.
    * @param goesOn whether it begins again, and is done later, if members change meanwhile; otherwise it is never done then
    */
   takesOver(peer: string, goesOn?: boolean): () => void;
-  /** Told when a node takes no heed of what a peer asks, since it has heard that nobody waits for an answer. */
+  /** Called when a node ignores a peer's request, since it has heard that nobody waits for an answer. */
   ignored(peer: string, request: RequestMessage): void;
-  /** Told of each request that arrives, before anything else. @param epoch that in which the peer has sent it */
+  /** Notified of each request that arrives, before anything else. @param epoch that in which the peer has sent it */
   heard?(peer: string, request: RequestMessage, epoch: number): void;
-  /** Told of each answer that the node sends. */
+  /** Notified of each answer that the node sends. */
   answers?(peer: string, reply: ReplyMessage): void;
-  /** Told when a read asks only some of the owners at first. */
+  /** Called when a read asks only some of the replicas at first. */
   spared(asked: readonly string[], others: readonly string[]): void;
-  /** Told when a node is asked for an answer for which nobody waits. */
+  /** Called when a node is asked for an answer for which nobody waits. */
   asksInVain?(peer: string, type: string): void;
 }
 
 /** Answers at any time, and changes nothing. */
 export interface Insight {
-  /** What it would say of a key as one of its owners. Null if it would say nothing. */
+  /** What it would say of a key as one of its replicas. Null if it would say nothing. */
   readonly voteOn?: (key: string) => Vote | null;
   /** What it holds of a key, whether it may vote or not. */
   readonly heldOf?: (key: string) => CacheRecord | undefined;
   /** All that it holds now. */
   readonly held?: () => Records;
   readonly standing?: () => Standing;
-  /** Whether it waits for an answer to a request of that life. */
+  /** Whether it waits for an answer to a request of that incarnation. */
   readonly awaits?: (request: Pick<RequestMessage, "incarnation" | "request">) => boolean;
-  /** Up to which request of which life of a peer it takes no heed. */
+  /** Up to which request of which incarnation of a peer it ignores requests. */
   readonly ignoredOf?: (peer: string) => Pick<RequestMessage, "incarnation" | "request"> | undefined;
   /** The members that it knows, and which keys it takes to be theirs. */
   readonly members?: () => {
@@ -64,13 +64,13 @@ export interface Insight {
   readonly memberVotes?: () => Votes;
   /** Whose votes it has heard of, if it would vote on the next members before it has caught up. Otherwise null. */
   readonly earlyVoteAfter?: () => readonly string[] | null;
-  /** How many of the lives that it knows it does not tell others, or does not go by. */
+  /** How many of the incarnations that it knows it does not report to others, or does not go by. */
   readonly untoldLives?: () => number;
   /** What it knows of another node. */
   readonly peerOf?: (node: string) => NodeInfo | undefined;
   /** Its near copy of a key, if it may serve that. */
   readonly nearCopyOf?: (key: string) => BackedCopy | undefined;
-  /** What it would tell a peer of a key that the peer has a near copy of. Null if it has not heard of near copies there. */
+  /** What it would report to a peer about a key that the peer has a near copy of. Null if it has not heard of near copies there. */
   readonly watchOf?: (peer: string, key: string) => ReportedWatch | null;
   /** The lock that it holds, and until when it relies on it, by its monotonic clock. Null if it has not got the lock. */
   readonly heldLockOf?: (key: string) => { readonly token: number; readonly heldUntilMs: number } | null;
@@ -78,7 +78,7 @@ export interface Insight {
 
 /** Where a node stands among the members. */
 export interface Standing {
-  /** The number of its present life. It begins another one when others have declared the last one over. */
+  /** The number of its present incarnation. It begins another one when others have declared the last one over. */
   readonly incarnation: number;
   readonly epoch: number;
   /** Whether members are changing. */
@@ -99,12 +99,12 @@ export interface BackedCopy {
 }
 
 export interface ReportedWatch {
-  /** The life of this node, and the number of the channel in it. */
+  /** The incarnation of this node, and the number of the channel in it. */
   readonly life: number;
   readonly channel: number;
-  /** How much it has told the peer. */
+  /** How many notifications it has sent the peer. */
   readonly sequence: number;
-  /** Whether it tells the peer when the key changes. */
+  /** Whether it notifies the peer when the key changes. */
   readonly isWatched: boolean;
 }
 
@@ -115,6 +115,6 @@ export interface Vote {
   readonly record: CacheRecord | null;
   /** If it holds no record: it has forgotten no version with a higher counter. */
   readonly forgotten: number;
-  /** The same for all its lives, as a writer hears it. */
+  /** The same for all its incarnations, as a writer hears it. */
   readonly forgottenEver?: number;
 }

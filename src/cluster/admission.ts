@@ -24,7 +24,7 @@ export function admit(
     const isDead = link.madeAt < begun;
     decide(isDead || caller.name < self.name ? null : { code: "linked", why: "has a link to this node" });
   } else {
-    // Another life, though the link to the one before is open: its machine may have crashed. Or there are two of them.
+    // Another incarnation, though the link to the one before is open: its machine may have crashed. Or there are two of them.
     const where = nameOfEndpoint(known.endpoint);
     link.probe((isAlive) => {
       const why = `knows another node of the name "${caller.name}", at ${where}: give each a name of its own`;

@@ -1,7 +1,7 @@
 import { createHmac, timingSafeEqual } from "node:crypto";
 
 /**
- * Shows that its maker knows the secret, to whoever knows it too, and does not tell it: HMAC-SHA-256 (RFC 2104) of the role and of
+ * Shows that its maker knows the secret, to whoever knows it too, and does not reveal it: HMAC-SHA-256 (RFC 2104) of the role and of
  * everything that both sides have said. Each side has put a number into that which was never used before, so a proof that was
  * overheard is worth nothing, neither again nor in the other direction.
  */

@@ -4,7 +4,7 @@
  * A node that belongs to none looks for others. It takes part in founding only while it knows of nobody who might belong to one:
  * each address that it was given, or has heard of, leads to a node that is looking too, or to nobody at all. The first by name of
  * those who see each other offers to begin with all of them. Each who sees the same accepts, and accepts nothing else until the
- * offer is taken back, or whoever made it is gone. When all have accepted, it begins, and tells the others.
+ * offer is taken back, or whoever made it is gone. When all have accepted, it begins, and notifies the others.
  */
 import type { Acceptance, NodeIncarnation, Notice, Offer } from "./notice.ts";
 
@@ -19,12 +19,12 @@ export interface Surroundings {
   readonly linked: ReadonlyMap<string, { readonly life: number; readonly notice: Notice | null }>;
   /** Whom it may not begin without, and why: addresses at which somebody may be, nodes that are not known to be gone. */
   readonly open: readonly string[];
-  /** Whether that life of a node is over. */
+  /** Whether that incarnation of a node is over. */
   readonly isOver: (incarnation: NodeIncarnation) => boolean;
 }
 
 export interface Founding {
-  /** What to tell others. */
+  /** What to announce to others. */
   readonly offer: Offer | null;
   readonly accepted: Acceptance | null;
   /**

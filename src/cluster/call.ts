@@ -32,7 +32,7 @@ export interface CallHost {
   readonly clock: Clock;
   readonly random: () => number;
   readonly isLinked: (node: string) => boolean;
-  /** Finds out who is there. @param end may be told more than once; the last word counts */
+  /** Finds out who is there. @param end may be called more than once; the last word counts */
   readonly talk: (connection: Connection, endpoint: Endpoint, end: (outcome: CallOutcome) => void) => void;
   /** Nobody listens at an address at which the node was met before. */
   readonly onGone: (node: string, endpoint: Endpoint) => void;

@@ -129,7 +129,7 @@ export function createCalls(options: CallsOptions): Calls {
         if (known.owner === node && known.given === null && address !== met) drop(address, known);
       const there = calls.get(met);
       if (there !== undefined && there.owner !== null && there.owner !== node) {
-        // The address has changed hands. It would not be called as long as its former owner is linked elsewhere.
+        // The address has changed hands. It would not be called as long as its former replica is linked elsewhere.
         there.owner = null;
         void there.begin();
       }

@@ -52,7 +52,7 @@ export interface ClusterOptions extends Omit<CacheSetup, "members" | (typeof DEC
   readonly folder?: string | undefined;
   /** After so long without a sign of a member it is removed, if there are more members than copies; 5 minutes by default. */
   readonly removeAfterMs?: number | undefined;
-  /** Told of what keeps this node apart from others. By default that becomes a warning of the process. */
+  /** Notified of what keeps this node apart from others. By default that becomes a warning of the process. */
   readonly onProblem?: ((problem: Problem) => void) | undefined;
   /** Ends the start: the node leaves again what it has joined, and `joinCluster` rejects with the reason. Later it does nothing. */
   readonly signal?: AbortSignal | undefined;
@@ -84,7 +84,7 @@ const REMOVE_AFTER_MS = 300_000;
 const COUNT_MAX = 1000;
 const TIME_MS_MAX = 2_147_483_647;
 
-/** Wall clocks that are further apart than what the cache was told to expect, and this, are reported. */
+/** Wall clocks that are further apart than what the cache was configured to expect, and this, are reported. */
 const CLOCKS_APART_MS = 1000;
 
 /**

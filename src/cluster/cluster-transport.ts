@@ -4,7 +4,7 @@ import type { Transport } from "../wire/transport/transport.ts";
 export interface ClusterTransport extends Transport {
   /** A frame has arrived. */
   readonly receive: (from: string, frame: Uint8Array) => void;
-  /** Whether the peer's life is over. Then the node is told, and again whenever it sends something to the peer. */
+  /** Whether the peer's incarnation is over. Then the node is notified, and again whenever it sends something to the peer. */
   readonly noteGone: (peer: string, isGone: boolean) => void;
   /** These are the other nodes from now on. */
   readonly know: (peers: readonly string[]) => void;

@@ -34,7 +34,7 @@ export interface SeekingOptions {
 export interface Discovery {
   readonly configuration: Configuration;
   readonly founders: readonly NodeIncarnation[];
-  /** Whether it is this node that begins it, and tells the other founders. */
+  /** Whether it is this node that begins it, and notifies the other founders. */
   readonly isFirst: boolean;
 }
 
@@ -111,7 +111,11 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
       const difference = notice === null ? null : differenceOf(terms, notice.terms, options.usualParameters);
       if (difference !== null) open.push(`"${name}" ${difference}`);
     }
-    return { linked, open, isOver: (incarnation) => givenUp.has(incarnation.name) || neighbours.isOver(incarnation) };
+    return {
+      linked,
+      open,
+      isOver: (incarnation) => givenUp.has(incarnation.name) || neighbours.isOver(incarnation),
+    };
   }
 
   function reportWaiting(nowMs: number, { linked, open }: Surroundings): void {

@@ -5,7 +5,7 @@ import { FrameBatch, FrameParser } from "./frames.ts";
 export class FrameStream {
   /** Takes what arrives; may be replaced, also while it is called. */
   onFrame: (kind: number, body: Uint8Array) => void = () => {};
-  /** Told once, unless this side has closed it. Null: ended in order. */
+  /** Called once, unless this side has closed it. Null: ended in order. */
   onClose: (problem: SocketError | null) => void = () => {};
   isClosed = false;
   readonly connection: Connection;

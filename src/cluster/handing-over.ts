@@ -38,7 +38,7 @@ interface Leaver {
   readonly giveUp: () => void;
 }
 
-/** @param onTaken there is something to tell others */
+/** @param onTaken there is something to announce to others */
 export function createHandingOver(
   self: NodeIncarnation,
   node: CacheNode,

@@ -9,7 +9,7 @@ export interface Peer {
   readonly life: number;
   readonly endpoint: Endpoint;
   readonly isLinked: boolean;
-  /** That life is over, and no other was met. */
+  /** That incarnation is over, and no other was met. */
   readonly isGone: boolean;
   /** By the monotonic clock, when there was a link last; now while there is one. */
   readonly seenMs: number;

@@ -31,7 +31,7 @@ export class LongFrames {
     this.stream = stream;
   }
 
-  /** To be told of each frame. */
+  /** To be notified of each frame. */
   noteFrame(kind: number, body: Uint8Array): void {
     this.announcedBytes = kind === FRAME.announcement && body.length === 4 ? lengthAt(body, 0) : 0;
     this.countedBytes = 0;

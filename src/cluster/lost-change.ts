@@ -1,5 +1,5 @@
 /**
- * Notices a change of members that can never be completed. The new owners of a key take over what a majority of the old ones
+ * Notices a change of members that can never be completed. The new replicas of a key take over what a majority of the old ones
  * confirmed; when more of these have lost their memory since the change began than a key can spare, nobody can say any more what that
  * was, and no key is served. Only a new beginning helps: whoever runs, or has a journal, tells the others of the change.
  */
@@ -12,7 +12,7 @@ const PATIENCE_MS = 15_000;
 /** Call what it returns every now and then. */
 export function createLostChange(options: MemberChangesOptions): () => void {
   const { clock, self, terms, cache, neighbours, onProblem } = options;
-  // So many empty owners of a key can catch up with its other owners.
+  // So many empty replicas of a key can catch up with its other replicas.
   const spare = terms.replication - neededOf(terms.replication);
   let sinceMs: number | null = null;
 

@@ -13,7 +13,7 @@ export function machineName(): string {
   return hostname();
 }
 
-/** Tells whoever looks at the output of the program. */
+/** Writes to the output of the program. */
 export function warn(message: string): void {
   process.emitWarning(message, { type: "ClusterWarning" });
 }

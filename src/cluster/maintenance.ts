@@ -19,7 +19,7 @@ import { otherOptions, strangersAmong } from "./compatibility.ts";
 
 /** How often somebody who waits looks whether it is time. */
 export const LOOK_MS = ms(10);
-/** A notice tells of so many ended lives of nodes that are no members, the latest first. */
+/** A notice reports so many ended incarnations of nodes that are no members, the latest first. */
 const ENDED_MAX = 16;
 
 export interface MaintenanceOptions extends MemberChangesOptions {
@@ -42,7 +42,7 @@ export interface Maintenance {
   step(): void;
   /**
    * Why this node may not be asked yet; null when it may.
-   * @throws ProblemError when most members have other options, StoppedError when the node has ended its own life
+   * @throws ProblemError when most members have other options, StoppedError when the node has ended its own incarnation
    */
   whyNotReady(): string | null;
   /**

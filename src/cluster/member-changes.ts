@@ -38,7 +38,7 @@ export function createMemberChanges(options: MemberChangesOptions): MemberChange
   let notBeforeMs = 0;
 
   /**
-   * Whether a change can be completed: it needs most owners of each key, with their memories. One that was begun without them
+   * Whether a change can be completed: it needs most replicas of each key, with their memories. One that was begun without them
    * would hold up the cluster. So would a newcomer that does not know yet whether it has been a member before: as one, it would
    * need all others to find out, and one of them may be gone for good.
    */

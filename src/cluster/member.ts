@@ -105,7 +105,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
   });
 
   function report(problem: Problem): void {
-    // Whoever turns this node away is named when it gives up, or tells for whom it waits.
+    // A peer that rejects this node is named when the node gives up, or reports whom it waits for.
     if (running !== null || problem.code === "waiting" || problem.code === "clock-off") notify(problem);
   }
 
@@ -175,7 +175,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
       members: configuration,
       replication: terms.replication,
     };
-    // A disk without a journal, in a cluster that was there before this life: perhaps another one has been lost.
+    // A disk without a journal, in a cluster that was there before this incarnation: perhaps another one has been lost.
     const start = founders.some((founder) => founder.name === name && founder.life === self.life)
       ? "new"
       : "rejoin";
@@ -204,7 +204,8 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
       removeAfterMs: options.removeAfterMs,
       graceMs: opened.resolved.timing.graceMs,
       isBestEffort:
-        opened.node.guarantees.handover?.(terms.replication, opened.resolved.parameters).isBestEffort === true,
+        opened.node.guarantees.handover?.(terms.replication, opened.resolved.parameters).isBestEffort ===
+        true,
       onProblem: report,
     });
     return { cache, node: opened.node, maintenance };
@@ -222,7 +223,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
         : { configuration: known, founders: [], isFirst: false },
     ));
     steps.take(() => maintenance.step(), STEP_MS.running);
-    // A node that has ended its life must not look as if it were there.
+    // A node that has ended its incarnation must not look as if it were there.
     node.subscriptions.subscribe((event) => {
       if (event.type === "cache.node.failed") void end();
     });

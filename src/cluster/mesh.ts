@@ -40,7 +40,7 @@ export interface MeshListener {
   /** A link is there, for the first time or again: notices that were sent before may be lost. */
   readonly onLinked: (node: string) => void;
   readonly onUnlinked: (node: string) => void;
-  /** The life in which the node was met is over for sure. */
+  /** The incarnation in which the node was met is over for sure. */
   readonly onGone: (node: string) => void;
   readonly onProblem: (problem: Problem) => void;
   /** What came of calls has changed. */
@@ -58,7 +58,7 @@ export interface Mesh {
   calls(): readonly Called[];
   /** A node may be reached there. */
   learn(endpoint: Endpoint): void;
-  /** Another node is sure that this life is over. */
+  /** Another node is sure that this incarnation is over. */
   readonly noteEnded: (incarnation: NodeIncarnation) => void;
   /** The node has no part in the cluster any more. */
   forget(node: string): void;
@@ -123,7 +123,7 @@ export function createMesh(options: MeshOptions, listener: MeshListener): Mesh {
     const former = known.link;
     known.link = null;
     former?.close();
-    // Told while there is no link to it: its former life is over.
+    // Learnt while there is no link to it: its former incarnation is over.
     if (peer.life !== known.life) noteGone(peer.name);
     known.life = peer.life;
     known.endpoint = endpoint;

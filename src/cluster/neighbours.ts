@@ -6,7 +6,7 @@ import type { Endpoint } from "./sockets.ts";
 
 export interface Neighbour {
   readonly life: number;
-  /** The last one of this life; null until it has said anything. */
+  /** The last one of this incarnation; null until it has said anything. */
   readonly notice: Notice | null;
 }
 
@@ -16,11 +16,11 @@ export interface Neighbours {
   linked(): ReadonlyMap<string, Neighbour>;
   /** What this node says of itself, to everybody, now and whenever somebody new comes. */
   say(notice: Omit<Notice, "order" | "addresses">): void;
-  /** The last that was heard of a node in the life in which it was met last, linked or not. */
+  /** The last that was heard of a node in the incarnation in which it was met last, linked or not. */
   lastOf(node: string): Notice | null;
   /** Calls again where linked nodes have met others: an address that is only heard of is given up after a while. */
   callHeardOf(): void;
-  /** Whether it is certain that the life has ended. */
+  /** Whether it is certain that the incarnation has ended. */
   readonly isOver: (incarnation: NodeIncarnation) => boolean;
   /** The node has no part in the cluster any more. */
   forget(node: string): void;
@@ -105,7 +105,7 @@ export function createNeighbours(options: MeshOptions, listener: NeighboursListe
   };
 }
 
-/** Null for an address that is of no use here: `[fe80::1%eth0]:7400` names an interface of whoever tells of it. */
+/** Null for an address that is of no use here: `[fe80::1%eth0]:7400` names an interface of whoever reports it. */
 function endpointOf(address: string): Endpoint | null {
   try {
     return readEndpoint("address", address, {});

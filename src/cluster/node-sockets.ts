@@ -283,7 +283,7 @@ function uncork(sockets: Socket[]): void {
   for (const socket of sockets.splice(0)) socket.uncork();
 }
 
-/** An address of version 4 that a listener for both versions tells as one of version 6. */
+/** An address of version 4 that a listener for both versions reports as one of version 6. */
 function plainAddress(address: string): string {
   return address.replace(/^::ffff:(?=\d+\.)/, "");
 }

@@ -2,7 +2,7 @@
 import type { Configuration } from "../base/configuration.ts";
 import type { Said } from "./control-messages.ts";
 
-/** One start of one node. */
+/** One start of one node. The wire format calls the number of an incarnation `life`. */
 export interface NodeIncarnation {
   readonly name: string;
   readonly life: number;
@@ -29,7 +29,7 @@ export interface Terms {
 }
 
 export interface Notice {
-  /** Higher than in every notice before of the same life. */
+  /** Higher than in every notice before of the same incarnation. */
   readonly order: number;
   /** `seeking` belongs to no cluster yet, `leaving` votes on nothing any more. */
   readonly stage: "seeking" | "running" | "leaving";
@@ -46,9 +46,9 @@ export interface Notice {
   readonly terms: Terms;
   /** Where other nodes were met that are there. */
   readonly addresses: readonly string[];
-  /** Members whose last life is over, and who are not back. */
+  /** Members whose last incarnation is over, and who are not back. */
   readonly gone: readonly string[];
-  /** Lives of others than members that have ended lately. Earlier releases do not tell. */
+  /** Incarnations of others than members that have ended lately. Earlier releases do not send them. */
   readonly ended?: readonly NodeIncarnation[];
   /** Whoever leaves, and everything that it held is here too. */
   readonly taken: readonly NodeIncarnation[];

@@ -1,4 +1,4 @@
-/** How nodes tell each other of their policy: `quorum(read=1,write=3)`, with the parameters that were given, as numbers. */
+/** How nodes announce their policy: `quorum(read=1,write=3)`, with the parameters that were given, as numbers. */
 import type { PolicyOptions, PolicyParameter, PolicyParameters } from "../base/policy-parameters.ts";
 
 export function nameOfPolicy(

@@ -18,7 +18,7 @@ export class ProblemError extends Error {
   }
 }
 
-/** After so long a problem is told again. */
+/** After so long a problem is reported again. */
 const REPEAT_MS = 60_000;
 const REMEMBERED_MAX = 100;
 

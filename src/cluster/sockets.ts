@@ -55,7 +55,7 @@ export interface ConnectionHandlers {
   onDrain?(): void;
   /** The peer will send nothing more. Without it the connection is ended in return. */
   onEnd?(): void;
-  /** Told once, when nothing comes or goes any more; the last that is told. Null: it was ended in order. */
+  /** Called once, when nothing comes or goes any more; the last callback. Null: it was ended in order. */
   onClose(problem: SocketError | null): void;
 }
 

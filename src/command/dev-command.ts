@@ -23,7 +23,7 @@ async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** What a node of its own is told, such as the folder of its journal, is not for all three. */
+/** A setting of a single node, such as the folder of its journal, is not for all three. */
 function environmentOf({ password }: Settings, { env }: NodeJS.Process): NodeJS.ProcessEnv {
   const others = Object.entries(env).filter(([name]) => !name.startsWith("PHYXIUS_"));
   return {

@@ -1,4 +1,4 @@
-/** Tells over HTTP whether the process lives, whether it may be asked, and its figures. */
+/** Serves liveness, readiness and metrics over HTTP. */
 import { createServer, type Server } from "node:http";
 import type { Registry } from "prom-client";
 import { errorCode } from "../storage/wal/error-code.ts";

@@ -39,7 +39,7 @@ function warnOfStrayCharacters(settings: Settings, log: Log): void {
   }
 }
 
-/** Resolves when the node has ended its own life, with the reason. */
+/** Resolves when the node has ended its own incarnation, with the reason. */
 function failureOf(cache: Cache): Promise<{ readonly reason: string }> {
   return new Promise((resolve) => {
     cache.subscribe((event) => {
@@ -178,7 +178,7 @@ export async function runNode(
   });
   health.metrics = createMetrics(cache, server);
   health.problem = () => {
-    // The change for which it was told is complete.
+    // The change for which it was given is complete.
     if (cache.members().previous === null) problems.delete("lost-memory");
     return journalProblem() ?? problems.get("lost-memory") ?? cutOffProblem(cache);
   };

@@ -1,5 +1,5 @@
 /**
- * What a server may be told: on the command line, by an environment variable (`--max-memory` is `PHYXIUS_MAX_MEMORY`), or in a YAML file
+ * The settings of a server: on the command line, by an environment variable (`--max-memory` is `PHYXIUS_MAX_MEMORY`), or in a YAML file
  * (`max-memory: 512mb`). What stands first here wins.
  */
 import { messageOf } from "../base/errors.ts";

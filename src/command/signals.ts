@@ -1,6 +1,6 @@
 /**
- * What is told within this time is the same order. After Ctrl+C a program that npm has started hears it from the terminal and from npm,
- * and systemd tells all processes of a unit, of which npm is one.
+ * Signals within this time count as one. After Ctrl+C a program that npm has started hears it from the terminal and from npm,
+ * and systemd signals all processes of a unit, of which npm is one.
  */
 const SAME_MS = 1000;
 

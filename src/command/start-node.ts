@@ -61,7 +61,7 @@ export interface RunningNode {
 
 /**
  * Resolves when the node may be asked.
- * @param onProblem told of what keeps the nodes of a cluster apart, also before that
+ * @param onProblem notified of what keeps the nodes of a cluster apart, also before that
  * @param further options that are no settings: the signal that ends the start of a node among others, and more for simulations
  */
 export async function startNode(

@@ -9,7 +9,7 @@ import type { Knowledge } from "./knowledge.ts";
 import { recordsOf } from "../base/state.ts";
 
 /**
- * The log is kept for this node, and hears of what changes in what it knows of lives.
+ * The log is kept for this node, and hears of what changes in what it knows of incarnations.
  * @returns a way to end the latter
  */
 export function attachLog(
@@ -24,7 +24,7 @@ export function attachLog(
   log.follow({
     life: () => ({
       node: self,
-      // It may have taken another number since it started, and its next life must begin above that.
+      // It may have taken another number since it started, and its next incarnation must begin above that.
       incarnation: rpc.incarnation,
       isWhole: catchUp.isDone(),
       known: incarnations.restarted,

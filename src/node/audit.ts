@@ -14,7 +14,7 @@ export function createAuditJournal(
   return createJournal({ clock, maxEntries: journalEntriesMax, overflow: "bounded:drop_oldest" });
 }
 
-/** Writes to the audit log, and tells whoever listens. Never throws. */
+/** Writes to the audit log, and notifies the subscribers. Never throws. */
 export function createEmit(
   state: Atom<CacheState>,
   journal: Journal<CacheEvent>,

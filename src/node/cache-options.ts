@@ -36,7 +36,7 @@ export interface CacheOptions {
    * one of its nodes returns it. Then set `replication` too.
    */
   readonly members?: readonly (string | Member)[] | Configuration | undefined;
-  /** The number of owners of each key, N. Default: 3, or all first members if there are fewer. */
+  /** The number of replicas of each key, N. Default: 3, or all first members if there are fewer. */
   readonly replication?: number | undefined;
   /**
    * The number of this run of the node. It must be higher than at any earlier start, because nodes
@@ -83,7 +83,7 @@ export interface CacheOptions {
   readonly clockDriftPpm?: number | undefined;
   /**
    * What a full node does: `refuse` new keys (the default), or evict the least recently used value (`lru`), after
-   * those that have expired. An evicted value may be missing on some owners earlier than on others, but a read
+   * those that have expired. An evicted value may be missing on some replicas earlier than on others, but a read
    * never returns an older one. All nodes need the same value.
    */
   readonly eviction?: Eviction | undefined;

@@ -117,7 +117,7 @@ export interface Cache extends KeyedOperations {
    * then be stopped. Call it on any node, for one change at a time. The audit logs report each step
    * (`cache.membership.changed`).
    *
-   * A change needs a majority of the members, and majorities of each key's old and new owners. Removed nodes
+   * A change needs a majority of the members, and majorities of each key's old and new replicas. Removed nodes
    * do not count. Once begun, a change is completed even if this node fails.
    *
    * @param options.deadlineMs how long to wait; one minute by default

@@ -120,7 +120,7 @@ export class Flusher {
     if (this.doubted().length > 0) await this.ask(peers, false);
     if (this.doubted().length > 0) return false;
     await this.ask([self, ...peers], true);
-    // The answers may have told of a restart.
+    // The answers may have reported a restart.
     return this.doubted().length === 0;
   }
 

@@ -37,7 +37,7 @@ export interface Knowledge {
   readonly handover: HandoverWatch;
 }
 
-/** @param onChange told of each key of which the node holds another record from now on, or none, before anybody else hears of it */
+/** @param onChange notified of each key of which the node holds another record from now on, or none, before anybody else hears of it */
 export function createKnowledge(
   parts: NodeParts,
   state: Atom<CacheState>,

@@ -15,7 +15,7 @@ export function createMayAnswer(
     if (!catchUp.mayVote(key)) return false;
     // A store may be on its way to the disk.
     if (kind !== "get") return true;
-    // A read waits for the other owners. Where there are none, it waits for a vote that goes to the disk.
+    // A read waits for the other replicas. Where there are none, it waits for a vote that goes to the disk.
     const others = membership.ownersOf(key).filter((replica) => replica !== self);
     return others.length === 0 || others.some(isThere);
   };

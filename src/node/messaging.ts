@@ -41,7 +41,7 @@ export interface Messaging {
   /** Null for a node that keeps everything in memory. */
   readonly writeAhead: WriteAhead | null;
   readonly answerLocally: QuorumCallHost["answerLocally"];
-  /** Every message tells its receiver of this node's clock, and what it speaks; nobody waits for the answer. */
+  /** Every message carries this node's clock, and what it speaks; nobody waits for the answer. */
   readonly ping: (peer: string) => void;
 }
 
@@ -87,7 +87,13 @@ export function createMessaging(messaging: MessagingOptions): Messaging {
   });
   const link =
     resolved.ttlMode === "relative"
-      ? parts.createRelativeLink({ transport, codec, clock, incarnation: () => rpc.incarnation, clockDriftPpm })
+      ? parts.createRelativeLink({
+          transport,
+          codec,
+          clock,
+          incarnation: () => rpc.incarnation,
+          clockDriftPpm,
+        })
       : { transport, codec };
   const rpc: Rpc = parts.createRpc({
     transport: link.transport,

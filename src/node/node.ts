@@ -48,7 +48,7 @@ import { FOREVER_MS } from "../storage/ttl/forever.ts";
 import { Flusher } from "./flush.ts";
 import { isFlushable } from "../base/key-names.ts";
 
-/** What an earlier life left on disk, and the log in which this one goes on. */
+/** What an earlier incarnation left on disk, and the log in which this one goes on. */
 export interface RecoveredNode extends Recovered {
   /** As the log says it, which must go on saying so. */
   readonly promised: number | undefined;

@@ -60,7 +60,7 @@ export async function openCacheOf(parts: NodeParts, options: CacheOptions): Prom
   return cacheOf(parts, node, resolved);
 }
 
-/** What the disk holds of earlier lives. */
+/** What the disk holds of earlier incarnations. */
 export async function readJournal(
   disk: Disk,
   replication: number,
@@ -123,7 +123,7 @@ export async function openNode(
   const replicasOf = createReplicaSets(membership.configuration, resolved.replication);
   const isOurs = (key: string): boolean => !policy.hasFixedOwners || replicasOf(key).includes(transport.self);
   // In a change of members the node has dropped what it need not keep, and the log may have kept it. What is past its
-  // grace is not left out: only together may owners forget it.
+  // grace is not left out: only together may replicas forget it.
   const { members } = membership.configuration;
   const ownsAll = members.length <= resolved.replication && members.some(({ id }) => id === transport.self);
   const records = ownsAll ? found.records : await found.records.only(isOurs, clock.giveWay);
@@ -173,7 +173,7 @@ export async function openNode(
 }
 
 /**
- * The number of the life that begins, and whether it must catch up. A journal that is whole speaks for itself;
+ * The number of the incarnation that begins, and whether it must catch up. A journal that is whole speaks for itself;
  * where there is none, `start` says whether there should be.
  */
 function nextIncarnation(
@@ -189,7 +189,7 @@ function nextIncarnation(
   if (status === "none" && start === "rejoin") return { incarnation, start };
   if (status === "none") return { incarnation: incarnation ?? 1, start: "new" };
   const isWhole = status === "whole" && life?.isWhole === true;
-  // Lives are counted from 1, so the time is above every life before, if the journal lost their number.
+  // Incarnations are counted from 1, so the time is above every incarnation before, if the journal lost their number.
   const next = life === null ? Math.trunc(wallMs) : last + 1;
   return { incarnation: incarnation ?? next, start: isWhole ? "new" : "rejoin" };
 }

@@ -33,8 +33,8 @@ export interface OwnIncarnationOptions {
 }
 
 /**
- * What becomes of this node's own life: how it gets its votes, and that it goes on in another one when others know of a
- * later life than this. Then its number was too low, by a clock that was set back, or it was declared over while it was cut
+ * What becomes of this node's own incarnation: how it gets its votes, and that it goes on in another one when others know of a
+ * later incarnation than this. Then its number was too low, by a clock that was set back, or it was declared over while it was cut
  * off. Nobody listens to what it was, so it starts from nothing; with a journal it keeps what it holds, and catches up.
  */
 export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
@@ -50,7 +50,7 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
     );
     store.applyAll(
       left.map(({ key, version: { counter }, expireAtMs: endMs }) => {
-        // Deleting a generation begins the next one. The owners must keep it, or they lose all values that clients write in it.
+        // Deleting a generation begins the next one. The replicas must keep it, or they lose all values that clients write in it.
         const expireAtMs = isGenerationKey(key) ? endMs : nowMs;
         const version = { counter: counter + 1, node: self, incarnation: rpc.incarnation };
         return { key, version, value: null, expireAtMs, operation: 0 };

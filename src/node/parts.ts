@@ -54,7 +54,7 @@ export interface NodeParts {
   readonly createSharedRecords: typeof createSharedRecords;
   readonly createPulls: typeof createPulls;
   readonly createNearCopies: typeof createNearCopies;
-  /** What near copies know of one owner. */
+  /** What near copies know of one replica. */
   readonly createReplicaChannel: (onLost: () => void) => ReplicaChannel;
   readonly createHedging: typeof createHedging;
   readonly createOperations: typeof createOperations;

@@ -8,7 +8,10 @@ import {
   memberOf,
   nodesOf,
 } from "../base/configuration.ts";
-import { createNextIncarnation, type NextIncarnation } from "../replication/membership/incarnation-numbers.ts";
+import {
+  createNextIncarnation,
+  type NextIncarnation,
+} from "../replication/membership/incarnation-numbers.ts";
 import { DEFAULT_REPLICATION } from "../replication/membership/placement.ts";
 import { describe, requireOptions } from "../base/names.ts";
 import { DEFAULT_HEALTH, type HealthThresholds } from "../base/observe/node-health.ts";

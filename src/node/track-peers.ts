@@ -15,7 +15,7 @@ export function trackPeers(
 ): void {
   transport.onPeers?.((peers) => {
     const present = new Set([transport.self, ...peers]);
-    // A journal may tell of others that have left since.
+    // A journal may report others that have left since.
     const remembered = new Set([...known, ...state.deref().incarnations.keys()]);
     const gone = [...remembered].filter((node) => !present.has(node));
     const come = peers.filter((node) => !known.has(node));

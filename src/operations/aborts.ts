@@ -1,4 +1,4 @@
-/** Tells those who wait that their signal was raised, with one listener for each signal, however many wait. */
+/** Notifies waiting calls that their signal was raised, with one listener for each signal, however many wait. */
 import { AbortedError } from "../base/errors.ts";
 
 /** Somebody who waits under a signal. */

@@ -17,7 +17,7 @@ export class CallTime<Deadline extends number | undefined> {
   private readonly deadlineMs: Deadline;
   private readonly startMs: number;
   private readonly silent = new Set<string>();
-  /** How many of a key's owners have to answer, as the last error said. */
+  /** How many of a key's replicas have to answer, as the last error said. */
   private needed = 0;
 
   constructor(parts: CallTimeParts, deadlineMs: Deadline) {

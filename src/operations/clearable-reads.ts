@@ -21,7 +21,7 @@ export function createClearableReads(
 ): ClearableReads {
   const { deadlineMs: usualMs } = resolved.timing;
 
-  /** After a clearing, reads that tell a version pass their refusal on too late for `inPresent`. */
+  /** After a clearing, reads that return a version pass their refusal on too late for `inPresent`. */
   function requireRead(key: string, options: OperationOptions | undefined): void {
     const { deadlineMs = usualMs } = options ?? {};
     check(key, options, deadlineMs);

@@ -3,7 +3,7 @@
  * `generations.ts`), so what belongs to an earlier one is not found any more, and expires.
  *
  * A read may begin again (see `clearable-reads.ts`). A write asks first: others may see what it does in an earlier generation, and
- * then it would have happened twice. Why that is linearizable where the policy is: whoever was told of the earlier generation had
+ * then it would have happened twice. Why that is linearizable where the policy is: whoever was notified of the earlier generation had
  * begun before the new one was there, so all operations in the earlier one may be taken to have happened before the clearing, in the
  * order that they had.
  */

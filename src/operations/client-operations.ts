@@ -130,8 +130,12 @@ export function createClientOperations(
     throw error;
   }
 
-  /** What is told of a record that was found: it may have been loaded to say that there is no value, or be stale. */
-  function reportHit<T>(operation: PendingOperation, found: Found, acceptStale: boolean): Lookup<T> | Stale<T> {
+  /** What is notified of a record that was found: it may have been loaded to say that there is no value, or be stale. */
+  function reportHit<T>(
+    operation: PendingOperation,
+    found: Found,
+    acceptStale: boolean,
+  ): Lookup<T> | Stale<T> {
     const { id, key } = operation;
     const { source, version, heldAs = operation.seen, expireAtMs } = found;
     const { json, staleMs, tags } = decodeStored(found.value);

@@ -29,7 +29,7 @@ export function freeEndedGenerations(
     const { namespace, generation = "" } = namedKeyOf(prefix) ?? {};
     if (namespace === undefined) return;
     const group = generationKeyOf(namespace);
-    // An owner would have heard of a clearing.
+    // A replica would have heard of a clearing.
     if (membership.mayHold(group) && !state.deref().records.has(group)) return;
     try {
       const present = await generations.now(group, deadlineMs, false);

@@ -1,15 +1,15 @@
 /**
- * Tells a program of keys that change anywhere in the cluster, so that it can keep values outside of the cache.
+ * Notifies a program of keys that change anywhere in the cluster, so that it can keep values outside of the cache.
  *
- * Each node tells which keys have changed among those that it holds (`change-log.ts`). The rule is: of every change a follower hears
+ * Each node reports which keys have changed among those that it holds (`change-log.ts`). The rule is: of every change a follower hears
  * soon, or else that everything may have changed. That it hears
  * - when a node has been silent for `SILENCE_MS`, and again every `EVERYTHING_MS` for as long as that lasts; but once only when the
  *   node is known to be down, since then it answers no reads either;
- * - when a node does not know any more what it has told, since it is another life or has told too much since;
- * - when the owners of keys change.
+ * - when a node does not know any more what it has reported, since it is another incarnation or has reported too much since;
+ * - when the replicas of keys change.
  *
  * So whoever gives up what has changed, and everything when everything may have, keeps no value for ever that was replaced: who
- * answered the read that it came from will hold what replaces it, and tell of that, or will be silent.
+ * answered the read that it came from will hold what replaces it, and report that, or will be silent.
  */
 import { type Clock, inBackground } from "@phyxius/clock";
 import { StoppedError } from "../base/errors.ts";
@@ -24,12 +24,12 @@ import { pause } from "../base/timers.ts";
 import type { Json } from "../base/messages.ts";
 import type { ChangeLog, RecordChange } from "../replication/near/change-log.ts";
 
-/** A key at one of the nodes that hold it. Each of them tells of the same change. */
+/** A key at one of the nodes that hold it. Each of them reports the same change. */
 export interface KeyChange {
   readonly key: string;
   /** Undefined for a key that is in none. */
   readonly namespace: string | undefined;
-  /** As reads name it. A write that had to be repeated may be told under an earlier version as well. */
+  /** As reads name it. A write that had to be repeated may be reported under an earlier version as well. */
   readonly version: string;
   /** The id of the operation that wrote it. Under `async-primary` its number is 0 if another node passed the write on. */
   readonly operation: string;
@@ -40,14 +40,14 @@ export interface KeyChange {
 /** Null: everything may have changed. */
 export type ChangeListener = (change: KeyChange | null) => void;
 
-/** Resolves when every node has begun to tell, or is known to be silent; with a way to end it. */
+/** Resolves when every node has begun to report, or is known to be silent; with a way to end it. */
 export type FollowChanges = (listener: ChangeListener) => Promise<() => void>;
 
 const TOPIC = "cache.changes";
 const SILENCE_MS = 3000;
 const EVERYTHING_MS = 10_000;
 const RETRY_MS = 500;
-/** What changes within that time is told together. */
+/** What changes within that time is reported together. */
 const TOGETHER_MS = 2;
 
 export interface FollowingParts {
@@ -69,7 +69,7 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
   });
 
   return async (listener) => {
-    /** What is still to come when it has ended is told to nobody. */
+    /** What is still to come when it has ended is dropped. */
     const hear: ChangeListener = (change) => {
       try {
         if (followers.has(move)) listener(change);

@@ -2,7 +2,7 @@
  * The keys of the whole cluster, page by page, in the order of a hash that all nodes share. So a page begins where the last one
  * ended, whichever node is asked, and nobody has to remember who lists.
  *
- * Every node tells what it holds. While fewer nodes are silent than acknowledge a write, a key that was there from the first page to
+ * Every node reports what it holds. While fewer nodes are silent than acknowledge a write, a key that was there from the first page to
  * the last is listed, and one whose deletion was acknowledged before is not.
  */
 import { InvalidArgumentError } from "../base/errors.ts";

@@ -44,13 +44,13 @@ export interface KeyedOperations {
    */
   peek<T = unknown>(key: string): Hit<T> | undefined;
   /**
-   * Returns the value with its source. If too few owners answer, this is a result and not an error.
+   * Returns the value with its source. If too few replicas answer, this is a result and not an error.
    *
    * @throws InvalidArgumentError, StoppedError
    */
   lookup<T = unknown>(key: string, options?: OperationOptions): Promise<Lookup<T>>;
   /**
-   * Returns the value, version and remaining time. The version is null if there is no value. It asks the owners
+   * Returns the value, version and remaining time. The version is null if there is no value. It asks the replicas
    * even if there is a near copy. Throws as `get` does.
    */
   read<T = unknown>(key: string, options?: OperationOptions): Promise<Entry<T | undefined>>;

@@ -61,7 +61,7 @@ export function createLoadFailures(
   };
 }
 
-/** What a caller is told who comes during the pause. */
+/** The error of a call that comes during the pause. */
 export function refuseForNow({ error, agoMs }: Failure, pauseMs: number): LoadError {
   const leftMs = Math.ceil(pauseMs - agoMs);
   return new LoadError(`${error.message}; it is asked again in ${leftMs} ms (pauseMs)`, error.cause);

@@ -22,8 +22,8 @@ export interface LoadRequest {
   /** How long a load by another node is waited for. */
   readonly waitForOthersMs: number;
   readonly whenUnavailable: "load" | "fail";
-  /** Told how the lookup ended. */
+  /** Called with how the lookup ended. */
   readonly count: (end: "hits" | "misses" | "getErrors") => void;
-  /** Told when this caller waits for the load of another one, after which its own loader may still be called. */
+  /** Called when this caller waits for the load of another one, after which its own loader may still be called. */
   readonly onWait: () => void;
 }

@@ -1,10 +1,10 @@
 /**
- * One load of a key at a time in the whole cluster. Whoever is about to call a loader asks one owner of the key for its turn.
+ * One load of a key at a time in the whole cluster. Whoever is about to call a loader asks one replica of the key for its turn.
  * That one gives it to the first and lets the others wait, until the load is over and stored; then they find the value
  * in the cache. If it was not stored the next one has its turn.
  *
  * Nothing but the number of loads depends on it: what is stored, and what is read, is ordered by the policy as ever. So it may
- * be forgotten when that owner restarts, and two nodes that take different owners for the first both load.
+ * be forgotten when that replica restarts, and two nodes that take different replicas for the first both load.
  */
 import { EffectTimeoutError } from "@phyxius/effect";
 import { CacheError } from "../base/errors.ts";
@@ -35,7 +35,7 @@ interface Asker {
 
 interface Turn {
   readonly holder: string;
-  /** Which life of the holder. */
+  /** Which incarnation of the holder. */
   readonly incarnation: number;
   /** Monotonic time. */
   readonly untilMs: number;

@@ -162,7 +162,7 @@ export function createLoading(
         forgetUnlessNeeded(request.key, interest);
       },
     );
-    // Whoever waits is told; nobody has to.
+    // Callers that wait get the result; none has to wait.
     next.end.catch(() => {});
     interest.flight = next;
     return next;

@@ -22,7 +22,7 @@ export interface Operations {
    * or the end of the node cut it off; either way its timers are gone by then.
    */
   readonly run: <A>(operation: PendingOperation, work: (operation: Operation) => Promise<A>) => Promise<A>;
-  /** Runs what is no operation of its own for `timeoutMs` at most, and not beyond the life of the node. */
+  /** Runs what is no operation of its own for `timeoutMs` at most, and not beyond the incarnation of the node. */
   readonly within: <A>(timeoutMs: number, work: (context: RunContext) => Promise<A>) => Promise<A>;
   /** The same, for what nobody may be waiting for: a process that has nothing else to do ends all the same. */
   readonly aside: <A>(timeoutMs: number, work: (context: RunContext) => Promise<A>) => Promise<A>;
@@ -195,7 +195,7 @@ export function createOperations(options: OperationsOptions): Operations {
         )
           quorumCall.endsWithFlush = context;
       }
-      // Owners that do not know the new configuration yet keep silent, and must be asked again soon.
+      // Replicas that do not know the new configuration yet keep silent, and must be asked again soon.
       const retrySoon = (): void => operation.retries?.startAnew();
       quorumCall.whenMoved = retrySoon;
       // It never ends then, as the operation is about to.

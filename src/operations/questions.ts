@@ -26,7 +26,7 @@ import { type Json, type PolicyReply, type PolicyRequest, QUESTION } from "../ba
 import type { OperationOptions } from "./keyed-operations.ts";
 import type { Operations } from "./operations.ts";
 
-/** What it throws, the one who asked is told. */
+/** What it throws is sent to the node that asked. */
 export type AnswerQuestion = (body: Json, from: string) => Json | Promise<Json>;
 
 export type AskQuestion = (
@@ -151,7 +151,7 @@ export function createQuestions(
             body: body ?? null,
           };
           const reply = await rpc.ask(node, { type: "policy", ...message });
-          // Otherwise it has told of another configuration, and will answer in that one.
+          // Otherwise it has reported another configuration, and will answer in that one.
           if (reply.type === "policy-reply") return answerIn(node, topic, reply.body);
           // A node that is behind may take a while to learn that one.
           if (attempt >= ATTEMPTS_AT_ONCE) await pause(inBackground(clock), context, timing.retryMs);

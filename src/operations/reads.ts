@@ -1,4 +1,4 @@
-/** Reads of one key: from a near copy, from what this node knows alone, or from the owners. */
+/** Reads of one key: from a near copy, from what this node knows alone, or from the replicas. */
 import { NotSupportedError } from "../base/errors.ts";
 import type { KeyCalls } from "./key-calls.ts";
 import { RESERVED } from "../base/key-names.ts";

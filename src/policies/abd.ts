@@ -5,7 +5,7 @@
  * with several writers: N. Lynch, A. Shvartsman, "Robust emulation of shared memory using dynamic
  * quorum-acknowledged broadcasts" (FTCS 1997).
  *
- * Any node coordinates. Two majorities of a key's owners always share one, so whoever asks a majority hears of
+ * Any node coordinates. Two majorities of a key's replicas always share one, so whoever asks a majority hears of
  * every write that was acknowledged before:
  *
  * - set asks a majority for its versions, then stores under a higher one at a majority;
@@ -17,8 +17,8 @@
  *   begins when they have ended finds their counter or a higher one, and takes a higher one.
  *
  * Gotchas. An expired record is still the newest: it reads as a miss and must not uncover an older one, so it is
- * kept, as tombstones are, until every owner has held it (see `tombstone-collection.ts`). While members change, a
- * majority means one of the old owners and one of the new, which is the business of `QuorumCall`. A full replica refuses new keys: evicting one would forget an acknowledgement; with
+ * kept, as tombstones are, until every replica has held it (see `tombstone-collection.ts`). While members change, a
+ * majority means one of the old replicas and one of the new, which is the business of `QuorumCall`. A full replica refuses new keys: evicting one would forget an acknowledgement; with
  * eviction, only its value goes (see `eviction.ts`). A replica that restarted empty does not vote before it has caught
  * up (see `CatchUpWatch`).
  */
@@ -93,10 +93,10 @@ function createAbd(kit: PolicyKit): PolicyNode {
   const { self, ttl, incarnation, incarnations } = kit;
   const { catchUp, placement, rpc, store, hooks } = kit;
   const majority = majorityOf(placement.replication);
-  /** The highest counter that this life has issued: two concurrent sets must not issue the same version. */
+  /** The highest counter that this incarnation has issued: two concurrent sets must not issue the same version. */
   let lastCounter = 0;
   const revisions = createRevisions(self, incarnation);
-  /** An owner had no room lately. Then a load asks for room before it stores, as a set does. */
+  /** A replica had no room lately. Then a load asks for room before it stores, as a set does. */
   let isShortOfRoom = false;
 
   function askReplicas(operation: Operation, wants: "record" | "version"): QuorumCall {
@@ -107,7 +107,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
     });
   }
 
-  /** @param holders replies of the owners that are known to hold the record already */
+  /** @param holders replies of the replicas that are known to hold the record already */
   async function storeAtMajority(
     operation: Operation,
     record: CacheRecord,
@@ -200,7 +200,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
     }
   }
 
-  /** Better to refuse before anything was sent than to leave the outcome open. What was sent, owners keep. */
+  /** Better to refuse before anything was sent than to leave the outcome open. What was sent, replicas keep. */
   function requireRoom(operation: Operation, versions: QuorumCall, value: string | null): void {
     if (value === null) return;
     const isUseless = (reply: ReplyMessage): boolean => {
@@ -326,7 +326,7 @@ function newestVersion(replies: readonly (ReplyMessage | null)[]): Version | nul
   return newest;
 }
 
-/** What an owner that was asked for its version holds, if it has no room for more than that; undefined if it has. */
+/** What a replica that was asked for its version holds, if it has no room for more than that; undefined if it has. */
 function fullWith(reply: ReplyMessage | null): CacheRecord | null | undefined {
   return reply?.type === "read-reply" && (reply.isFull || reply.record !== null) ? reply.record : undefined;
 }

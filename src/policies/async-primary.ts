@@ -1,26 +1,26 @@
 /**
- * One owner of each key orders its writes, acknowledges them when it has stored them itself, and sends them to the
- * other owners afterwards.
+ * One replica of each key orders its writes, acknowledges them when it has stored them itself, and sends them to the
+ * other replicas afterwards.
  *
- * Any node takes a request and hands it to the key's primary, the first of its owners that it does not suspect: one
+ * Any node takes a request and hands it to the key's primary, the first of its replicas that it does not suspect: one
  * round trip for a get or a write. For each write the primary sends N - 1 messages in the background, and gets as many
- * confirmations. An owner that missed a write gets it again, or with the next repair.
+ * confirmations. A replica that missed a write gets it again, or with the next repair.
  *
  * What may be lost, and when. While every leader of a key hands it over to the next, every get and every write goes
- * through one node and the key is linearizable. When two pings in a row to it fail, the next owner takes over (see
- * `Leadership`); unless the leader before can be asked, a write that was acknowledged and had not reached any owner that
+ * through one node and the key is linearizable. When two pings in a row to it fail, the next replica takes over (see
+ * `Leadership`); unless the leader before can be asked, a write that was acknowledged and had not reached any replica that
  * could is lost, or found again later and then older than what was written meanwhile. A primary that was suspected
  * wrongly and cannot be asked goes on to acknowledge until it hears of its successor: gets that it answers meanwhile may
- * be stale, and its writes may be lost. It counts them when it hears of him (`cache.failover.deposed`). An owner that
+ * be stale, and its writes may be lost. It counts them when it hears of him (`cache.failover.deposed`). A replica that
  * comes back with an empty memory may have been the only one to know of a write. Whatever happens, copies converge: they
  * are compared by epoch and sequence, and nothing newer is ever overwritten.
  *
- * When members change, the new first owner of a key takes it over from the old one: when it is first asked for it, or
+ * When members change, the new first replica of a key takes it over from the old one: when it is first asked for it, or
  * with all there is, before the change is complete (see `Rights`). A change waits for every member that is not suspected
  * to be gone; what such a one alone had acknowledged may be lost.
  *
  * With a journal a write is acknowledged when it is on the primary's disk. A primary that crashes and is back before it
- * is suspected takes its keys over from the others, as any other owner would, and goes on from what it had acknowledged:
+ * is suspected takes its keys over from the others, as any other replica would, and goes on from what it had acknowledged:
  * its epoch and its sequence stand in the versions of what it holds. So a crash, even of all at once, loses nothing.
  *
  * A request that comes twice is carried out once (see `asking.ts`), so a node may ask again. After a failover it may be
@@ -107,7 +107,7 @@ export const asyncPrimary: Policy = {
   supportsFlush: true,
   // Who leads it. Up to as many entries again are of keys that are gone.
   heapBytesPerKey: 512,
-  // The primary alone, and whoever that is, it is one of the owners: all of them back a near copy.
+  // The primary alone, and whoever that is, it is one of the replicas: all of them back a near copy.
   acknowledgedBy: () => 1,
   create: createAsyncPrimary,
 };
@@ -182,7 +182,7 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     );
   }
 
-  /** Answers an owner who wants to lead the key. */
+  /** Answers a replica who wants to lead the key. */
   function follow(from: string, request: PolicyRequest, epoch: number): PolicyReply {
     const { key } = request;
     const isFollowing = leadership.follow(key, epoch);

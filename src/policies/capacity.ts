@@ -1,4 +1,4 @@
-/** What clients are told when owners have no room. */
+/** What clients are notified when replicas have no room. */
 import { type CacheError, IndeterminateError, StoreFullError, UnavailableError } from "../base/errors.ts";
 import type { Store } from "../storage/store/store.ts";
 import type { Operation } from "../replication/operation.ts";

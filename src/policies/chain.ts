@@ -1,10 +1,10 @@
 /**
- * Chain replication: a write passes through all owners of its key, from the head to the tail, and a read asks only one.
+ * Chain replication: a write passes through all replicas of its key, from the head to the tail, and a read asks only one.
  *
  * R. van Renesse, F. Schneider, "Chain Replication for Supporting High Throughput and Availability" (OSDI 2004); with `craq=1`,
  * J. Terrace, M. Freedman, "Object Storage on CRAQ" (USENIX ATC 2009).
  *
- * A version is committed when every owner holds it or a newer one. So an owner whose own record is committed has the newest
+ * A version is committed when every replica holds it or a newer one. So a replica whose own record is committed has the newest
  * committed one, and may serve it. `docs/decisions/0052-chain.md` says where this differs from the papers.
  */
 import { majorityOf } from "../replication/membership/placement.ts";
@@ -66,7 +66,7 @@ export const chain: Policy = {
   endsWithOperations: true,
   supportsFlush: true,
   heapBytesPerKey: 160,
-  // All owners store a write. But near copies and listings have no lease, so they must not rely on a single one.
+  // All replicas store a write. But near copies and listings have no lease, so they must not rely on a single one.
   acknowledgedBy: majorityOf,
   create(kit) {
     const leases = createLeases(kit);

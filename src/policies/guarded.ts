@@ -8,7 +8,7 @@ import { notePolicyError } from "./policy-errors.ts";
  * lost, and is counted. (What it throws in an operation fails that operation: see `explainEnd`.)
  */
 export function createGuarded(policy: Policy, kit: PolicyKit): PolicyNode {
-  /** How a simulation ends the life of a node inside its code; nobody may hold that up. */
+  /** How a simulation ends the incarnation of a node inside its code; nobody may hold that up. */
   let death: unknown;
   const hooks: Hooks = {
     sizes: kit.hooks.sizes,

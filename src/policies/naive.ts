@@ -6,7 +6,7 @@
  * - it added a ttl to an `Instant` and compared instants with numbers; here both are the wall's milliseconds;
  * - asking, storing at and pinging a node were stubs; here they are messages. An error is a connection that is
  *   reset or refused, which is all that a sender ever learns; silence is waited for;
- * - it had no delete; this is the naive one: forget the key here, and tell the peers that a set would tell.
+ * - it had no delete; this is the naive one: forget the key here, and notify the peers that a set would notify.
  */
 import { createSupervisor } from "@phyxius/process";
 import { CacheError } from "../base/errors.ts";

@@ -1,8 +1,8 @@
 /**
- * One register for each key, on whose changes its owners decide by Paxos. No leader, and no log.
+ * One register for each key, on whose changes its replicas decide by Paxos. No leader, and no log.
  *
  * L. Lamport, "The part-time parliament" (TOCS 1998); with a change in the place of a value: D. Rystsov, "CASPaxos: Replicated
- * State Machines without logs" (2018). What is special here, and why, is told in `docs/decisions/0023-paxos.md`.
+ * State Machines without logs" (2018). What is special here, and why, is explained in `docs/decisions/0023-paxos.md`.
  *
  * - set, delete, touch, compare-and-set and the storing of a loaded value are changes: functions of what is held. The first
  *   takes two round trips, and the next one of the same node, if nobody else came meanwhile, one.

@@ -44,8 +44,8 @@ export interface FaultBudget {
   /** In words, for lists and reports. */
   readonly summary: string;
   /**
-   * How many of a key's N owners may be down, cut off or catching up at the same time. With a journal, more
-   * may be down or cut off: operations then wait, and nothing is lost. Only owners whose disk is lost or
+   * How many of a key's N replicas may be down, cut off or catching up at the same time. With a journal, more
+   * may be down or cut off: operations then wait, and nothing is lost. Only replicas whose disk is lost or
    * damaged count.
    */
   ownersLost(replication: number, parameters?: PolicyParameters): number;
@@ -55,7 +55,7 @@ export interface FaultBudget {
    * operations do not depend on it.
    */
   readonly lossMax?: number;
-  /** Operations with a shorter deadline may fail while a lost owner is replaced, as by an election. Default: 0. */
+  /** Operations with a shorter deadline may fail while a lost replica is replaced, as by an election. Default: 0. */
   readonly failoverMs?: number;
 }
 
@@ -71,7 +71,7 @@ export interface RoundTrips {
   readonly again?: number | undefined;
   /** What a get may need besides, if it has to complete the write of somebody else. Default: 0. */
   readonly help?: number | undefined;
-  /** How many owners a get asks at most. Default: all of them. */
+  /** How many replicas a get asks at most. Default: all of them. */
   readonly asked?: number | undefined;
 }
 
@@ -92,11 +92,11 @@ export interface PolicyCard {
   /** The promises with other parameters, if they differ. */
   readonly promisesOf?: (parameters: PolicyParameters, replication: number) => readonly PolicyPromise[];
   /**
-   * A replica that lost its memory must catch up from this many of a key's N - 1 other owners before it
+   * A replica that lost its memory must catch up from this many of a key's N - 1 other replicas before it
    * votes. By default enough for writes that a majority confirms. See `CatchUpWatch`.
    */
   readonly catchUpPeers?: (replication: number, parameters: PolicyParameters) => number;
-  /** How many of a key's owners must agree to a change of members. Default: majorities. See `Handover`. */
+  /** How many of a key's replicas must agree to a change of members. Default: majorities. See `Handover`. */
   readonly handover?: (replication: number, parameters: PolicyParameters) => Handover;
   /**
    * The hook points and messages that can occur under this policy. A campaign reports those that it never
@@ -105,7 +105,7 @@ export interface PolicyCard {
   readonly reach?: readonly Reach[];
   readonly faultBudget: FaultBudget;
   /**
-   * For how many round trips an operation waits at most, while no message is lost, all owners of its key are up and hold
+   * For how many round trips an operation waits at most, while no message is lost, all replicas of its key are up and hold
    * the same, and nobody else uses the key. The simulator reports operations that wait longer. Default: unknown.
    */
   readonly roundTrips?: RoundTrips | undefined;
@@ -116,7 +116,7 @@ export interface PolicyCard {
   readonly durability: readonly Durability[];
   /** Which clocks may decide that a value has expired. Default: only `absolute`. */
   readonly ttlModes?: readonly TtlMode[];
-  /** True if the owners of a key are always those of `Placement`. False if any node may store any key. */
+  /** True if the replicas of a key are always those of `Placement`. False if any node may store any key. */
   readonly hasFixedOwners: boolean;
   /**
    * True if its nodes only ask others to store records that belong to a running operation, or to work that
@@ -131,8 +131,8 @@ export interface PolicyCard {
   /** What the policy keeps of each key besides its record. It counts towards the store's share of the heap. Default: 0. */
   readonly heapBytesPerKey?: number | undefined;
   /**
-   * At least this many of a key's N fixed owners store a write when it is acknowledged. Near copies need this
-   * number. A policy without versions or fixed owners has none.
+   * At least this many of a key's N fixed replicas store a write when it is acknowledged. Near copies need this
+   * number. A policy without versions or fixed replicas has none.
    */
   readonly acknowledgedBy?: ((replication: number, parameters: PolicyParameters) => number) | undefined;
 }
@@ -143,7 +143,7 @@ export interface Found {
   readonly value: string;
   readonly source: HitSource;
   readonly version: string | null;
-  /** The version under which owners store it, if it differs from `seen` of the operation. */
+  /** The version under which replicas store it, if it differs from `seen` of the operation. */
   readonly heldAs?: Version | undefined;
   /** When the value expires according to its record. A policy with `fill` must set it. */
   readonly expireAtMs?: number | undefined;
@@ -199,7 +199,7 @@ export type ChangeValue<Result> = (
   version: Version | null,
 ) => PolicyUpdate<Result>;
 
-/** A policy on one node, for one life of it. */
+/** A policy on one node, for one incarnation of it. */
 export interface PolicyNode {
   /** Returns the value, or null for a miss. Rejects if neither is certain. */
   readonly get: (operation: Operation) => Promise<Found | null>;

@@ -47,8 +47,8 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   kit.onStop(() => lateAnswers.stop());
 
   /**
-   * Stores a value, and stores it once more if an owner held something newer, which may have been acknowledged before
-   * this operation began. Whatever is newer the second time was not: an owner would have told of it the first time. So
+   * Stores a value, and stores it once more if a replica held something newer, which may have been acknowledged before
+   * this operation began. Whatever is newer the second time was not: a replica would have reported it the first time. So
    * it was written meanwhile, and comes after this. Two who write the same key at once would outbid each other for ever
    * otherwise.
    */
@@ -79,7 +79,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     if (quorumCall.isBlockedBy(isUseless)) throw noRoomError(operation);
   }
 
-  /** @returns the newest version that an owner held instead, if any */
+  /** @returns the newest version that a replica held instead, if any */
   async function changeOnce(
     operation: Operation,
     value: string | null,
@@ -110,7 +110,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   }
 
   /**
-   * Stores what follows from the record that was met. If an owner holds something newer, that one comes after it: there
+   * Stores what follows from the record that was met. If a replica holds something newer, that one comes after it: there
    * is nothing to write again.
    *
    * @returns whether nothing newer was met
@@ -152,7 +152,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     };
   }
 
-  /** The newest record of R owners, live or not, and where it was; the others are brought up to it. */
+  /** The newest record of R replicas, live or not, and where it was; the others are brought up to it. */
   async function readNewest(operation: Operation): Promise<Newest | null> {
     const quorumCall = kit.gather(operation, {
       needed: read,
@@ -314,7 +314,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   };
 }
 
-/** The newest version that an owner held instead when it confirmed a store; null when all hold what was stored. */
+/** The newest version that a replica held instead when it confirmed a store; null when all hold what was stored. */
 function newestHeld({ replies }: QuorumCall): Version | null {
   let newest: Version | null = null;
   for (const reply of replies) {

@@ -1,25 +1,25 @@
 /**
- * Replicas by quorum, in the manner of Dynamo: N owners of a key, of which R answer a read and W confirm a write.
+ * Replicas by quorum, in the manner of Dynamo: N replicas of a key, of which R answer a read and W confirm a write.
  *
  * G. DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store" (SOSP 2007); the conditions on R and W are
  * those of D. Gifford, "Weighted voting for replicated data" (SOSP 1979):
  *
- * - R + W > N: a read asks an owner of every write that was acknowledged before;
+ * - R + W > N: a read asks a replica of every write that was acknowledged before;
  * - 2 W > N: so does a write, and so it can follow what was acknowledged before.
  *
- * Any node coordinates, and everything takes one round trip. A set is stored at all owners under a stamp of a
+ * Any node coordinates, and everything takes one round trip. A set is stored at all replicas under a stamp of a
  * hybrid logical clock and acknowledged when W have confirmed it; a get takes the newest of R answers and brings the
  * others up to it, late ones too; a delete is a set of a tombstone. Of concurrent writes the last stamp wins.
  *
  * With both conditions reads are regular. The stamp alone would not do: clocks differ, so a write may get a lower
- * stamp than one that was acknowledged before it, and be lost though it was acknowledged itself. An owner that
+ * stamp than one that was acknowledged before it, and be lost though it was acknowledged itself. A replica that
  * holds a newer record says so when it confirms. As write quorums overlap, the coordinator then hears of every
  * acknowledged write that its own would come before, and writes again, under a stamp above it.
  *
  * Reads are not linearizable: of two in turn the first may find a write that is under way, and the second miss it.
  * Nor do writes follow reads: one that was read while it was under way may go out again, above what its reader wrote.
  *
- * An owner that does not confirm leaves a hint with the coordinator, which hands it over later and never counts it.
+ * A replica that does not confirm leaves a hint with the coordinator, which hands it over later and never counts it.
  * What no read and no hint repairs, the background does. The gotchas of `abd` about expired records, tombstones,
  * full replicas and fixed membership hold here too.
  */
@@ -94,7 +94,7 @@ export const quorum: Policy = {
   // A write quorum without the replica itself leaves W - 1 others: all but N - W of them must be asked, and one more.
   catchUpPeers: (replication, parameters) =>
     Math.min(replication - (parameters["write"] ?? majorityOf(replication)) + 1, replication - 1),
-  // A new owner meets every write if it asks all but W - 1 of the old ones, and R or W of the new ones meet one that has.
+  // A new replica meets every write if it asks all but W - 1 of the old ones, and R or W of the new ones meet one that has.
   // R old ones that know of no change could go on to answer a read by themselves, so no more than R - 1 may be left out.
   handover(replication, parameters) {
     const majority = majorityOf(replication);

@@ -41,7 +41,7 @@ export const REACH_NEEDS: Readonly<Partial<Record<Reach, string>>> = {
   "settled-late": "grace",
 };
 
-/** What fixed owners bring along, whatever the policy does with them: repair, catching up, changes of members. */
+/** What fixed replicas bring along, whatever the policy does with them: repair, catching up, changes of members. */
 export const REPLICAS_REACH: readonly Reach[] = [
   "asked-again",
   "outdated-answer",
@@ -90,7 +90,7 @@ export const REPLICAS_REACH: readonly Reach[] = [
   ...HEALTH_CHANGES,
 ];
 
-/** What asking owners for records adds. */
+/** What asking replicas for records adds. */
 export const QUORUM_REACH: readonly Reach[] = [
   ...REPLICAS_REACH,
   "no-vote",

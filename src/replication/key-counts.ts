@@ -1,4 +1,4 @@
-/** How many keys a node holds, in a form that can be compared with other owners. A large store keeps the counts up to date. */
+/** How many keys a node holds, in a form that can be compared with other replicas. A large store keeps the counts up to date. */
 import type { Atom } from "@phyxius/atom";
 import { namedKeyOf, RESERVED } from "../base/key-names.ts";
 import type { CacheRecord } from "../base/record.ts";
@@ -9,7 +9,7 @@ import { isPlain, isValue } from "../storage/store/stored-value.ts";
 import { isEndless } from "../storage/ttl/forever.ts";
 import type { Membership } from "./membership/membership.ts";
 
-/** Of the keys that have the same owners, which are sorted. The digest is the sum of their hashes. */
+/** Of the keys that have the same replicas, which are sorted. The digest is the sum of their hashes. */
 export type KeyGroup = [owners: readonly string[], count: number, digest: number];
 
 type Ownership = Pick<Membership, "ownerSetOf" | "commonOwners">;

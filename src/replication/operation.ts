@@ -10,7 +10,7 @@ import type { OperationKind } from "../base/operation-kind.ts";
 export interface Operation {
   readonly kind: OperationKind;
   readonly key: string;
-  /** Counted from 1 in this life of the node. */
+  /** Counted from 1 in this incarnation of the node. */
   readonly number: number;
   /** `node@incarnation#number`; stands in the audit log, and as "operation" in the context. */
   readonly id: string;
@@ -46,7 +46,7 @@ export interface Operation {
 export type PendingOperation = Omit<Operation, "context"> & { context: RunContext | undefined };
 
 /**
- * What the caller is told of an operation that its deadline or `stop` cut off, or in which the policy threw what is
+ * What the caller is notified of an operation that its deadline or `stop` cut off, or in which the policy threw what is
  * no error of the cache; any other error as it is.
  *
  * @param hint says more of why others were silent

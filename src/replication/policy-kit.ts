@@ -36,7 +36,7 @@ export interface PolicyKit {
   /** The other nodes that the transport knew when this one started. `state` has the present ones. */
   readonly peers: readonly string[];
   readonly incarnation: number;
-  /** True if an earlier life of this node confirmed writes that this one does not know. */
+  /** True if an earlier incarnation of this node confirmed writes that this one does not know. */
   readonly hasForgotten: boolean;
   /** A value for each parameter of the policy. */
   readonly parameters: PolicyParameters;
@@ -67,13 +67,13 @@ export interface PolicyKit {
   readonly timers: PolicyTimers;
   /** Calls back when this node will remember even after a crash that it made a promise up to this counter. */
   readonly keepPromise: KeepPromise;
-  /** With a journal: for which records this node has voted, in earlier lives too. */
+  /** With a journal: for which records this node has voted, in earlier incarnations too. */
   readonly votes: Pick<VoteLog, "has" | "add"> | null;
   readonly placement: Placement;
   /**
    * The members that the cluster has agreed on: all nodes in one `epoch` have the same `configuration`, and the same `ownersOf` each
    * key. `onMove` reports a new epoch before any of its messages arrive. While members change, `quorumsOf` has two groups, the old
-   * owners and the new ones. A failed node stays a member until it is removed; `state` says whether this node suspects it.
+   * replicas and the new ones. A failed node stays a member until it is removed; `state` says whether this node suspects it.
    */
   readonly membership: Membership;
   readonly handover: HandoverWatch;

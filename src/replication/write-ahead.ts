@@ -3,20 +3,20 @@
  *
  * A request to store is written to the log first and handled, as if it came only now, when it is synced: it is
  * applied and confirmed in one step, as without a journal. So what a node holds is always what it would hold after
- * a crash, every answer tells of that and of nothing else, and reads wait for no disk.
+ * a crash, every answer reports that and of nothing else, and reads wait for no disk.
  *
  * Nothing is handled out of turn in a way that the network could not have caused: a store that waits for the disk
  * is a store that was late, and one that the disk refused is one that was lost. Everything else is handled when it
  * arrives, and every answer is made when it is given. (An answer made on arrival and only held back until the sync
- * would not do: it would not tell of the restarts learnt meanwhile, which is how a quorum finds out that a member has
+ * would not do: it would not report the restarts learnt meanwhile, which is how a quorum finds out that a member has
  * forgotten; see `QuorumCall`.) A policy that can bear late and lost messages can bear this, and a replica that crashes
  * and reads its log is to the others one that was cut off for a while.
  *
  * What waited while the node moved on to another configuration is not handled any more, as it would not be if it came
  * only now (see `Membership`).
  *
- * Other knowledge must survive besides the records: to whom, in which life, this node has given what it held.
- * Whatever it confirms later must tell of that life. So a request to pull waits until the asker's life is kept. And what
+ * Other knowledge must survive besides the records: to whom, in which incarnation, this node has given what it held.
+ * Whatever it confirms later must report that incarnation. So a request to pull waits until the asker's incarnation is kept. And what
  * a node knows of configurations, and has voted on them, is kept before it says so; a giver of records must never
  * again serve the configuration before.
  */
@@ -64,7 +64,7 @@ type KeepEnd = WriteEnd | "store-full";
 
 /** Records on their way to the disk together. */
 interface Batch {
-  /** Without those whose keys have gone to other owners meanwhile. */
+  /** Without those whose keys have gone to other replicas meanwhile. */
   records: readonly CacheRecord[];
   readonly waiting: ((end: KeepEnd) => void)[];
 }

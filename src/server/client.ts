@@ -54,7 +54,7 @@ export interface Client {
   lastMs: number;
   /** So many of the next answers are not sent; `Infinity` for all of them. */
   silence: number;
-  /** What it wants to be told of the keys that it keeps; null for nothing. */
+  /** What it wants to be notified of the keys that it keeps; null for nothing. */
   tracker: Tracker | null;
   /** Sends what it did not ask for. */
   push(reply: Reply): void;

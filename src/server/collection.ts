@@ -10,7 +10,7 @@ import { bufferOf, type Text } from "./text.ts";
 export type CollectionType = "hash" | "set";
 export type Field = readonly [name: Text, value: Text];
 
-/** Tells a collection from the objects of a program that embeds the cache. */
+/** Distinguishes a collection from the objects of a program that embeds the cache. */
 const TYPE = "\0redis";
 
 export interface Collection {

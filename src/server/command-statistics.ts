@@ -1,4 +1,4 @@
-/** How often each command was run, how long that took, and what went wrong: what INFO tells of commands and errors. */
+/** How often each command was run, how long that took, and what went wrong: what INFO reports commands and errors. */
 
 export interface CommandUse {
   calls: number;

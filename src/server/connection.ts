@@ -241,7 +241,7 @@ export class ClientConnection implements Client {
     // What was not asked for is no answer.
     const isSilent = this.silence > 0 && !(reply instanceof Push);
     if (isSilent) this.silence--;
-    // Subscribers are told all the same what they listen to.
+    // Subscribers are still sent what they subscribed to.
     if (!isSilent || reply instanceof Several) this.writer.write(reply);
   }
 

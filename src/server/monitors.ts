@@ -1,4 +1,4 @@
-/** MONITOR: tells clients of each command that the others give this node. */
+/** MONITOR: sends clients each command that the others give this node. */
 import type { Clock } from "@phyxius/clock";
 import { nameOfEndpoint } from "../cluster/endpoints.ts";
 import type { Client } from "./client.ts";

@@ -49,9 +49,9 @@ export interface ServerOptions {
   readonly clientsMax?: number | undefined;
   /** The longest argument, in bytes; 64 MiB by default. The cache has limits of its own (`limits.valueBytesMax`). */
   readonly wordBytesMax?: number | undefined;
-  /** What INFO tells of the process. */
+  /** What INFO reports the process. */
   readonly processInfo?: (() => ProcessInfo) | undefined;
-  /** What CONFIG GET tells of the cache: whether it keeps a journal, and how much it may hold. */
+  /** What CONFIG GET reports the cache: whether it keeps a journal, and how much it may hold. */
   readonly settings?: { readonly isDurable?: boolean; readonly bytesMax?: number } | undefined;
   /** Which keyspace notifications are published, as Redis's flags, such as `KEA`. By default those of the other nodes, or none. */
   readonly notifyKeyspaceEvents?: string | undefined;

@@ -18,6 +18,6 @@ export interface SimulationHooks extends Hooks {
 export interface JournalWitness {
   /** What a node has found in its journal. */
   found(log: FoundLog): void;
-  /** The journal has been written anew, and begins with this life. Returns what the node is to use in its place. */
+  /** The journal has been written anew, and begins with this incarnation. Returns what the node is to use in its place. */
   watch(log: RecordLog, incarnationState: IncarnationState): RecordLog;
 }

@@ -36,7 +36,7 @@ export const WIRE_FORMATS: readonly WireFormat[] = [
 export interface Codec {
   /**
    * @param epoch of the configuration in which the sender is; the first one by default
-   * @param version that the receiver speaks, as `spoken` has told; the oldest by default, which every receiver does
+   * @param version that the receiver speaks, as `spoken` has returned; the oldest by default, which every receiver does
    */
   encode(message: Message, epoch?: number, version?: number): Uint8Array;
   /** Throws `WireError`. Texts of the message may share memory with each other, never with the frame. */

@@ -6,7 +6,7 @@ import type { FrameWriter } from "./frame-writer.ts";
 import type { HeldVersion } from "../base/messages.ts";
 import { WireError } from "./wire-error.ts";
 
-/** In the place of a version's life, which counts from 1: a revision comes first. */
+/** In the place of a version's incarnation, which counts from 1: a revision comes first. */
 const REVISED = 0;
 /** In the place of a revision's number, which counts from 1: some releases wrote the touch of what was loaded apart. */
 const TOUCHED = 0;
@@ -49,7 +49,7 @@ function readRevision(reader: FrameReader): Revision {
   return { number, node: reader.text(), incarnation: reader.varint() };
 }
 
-/** A count of items, of which each takes a byte or more: a larger one is a lie told to make us allocate. */
+/** A count of items, of which each takes a byte or more: a larger one is meant to make us allocate. */
 export function readCount(reader: FrameReader): number {
   const count = reader.varint();
   if (count > reader.remaining()) throw new WireError("truncated", `${count} items do not fit in the frame`);

@@ -1,5 +1,5 @@
 /**
- * What every reply says of the lives of nodes. It is hardly ever news, so a list that was written once is copied from then
+ * What every reply says of the incarnations of nodes. It is hardly ever news, so a list that was written once is copied from then
  * on, and one that was read lately is found by its bytes: the same list then, which who learns from it need not look at.
  *
  * The tables are shared by all codecs. They change no result: equal lists have equal bytes, and nobody changes one.

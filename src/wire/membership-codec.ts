@@ -29,7 +29,7 @@ export function readMaybeConfiguration(reader: FrameReader): Configuration | nul
   return reader.flag() ? readConfiguration(reader) : null;
 }
 
-/** One byte while there is nothing to tell, as is usual. */
+/** One byte while there is nothing to report, as is usual. */
 export function writeVotes(writer: FrameWriter, { promised, accepted }: Votes): void {
   writer.byte((promised === null ? 0 : 1) + (accepted === null ? 0 : 2));
   if (promised !== null) writeVersion(writer, promised);

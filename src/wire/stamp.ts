@@ -2,12 +2,12 @@
  * What stands before a frame where times to live are relative: what its receiver needs in order to restate deadlines
  * in its own time. It is apart from the frame, since one frame goes to several peers, and again later.
  *
- *     mark, sender's time, receiver's life, receiver's clock, checksum
+ *     mark, sender's time, receiver's incarnation, receiver's clock, checksum
  */
 import { checksumOf } from "./checksum.ts";
 import { WireError } from "./wire-error.ts";
 
-/** The peer's clock, for one of its lives. */
+/** The peer's clock, for one of its incarnations. */
 export interface PeerClock {
   readonly incarnation: number;
   /** b - k c, in the terms of `src/storage/ttl/peer-clocks.ts`. */
@@ -34,7 +34,7 @@ export function stamped(frame: Uint8Array, { sentMs, receiver }: Stamp): Uint8Ar
   const view = new DataView(bytes.buffer);
   bytes[0] = STAMP_MARK;
   view.setFloat64(1, sentMs, true);
-  // Lives are counted from 1.
+  // Incarnations are counted from 1.
   view.setFloat64(9, receiver?.incarnation ?? 0, true);
   view.setFloat64(17, receiver?.aheadMs ?? 0, true);
   view.setUint32(CHECKED_BYTES, checksumOf(bytes, 0, CHECKED_BYTES), true);
@@ -64,7 +64,12 @@ export function readStamp(bytes: Uint8Array): Stamp {
   const sentMs = view.getFloat64(1, true);
   const incarnation = view.getFloat64(9, true);
   const aheadMs = view.getFloat64(17, true);
-  if (!Number.isFinite(sentMs) || !Number.isFinite(aheadMs) || !Number.isSafeInteger(incarnation) || incarnation < 0) {
+  if (
+    !Number.isFinite(sentMs) ||
+    !Number.isFinite(aheadMs) ||
+    !Number.isSafeInteger(incarnation) ||
+    incarnation < 0
+  ) {
     throw new WireError("malformed", `a stamp of ${sentMs}, ${incarnation}, ${aheadMs}`);
   }
   return { sentMs, receiver: incarnation === 0 ? null : { incarnation, aheadMs } };

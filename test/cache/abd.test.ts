@@ -53,7 +53,7 @@ describe("abd, undisturbed", () => {
     }
   });
 
-  test("the key's owners hold the record, all of them the same, and nobody else does", async () => {
+  test("the key's replicas hold the record, all of them the same, and nobody else does", async () => {
     cluster = createCluster(5);
     await cluster.node("n1").set("k", "v");
     const replicas = replicasOf("k");

@@ -36,7 +36,7 @@ test("a node that has stopped tells nothing, though it was alone", async () => {
   await expect(cache.get("k")).rejects.toThrow("stopped");
 });
 
-test("a node stores at once what no other node owns, with all that is told of a write, and says so", async () => {
+test("a node stores at once what no other node owns, with all that is notified of a write, and says so", async () => {
   cluster = createCluster(3, { policy: policyNamed("paxos"), members: ["n1"] });
   const cache = cluster.node("n1");
   expect(cache.set("k", "v")).toBe(STORED);

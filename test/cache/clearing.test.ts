@@ -219,7 +219,7 @@ describe("clearing a namespace", () => {
     expect(await cluster.await(there!.get("a"))).toBe(1);
   });
 
-  test("that has reached one owner hides nothing that a client has written since, under quorum", async () => {
+  test("that has reached one replica hides nothing that a client has written since, under quorum", async () => {
     const group = generationKeyOf("users");
     let isHealed = false;
     const codec = createCodec({ frameBytesMax: 1_000_000 });
@@ -230,7 +230,7 @@ describe("clearing a namespace", () => {
         const transport = options.transport as Transport;
         const send: Transport["send"] = (to, frame) => {
           const message = codec.decode(frame);
-          // Nobody is told of the clearing who is asked for it.
+          // Nobody is notified of the clearing who is asked for it.
           const isLost = isHealed && message?.type === "store" && message.record.key === group;
           if (!isLost) transport.send(to, frame);
         };

@@ -107,7 +107,7 @@ describe("a cluster", () => {
     expect(namesOf(others[0] as Machine)).toEqual(["n1", "n2", "n3"]);
   });
 
-  test("passes over an address that only the machine that tells of it can use", async () => {
+  test("passes over an address that only the machine that reports it can use", async () => {
     const net = machines.internet.machine("10.0.0.1");
     const remote = { host: "fe80::1%eth0", port: 40_000 };
     const sockets: Sockets = {

@@ -37,7 +37,7 @@ describe("the touch of a loaded value, to a release that has no word for it", ()
   const node = fc.constantFrom("n1", "n10", "n2");
   const number = fc.integer({ min: 1, max: 3 });
   const revision: fc.Arbitrary<Revision> = fc.record(
-    // Loads of one node in two lives are the exception.
+    // Loads of one node in two incarnations are the exception.
     { number, node, incarnation: fc.constant(1), touch: fc.record({ number, node, incarnation: number }) },
     { requiredKeys: ["number", "node", "incarnation"] },
   );

@@ -42,7 +42,7 @@ test.each([55, 100, 130, 520, 580, 640])(
   },
 );
 
-test("a node that ends its own life while it starts says so", async () => {
+test("a node that ends its own incarnation while it starts says so", async () => {
   const machines = createMachines("failed");
   const disk = new FakeDisk();
   const first = [1, 2, 3].map((number) =>

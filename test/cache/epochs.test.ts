@@ -6,7 +6,7 @@ const replicas = fc.integer({ min: 1, max: 9 });
 const epoch = fc.integer({ min: 0, max: 2 ** 20 });
 
 describe("epochs", () => {
-  test("the next one is the lowest above that belongs to the owner", () => {
+  test("the next one is the lowest above that belongs to the replica", () => {
     fc.assert(
       fc.property(replicas, fc.nat(), epoch, (count, place, above) => {
         const rank = place % count;

@@ -61,7 +61,7 @@ test("a state that must never be is told once, with its values", () => {
 });
 
 describe("a node in such a state", () => {
-  /** It counts answers of lives that it knows to be over. */
+  /** It counts answers of incarnations that it knows to be over. */
   const countsFormerIncarnations: Partial<NodeParts> = {
     createIncarnations(...given) {
       const incarnations = createIncarnations(...given);
@@ -72,7 +72,7 @@ describe("a node in such a state", () => {
     },
   };
 
-  test("ends its life rather than confirm a write that may be lost, and the others go on", async () => {
+  test("ends its incarnation rather than confirm a write that may be lost, and the others go on", async () => {
     const wrong = start("n1", countsFormerIncarnations, { start: "new" });
     const [second, third] = [start("n2"), start("n3")];
     expect(await endOf(wrong.set("k", "v"))).toBe("unavailable");

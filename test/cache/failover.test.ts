@@ -76,7 +76,7 @@ beforeEach(() => {
 });
 
 describe("when the primary of a key crashes", () => {
-  test("the next owner takes over from what the others hold, and nothing that they had is lost", async () => {
+  test("the next replica takes over from what the others hold, and nothing that they had is lost", async () => {
     await ended(cache(third).set("k", "kept"));
     await crash(first);
     await pass(SUSPECTED_MS);
@@ -87,7 +87,7 @@ describe("when the primary of a key crashes", () => {
     expect(cache(second).getStats().failover).toEqual({ takeovers: 1, deposed: 0, writesLost: 0 });
   });
 
-  test.each([1, 2, 4])("the next owner takes over after %i pings that nobody answers", async (count) => {
+  test.each([1, 2, 4])("the next replica takes over after %i pings that nobody answers", async (count) => {
     for (const name of NODES) await crash(name);
     for (const name of NODES) boot(name, 2, { suspectedAfter: count });
     await pass(SUSPECTED_MS);
@@ -166,7 +166,7 @@ describe("when the primary of a key is cut off", () => {
   });
 });
 
-test("an owner that was away gets what it missed, and the primary forgets that it was", async () => {
+test("a replica that was away gets what it missed, and the primary forgets that it was", async () => {
   network.cut([third], [first, second]);
   for (let value = 1; value <= 20; value++) await ended(cache(first).set("k", value));
   expect(cache(third).getStateSnapshot().records.size).toBe(0);

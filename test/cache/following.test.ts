@@ -118,7 +118,7 @@ test.each(["abd", "quorum"])(
   },
 );
 
-test("a follower keeps nothing of the changes that it has told of", async () => {
+test("a follower keeps nothing of the changes that it has reported", async () => {
   const clock = createControlledClock();
   const answers = Array.from({ length: 100 }, (_, index) => [1, index, [["k", "v", "o", true]]]);
   /** What is to be cleaned up when the tasks end that are under way. */

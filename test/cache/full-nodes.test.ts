@@ -73,10 +73,10 @@ describe.each(soundPolicies)("full nodes under %s", (policy) => {
 });
 
 test.each(soundPolicies)(
-  "what one owner has kept can be read, though the others are full, under %s",
+  "what one replica has kept can be read, though the others are full, under %s",
   async (policy) => {
     cluster = createCluster(3, { limits: { recordsMax: 2 }, policy: policyNamed(policy), latencyMs: 1 });
-    // Each owner has room when it is asked, and hears of its own key first.
+    // Each replica has room when it is asked, and hears of its own key first.
     const { names } = cluster;
     const writes = names.map((name) => cluster.node(name).set(`of ${name}`, name));
     await cluster.await(Promise.allSettled(writes));
@@ -104,7 +104,7 @@ test.each(soundPolicies)(
   },
 );
 
-test("full owners of a key are asked before a larger value is written by a node that holds nothing of it", async () => {
+test("full replicas of a key are asked before a larger value is written by a node that holds nothing of it", async () => {
   cluster = createCluster(4, { limits: { bytesMax: 2 }, policy: policyNamed("paxos") });
   const replicas = createPlacement({ nodes: cluster.names }).ownersOf("a");
   const other = cluster.node(cluster.names.find((name) => !replicas.includes(name)) as string);

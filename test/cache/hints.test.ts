@@ -17,7 +17,7 @@ const record = (key: string, counter: number): CacheRecord => ({
 });
 
 describe("hints", () => {
-  test("keep the newest record of a key for each owner", () => {
+  test("keep the newest record of a key for each replica", () => {
     const hints = createHints(10);
     hints.add("n2", record("a", 2), 0);
     hints.add("n2", record("a", 3), 0);
@@ -36,7 +36,7 @@ describe("hints", () => {
     expect(hints.size).toBe(2);
   });
 
-  test("go when the owner has the record or a newer one, not when it has an older one", () => {
+  test("go when the replica has the record or a newer one, not when it has an older one", () => {
     const hints = createHints(10);
     hints.add("n2", record("a", 2), 0);
     hints.settle("n2", record("a", 1));
@@ -53,7 +53,7 @@ describe("hints", () => {
     expect(hints.for("n9", 2)).toEqual([]);
   });
 
-  test("are given up when the key has other owners", () => {
+  test("are given up when the key has other replicas", () => {
     const hints = createHints(10);
     for (const replica of ["n2", "n3"]) for (const key of ["a", "b"]) hints.add(replica, record(key, 1), 0);
     hints.keepFor((node, key) => node === "n2" && key === "b");
@@ -83,7 +83,7 @@ describe("hints", () => {
 test.each<[string, number, Partial<Hints>]>([
   ["is given up", 0, {}],
   ["that stays is noticed, however often the owner takes it", 1, { settle() {} }],
-])("a hint that its owner has taken %s", async (_, expected, change) => {
+])("a hint that its replica has taken %s", async (_, expected, change) => {
   const counts: (() => number)[] = [];
   const holds = (what: string, count: () => number): void => {
     if (what === "records kept long for other owners") counts.push(count);
@@ -106,7 +106,7 @@ test.each<[string, number, Partial<Hints>]>([
   await cluster.stop();
 });
 
-test("a long value is not sent again while it is on its way to its owner", async () => {
+test("a long value is not sent again while it is on its way to its replica", async () => {
   let count = 0;
   const cluster = createCluster(3, {
     policy: policyNamed("quorum"),

@@ -62,7 +62,7 @@ describe("the in-memory network", () => {
     expect(atB.frames).toEqual(["a:2"]);
   });
 
-  test("tells of a node that left, and whoever sends to it", async () => {
+  test("reports a node that left, and whoever sends to it", async () => {
     const clock = createControlledClock(0);
     const network = createInMemoryNetwork({ nodes: ["a", "b"] });
     const a = network.join("a");
@@ -76,7 +76,7 @@ describe("the in-memory network", () => {
     expect(atA.resets).toEqual(["b", "b"]);
   });
 
-  test("a former life neither sends nor receives", async () => {
+  test("a former incarnation neither sends nor receives", async () => {
     const clock = createControlledClock(0);
     const network = createInMemoryNetwork({ nodes: ["a", "b"] });
     const former = network.join("a");

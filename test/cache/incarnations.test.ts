@@ -14,7 +14,7 @@ function createKnown(members: Set<string>) {
 /** The wire gives the same list again while nothing in it changes. */
 const REPORTED = [{ node: "n2", incarnation: 5 }];
 
-test("a node that was forgotten is known again when the same is told of it once more", () => {
+test("a node that was forgotten is known again when the same is notified of it once more", () => {
   const incarnations = createKnown(new Set(["n1", "n2"]));
   incarnations.learnAll(REPORTED);
   incarnations.forget("n2");

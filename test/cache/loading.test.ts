@@ -210,7 +210,7 @@ describe.each(soundPolicies)("what was loaded, with %s", (policyName) => {
     expect(await cluster.await(cluster.node("n2").get("k"))).toBe("v");
   });
 
-  test("is kept, though an owner has not forgotten what was there before", async () => {
+  test("is kept, though a replica has not forgotten what was there before", async () => {
     const timing = { graceMs: 1000, expiryMs: 100, repairMs: 3_600_000 };
     cluster = createCluster(3, { latencyMs: 10, policy: policyNamed(policyName), timing });
     const placement = createPlacement({ nodes: cluster.names, replication: 3 });

@@ -161,7 +161,7 @@ describe("a change of members", () => {
     expect(names(node("n1"))).toEqual(["n1", "n3", "n4", "n5"]);
   });
 
-  test("waits for a majority of the old owners, and completes when they are back, whoever began it", async () => {
+  test("waits for a majority of the old replicas, and completes when they are back, whoever began it", async () => {
     await fill();
     const change = node("n1").changeMembers({ add: ["n4", "n5"] }, { deadlineMs: 2000 });
     const ended = change.then(
@@ -183,7 +183,7 @@ describe("a change of members", () => {
     await expectAllFrom("n5");
   });
 
-  test("does not begin while two owners have forgotten what they held, which nobody could complete", async () => {
+  test("does not begin while two replicas have forgotten what they held, which nobody could complete", async () => {
     await fill();
     for (const name of ["n2", "n3"]) crash(name);
     for (const name of ["n2", "n3"]) boot(name, { incarnation: 2, start: "rejoin" });
@@ -214,7 +214,7 @@ describe("a change of members", () => {
     expect(names(node("n4"))).toEqual(["n1", "n2", "n3", "n5"]);
   });
 
-  test("is one at a time: of two that are asked for at once, one is told of the other", async () => {
+  test("is one at a time: of two that are asked for at once, one is notified of the other", async () => {
     const ends = await settled(
       Promise.allSettled([
         node("n1").changeMembers({ add: ["n4"] }),
@@ -242,7 +242,7 @@ describe("a change of members", () => {
     expect(await settled(node("n5").get("k2"))).toBe("later");
   });
 
-  test("waits for an old owner that could answer reads alone, and would not know of later writes", async () => {
+  test("waits for an old replica that could answer reads alone, and would not know of later writes", async () => {
     await Promise.all([...caches.values()].map((cache) => cache.stop()));
     network = createInMemoryNetwork({ nodes: NAMES, clock });
     caches.clear();
@@ -291,7 +291,7 @@ describe("a change of members", () => {
     const read = node("n1").get("k1", { deadlineMs: 60_000 });
     await pass(7000);
     network.heal();
-    // The first question in a new configuration reaches owners that do not know it yet.
+    // The first question in a new configuration reaches replicas that do not know it yet.
     await settled(node("n1").changeMembers({ add: ["n4"] }));
     const sinceMs = clock.now().monoMs;
     expect(await settled(read)).toBe("k1");
@@ -421,7 +421,7 @@ describe("with a primary for each key", () => {
       expect(await settled(node("n5").get(key))).toBe(1 + changes.length * NAMES.length);
   });
 
-  test("a first owner that has joined leads with all that there was, without a failover", async () => {
+  test("a first replica that has joined leads with all that there was, without a failover", async () => {
     await fill();
     await settled(node("n1").changeMembers({ add: ["n4", "n5"] }));
     const placement = createPlacement({ nodes: NAMES, replication: 3 });

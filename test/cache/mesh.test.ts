@@ -254,7 +254,7 @@ describe("a mesh", () => {
     expect(a.problems.map(({ code }) => code)).toEqual(["wrong-secret", "other-cluster", "incompatible"]);
   });
 
-  test("lets in a later life of a node when the one before is dead, and only then", async () => {
+  test("lets in a later incarnation of a node when the one before is dead, and only then", async () => {
     const a = await start(1);
     const first = await start(2, { calls: ["10.0.0.1"] });
     await pass(200);

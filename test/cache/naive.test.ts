@@ -77,7 +77,7 @@ describe("the original cache", () => {
   });
 
   describe("has the defect that", () => {
-    test("a copy lives for five minutes, however short the value's own life", async () => {
+    test("a copy lives for five minutes, however short the value's own time to live", async () => {
       const { node, clock } = cluster(5);
       await node("n1").set("k", "v", 1000);
       clock.advanceBy(900);

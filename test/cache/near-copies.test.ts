@@ -11,13 +11,13 @@ const [holder = "", other = ""] = names.filter((name) => !replicas.includes(name
 let cluster: Cluster;
 afterEach(() => cluster.stop());
 
-/** Reads the key from elsewhere and lets its owners back the copy. */
+/** Reads the key from elsewhere and lets its replicas back the copy. */
 async function copy(key: string): Promise<void> {
   await cluster.await(cluster.node(holder).get(key));
   await cluster.pass(50);
 }
 
-/** And how many owners hold a write when it is acknowledged. */
+/** And how many replicas hold a write when it is acknowledged. */
 const WAYS = [
   { name: "abd", confirmed: 2 },
   { name: "quorum", confirmed: 2 },
@@ -72,7 +72,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(cache.promises).toContain("no-expired-hit");
   });
 
-  test("lasts while its owners answer", async () => {
+  test("lasts while its replicas answer", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await copy("k");
@@ -102,7 +102,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(await cluster.await(cache.get("k"))).toBe(2);
   });
 
-  test("of a value whose owners cannot be heard is not served beyond the bound", async () => {
+  test("of a value whose replicas cannot be heard is not served beyond the bound", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await copy("k");
@@ -117,7 +117,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(await cluster.await(cache.get("k"))).toBe(2);
   });
 
-  test("is not served beyond the bound when only owners are heard that may have missed a write", async () => {
+  test("is not served beyond the bound when only replicas are heard that may have missed a write", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await copy("k");
@@ -171,7 +171,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(cache.getStats().near?.copies).toBe(2);
   });
 
-  test("survives no restart of enough of its owners", async () => {
+  test("survives no restart of enough of its replicas", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await copy("k");
@@ -220,7 +220,7 @@ describe("near copies", () => {
   });
 });
 
-test("near copies of values that are over make room for others, also at their owners", async () => {
+test("near copies of values that are over make room for others, also at their replicas", async () => {
   cluster = createCluster(5, {
     replication: 3,
     latencyMs: 10,
@@ -239,7 +239,7 @@ test("near copies of values that are over make room for others, also at their ow
   }
 });
 
-test("near copies of values that were evicted make room for others at their owners", async () => {
+test("near copies of values that were evicted make room for others at their replicas", async () => {
   const limits = { recordsMax: 3, stubsMax: 100 };
   cluster = createCluster(5, { replication: 3, eviction: "lru", limits, nearCopies: {} });
   const placement = createPlacement({ nodes: names, replication: 3 });
@@ -279,7 +279,7 @@ describe("a channel", () => {
     expect(isValid(channel, 250)).toBe(false);
   });
 
-  test("of another life, or one that the owner had forgotten, is another one", () => {
+  test("of another incarnation, or one that the replica had forgotten, is another one", () => {
     const channel = new ReplicaChannel();
     channel.answered(at(5), 100);
     const { epoch } = channel;
@@ -293,8 +293,8 @@ describe("a channel", () => {
   });
 });
 
-/** Its primary answers alone, but all owners must back a copy. */
-test("a near copy is made later, if an owner cannot be heard when the key is read", async () => {
+/** Its primary answers alone, but all replicas must back a copy. */
+test("a near copy is made later, if a replica cannot be heard when the key is read", async () => {
   const policy = policyNamed("async-primary");
   cluster = createCluster(5, { replication: 3, latencyMs: 10, policy, nearCopies: {} });
   const cache = cluster.node(holder);

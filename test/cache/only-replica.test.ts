@@ -5,7 +5,7 @@ import { NO_HOOKS } from "../../src/base/hooks.ts";
 import { type Cache, createInMemoryNetwork, openCache } from "../../src/index.ts";
 import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
 
-/** Nodes with journals, each of which is the only owner of its keys. */
+/** Nodes with journals, each of which is the only replica of its keys. */
 
 const MINUTE_MS = 60_000;
 

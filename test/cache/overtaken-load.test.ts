@@ -18,13 +18,13 @@ function beginLoad(cache: Cache, key: string, value: string): () => Promise<unkn
 
 test.each([
   { policy: "abd", limits: {} },
-  // The first load fills the owners.
+  // The first load fills the replicas.
   { policy: "abd", limits: { bytesMax: 106 } },
   { policy: "quorum", limits: {} },
   { policy: "paxos", limits: {} },
   { policy: "async-primary", limits: {} },
 ])(
-  "$policy with $limits: a write stays after two loads, between which owners forgot another key",
+  "$policy with $limits: a write stays after two loads, between which replicas forgot another key",
   async ({ policy, limits }) => {
     const clock = createControlledClock({ initialTime: 1_000_000 });
     const network = createInMemoryNetwork({ nodes: NODES });
@@ -52,7 +52,7 @@ test.each([
     for (let count = 0; count < 5; count++) await a.set("other", count);
     await a.delete("other");
     const holding = (): number => [a, b].filter((cache) => cache.getStateSnapshot().records.size > 0).length;
-    // The last of these loads begins just before the owners forget.
+    // The last of these loads begins just before the replicas forget.
     let [key, endFirst] = ["", (): Promise<unknown> => Promise.resolve()];
     for (let step = 0; step < 100 && holding() > 0; step++) {
       if (holding() === 2) [key, endFirst] = [`key ${step + 10}`, beginLoad(a, `key ${step + 10}`, FIRST)];

@@ -56,7 +56,7 @@ describe("a key that is changed by Paxos", () => {
     expect(await cluster.await(cluster.node("n1").get("k"))).toBe(2);
   });
 
-  test("errors tell what each owner has said", async () => {
+  test("errors tell what each replica has said", async () => {
     start();
     await cluster.await(cluster.node("n1").set("k", 0));
     const version = await versionAt("n1");
@@ -212,7 +212,7 @@ describe("the changes that a record names", () => {
   });
 });
 
-describe("what an owner has promised", () => {
+describe("what a replica has promised", () => {
   function start(forgotten = 0, votes: PolicyKit["votes"] = null) {
     let held: CacheRecord | undefined;
     let promisedUpTo = 0;
@@ -264,7 +264,7 @@ describe("what an owner has promised", () => {
     expect(promises.obstacle("k", ballot(7))).toBe(7);
   });
 
-  test("is not taken back where a journal tells of votes, and still not broken", () => {
+  test("is not taken back where a journal reports votes, and still not broken", () => {
     const noted = new Set<Version>();
     const { promises, hold } = start(0, {
       has: ({ version }) => noted.has(version),

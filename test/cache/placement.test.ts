@@ -14,7 +14,7 @@ function replicasByKey(nodes: readonly string[], replication: number): Map<strin
 }
 
 describe("placement", () => {
-  test("gives every key the asked number of distinct owners, or all nodes when there are fewer", () => {
+  test("gives every key the asked number of distinct replicas, or all nodes when there are fewer", () => {
     for (const count of [1, 2, 3, 5, 9]) {
       const placement = createPlacement({ nodes: nodeNames(count), replication: 3 });
       expect(placement.replication).toBe(Math.min(3, count));
@@ -24,7 +24,7 @@ describe("placement", () => {
     }
   });
 
-  test("spreads keys evenly, as owners and as first owners", () => {
+  test("spreads keys evenly, as replicas and as first replicas", () => {
     for (const count of [3, 5, 10]) {
       const nodes = nodeNames(count);
       const owned = new Map<string, number>();
@@ -42,7 +42,7 @@ describe("placement", () => {
     }
   });
 
-  test("spreads pairs of owners evenly, so that a lost node's load falls on all others", () => {
+  test("spreads pairs of replicas evenly, so that a lost node's load falls on all others", () => {
     const pairs = new Map<string, number>();
     for (const replicas of replicasByKey(nodeNames(5), 2).values()) {
       const pair = replicas.join();
@@ -121,7 +121,7 @@ describe("placement with zones", () => {
     zoneless: fc.nat({ max: 3 }),
   });
 
-  test("puts the owners of a key in as many zones as there are, each node once", () => {
+  test("puts the replicas of a key in as many zones as there are, each node once", () => {
     fc.assert(
       fc.property(cluster, ({ count, zoneCount, replication, key, zoneless }) => {
         const nodes = nodeNames(count);
@@ -137,7 +137,7 @@ describe("placement with zones", () => {
     );
   });
 
-  test("moves nothing but what a node that joins takes over, one owner a key", () => {
+  test("moves nothing but what a node that joins takes over, one replica a key", () => {
     fc.assert(
       fc.property(cluster, ({ count, zoneCount, replication, key }) => {
         const nodes = nodeNames(count + 1);
@@ -193,7 +193,7 @@ function bySorting(
   return (zones.size === 0 ? scored : ranked).slice(0, replication).map(({ node }) => node);
 }
 
-test("the owners are those that sorting all nodes gives, in that order", () => {
+test("the replicas are those that sorting all nodes gives, in that order", () => {
   const zoned = fc.record({
     zone: fc.option(fc.constantFrom("a", "b", "c", "d")),
     name: fc.string({ maxLength: 3 }),

@@ -182,7 +182,7 @@ describe("the keys of the cluster", () => {
     expect(await cluster.await(cluster.node("n3").countKeys({ namespace: "n" }))).toBe(50);
   });
 
-  test("are all found while one owner of each is away", async () => {
+  test("are all found while one replica of each is away", async () => {
     cluster = createCluster(5, { policy: policyNamed("paxos") });
     const keys = Array.from({ length: 30 }, (_, index) => `k${index}`);
     await cluster.await(cluster.node("n1").setMany(keys.map((key) => [key, 1])));
@@ -209,7 +209,7 @@ describe("the keys of the cluster", () => {
     }
   });
 
-  test("are counted all or not at all when the nodes that are gone may be all owners of a key", async () => {
+  test("are counted all or not at all when the nodes that are gone may be all replicas of a key", async () => {
     cluster = createCluster(7, { policy: policyNamed("paxos"), timing: { healthMs: 100 } });
     const keys = Array.from({ length: 100 }, (_, index) => `k${index}`);
     await cluster.await(cluster.node("n1").setMany(keys.map((key) => [key, 1])));

@@ -126,7 +126,7 @@ describe("quorum and time", () => {
 describe("quorum repairs", () => {
   const still: Partial<CacheOptions> = { timing: { repairMs: 1_000_000 } };
 
-  test("a stale owner by a read", async () => {
+  test("a stale replica by a read", async () => {
     start(3, still);
     await cluster.node("n1").set("k", "old");
     cluster.network.cut(["n3"], ["n1", "n2"]);
@@ -138,7 +138,7 @@ describe("quorum repairs", () => {
     expect(heldOf("k")).toEqual({ n1: "new", n2: "new", n3: "new" });
   });
 
-  test("a stale owner whose answer comes when the read is over", async () => {
+  test("a stale replica whose answer comes when the read is over", async () => {
     start(5, still);
     const replicas = createPlacement({ nodes: cluster.names, replication: 3 }).ownersOf("k");
     const [first, second, third] = replicas as [string, string, string];
@@ -150,20 +150,20 @@ describe("quorum repairs", () => {
     );
     await cluster.node(other).set("k", "new");
     cluster.network.heal();
-    // The answers come in the order in which the owners are asked: two are enough.
+    // The answers come in the order in which the replicas are asked: two are enough.
     expect(await cluster.node(other).get("k")).toBe("new");
     await cluster.pass(20);
     expect(heldOf("k")).toMatchObject({ [first]: "new", [second]: "new", [third]: "new" });
   });
 
-  test("an owner that was away by a hint, which does not count towards W", async () => {
+  test("a replica that was away by a hint, which does not count towards W", async () => {
     start(3, { timing: { repairMs: 200, healthMs: 1_000_000 }, policyOptions: { write: 2 } });
     cluster.network.cut(["n3"], ["n1", "n2"]);
     await cluster.node("n1").set("k", "v");
     await cluster.pass(3000);
     expect(heldOf("k")).toEqual({ n1: "v", n2: "v", n3: "nothing" });
     cluster.network.cut(["n2"], ["n1"]);
-    // Two hints and one owner are no two owners.
+    // Two hints and one replica are no two replicas.
     expect(await failure(cluster.node("n1").set("k", "w"))).toBeInstanceOf(IndeterminateError);
     cluster.network.heal();
     await cluster.pass(3000);

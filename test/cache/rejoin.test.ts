@@ -23,7 +23,7 @@ describe("a node that restarts with an empty memory", () => {
     await cluster.stop();
   });
 
-  test("does not lose an acknowledged write when two owners restart one after the other", async () => {
+  test("does not lose an acknowledged write when two replicas restart one after the other", async () => {
     const cluster = createCluster(3);
     cluster.network.cut(["n3"], ["n1", "n2"]);
     await cluster.await(cluster.node("n1").set("k", "v"));
@@ -37,7 +37,7 @@ describe("a node that restarts with an empty memory", () => {
     await cluster.stop();
   });
 
-  test("does not vote while it cannot reach both other owners", async () => {
+  test("does not vote while it cannot reach both other replicas", async () => {
     const cluster = createCluster(3);
     await cluster.node("n1").set("k", "v");
     cluster.crash("n2");
@@ -80,7 +80,7 @@ describe("a node that restarts with an empty memory", () => {
     await cluster.stop();
   });
 
-  test("with five owners, two may restart together", async () => {
+  test("with five replicas, two may restart together", async () => {
     const cluster = createCluster(5, { replication: 5 });
     await cluster.node("n1").set("k", "v");
     cluster.crash("n1");
@@ -114,7 +114,7 @@ describe("a node that restarts with an empty memory", () => {
   });
 });
 
-describe("an acknowledgement of a former life", () => {
+describe("an acknowledgement of a former incarnation", () => {
   let clock: ControlledClock;
   let network: ScriptedNetwork;
   let caches: Map<string, Cache>;
@@ -141,13 +141,13 @@ describe("an acknowledgement of a former life", () => {
 
   afterEach(() => Promise.all([...caches.values()].map((cache) => cache.stop())));
 
-  /** A key of which c, the coordinator, is not an owner. */
+  /** A key of which c, the coordinator, is not a replica. */
   function keyOwnedByTheOthers(): string {
     const placement = createPlacement({ nodes: ["a", "b", "c", "r"], replication: 3 });
     for (let index = 0; ; index++) if (!placement.ownersOf(`k${index}`).includes("c")) return `k${index}`;
   }
 
-  test("does not complete a quorum once another member knows the newer life", async () => {
+  test("does not complete a quorum once another member knows the newer incarnation", async () => {
     const key = keyOwnedByTheOthers();
     let outcome = "open";
     const set = caches
@@ -172,7 +172,7 @@ describe("an acknowledgement of a former life", () => {
     await network.deliver({ type: "pull-reply" });
     expect(caches.get("r")?.getStateSnapshot().catchUp.isDone).toBe(true);
 
-    // Now the store reaches b, whose confirmation tells of r's second life: r's own, from its first, is void.
+    // Now the store reaches b, whose confirmation reports r's second incarnation: r's own, from its first, is void.
     await network.deliver({ to: "b", type: "store" });
     await network.deliver({ from: "b", type: "store-reply" });
     expect(outcome).toBe("open");
@@ -230,7 +230,7 @@ describe("an acknowledgement of a former life", () => {
     expect(outcome).toBe("acknowledged");
   });
 
-  test("a reply to a question of a former life is not taken for one's own", async () => {
+  test("a reply to a question of a former incarnation is not taken for one's own", async () => {
     const key = keyOwnedByTheOthers();
     const replica = caches.get("a");
     void replica?.get(key, { deadlineMs: 1_000_000 }).catch(() => {});

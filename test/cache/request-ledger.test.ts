@@ -45,7 +45,7 @@ describe("a ledger of requests", () => {
     expect(ledger.look("n1", 1, first)).toBe("over");
   });
 
-  test("starts anew with a node's next life, and hears no more of the former one", () => {
+  test("starts anew with a node's next incarnation, and hears no more of the former one", () => {
     const ledger = createRequestLedger<object>();
     ledger.look("n1", 1, { number: 1, oldestOpen: 1, attempt: 1 });
     ledger.note("n1", 1, 1, {});
@@ -54,7 +54,7 @@ describe("a ledger of requests", () => {
     expect(ledger.look("n2", 1, { number: 1, oldestOpen: 1, attempt: 1 })).toBe("fresh");
   });
 
-  test("does not take the outcome of a former life's request for that of a new one with the same number", () => {
+  test("does not take the outcome of a former incarnation's request for that of a new one with the same number", () => {
     const ledger = createRequestLedger<object>();
     const first = { number: 1, oldestOpen: 1, attempt: 1 };
     expect(ledger.look("n1", 1, first)).toBe("fresh");

@@ -9,7 +9,7 @@ import {
 } from "../../src/index.ts";
 import { createCodec } from "../../src/wire/codec.ts";
 
-/** Nodes that are started again and again by the same program, which tells them nothing of earlier lives. */
+/** Nodes that are started again and again by the same program, which tells them nothing of earlier incarnations. */
 
 let clock: ControlledClock;
 let network: InMemoryNetwork;
@@ -231,7 +231,7 @@ describe("when too many have forgotten", () => {
     expect(await read("n3", "other")).toBe(1);
   });
 
-  test("of more nodes, the keys that most of their owners have forgotten are served again after a minute", async () => {
+  test("of more nodes, the keys that most of their replicas have forgotten are served again after a minute", async () => {
     const names = ["n1", "n2", "n3", "n4", "n5"];
     startCluster(names);
     const keys = Array.from({ length: 30 }, (_, index) => `k${index}`);
@@ -262,7 +262,7 @@ describe("lives", () => {
     expect(incarnation()).toBeGreaterThan(first);
   });
 
-  test("one whose clock was set back takes a number above the life that others know", async () => {
+  test("one whose clock was set back takes a number above the incarnation that others know", async () => {
     await settled(node("n2").set("k", "v"));
     const before = node("n2").getStateSnapshot().incarnations.get("n2") ?? 1;
     clock.jumpWallTime(1_600_000_000_000);

@@ -18,7 +18,7 @@ export interface Wanted {
 export interface ScriptedNetwork {
   /** Sent and neither delivered nor dropped, oldest first. */
   readonly inFlight: readonly InFlight[];
-  /** A new life of the node gets what is delivered to it from now on. */
+  /** A new incarnation of the node gets what is delivered to it from now on. */
   join(node: string): Transport;
   /** Delivers the matching messages that are in flight, and what they set off if that matches too. */
   deliver(wanted: Wanted): Promise<number>;

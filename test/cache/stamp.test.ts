@@ -45,10 +45,12 @@ test("a stamp with any bit flipped, or cut off, is refused", () => {
 test("numbers that are none are refused", () => {
   expect(kindOf(stamped(frame, { sentMs: Number.NaN, receiver: null }))).toBe("malformed");
   expect(kindOf(stamped(frame, { sentMs: 1, receiver: { incarnation: 0.5, aheadMs: 0 } }))).toBe("malformed");
-  expect(kindOf(stamped(frame, { sentMs: 1, receiver: { incarnation: 1, aheadMs: Infinity } }))).toBe("malformed");
+  expect(kindOf(stamped(frame, { sentMs: 1, receiver: { incarnation: 1, aheadMs: Infinity } }))).toBe(
+    "malformed",
+  );
 });
 
-test("of the messages of one life the best counts, and of lives the last", () => {
+test("of the messages of one incarnation the best counts, and of incarnations the last", () => {
   let nowMs = 1000;
   const peers = createPeerClocks(() => nowMs, 0);
   const ahead = (): number => Math.round((peers.of("p")?.aheadMs ?? Number.NaN) + TICK_MS);

@@ -10,7 +10,7 @@ afterEach(() => cluster.stop());
 const sizes = (): number[] => cluster.names.map((name) => cluster.node(name).getStateSnapshot().records.size);
 
 describe("a tombstone", () => {
-  test("is kept past its grace while an owner is away, and keeps out what that one brings back", async () => {
+  test("is kept past its grace while a replica is away, and keeps out what that one brings back", async () => {
     cluster = createCluster(3, { timing: TIMING });
     await cluster.await(cluster.node("n1").set("k", "old", 3_600_000));
     cluster.network.cut(["n3"], ["n1", "n2"]);
@@ -40,11 +40,11 @@ describe("a tombstone", () => {
     }
   });
 
-  test("that one owner was not told to forget keeps no later write out", async () => {
+  test("that one replica was not told to forget keeps no later write out", async () => {
     cluster = createCluster(3, { timing: TIMING });
     for (let value = 0; value < 5; value++) await cluster.await(cluster.node("n1").set("k", value));
     await cluster.await(cluster.node("n1").delete("k"));
-    // Settled by the first owner half a grace on; who is cut off before the other half is over is not told.
+    // Settled by the first replica half a grace on; who is cut off before the other half is over is not told.
     await cluster.pass(GRACE_MS - 200);
     cluster.network.cut(["n1"], ["n2", "n3"]);
     await cluster.pass(500);
@@ -55,7 +55,7 @@ describe("a tombstone", () => {
     expect(await cluster.await(cluster.node("n1").get("k"))).toBe("new");
   });
 
-  test("is settled by another owner when the first one has no use for it any more", async () => {
+  test("is settled by another replica when the first one has no use for it any more", async () => {
     cluster = createCluster(3, { timing: TIMING });
     await cluster.await(cluster.node("n1").set("k", "old"));
     await cluster.await(cluster.node("n1").delete("k"));
@@ -68,7 +68,7 @@ describe("a tombstone", () => {
     expect(sizes()).toEqual([0, 0, 0]);
   });
 
-  test("is not settled by a confirmation of a life that is over", async () => {
+  test("is not settled by a confirmation of an incarnation that is over", async () => {
     cluster = createCluster(3, { timing: TIMING });
     await cluster.await(cluster.node("n1").set("k", "old"));
     await cluster.await(cluster.node("n1").delete("k"));
@@ -98,7 +98,7 @@ describe("a tombstone", () => {
         const [size = 0] = sizes();
         largest = Math.max(largest, before - size);
         before = size;
-        // However many steps it takes, each of them tells of what it has dropped.
+        // However many steps it takes, each of them reports what it has dropped.
         expect(reportedEvictions()).toBe(3000 - size);
       }
       expect(sizes()).toEqual(Array(count).fill(0));

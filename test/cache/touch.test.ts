@@ -54,7 +54,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
   // No replica of a chain misses a write.
   test.skipIf(name === "chain")("reaches a replica that missed it, by repair", async () => {
     start();
-    // The last of its owners: without the first, a primary would be missing.
+    // The last of its replicas: without the first, a primary would be missing.
     const [first = "", second = "", last = ""] = createPlacement({
       nodes: cluster.names,
       replication: 3,

@@ -51,7 +51,7 @@ describe("versions", () => {
     );
   });
 
-  test("go by the counter, then by the node, then by its life, then by the revision", () => {
+  test("go by the counter, then by the node, then by its incarnation, then by the revision", () => {
     const byN2 = { node: "n2", incarnation: 1 };
     const inOrder: Version[] = [
       { counter: 1, node: "n2", incarnation: 9 },

@@ -71,7 +71,7 @@ describe.each([
     expect(await get(cache, "loaded")).toBe(2);
   });
 
-  test("a step back keeps no node from writing, also if its owners have not looked at their clocks yet", async () => {
+  test("a step back keeps no node from writing, also if its replicas have not looked at their clocks yet", async () => {
     const cache = start({ replication: 1 });
     const keys = ["a", "b", "c", "d", "e", "f"];
     await cluster.await(cache.set("first", 1, MINUTE_MS));

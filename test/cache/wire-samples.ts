@@ -8,7 +8,7 @@ import type { Json, KnownIncarnation, Message } from "../../src/base/messages.ts
 /** Well-formed text of any script; lone surrogates have no UTF-8 and are refused before they get here. */
 export const text = fc.string({ unit: "binary", maxLength: 40 });
 const counter = fc.maxSafeNat();
-/** Lives and revisions count from 1. */
+/** Incarnations and revisions count from 1. */
 const ordinal = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
 const touch = fc.record({ number: ordinal, node: text, incarnation: counter });
 const revision = fc.record(

@@ -6,7 +6,7 @@ import { createCluster } from "./cluster.ts";
 const quorum = policyNamed("quorum") as Policy;
 const STAMPS_PER_MS = 1024;
 
-test("under quorum, a write during a load stays, also if owners hold a newer record and have forgotten a still newer one", async () => {
+test("under quorum, a write during a load stays, also if replicas hold a newer record and have forgotten a still newer one", async () => {
   const kits: PolicyKit[] = [];
   const policy: Policy = { ...quorum, create: (kit) => (kits.push(kit), quorum.create(kit)) };
   const cluster = createCluster(3, { policy });
@@ -17,7 +17,7 @@ test("under quorum, a write during a load stays, also if owners hold a newer rec
   for (const { store } of kits) store.noteForgotten(version.counter + 1);
 
   async function load(): Promise<string> {
-    // Repair brings back a deletion that the owners had forgotten.
+    // Repair brings back a deletion that the replicas had forgotten.
     for (const { store } of kits)
       store.apply({ key: "k", version, value: null, expireAtMs: nowMs, operation: 1 });
     await cluster.node("n2").set("k", "written");

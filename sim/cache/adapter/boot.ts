@@ -53,7 +53,11 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const ending = createEnding(machine, plan.cluster.transport === "connections");
   const files = sharedFiles(plan, machine);
   const given = optionsOf(incarnation, watches, ending, files);
-  const { options, contents } = withLargeStore(incarnation, given, contentsOf(incarnation, watches, ending, given));
+  const { options, contents } = withLargeStore(
+    incarnation,
+    given,
+    contentsOf(incarnation, watches, ending, given),
+  );
   const performerFor = createPerformers(machine, plan, policy, {
     // Other releases may know only those of the computer.
     files: machine.release === PRESENT ? files : null,
@@ -133,7 +137,12 @@ function optionsOf(
   };
 }
 
-function contentsOf(incarnation: Incarnation, watches: Watches, ending: Ending, options: CacheOptions): Contents {
+function contentsOf(
+  incarnation: Incarnation,
+  watches: Watches,
+  ending: Ending,
+  options: CacheOptions,
+): Contents {
   const { plan, policy, ttlMode, graceMs, nowMs } = incarnation;
   const { changes, gauges, leftovers, cutOff } = watches;
   const fingerprintOf = policy.hasFixedOwners

@@ -21,7 +21,7 @@ const READS = ["get", "compareAndSet", "getOrLoad"] as const;
 const WRITES = ["set", "delete", "touch", "compareAndSet"] as const;
 
 const ASKED = [...new Set([...READS, ...WRITES])];
-/** By kind of operation: the entries that tell of its end. */
+/** By kind of operation: the entries that report its end. */
 const TIMED = {
   get: ["cache.get.hit", "cache.get.miss", "cache.get.error"],
   set: ["cache.set.completed", "cache.set.error"],
@@ -68,7 +68,7 @@ function failedToWrite(write: Operation): boolean {
 
 export function talliesOf(cache: Cache, { protocol }: Pick<Plan, "protocol"> = {}): Tally[] {
   const { near, loading, disk, failover, ...stats } = cache.getStats();
-  /** Earlier releases do not tell. */
+  /** Earlier releases do not report it. */
   const { failuresByKind, latencies }: Partial<typeof stats> = stats;
   const tallies: Tally[] = [
     { name: "hits", count: stats.hits, entries: ["cache.get.hit"] },
@@ -129,7 +129,7 @@ export function talliesOf(cache: Cache, { protocol }: Pick<Plan, "protocol"> = {
     const count = failuresByKind[kind] ?? 0;
     tallies.push({ name: `failures that are "${kind}"`, count, answers: { kinds: ASKED, counts } });
   }
-  // Without them, its journal must tell of nothing of the kind.
+  // Without them, its journal must report nothing of the kind.
   const counts: readonly [string, number | undefined, string][] = [
     ["loads", loading?.loads, "cache.load.completed"],
     ["failures of the disk", disk?.failures, "cache.disk.error"],
@@ -143,7 +143,7 @@ export function talliesOf(cache: Cache, { protocol }: Pick<Plan, "protocol"> = {
 
 /** For clients that make additional calls, whose answers cannot be compared with the counters. */
 export function talliesWithoutAnswers(cache: Cache): Tally[] {
-  // A node that is alone answers a `peek` by itself, which its journal does not tell.
+  // A node that is alone answers a `peek` by itself, which its journal does not record.
   const isAlone = cache.members().members.length === 1;
   return talliesOf(cache)
     .filter(({ name }) => !isAlone || name !== "hits")
@@ -157,7 +157,7 @@ export function talliesWithoutAnswers(cache: Cache): Tally[] {
 const REQUESTS = { ofAll: 3, ofEach: 1 };
 const TIMERS = { ofAll: 8, ofEach: 2 };
 
-/** Earlier releases do not tell. */
+/** Earlier releases do not report it. */
 const unansweredIn = ({ unanswered }: { readonly unanswered?: number }): number => unanswered ?? 0;
 
 export function leftoversOf(
@@ -200,7 +200,7 @@ function heardAtNoTime(cache: Cache): number {
   return nodes.filter(({ lastSeenMs, lastErrorMs }) => isNoTime(lastSeenMs) || isNoTime(lastErrorMs)).length;
 }
 
-/** Without those that tell the generations of namespaces and tags, which stay. */
+/** Without those that hold the generations of namespaces and tags, which stay. */
 function deletedIn(cache: Cache): number {
   const records = [...cache.getStateSnapshot().records.values()];
   return records.filter(({ key, value }) => value === null && namedKeyOf(key) !== null).length;
@@ -223,7 +223,7 @@ const WRITES_PER_OPERATION_MAX = 10;
 /** Why a message is refused that is none, whoever sends it, and when. */
 const UNREADABLE = ["truncated", "too-large", "version", "type", "checksum", "malformed"] as const;
 
-/** Counts what a node could not read, though it was sent whole, and by the same release. Earlier releases do not tell. */
+/** Counts what a node could not read, though it was sent whole, and by the same release. Earlier releases do not report it. */
 function unreadIn(
   { rejectedFrames }: Partial<ReturnType<Cache["getStats"]>>,
   { faults, releases }: Pick<Plan, "faults" | "releases">,
@@ -285,7 +285,7 @@ function longestIn({ latencies = {} }: Partial<ReturnType<Cache["getStats"]>>): 
 
 /** For deletions, and for what others hold already. */
 const RESERVE = 1.5;
-/** A node that starts takes over whatever others hold, and every key is on two of three owners, or on more. */
+/** A node that starts takes over whatever others hold, and every key is on two of three replicas, or on more. */
 const TAKEN_OVER = 1.5;
 /** A key and the longest value that clients write. What is accepted last may exceed the limit. */
 const LAST_BYTES = 20;

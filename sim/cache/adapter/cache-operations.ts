@@ -14,7 +14,7 @@ import type { CacheAnswer, CacheRequest, Loader } from "../workload/cache-reques
 /**
  * Performs an operation. Rejects only with what is no error of the cache, which no program expects.
  *
- * @param needsPresent near copies may be outdated, so the client asks the owners where it is given one
+ * @param needsPresent near copies may be outdated, so the client asks the replicas where it is given one
  */
 export async function perform(
   cache: KeyedOperations,

@@ -12,7 +12,7 @@ import type { Values } from "../../../src/storage/store/serializer.ts";
 import { namedKeyOf } from "../../../src/base/key-names.ts";
 import type { ReplicaEntry } from "../../engine/contract/invariant.ts";
 
-/** The cache bears messages that take up to such a share of the grace, so the clocks of owners may end it so far apart. */
+/** The cache bears messages that take up to such a share of the grace, so the clocks of replicas may end it so far apart. */
 const ENDING_SHARE = 1 / 8;
 
 /** What decides when a record ends. */
@@ -33,7 +33,7 @@ export function replicasOf(
   const entries: ReplicaEntry[] = [];
   const endingMs = nowMs + graceMs * ENDING_SHARE;
   for (const held of state.records.values()) {
-    // Owners free an expired value at different times.
+    // Replicas free an expired value at different times.
     const hasExpired = held.value !== null && !isLive(held, nowMs);
     const record = hasExpired ? { ...held, value: null } : held;
     // The cache treats a record as absent once its grace period is over, even before it is removed.

@@ -127,7 +127,7 @@ export const THRESHOLDS: Readonly<Record<string, string>> = {
 };
 
 const {
-  /** If it remembers fewer keys than are changed at a time, an owner refuses ballots that nobody has outbid. */
+  /** If it remembers fewer keys than are changed at a time, a replica refuses ballots that nobody has outbid. */
   promisedKeys: _promisedKeys,
   /** Catch-up by Merkle trees takes more round trips than most scenarios allow for. */
   recordsPerStep: _recordsPerStep,
@@ -214,7 +214,7 @@ export const SMALL_WORLD: SmallWorld = {
 };
 
 /**
- * Whether an owner finds from the beginning that room is short. Each then forgets deleted records at a moment of its own, as soon
+ * Whether a replica finds from the beginning that room is short. Each then forgets deleted records at a moment of its own, as soon
  * as all of them know of the deletion.
  */
 export function forgetsEarly(
@@ -230,11 +230,11 @@ const SOON_MS = 50;
 /** What the nodes of a cluster at rest still hold. */
 export interface Keeping {
   /**
-   * Whether all owners of a key find that room is short, whatever they hold, and look for what they may forget all the time.
+   * Whether all replicas of a key find that room is short, whatever they hold, and look for what they may forget all the time.
    * Then they have no deleted records after a few seconds.
    */
   readonly forgetsSoon: boolean;
-  /** Null where keys have no fixed owners. */
+  /** Null where keys have no fixed replicas. */
   readonly replication: number | null;
   /** Whether a disk may be full at some time. */
   readonly fillsDisks: boolean;
@@ -258,7 +258,7 @@ export function evicts({ thresholds }: Pick<Plan, "thresholds">): boolean {
   return thresholds?.["stubsMax"] !== undefined;
 }
 
-/** Whether a full node refuses new keys, and the plan leaves little room. Then some owners of a key may lack it for good. */
+/** Whether a full node refuses new keys, and the plan leaves little room. Then some replicas of a key may lack it for good. */
 export function refuses({ thresholds }: Pick<Plan, "thresholds">): boolean {
   return thresholds?.["recordsMax"] !== undefined && thresholds["stubsMax"] === undefined;
 }

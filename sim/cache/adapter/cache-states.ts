@@ -46,7 +46,7 @@ export function mistakeIn(event: CacheEvent): string | undefined {
   return event.type === "cache.node.failed" ? `it has ended its life, since ${event.error}` : undefined;
 }
 
-/** What a node has found out about its peers, if the event tells of that. */
+/** What a node has found out about its peers, if the event reports that. */
 export function checkedIn(event: CacheEvent): CheckedPeer[] | undefined {
   if (event.type !== "cache.health_check.completed") return undefined;
   return event.nodes.map(({ nodeId, latencyMs, status, avgLatencyMs }) => {

@@ -45,7 +45,9 @@ export function insideOf(plan: Plan, machine: string): InsideSettings {
       ...(fault.kind === "crash-point" && fault.machine === machine ? [fault.point] : []),
       ...(fault.when?.machine === machine ? (fault.when.reaches ?? []) : []),
     ]),
-    refusesApiOperations: hasApiOperations(plan) ? guarantees === undefined || !findsAll(plan, guarantees) : null,
+    refusesApiOperations: hasApiOperations(plan)
+      ? guarantees === undefined || !findsAll(plan, guarantees)
+      : null,
     needsFuzzEntry: needsFuzzEntry(plan),
   };
 }

@@ -111,7 +111,7 @@ export function watchMemory(machine: MachineEnv, policy: Policy): MemoryWatch {
     return {
       kept: JSON.stringify([records, present?.incarnations.restarted, sorted(served)]),
       own: JSON.stringify([present?.rpc.lastRequest, sorted(sent), answers, sorted(gone), health]),
-      // Without health checks, nodes have not met yet, and even a late answer tells of another incarnation.
+      // Without health checks, nodes have not met yet, and even a late answer reports another incarnation.
       awaited: (policy.background.includes("health") ? open : all).map(([request]) => request),
     };
   }

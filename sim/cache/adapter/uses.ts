@@ -24,7 +24,8 @@ export function usesNearCopies({ operations }: Plan, { acknowledgedBy }: Policy)
 /** Whether near copies can be judged: what was replaced must not come back, at least until the policy is excused. */
 export function promisesNearCopies(plan: Plan, guarantees: Policy): boolean {
   return (
-    usesNearCopies(plan, guarantees) && (isRegular(plan, guarantees) || promisedUntil(guarantees).includes("linearizable"))
+    usesNearCopies(plan, guarantees) &&
+    (isRegular(plan, guarantees) || promisedUntil(guarantees).includes("linearizable"))
   );
 }
 

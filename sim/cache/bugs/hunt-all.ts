@@ -63,7 +63,8 @@ export async function huntAll(options: HuntAllOptions): Promise<readonly BugRepo
       const scenario = { ...scenarioOf(bug), ...(strategy !== undefined && { strategy }) };
       row.hunts[range] = await hunters.hunt({ bug: bug.name, scenario, seeds: rangeOf(range, seedsMax) });
       options.onHunt?.(++done, tasks.length);
-      for (let next = rows[reportedCount]; isComplete(next); next = rows[++reportedCount]) options.onBug?.(reportOf(next));
+      for (let next = rows[reportedCount]; isComplete(next); next = rows[++reportedCount])
+        options.onBug?.(reportOf(next));
     }
   }
 

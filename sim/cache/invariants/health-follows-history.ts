@@ -50,7 +50,9 @@ function checkIncarnation(incarnation: HealthLife, thresholds: Thresholds, mayFo
     if (notes === undefined) byPeer.set(note.peer, [note]);
     else notes.push(note);
   }
-  return [...byPeer].flatMap(([peer, notes]) => checkPeer(incarnation, peer, notes, thresholds, mayForget) ?? []);
+  return [...byPeer].flatMap(
+    ([peer, notes]) => checkPeer(incarnation, peer, notes, thresholds, mayForget) ?? [],
+  );
 }
 
 function checkPeer(
@@ -67,7 +69,8 @@ function checkPeer(
       next(opinion, note.latencyMs, thresholds),
     );
     const right = possible.filter(({ status, meanMs }) => status === note.status && meanMs === note.meanMs);
-    if (right.length === 0) return describe(incarnation, peer, notes.slice(0, index + 1), possible[0] as Opinion);
+    if (right.length === 0)
+      return describe(incarnation, peer, notes.slice(0, index + 1), possible[0] as Opinion);
     opinions = mayForget ? withoutEqual(right) : right;
   }
   return null;

@@ -3,12 +3,12 @@ import { counted } from "../../engine/check/wording.ts";
 import type { History, Operation } from "../../engine/contract/history.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 
-/** So many loads in vain may be chance: the owners of a key may just have forgotten that it was deleted. */
+/** So many loads in vain may be chance: the replicas of a key may just have forgotten that it was deleted. */
 const CHANCE_MAX = 2;
 const SHOWN_MAX = 3;
 
 /**
- * A value that a loader gave is stored, so that the next caller finds it. If the owners of a key cannot be reached, the
+ * A value that a loader gave is stored, so that the next caller finds it. If the replicas of a key cannot be reached, the
  * caller gets the value all the same. So a cache that never stores anything looks right to each caller, and every
  * request goes to the source.
  *

@@ -7,14 +7,14 @@ import { time } from "../../engine/text/time-text.ts";
 /** How many operations a violation shows. */
 const SHOWN_MAX = 3;
 
-/** A load need not wait for owners: it has its source. */
+/** A load need not wait for replicas: it has its source. */
 const KINDS: ReadonlySet<OperationKind> = new Set(["get", "set", "delete", "touch", "compareAndSet"]);
 
 /** The deadline is given in whole milliseconds, and clocks are read in parts of them. */
 const ROUNDED_US = 2000;
 
 /**
- * Owners that do not answer are asked again until the deadline, since they may come back before. So an operation that fails for
+ * Replicas that do not answer are asked again until the deadline, since they may come back before. So an operation that fails for
  * want of answers has used all of its time, by the clock of its machine.
  *
  * Whoever has no room says so at once.
@@ -56,12 +56,13 @@ function isGivenUpEarly(
   return clockTimeUs(machine, callUs, returnUs) < deadlineUs - callUs - ROUNDED_US;
 }
 
-/** Whether the machine was told to end: its cache then ends what is under way, and the program follows soon. */
+/** Whether the machine was asked to end: its cache then ends what is under way, and the program follows soon. */
 function wasAskedToEnd({ machine, returnUs }: Operation, { plan, crashedAtUs }: RunRecord): boolean {
   const graceMs = plan.faults.map((fault) => (fault.kind === "rolling-restart" ? (fault.graceMs ?? 0) : 0));
   const graceUs = 1000 * Math.max(0, ...graceMs);
   return [...crashedAtUs].some(
-    ([incarnation, atUs]) => incarnation.startsWith(`${machine}@`) && atUs >= returnUs && atUs <= returnUs + graceUs,
+    ([incarnation, atUs]) =>
+      incarnation.startsWith(`${machine}@`) && atUs >= returnUs && atUs <= returnUs + graceUs,
   );
 }
 

@@ -9,7 +9,7 @@ import { DEFAULT_TIMING } from "../../../src/index.ts";
 const REQUESTS = ["read", "store", "policy"] as const;
 
 /**
- * When a run has settled, its clients only read. Then each read asks the other owners of its key as often as the policy needs, and
+ * When a run has settled, its clients only read. Then each read asks the other replicas of its key as often as the policy needs, and
  * nobody sends anything else. So this finds who asks twice, and what is sent again and again though it was confirmed.
  *
  * Whoever waits for an answer longer than for a retry may ask again. And once for each key, a reader may have to write that the

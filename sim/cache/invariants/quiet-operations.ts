@@ -92,7 +92,7 @@ function aloneAmong(operations: readonly Operation[], restUs: number, skewUs: nu
   return alone;
 }
 
-/** Whether the owners of the key soon agree on what came of it. */
+/** Whether the replicas of the key soon agree on what came of it. */
 function isSettled({ result, effect }: Operation): boolean {
   return result !== "indeterminate" && effect !== "loaded";
 }

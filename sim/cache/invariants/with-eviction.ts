@@ -1,5 +1,5 @@
 /**
- * What is left of an invariant where nodes are full. If they evict values, a value may be missing at any time, on one owner earlier
+ * What is left of an invariant where nodes are full. If they evict values, a value may be missing at any time, on one replica earlier
  * than on another. What is found is still never older than the last acknowledged write. If they refuse new keys, writes of values
  * may fail, and nothing else.
  */
@@ -42,7 +42,7 @@ function without(
   };
 }
 
-/** Under `quorum`, nobody may know whether a value was stored while some owners are full and others are not. */
+/** Under `quorum`, nobody may know whether a value was stored while some replicas are full and others are not. */
 function refusalsIn({ policy }: Plan): (operation: Operation) => boolean {
   const errors = policyName(policy) === "quorum" ? ["store-full", "indeterminate"] : ["store-full"];
   return ({ kind, error, deadlineUs, returnUs }) =>

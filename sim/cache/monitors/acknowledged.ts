@@ -11,7 +11,7 @@ import { sharedInRun } from "../adapter/shared-in-run.ts";
 const incarnationsIn = sharedInRun((): Pick<PolicyKit, "state" | "membership">[] => []);
 
 /**
- * The same policy, which reports a write that fewer owners store than `acknowledgedBy` says. Near copies rely on that number: they
+ * The same policy, which reports a write that fewer replicas store than `acknowledgedBy` says. Near copies rely on that number: they
  * can live too long otherwise.
  */
 export function countingHolders(
@@ -22,7 +22,7 @@ export function countingHolders(
 ): Policy {
   const { replication } = plan.cluster;
   const needed = policy.acknowledgedBy?.(replication, parametersOf(plan, policy.parameters) ?? {}) ?? 0;
-  // Owners change, or forget what they have stored. Those of other releases do not tell what they hold.
+  // Replicas change, or forget what they have stored. Those of other releases do not report what they hold.
   const isStored = plan.changes === undefined && !evicts(plan) && !refuses(plan);
   if (needed === 0 || !isStored || plan.releases !== undefined) return policy;
   const incarnations = incarnationsIn(plan, machine);

@@ -10,7 +10,7 @@ export interface AnswerWatch {
   answers(peer: string, reply: Pick<ReplyMessage, "type" | "requester" | "request">): string | null;
 }
 
-/** Goes with what a node tells without being asked. */
+/** Goes with what a node sends without being asked. */
 const UNASKED = 0;
 
 export function createAnswerWatch(self: string): AnswerWatch {

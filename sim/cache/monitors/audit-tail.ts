@@ -1,4 +1,4 @@
-/** Compares the audit log of a node with what it has told its program. */
+/** Compares the audit log of a node with the events that it has emitted. */
 import type { Cache, CacheEvent } from "../../../src/index.ts";
 import type { Gauge } from "../../engine/contract/accounts.ts";
 

@@ -1,6 +1,6 @@
 /**
  * Whether each record names the operation that has written its value. Programs that follow changes hear of it, and clients of Redis
- * are not told of those that they have made themselves.
+ * are not notified of those that they have made themselves.
  */
 import type { CacheRecord } from "../../../src/index.ts";
 import { operationId } from "../../../src/base/record.ts";

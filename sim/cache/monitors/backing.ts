@@ -1,6 +1,6 @@
 /**
- * What owners have agreed to, as the messages of a node with near copies show it. The node may serve a copy only while enough owners
- * have told it lately that nothing was replaced of which it has not heard.
+ * What replicas have agreed to, as the messages of a node with near copies show it. The node may serve a copy only while enough replicas
+ * have lately confirmed that nothing was replaced of which it has not heard.
  */
 import { type Message, messageTypeOf, withoutStamp } from "../../../src/index.ts";
 import type { Version } from "../../../src/base/version.ts";
@@ -17,7 +17,7 @@ const TYPES: ReadonlySet<string | null> = new Set<Message["type"]>([
 
 export interface BackingLimits {
   readonly replication: number;
-  /** How many owners hold a write that is confirmed. */
+  /** How many replicas hold a write that is confirmed. */
   readonly holders: number;
   readonly staleMsMax: number;
 }
@@ -27,13 +27,13 @@ export interface Backing {
   listenTo(network: NetworkPort): NetworkPort;
   /** Until when the node may serve its copy of the key, by its monotonic clock. Infinity if nobody else needs to agree. */
   untilMs(key: string): number;
-  /** The owners whose word still counts for the copy, and how much each has told. */
+  /** The replicas whose word still counts for the copy, and the position of each. */
   reliedOn(key: string): ReadonlyMap<string, Position>;
 }
 
-/** How much an owner has told, by its own count. */
+/** How many notifications a replica has sent, by its own count. */
 export interface Position {
-  /** The incarnation of the owner, and the number of the channel in it. */
+  /** The incarnation of the replica, and the number of the channel in it. */
   readonly life: number;
   readonly channel: number;
   readonly sequence: number;
@@ -45,23 +45,23 @@ interface Replica {
   latest: Position | null;
   /**
    * The same without answers that the node may not have waited for any more. On a network that changes the order of messages, such an
-   * answer may come before what was told earlier.
+   * answer may come before an earlier notification.
    */
   latestHeard: Position | null;
-  /** What has arrived of the things that it tells without being asked. */
+  /** Which of its notifications have arrived. */
   readonly heard: Set<string>;
 }
 
-/** The last time that owners of a key were asked to back a copy. */
+/** The last time that replicas of a key were asked to back a copy. */
 interface Watch {
   readonly request: number;
   readonly atMs: number;
   readonly asked: Set<string>;
-  /** Those that agreed, and how much each had told by then. */
+  /** Those that agreed, and the position of each at that time. */
   readonly backed: Map<string, Position>;
 }
 
-/** @param onWatch told when the node asks an owner to back a copy */
+/** @param onWatch called when the node asks a replica to back a copy */
 export function createBacking(
   { clock }: MachineEnv,
   limits: BackingLimits,
@@ -116,7 +116,7 @@ export function createBacking(
     }
   }
 
-  /** Whether the node has heard of everything that the owner has told since it agreed, up to the latest. */
+  /** Whether the node has received every notification that the replica has sent since it agreed, up to the latest. */
   function hasHeardAll(heard: ReadonlySet<string>, since: Position, latest: Position | null): boolean {
     if (latest === null || !isLater(latest, since)) return true;
     if (latest.life !== since.life || latest.channel !== since.channel) return false;
@@ -147,13 +147,14 @@ export function createBacking(
       const positions = new Map<string, Position>();
       for (const [name, since] of watches.get(key)?.backed ?? []) {
         const replica = replicas.get(name);
-        if (replica?.latest && hasHeardAll(replica.heard, since, replica.latest)) positions.set(name, replica.latest);
+        if (replica?.latest && hasHeardAll(replica.heard, since, replica.latest))
+          positions.set(name, replica.latest);
       }
       return positions;
     },
     untilMs(key) {
       const watch = watches.get(key);
-      // The only owner asks nobody when it makes a copy.
+      // The only replica asks nobody when it makes a copy.
       if (watch === undefined || replication === 1) return Number.POSITIVE_INFINITY;
       const ends = [...watch.backed].flatMap(([name, since]) => {
         const replica = replicas.get(name);

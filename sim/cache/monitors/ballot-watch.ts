@@ -12,7 +12,7 @@ interface Proposal {
  * Whoever is refused tries again with a higher ballot. With the same one it would be refused for as long as somebody remembers
  * another, also after that one is gone.
  *
- * @returns a function that is told what a voter hears, and returns what is wrong, if anything
+ * @returns a function that is called with what a voter hears, and returns what is wrong, if anything
  */
 export function createBallotWatch(): (peer: string, request: RequestMessage) => string | null {
   /** By peer, what it has asked for. */

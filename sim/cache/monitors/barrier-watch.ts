@@ -1,6 +1,6 @@
 /**
- * A node forgets records early when it has passed a barrier: all members have been told to take no heed of what is still on its way.
- * One that was not told takes a late write, and the deleted value is back.
+ * A node forgets records early when it has passed a barrier: all members have agreed to ignore the requests that are still in flight.
+ * One that has not agreed accepts a late write, and the deleted value is back.
  */
 import { isBarrier, readOver } from "../../../src/replication/repair/barrier.ts";
 import type { RequestMessage } from "../../../src/base/messages.ts";
@@ -22,7 +22,7 @@ export function noteBarrier(
   barriers.set(link, { incarnation, request, isReported: body !== null });
 }
 
-/** The node that runs a barrier is a replica too: it must not take what it tells others to drop. Returns what is wrong, if anything. */
+/** The node that runs a barrier is a replica too: it must not accept what it asks others to ignore. Returns what is wrong, if anything. */
 export function exemptsItself({ nodes }: ClusterView, peer: string, heard: RequestMessage): string | null {
   if (heard.type !== "policy" || !isBarrier(heard)) return null;
   const runner = nodes.get(peer);

@@ -19,7 +19,7 @@ export interface ChangeWatch {
   readonly add: (cache: Cache) => void;
   /** The machine is down. */
   readonly end: () => void;
-  /** Told of each event of the cache. */
+  /** Notified of each event of the cache. */
   readonly note: (event: CacheEvent) => void;
   /**
    * Drained machines must know that they may be stopped. To be called before a change, and what it returns as soon as the

@@ -27,7 +27,7 @@ export interface ClusterView {
   readonly nodes: Map<string, SeenNode>;
   /** By machine: when its last incarnation ended, in microseconds of the run. */
   readonly endedUs: Map<string, number>;
-  /** By key: the newest record that enough owners have confirmed, and when, in microseconds of the run. */
+  /** By key: the newest record that enough replicas have confirmed, and when, in microseconds of the run. */
   readonly confirmed: Map<string, { readonly record: CacheRecord; readonly atUs: number }>;
   /** By key: the newest record of which a client knows that it was written. */
   readonly acknowledged: Map<string, CacheRecord>;
@@ -48,9 +48,9 @@ export interface ClusterView {
     string,
     { readonly incarnation: number; readonly request: number; readonly isReported: boolean }
   >;
-  /** By token and key: a lock as its owners keep it, and when the first of them did. Some were only proposed. */
+  /** By token and key: a lock as its replicas keep it, and when the first of them did. Some were only proposed. */
   readonly locks: Map<string, { readonly text: string; readonly atUs: number }>;
-  /** Each text of a lock that any owner has held, with its key. */
+  /** Each text of a lock that any replica has held, with its key. */
   readonly heldLocks: Set<string>;
 }
 
@@ -75,7 +75,9 @@ export const createView = (): ClusterView => ({
 export const viewOf = sharedInRun(createView);
 
 /** By machine: in which configuration its last incarnation ended, and the number of the disk that it had. */
-const lastIncarnationsOf = sharedInRun(() => new Map<string, { readonly epoch: number; readonly disk: number }>());
+const lastIncarnationsOf = sharedInRun(
+  () => new Map<string, { readonly epoch: number; readonly disk: number }>(),
+);
 
 /** Adds a new incarnation to the view. Call `end` when it is over. @param isKept whether the node has a write-ahead log */
 export function enterView(

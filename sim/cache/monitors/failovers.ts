@@ -22,7 +22,7 @@ const sharedBy = sharedInRun(() => ({
 }));
 
 export interface FailoverWatch {
-  /** Told of each probe, before the event that belongs to it. */
+  /** Notified of each probe, before the event that belongs to it. */
   reached(probe: string): void;
   /** Returns what is wrong with an event, or null. */
   problemOf(event: CacheEvent): string | null;
@@ -37,7 +37,7 @@ export function watchFailovers(
   const { takeovers, states } = sharedBy(plan, { id, incarnation });
   const reported = new Set<string>();
   const hasSameReplicas = plan.changes === undefined;
-  // What is on its way to a disk is held later. And whoever was no owner before has nobody's word.
+  // What is on its way to a disk is held later. And whoever was no replica before has nobody's word.
   const isSimple = hasSameReplicas && plan.cluster.durability !== "journal";
   let isHandedOver = false;
   states.set(id, stateOf);
@@ -47,7 +47,7 @@ export function watchFailovers(
     return reported.add(event).size === size;
   }
 
-  /** All owners have said what they hold, and follow nobody before this primary. So it holds the newest. */
+  /** All replicas have said what they hold, and follow nobody before this primary. So it holds the newest. */
   function missedBy(held: Version | null, key: string, epoch: number): string | null {
     for (const [node, stateThere] of states) {
       const version = stateThere()?.records.get(key)?.version ?? null;
@@ -73,7 +73,7 @@ export function watchFailovers(
     if (type === "cache.failover.completed") {
       const before = takeovers.get(place);
       takeovers.set(place, { node: id, base: held });
-      // The epochs of an owner depend on who the others are.
+      // The epochs of a replica depend on who the others are.
       if (before !== undefined && before.node !== id && hasSameReplicas) {
         return `${before.node} and ${id} both took "${key}" over in epoch ${epoch}`;
       }

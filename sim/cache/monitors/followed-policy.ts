@@ -14,7 +14,7 @@ import { namingIncarnations } from "./reported-incarnations.ts";
 import { checkingSources } from "./reported-sources.ts";
 
 /**
- * The same policy. If it promises anything at all, this reports nodes that tell something untrue, or do not do what they have said
+ * The same policy. If it promises anything at all, this reports nodes that report something untrue, or do not do what they have said
  * to each other.
  *
  * @param safe what the node's disk has; null without a journal
@@ -28,7 +28,11 @@ export function followed(
   if (policy.promises.length === 0) return policy;
   const report = (contradiction: string): void => machine.journal(contradictionNote(contradiction));
   const counting = countingHolders(namingIncarnations(policy, report), machine, plan, report);
-  const checking = askingAgain(checkingSources(checkingAnswers(counting, report), plan, report), plan, report);
+  const checking = askingAgain(
+    checkingSources(checkingAnswers(counting, report), plan, report),
+    plan,
+    report,
+  );
   if (policy.name === "paxos" && safe !== null) return promisingSafely(checking, safe, report);
   if (policy.name === "abd") return heedingRoom(checking, report);
   if (policy.name === "quorum") return heedingRoom(bringingUp(checking, report), report);

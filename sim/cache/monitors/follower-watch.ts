@@ -6,7 +6,7 @@ import { readAnswer, readEpoch, readFollowing } from "../../../src/policies/prim
 import { leadersAmong } from "../../../src/policies/primary/rights.ts";
 import type { DataRequest, PolicyRequest, ReplyMessage } from "../../../src/base/messages.ts";
 
-/** Watches whom an owner follows. */
+/** Watches whom a replica follows. */
 export interface FollowerWatch {
   asked(from: string, request: DataRequest): void;
   said(from: string, request: DataRequest, reply: ReplyMessage): void;
@@ -48,7 +48,7 @@ export function watchFollowers(
     report(`${self} answered a read of "${key}", and follows another primary in epoch ${last}`);
   }
 
-  /** Whoever sends a client on names an owner that seems to be there. */
+  /** Whoever sends a client on names a replica that seems to be there. */
   function sendsTo(leader: string, key: string): void {
     const replicas = leadersAmong(membership.quorumsOf(key));
     const isThere = state.deref().nodes.get(leader)?.isSuspected !== true;

@@ -1,9 +1,9 @@
-/** Owners forget together what is past its use. These are the mistakes by which it comes back. */
+/** Replicas forget together what is past its use. These are the mistakes by which it comes back. */
 import type { CacheRecord } from "../../../src/index.ts";
 import { compareVersions, formatVersion, type Version } from "../../../src/base/version.ts";
 import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
 
-/** An owner forgets that a key was deleted only when no other owner has anything older. That would come back. */
+/** A replica forgets that a key was deleted only when no other replica has anything older. That would come back. */
 export function forgottenTooEarly(
   { nodes }: ClusterView,
   self: SeenNode,
@@ -29,11 +29,11 @@ export interface ForgettingWatch {
 }
 
 /**
- * When an owner forgets a record, none has anything older, so nobody can give it that ever after. Another owner may give it the same
+ * When a replica forgets a record, none has anything older, so nobody can give it that ever after. Another replica may give it the same
  * record again, if that has not heard yet that it may be forgotten. In another incarnation the node begins from nothing, and so may all others.
  *
  * A write that comes later may have a lower version under `paxos`: who has not heard of the last ballot goes on with an earlier one. The
- * owners that have promised the last one refuse that, so too few take it, and it is tried again.
+ * replicas that have promised the last one refuse that, so too few take it, and it is tried again.
  */
 export function createForgettingWatch({ firstHeld }: ClusterView, self: SeenNode): ForgettingWatch {
   /** By key: what was forgotten last, and how many records any node had held by then. */

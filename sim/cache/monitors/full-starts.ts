@@ -6,7 +6,7 @@ import { errorCode } from "../../../src/storage/wal/error-code.ts";
 import type { FoundLog } from "../../../src/storage/wal/read-log.ts";
 
 export interface FullStarts {
-  /** Told what the node has found in its journal. */
+  /** Called with what the node has found in its journal. */
   found(log: Pick<FoundLog, "status" | "droppedBytes">): void;
   /** Rejects as `start` does, or with a RangeError if the node could have started. */
   tried<Started>(start: () => Promise<Started>): Promise<Started>;

@@ -3,8 +3,8 @@ import type { ReplyMessage, RequestMessage } from "../../../src/base/messages.ts
 import { ask, type SeenNode } from "./cluster-view.ts";
 
 /**
- * Follows when one incarnation of a node answers as an owner. It must not while it lacks what it has forgotten. Nor may it confirm what was
- * asked in a former configuration, though that has only waited for its disk: new owners may have taken over what it held.
+ * Follows when one incarnation of a node answers as a replica. It must not while it lacks what it has forgotten. Nor may it confirm what was
+ * asked in a former configuration, though that has only waited for its disk: new replicas may have taken over what it held.
  */
 export interface GivenVoteWatch {
   heard(peer: string, request: RequestMessage, epoch: number): void;

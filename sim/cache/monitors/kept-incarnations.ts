@@ -32,7 +32,7 @@ export function watchKeptIncarnations(
   const { number } = machine.disk;
   const mayBeDamaged = plan.faults.some(({ kind }) => kind === "bit-rot");
 
-  /** What its journal should tell of the node. */
+  /** What its journal should report the node. */
   let incarnationStateNow = (): IncarnationState | null => null;
   let found: FoundLog | null = null;
   /** What the disk would not take last, though the node had something to keep. */
@@ -41,17 +41,23 @@ export function watchKeptIncarnations(
   function keep(incarnationState: IncarnationState): void {
     const before = incarnations.get(machine.id);
     const isSame = before?.number === number;
-    incarnations.set(machine.id, { number, life: isSame ? newer(before.life, incarnationState) : incarnationState });
+    incarnations.set(machine.id, {
+      number,
+      life: isSame ? newer(before.life, incarnationState) : incarnationState,
+    });
   }
 
-  function requireIn(log: Pick<FoundLog, "status" | "life" | "problem">, incarnationState: IncarnationState): void {
+  function requireIn(
+    log: Pick<FoundLog, "status" | "life" | "problem">,
+    incarnationState: IncarnationState,
+  ): void {
     const lost = lostOf(incarnationState, log);
     if (lost !== null) {
       machine.journal(contradictionNote(`the journal of ${machine.id} had to keep ${lost}`));
     }
   }
 
-  /** What its journal tells binds the node from the beginning, even if the journal is damaged. */
+  /** What its journal records binds the node from the beginning, even if the journal is damaged. */
   function requireTakenOver(owner: LogOwner): void {
     if (found === null || found.life === null) return;
     const lost = unknownOf(found.life, owner.life()) ?? unvotedOf(found, owner);
@@ -112,7 +118,7 @@ export function watchKeptIncarnations(
       if (!mayBeDamaged && kept?.number === number) requireIn(log, kept.life);
     },
     leftovers() {
-      // Whatever went wrong with the disk, it is told again until it is there. Otherwise the next incarnation catches up in vain.
+      // Whatever went wrong with the disk, it is written again until it is there. Otherwise the next incarnation catches up in vain.
       const isUnreported = incarnationStateNow()?.isWhole === true && safe.life()?.isWhole === false;
       return [
         { name: "journals that do not say that all is there", level: isUnreported ? 1 : 0, max: 0 },
@@ -122,7 +128,7 @@ export function watchKeptIncarnations(
   };
 }
 
-/** They may be told in another order than that in which they were true. */
+/** They may be reported in another order than that in which they were true. */
 function newer(before: IncarnationState, after: IncarnationState): IncarnationState {
   const isBefore = before.incarnation > after.incarnation || (before.promised ?? 0) > (after.promised ?? 0);
   return isBefore || epochOf(before) > epochOf(after) ? before : after;

@@ -9,7 +9,7 @@ import { watchProposals } from "./proposal-watch.ts";
 import { watchProposer } from "./proposer-watch.ts";
 import { watchWaitingReads } from "./waiting-reads.ts";
 
-/** The same policy. Whoever breaks its word is told of. */
+/** The same policy. Whoever breaks its word is notified of. */
 export function keepingPromises(
   policy: Policy,
   plan: Pick<Plan, "faults">,

@@ -6,8 +6,8 @@ import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
 const NONE = 0;
 
 /**
- * When a majority of the owners of a key have lost their memory, one of them deletes what is left of it: nobody can tell whether
- * that was replaced. Other values must stay. Clients cannot notice, since they do not know which keys have lost so many owners.
+ * When a majority of the replicas of a key have lost their memory, one of them deletes what is left of it: nobody can tell whether
+ * that was replaced. Other values must stay. Clients cannot notice, since they do not know which keys have lost so many replicas.
  */
 export function buriedTooEarly(
   { nodes }: Pick<ClusterView, "nodes">,

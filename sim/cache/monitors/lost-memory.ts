@@ -3,7 +3,7 @@ import { ask, type ClusterView } from "./cluster-view.ts";
 import { isOutdated } from "./missed-write.ts";
 
 /**
- * A node that has lost its memory votes on a key once it has taken over what the other owners hold. Otherwise a read finds an old
+ * A node that has lost its memory votes on a key once it has taken over what the other replicas hold. Otherwise a read finds an old
  * value if it asks this node, and the one that missed the write.
  */
 export function votesTooEarly({ nodes, confirmed }: ClusterView, key: string): string | null {
@@ -20,7 +20,7 @@ export function votesTooEarly({ nodes, confirmed }: ClusterView, key: string): s
     const vote = ask({ insights }, ({ voteOn }) => voteOn?.(key));
     if (vote === null || !isOutdated(vote, record)) continue;
     const { nodes: asked, groups } = vote.owners;
-    // A new owner need not have everything: others have taken over what it owns. While members change, the old owners count.
+    // A new replica need not have everything: others have taken over what it owns. While members change, the old replicas count.
     if (vote.epoch - emptied.epoch >= groups.length) continue;
     const replicas = (groups[0] ?? []).map((place) => asked[place] as string);
     if (!replicas.includes(id) || replicas.length === 1) continue;

@@ -4,10 +4,10 @@ import type { Vote } from "../../../src/base/witness.ts";
 import { ask, type ClusterView } from "./cluster-view.ts";
 
 /**
- * A read asks so many owners that one of them has what was confirmed. So there are never so many that would answer with
+ * A read asks so many replicas that one of them has what was confirmed. So there are never so many that would answer with
  * something older.
  *
- * @param readers how many owners answer a read
+ * @param readers how many replicas answer a read
  */
 export function missedWrite({ nodes, confirmed }: ClusterView, key: string, readers: number): string | null {
   const record = confirmed.get(key)?.record;
@@ -19,7 +19,7 @@ export function missedWrite({ nodes, confirmed }: ClusterView, key: string, read
 
 /**
  * Where reads write back, what one read has returned is as safe as a confirmed write. Otherwise the next read may find something older,
- * which a client sees only if it asks the right owners before the write has ended.
+ * which a client sees only if it asks the right replicas before the write has ended.
  *
  * @param version as the read has named it
  */
@@ -45,10 +45,10 @@ function heldIn(nodes: ClusterView["nodes"], key: string, version: string): Cach
 }
 
 /**
- * A load that has found nothing comes after all that the owners have forgotten. It must not come after more than that: a write at
+ * A load that has found nothing comes after all that the replicas have forgotten. It must not come after more than that: a write at
  * the same time hears of no higher version, and is lost.
  *
- * @param writers how many owners a write hears of versions from
+ * @param writers how many replicas a write hears of versions from
  */
 export function tooFarAhead(
   { nodes }: ClusterView,
@@ -67,7 +67,7 @@ export function tooFarAhead(
   return `a load of "${key}" got the version ${formatVersion(version)}, and a write may get a lower one: ${said.join(", ")}`;
 }
 
-/** The owners whose votes meet the condition, if they are so many in every group of owners. Otherwise null. */
+/** The replicas whose votes meet the condition, if they are so many in every group of replicas. Otherwise null. */
 function enoughOf(
   nodes: ClusterView["nodes"],
   key: string,

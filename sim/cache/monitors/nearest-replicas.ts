@@ -3,7 +3,7 @@ import { ask, type SeenNode } from "./cluster-view.ts";
 
 const STATUSES = ["healthy", "degraded", "unhealthy"] as const;
 
-/** A read that asks only some of the owners at first asks the healthiest, and of these the fastest. Null if it does. */
+/** A read that asks only some of the replicas at first asks the healthiest, and of these the fastest. Null if it does. */
 export function sparedTheNearest(
   self: SeenNode,
   asked: readonly string[],

@@ -41,11 +41,11 @@ const CHANGES: { readonly [Type in CacheEvent["type"]]?: Change } = {
 };
 
 export interface MonitorOptions extends Times {
-  /** How many owners answer a read. */
+  /** How many replicas answer a read. */
   readonly readers: number;
   /** Whether a read makes sure that a majority holds what it returns. */
   readonly writesBack: boolean;
-  /** How many owners confirm a write. */
+  /** How many replicas confirm a write. */
   readonly writers: number;
   /** Whether nodes take every record that a peer names. */
   readonly takesAll: boolean;
@@ -55,7 +55,7 @@ export interface MonitorOptions extends Times {
   readonly removeAfterMs: number | null;
   /** Whether a node that has crashed comes back with what it held. */
   readonly isKept: boolean;
-  /** How many owners hold a write that is confirmed. Null if no node has near copies. */
+  /** How many replicas hold a write that is confirmed. Null if no node has near copies. */
   readonly holders: number | null;
 }
 
@@ -68,15 +68,15 @@ export interface NodeMonitor {
   readonly listenTo: (network: NetworkPort) => NetworkPort;
   /** Compares what nodes know of a key. */
   readonly look: (key: string) => void;
-  /** Told of what cannot be. The run then breaks `no-contradiction`. */
+  /** Notified of what cannot be. The run then breaks `no-contradiction`. */
   readonly report: (contradiction: string | null) => void;
-  /** Told of each event of the node. */
+  /** Notified of each event of the node. */
   readonly note: (event: CacheEvent) => void;
-  /** Told of each probe that the node reaches. */
+  /** Notified of each probe that the node reaches. */
   readonly reached: (probe: string) => void;
-  /** Told when the node says that it is ready for requests, and who its members are. */
+  /** Called when the node says that it is ready for requests, and who its members are. */
   readonly ready: (members: readonly string[]) => void;
-  /** Where the node stands now. Null if it does not tell. */
+  /** Where the node stands now. Null if it does not report it. */
   readonly standing: () => Standing | null;
   /** The incarnation is over. */
   readonly end: () => void;
@@ -100,7 +100,7 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
     options,
     plan.protocol === "flushes" ? () => standing()?.epoch ?? 0 : undefined,
   );
-  // Nobody tells it how long values are.
+  // It does not know the size of values.
   const refusals = refusesLonger(plan)
     ? null
     : createRefusalWatch(view, self, () => machine.trueUs(), plan.thresholds?.["recordsMax"]);

@@ -4,7 +4,7 @@ import { type CacheEvent, edgeOf } from "../../../src/index.ts";
 const SLIPS = /\bundefined\b|\bNaN\b|\[object /;
 
 /**
- * Follows what one incarnation of a node tells of each operation: all of it is about the same key, and it ends as what it began as. Each
+ * Follows what one incarnation of a node reports each operation: all of it is about the same key, and it ends as what it began as. Each
  * event returns what is wrong, or null.
  */
 export function createTrailWatch(): (event: CacheEvent) => string | null {

@@ -1,7 +1,7 @@
 import { compareVersions, formatVersion, type Version } from "../../../src/base/version.ts";
 import { ask, type SeenNode } from "./cluster-view.ts";
 
-/** An owner backs its own near copies, so it makes none of a version that it has replaced. Null if it has not. */
+/** A replica backs its own near copies, so it makes none of a version that it has replaced. Null if it has not. */
 export function copiesOutdated(self: SeenNode, key: string, version: Version): string | null {
   const vote = ask(self, ({ voteOn }) => voteOn?.(key));
   if (vote === null || vote.record === null || !vote.owners.nodes.includes(self.id)) return null;

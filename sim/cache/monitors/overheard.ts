@@ -2,7 +2,7 @@ import type { PendingCall, Rpc } from "../../../src/wire/transport/rpc.ts";
 import type { Outgoing } from "../../../src/wire/transport/outgoing.ts";
 import type { Message, ReplyMessage } from "../../../src/base/messages.ts";
 
-/** Told of what a policy sends by itself, and of the answers, before the policy hears of them. */
+/** Notified of what a policy sends by itself, and of the answers, before the policy hears of them. */
 export interface Listener {
   sent(to: string, message: Message): void;
   answered(from: string, reply: ReplyMessage): void;

@@ -4,9 +4,9 @@ import { sharedInRun } from "../adapter/shared-in-run.ts";
 
 /** Enough for a fair share to differ clearly from an unfair one. */
 const SAMPLE = Array.from({ length: 200 }, (_, number) => `sample:${number}`);
-/** So many of them must have the same owners for all nodes. */
+/** So many of them must have the same replicas for all nodes. */
 const COMPARED = 10;
-/** A node is the first owner of at least such a part of its share of the keys. Chance alone does not get below that. */
+/** A node is the first replica of at least such a part of its share of the keys. Chance alone does not get below that. */
 const SHARE_MIN = 0.25;
 /** In larger clusters the sample says too little. */
 const JUDGED_MAX = 9;
@@ -15,7 +15,7 @@ type Known = Pick<Membership, "configuration" | "ownersOf">;
 
 /** Compares how the nodes of one run place keys. */
 export interface PlacementWatch {
-  /** Told which members a node knows. Returns what is wrong with them or with the owners that it finds, if anything. */
+  /** Called with the members that a node knows. Returns what is wrong with them or with the replicas that it finds, if anything. */
   readonly judge: (node: string, known: Known) => string | null;
 }
 
@@ -31,7 +31,7 @@ export const placementOf = sharedInRun((plan) =>
 );
 
 /**
- * @param replication how many owners a key has
+ * @param replication how many replicas a key has
  * @param zones the zone of each machine that has one
  */
 export function createPlacementWatch(
@@ -59,7 +59,7 @@ export function createPlacementWatch(
       : `${idle} is the first owner of hardly any key, so that others do its work`;
   }
 
-  /** Only keys of nodes that go find new owners among those who stay. Zones may make an exception. */
+  /** Only keys of nodes that go find new replicas among those who stay. Zones may make an exception. */
   function needlessMove(before: Placed, after: Placed): string | null {
     for (const [index, nodes] of after.replicas.entries()) {
       const old = before.replicas[index] as readonly string[];
@@ -71,7 +71,7 @@ export function createPlacementWatch(
     return null;
   }
 
-  /** While members change, the owners of before are still asked, also by a node that starts then. */
+  /** While members change, the replicas of before are still asked, also by a node that starts then. */
   function leftOut(node: string, membership: Known): string | null {
     const { epoch, previous } = membership.configuration;
     const before = placed.get(`${epoch - 1} ${previous?.map(({ id }) => id).join()}`);

@@ -1,6 +1,6 @@
 /**
- * Whether the owners of a key keep to the order of its primary under the policy `async-primary`. If one does not, the background
- * repairs what it can, and clients notice the rest only if they ask a certain owner at a certain moment.
+ * Whether the replicas of a key keep to the order of its primary under the policy `async-primary`. If one does not, the background
+ * repairs what it can, and clients notice the rest only if they ask a certain replica at a certain moment.
  */
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { Plan } from "../../engine/contract/plan.ts";

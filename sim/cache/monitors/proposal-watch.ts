@@ -18,7 +18,7 @@ import type { ReplyMessage } from "../../../src/base/messages.ts";
 const STEP_BACK_MS = 11;
 
 export interface ProposalWatch {
-  /** The operation asks the owners of its key. */
+  /** The operation asks the replicas of its key. */
   asked(operation: Operation, call: QuorumCall, granted?: Granted): void;
   /** The operation has a result. */
   answered(operation: Operation): void;

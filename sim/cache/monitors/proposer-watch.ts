@@ -1,4 +1,4 @@
-/** Whether whoever changes a key under the policy `paxos` heeds what its owners have said, and leaves nothing open. */
+/** Whether whoever changes a key under the policy `paxos` heeds what its replicas have said, and leaves nothing open. */
 import type { CacheRecord } from "../../../src/index.ts";
 import { isLarger } from "../../../src/base/records/record-bytes.ts";
 import { compareVersions, formatVersion, type Version } from "../../../src/base/version.ts";
@@ -16,20 +16,20 @@ const WRITES: ReadonlySet<OperationKind> = new Set(["set", "compareAndSet", "upd
 
 export interface ProposerWatch {
   readonly gather: PolicyKit["gather"];
-  /** The operation is told that there is no value. */
+  /** The operation gets no value. */
   foundNothing(operation: Operation): void;
-  /** The operation is told that it has changed nothing. */
+  /** The operation's result is that it has changed nothing. */
   changedNothing(operation: Operation): void;
 }
 
-/** What an operation has asked owners so far. */
+/** What an operation has asked replicas so far. */
 interface Asked {
   kind: "question" | "accept";
   /** The answers to its last ballot. */
   prepared: QuorumCall | null;
-  /** Some owner may have kept a value that it writes. */
+  /** Some replica may have kept a value that it writes. */
   hasWritten: boolean;
-  /** The last answers told of a value whose time was over. */
+  /** The last answers reported an expired value. */
   hasMetEnd: boolean;
 }
 
@@ -39,7 +39,7 @@ export function watchProposer(
   report: (contradiction: string) => void,
 ): ProposerWatch {
   const operations = new WeakMap<Operation, Asked>();
-  /** By key, the last change of this node that its owners were asked to accept. */
+  /** By key, the last change of this node that its replicas were asked to accept. */
   const accepted = new Map<string, QuorumCall>();
   /** The highest version that this node has used, for any key. */
   let highest: Version | null = null;
@@ -51,7 +51,7 @@ export function watchProposer(
     return asked;
   }
 
-  /** A change begins with what the owners have said to it, or else to the last change of the key. What has begun may end. */
+  /** A change begins with what the replicas have said to it, or else to the last change of the key. What has begun may end. */
   function begins(record: CacheRecord, own: QuorumCall | null): void {
     const heard = own ?? accepted.get(record.key);
     if (own === null && !store.hasRoomFor(record)) {
@@ -73,7 +73,7 @@ export function watchProposer(
     use(ballot);
   }
 
-  /** Those that may not tell what they hold keep silent, so nobody refuses a question. */
+  /** Those that may not report what they hold keep silent, so nobody refuses a question. */
   function ask(...question: Parameters<PolicyKit["gather"]>): QuorumCall {
     const [operation, { request }] = question;
     const { key } = operation;

@@ -1,5 +1,5 @@
 /**
- * Whether a node under the policy `quorum` brings owners up to date that have missed something: at once if a read shows it, and with
+ * Whether a node under the policy `quorum` brings replicas up to date that have missed something: at once if a read shows it, and with
  * a hint if they were silent when it was written. Otherwise the repair in the background does it later, and no client notices.
  */
 import { IN_FLIGHT } from "../../../src/base/in-flight.ts";
@@ -14,7 +14,7 @@ import { overheard } from "./overheard.ts";
 
 type Report = (contradiction: string) => void;
 
-/** What owners have said to one question, those that answered late included. */
+/** What replicas have said to one question, those that answered late included. */
 interface Question {
   readonly call: QuorumCall;
   readonly answers: Map<string, ReplyMessage>;
@@ -22,7 +22,7 @@ interface Question {
   readonly untilMs: number;
 }
 
-/** The same policy, which reports nodes that leave an owner behind. */
+/** The same policy, which reports nodes that leave a replica behind. */
 export function bringingUp(policy: Policy, report: Report): Policy {
   return {
     ...policy,
@@ -42,12 +42,12 @@ export function watchReplicas(
 ): Pick<PolicyKit, "gather" | "handOver" | "hints" | "rpc"> {
   const { self, placement, hints, clock, timing } = kit;
   const questions = new Map<number, Question>();
-  /** By owner and key, the newest record that it was given, or that is kept for it. */
+  /** By replica and key, the newest record that it was given, or that is kept for it. */
   const given = new Map<string, CacheRecord>();
   const kept = new Map<string, CacheRecord>();
   /** The read for which an answer has just come. */
   let answered: Question | null = null;
-  /** Who has just answered a read too late: what it tells may have been deleted and forgotten since. */
+  /** A replica that has just answered a read too late: its record may have been deleted and forgotten since. */
   let tooLate: string | null = null;
 
   function note(records: Map<string, CacheRecord>, replica: string, record: CacheRecord): void {
@@ -67,7 +67,7 @@ export function watchReplicas(
       report(`${self} acted on an answer of ${tooLate} to a read that was over too long ago`);
   }
 
-  /** Whoever has told of something older than another owner was given the newest. */
+  /** Whoever has reported something older than another replica was given the newest. */
   function lookAtRead({ call, answers }: Question): void {
     const newest = newestRecord([...answers.values()]);
     if (newest === null || kit.membership.isFlushed(newest.key, call.epoch)) return;
@@ -87,7 +87,12 @@ export function watchReplicas(
     if (kit.membership.isFlushed(record.key, call.epoch)) return;
     const replicas = placement.ownersOf(record.key);
     for (const replica of call.targets) {
-      if (replica === self || answers.has(replica) || !replicas.includes(replica) || has(kept, replica, record))
+      if (
+        replica === self ||
+        answers.has(replica) ||
+        !replicas.includes(replica) ||
+        has(kept, replica, record)
+      )
         continue;
       const missed = `${formatVersion(record.version)} of "${record.key}"`;
       report(`${self} wrote ${missed}, and kept nothing for ${replica}, which had not answered`);
@@ -152,7 +157,7 @@ export function watchReplicas(
   };
 }
 
-/** The policy has been told by now, and has done what it does at once. */
+/** The policy has been notified by now, and has done what it does at once. */
 async function policyGoesOn(): Promise<void> {
   for (let turn = 0; turn < 3; turn++) await Promise.resolve();
 }

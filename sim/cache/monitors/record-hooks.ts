@@ -36,7 +36,7 @@ export function recordHooks(watched: Watched): Pick<Witness, "changed" | "compar
   function noteLock(record: CacheRecord): void {
     const { key, value } = record;
     if (value === null || !isLockKey(key)) return;
-    // An owner that was away may store what others have replaced long ago.
+    // A replica that was away may store what others have replaced long ago.
     if (view.heldLocks.has(`${value} ${key}`)) return;
     view.heldLocks.add(`${value} ${key}`);
     view.locks.set(`${readLock(value).token} ${key}`, { text: value, atUs: machine.trueUs() });

@@ -8,7 +8,7 @@ export interface RefusalWatch {
   began(operation: string, key: string): void;
   /** The node holds something else than before. */
   changed(): void;
-  /** @param isRefused whether it has ended because owners were full. Returns what is wrong, if anything */
+  /** @param isRefused whether it has ended because replicas were full. Returns what is wrong, if anything */
   ended(operation: string, key: string, isRefused: boolean): string | null;
 }
 
@@ -19,7 +19,7 @@ export function createRefusalWatch(
   nowUs: () => number,
   valuesMax = Infinity,
 ): RefusalWatch {
-  /** The operations that began when all owners had room for their key, and when. */
+  /** The operations that began when all replicas had room for their key, and when. */
   const open = new Map<string, number>();
 
   function isFull(node: SeenNode): boolean {
@@ -27,7 +27,7 @@ export function createRefusalWatch(
     return records === null || records.count(({ value }) => value !== null) >= valuesMax;
   }
 
-  /** Some owners may be silent. They refuse nothing. */
+  /** Some replicas may be silent. They refuse nothing. */
   function hadRoom(key: string, sinceUs: number): boolean {
     const replicas = [...view.nodes.values()].flatMap((node) => {
       const vote = node.isUp ? ask(node, ({ voteOn }) => voteOn?.(key)) : null;

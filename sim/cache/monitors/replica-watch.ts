@@ -1,5 +1,5 @@
 /**
- * Whether an owner votes as it has promised under the policy `paxos`. If it does not, that does harm only if another change comes at
+ * Whether a replica votes as it has promised under the policy `paxos`. If it does not, that does harm only if another change comes at
  * a certain moment.
  */
 import type { CacheRecord } from "../../../src/index.ts";
@@ -15,9 +15,9 @@ import { readWriteVersion } from "../../../src/replication/policy-bodies.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { DataRequest, PolicyReply, PolicyRequest, ReplyMessage } from "../../../src/base/messages.ts";
 
-/** What an owner has said of one key. */
+/** What a replica has said of one key. */
 interface Word {
-  /** The ballots below which it votes for nothing, each with the version that it told of then. */
+  /** The ballots below which it votes for nothing, each with the version that it reported then. */
   readonly promises: { readonly ballot: Version; readonly held: Version | null }[];
   /** Up to this counter it votes for nothing that it does not hold. */
   forgotten: number;
@@ -29,7 +29,7 @@ export interface ReplicaWatch {
   /** @param give answers the request, at once or later */
   answer(from: string, request: DataRequest, give: () => ReplyMessage | null): ReplyMessage | null;
   saidLater(to: string, reply: ReplyMessage): void;
-  /** Members have changed, and the owner has dropped its promises. It still votes for nothing below them. */
+  /** Members have changed, and the replica has dropped its promises. It still votes for nothing below them. */
   readonly moved: () => void;
 }
 
@@ -109,7 +109,9 @@ export function watchReplica(
       if (reply?.type !== "policy-reply") return reply;
       const isVote = isNew && record !== null && readAnswer(reply)?.outcome === "accepts";
       if (isVote && record.version.counter <= wordOn(key).forgotten) {
-        report(`${self} voted for ${formatVersion(record.version)} of "${key}", which it had called forgotten`);
+        report(
+          `${self} voted for ${formatVersion(record.version)} of "${key}", which it had called forgotten`,
+        );
       }
       if (kind === "prepare" && !isNew) prepared(request, reply, held.version);
       said(request, reply);
@@ -119,7 +121,9 @@ export function watchReplica(
       for (const [key, ballot] of openPromises) {
         const held = store.get(key)?.version.counter ?? store.forgotten();
         if (Math.max(store.promisedUpTo(), held) >= ballot.counter) continue;
-        report(`members changed, and ${self} forgot that it had promised ${formatVersion(ballot)} of "${key}"`);
+        report(
+          `members changed, and ${self} forgot that it had promised ${formatVersion(ballot)} of "${key}"`,
+        );
       }
       openPromises.clear();
     },

@@ -1,5 +1,5 @@
 /**
- * Whether the details of an error name those owners that have answered, and what they have said. People look there for the machine
+ * Whether the details of an error name those replicas that have answered, and what they have said. People look there for the machine
  * that is to blame.
  */
 import type { CacheEvent } from "../../../src/index.ts";
@@ -17,7 +17,7 @@ export function checkingAnswers(policy: Policy, report: (contradiction: string) 
   return {
     ...policy,
     create(kit) {
-      /** By operation, what the owners that it asked last have said. */
+      /** By operation, what the replicas that it asked last have said. */
       const heardBy = new Map<string, Heard>();
       const note: Note = (operation, heard) => void heardBy.set(operation, heard);
       return policy.create({
@@ -33,12 +33,12 @@ export function checkingAnswers(policy: Policy, report: (contradiction: string) 
   };
 }
 
-/** Null until the owner has answered. */
+/** Null until the replica has answered. */
 type Heard = ReadonlyMap<string, ReplyMessage | null>;
 type Note = (operation: string, heard: Heard) => void;
 
 /**
- * An owner that confirmed a write, or had no room for it, has said so. Policies may also ask owners without `gather`: nobody
+ * A replica that confirmed a write, or had no room for it, has said so. Policies may also ask replicas without `gather`: nobody
  * listens to those answers here.
  */
 function problemOf(event: CacheEvent, heardBy: ReadonlyMap<string, Heard>): string | null {
@@ -52,7 +52,7 @@ function problemOf(event: CacheEvent, heardBy: ReadonlyMap<string, Heard>): stri
   return isStored === isSuccess ? null : `the opposite of what ${event.nodeId} had said of "${event.key}"`;
 }
 
-/** Asks owners as before, and compares the answers that the node names with those that have arrived. */
+/** Asks replicas as before, and compares the answers that the node names with those that have arrived. */
 export function watchAnswers(
   { self, gather, incarnations }: Pick<PolicyKit, "self" | "gather" | "incarnations">,
   report: (contradiction: string) => void,

@@ -3,7 +3,7 @@ import { ask, type SeenNode } from "./cluster-view.ts";
 
 type MembersEvent = Extract<CacheEvent, { readonly type: "cache.membership.changed" }>;
 
-/** An operator stops a machine when its audit log says that it may go, so that must tell what the node itself goes by. */
+/** An operator stops a machine when its audit log says that it may go, so that must report what the node itself goes by. */
 export function reportsOtherMembers(self: SeenNode, event: MembersEvent): string | null {
   const known = ask(self, ({ members }) => members?.())?.configuration;
   if (known === undefined) return null;

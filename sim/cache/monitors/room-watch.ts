@@ -6,7 +6,7 @@ import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts";
 import type { ReplyMessage } from "../../../src/base/messages.ts";
 
-/** The same policy, which reports nodes that write a value after an owner said that it has no room. They should refuse the write. */
+/** The same policy, which reports nodes that write a value after a replica said that it has no room. They should refuse the write. */
 export function heedingRoom(policy: Policy, report: (contradiction: string) => void): Policy {
   return { ...policy, create: (kit) => policy.create({ ...kit, gather: watchRoom(kit, report) }) };
 }
@@ -15,7 +15,7 @@ export function watchRoom(
   { self, gather }: Pick<PolicyKit, "self" | "gather">,
   report: (contradiction: string) => void,
 ): PolicyKit["gather"] {
-  /** What each operation has asked the owners before it writes. */
+  /** What each operation has asked the replicas before it writes. */
   const questions = new WeakMap<Operation, QuorumCall>();
 
   return (operation, options) => {
@@ -34,7 +34,7 @@ export function watchRoom(
   };
 }
 
-/** Who is asked for its version only tells what it holds if it has no room for more. */
+/** A replica that is asked for its version sends its record only if it has no room for more. */
 function hasNoRoom(reply: ReplyMessage, { request }: QuorumCall, record: CacheRecord): boolean {
   if (reply.type !== "read-reply") return false;
   const isForVersion = request.type === "read" && request.wants === "version";

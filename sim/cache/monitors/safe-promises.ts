@@ -1,8 +1,8 @@
-/** A promise that is told before the disk has it does harm only if the machine crashes at that moment. This needs no crash. */
+/** A promise that is sent before the disk has it does harm only if the machine crashes at that moment. This needs no crash. */
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { SafeJournal } from "./synced-wal.ts";
 
-/** The same policy, which reports a promise that counts as kept while the disk tells of a lower one. */
+/** The same policy, which reports a promise that counts as kept while the disk reports a lower one. */
 export function promisingSafely(
   policy: Policy,
   safe: Pick<SafeJournal, "life">,

@@ -1,4 +1,4 @@
-/** Compares what a node says of itself in figures with what it holds, and with what it has told its program. */
+/** Compares what a node says of itself in figures with what it holds, and with the events that it has emitted. */
 import { isDeepStrictEqual } from "node:util";
 import {
   type Cache,
@@ -14,7 +14,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { nearCopiesOf, settingsOf } from "../adapter/cache-settings.ts";
 
 export interface Figures {
-  /** Told of each event when it is written. Returns what is wrong with it, or null. */
+  /** Notified of each event when it is written. Returns what is wrong with it, or null. */
   note(event: CacheEvent, cache: Cache | null): string | null;
   /**
    * One for each figure that is wrong.
@@ -42,7 +42,7 @@ const KIND_NAMES = Object.keys(KINDS) as readonly (keyof typeof KINDS)[];
 const ROUNDED_MS = 1;
 
 /**
- * @param policy without fixed owners, it has a view of its own of other nodes
+ * @param policy without fixed replicas, it has a view of its own of other nodes
  * @param nowMs the monotonic clock of the machine
  */
 export function createFigures(
@@ -70,7 +70,7 @@ export function createFigures(
     last = { kind: type.slice(0, type.lastIndexOf(".")), tookMs: nowMs() - sinceMs };
   }
 
-  /** Who names a key in a namespace waits for others before the operation begins, so it may have taken longer than told. */
+  /** A call with a key in a namespace waits for others before the operation begins, so it may have taken longer than reported. */
   function isPossible({ latencies }: Stats, kind: keyof typeof KINDS): boolean {
     const { p50Ms = 0, p90Ms = 0, p99Ms = 0, p999Ms = 0, maxMs = 0 } = latencies[kind] ?? {};
     const inOrder = [(longestMs.get(KINDS[kind]) ?? 0) - ROUNDED_MS, maxMs, nowMs() - begunMs + ROUNDED_MS];
@@ -85,7 +85,9 @@ export function createFigures(
         return `it does not understand ${event.nodeId}: ${event.error}`;
       if (event.type !== "cache.stats.snapshot" || cache === null) return null;
       const stats: Readonly<Record<string, unknown>> = { ...cache.getStats() };
-      const wrong = Object.entries(event.stats).find(([name, reported]) => !isDeepStrictEqual(reported, stats[name]));
+      const wrong = Object.entries(event.stats).find(
+        ([name, reported]) => !isDeepStrictEqual(reported, stats[name]),
+      );
       return wrong === undefined
         ? null
         : `its audit log has ${JSON.stringify(wrong)}, and its statistics ${JSON.stringify(stats[wrong[0]])}`;

@@ -21,7 +21,7 @@ export interface StreamPace {
 }
 
 /**
- * Follows when a primary sends a write again that some owner has not confirmed: soon at first, and then more and more slowly, up
+ * Follows when a primary sends a write again that some replica has not confirmed: soon at first, and then more and more slowly, up
  * to the time after which the repair finds what is missing.
  */
 export function watchPace(

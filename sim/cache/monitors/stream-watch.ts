@@ -3,7 +3,7 @@ import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import { readAnswer, readFollowing } from "../../../src/policies/primary/messages.ts";
 import type { DataRequest, Message, ReplyMessage } from "../../../src/base/messages.ts";
 
-/** A write on its way to the other owners. */
+/** A write on its way to the other replicas. */
 interface Write {
   readonly key: string;
   readonly version: string;
@@ -11,7 +11,7 @@ interface Write {
   readonly confirmedBy: Set<string>;
 }
 
-/** Watches how a primary sends its writes to the other owners of their keys. */
+/** Watches how a primary sends its writes to the other replicas of their keys. */
 export interface StreamWatch {
   sent(to: string, message: Message): void;
   answered(from: string, reply: ReplyMessage): void;
@@ -21,7 +21,7 @@ export interface StreamWatch {
   said(request: DataRequest, reply: ReplyMessage): void;
 }
 
-/** All other owners are sent what is acknowledged, until they have confirmed it. */
+/** All other replicas are sent what is acknowledged, until they have confirmed it. */
 export function watchStream(
   { self, membership }: Pick<PolicyKit, "self" | "membership">,
   report: (contradiction: string) => void,
@@ -30,7 +30,7 @@ export function watchStream(
   /** By key and version. */
   const sent = new Map<string, Write>();
   const acknowledged = new Set<string>();
-  /** The write that an owner has just confirmed. */
+  /** The write that a replica has just confirmed. */
   let confirmed: number | null = null;
 
   return {
@@ -69,7 +69,7 @@ export function watchStream(
       if (answer?.outcome !== "done" || answer.version === null) return;
       const { key } = request;
       const write = `${answer.version} ${key}`;
-      // Who asks again is told again, perhaps when there are other owners.
+      // A repeated request is answered again, perhaps when there are other replicas.
       if (acknowledged.has(write)) return;
       acknowledged.add(write);
       const replicas = membership.ownersOf(key).filter((replica) => replica !== self);

@@ -3,7 +3,7 @@ import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import { readEpoch, readFollowing } from "../../../src/policies/primary/messages.ts";
 import type { Message, PolicyReply, ReplyMessage } from "../../../src/base/messages.ts";
 
-/** A silent owner is asked so often, unless it is suspected to be gone. The first wait may be short. */
+/** A silent replica is asked so often, unless it is suspected to be gone. The first wait may be short. */
 const WAITS = 4;
 
 interface Takeover {
@@ -13,7 +13,7 @@ interface Takeover {
   readonly answers: Map<string, PolicyReply>;
 }
 
-/** Watches how an owner takes keys over. */
+/** Watches how a replica takes keys over. */
 export interface TakeoverWatch {
   sent(to: string, message: Message): void;
   answered(from: string, reply: ReplyMessage): void;
@@ -25,7 +25,7 @@ export interface TakeoverWatch {
 }
 
 /**
- * Whoever takes a key over has asked all other owners, waits for those that seem to be there, and begins with the newest record that
+ * Whoever takes a key over has asked all other replicas, waits for those that seem to be there, and begins with the newest record that
  * it hears of. It says that the key was handed over if all have answered: then nothing that was acknowledged may be lost.
  */
 export function watchTakeovers(
@@ -79,7 +79,7 @@ export function watchTakeovers(
     moved: () => takeovers.clear(),
     completed(key, epoch) {
       const takeover = takeovers.get(`${epoch} ${key}`);
-      // The only owner asks nobody.
+      // The only replica asks nobody.
       const problem = takeover === undefined ? null : problemOf(key, takeover);
       if (problem !== null) report(`${self} took "${key}" over in epoch ${epoch}, ${problem}`);
     },

@@ -8,9 +8,9 @@ import type { ClusterView } from "./cluster-view.ts";
 const TICK_MS = 0.01;
 
 /**
- * A version names one write. Otherwise each owner keeps the one that it hears of first.
+ * A version names one write. Otherwise each replica keeps the one that it hears of first.
  *
- * @param isRelative whether nodes tell each other how long a record lasts, and not when it ends
+ * @param isRelative whether nodes send each other how long a record lasts, and not when it ends
  */
 export function usedTwice({ written }: ClusterView, record: CacheRecord, isRelative: boolean): string | null {
   const { key, version, value, expireAtMs } = record;
@@ -23,7 +23,7 @@ export function usedTwice({ written }: ClusterView, record: CacheRecord, isRelat
   return `two writes of "${key}" have the version ${formatVersion(version)}`;
 }
 
-/** The same for what follows from a write, even if too few owners confirm it: those who have it never take the other one. */
+/** The same for what follows from a write, even if too few replicas confirm it: those who have it never take the other one. */
 export function revisedTwice({ revised }: ClusterView, { key, version, value }: CacheRecord): string | null {
   // Of a value that was evicted, the version is left.
   if (version.revision === undefined || value === null) return null;

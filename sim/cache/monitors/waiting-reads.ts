@@ -1,7 +1,7 @@
 /**
- * Reads of one key may wait at a node for the answers to others. When that takes as long as it takes until a silent owner is asked
+ * Reads of one key may wait at a node for the answers to others. When that takes as long as it takes until a silent replica is asked
  * again, one of them asks anew. Otherwise a single question that is held up holds up all of them. Each of them can tell then which
- * owners are silent.
+ * replicas are silent.
  */
 import type { Operation } from "../../../src/replication/operation.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
@@ -27,7 +27,7 @@ export function isPrompt({ faults }: Pick<Plan, "faults">): boolean {
 
 export interface WaitingReads {
   began(operation: Operation): void;
-  /** The owners of the key are asked, for all who wait. */
+  /** The replicas of the key are asked, for all who wait. */
   asked(key: string): void;
 }
 

@@ -14,7 +14,7 @@ export interface JournalWatch {
   readonly gauges: () => readonly Gauge[];
 }
 
-/** Tells how the work ended, before whoever asked for it hears of that, and changes nothing of when they hear. */
+/** Reports how the work ended before its caller learns of it, without delaying the caller. */
 function heard(work: Promise<void>, report: (isDone: boolean) => void): Promise<void> {
   work.then(
     () => report(true),

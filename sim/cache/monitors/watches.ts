@@ -57,7 +57,9 @@ interface DiskWatches extends WatchedDisk {
 }
 
 export function watchIncarnation(incarnation: Incarnation, holdings: Holdings): Watches {
-  return incarnation.plan.monitors === "basic" ? basicWatches(incarnation, holdings) : allWatches(incarnation, holdings);
+  return incarnation.plan.monitors === "basic"
+    ? basicWatches(incarnation, holdings)
+    : allWatches(incarnation, holdings);
 }
 
 /** Wraps neither the policy, nor the network, nor the disk. */
@@ -104,16 +106,18 @@ function basicWatches(incarnation: Incarnation, holdings: Holdings): Watches {
 function allWatches(incarnation: Incarnation, holdings: Holdings): Watches {
   const { machine, plan, policy, isKept, nowMs } = incarnation;
   const { limits, eviction } = incarnation.settings;
-  const witness = isRegular(plan, policy) ? createNodeMonitor(machine, plan, monitorOptionsOf(incarnation)) : null;
+  const witness = isRegular(plan, policy)
+    ? createNodeMonitor(machine, plan, monitorOptionsOf(incarnation))
+    : null;
   const journal = isKept ? watchDisk(incarnation, witness) : null;
-  // Nobody tells what a node reads from its disk.
+  // No hook reports the records that a node reads from its disk.
   const isObserved = !isKept || machine.incarnation === 1;
   const evictions = eviction === "lru" && isObserved ? createEvictionWatch(limits, nowMs) : null;
   const auditTail = createAuditTail(JOURNAL_ENTRIES_MAX);
   const trailProblemOf = createTrailWatch();
   const changes = createChangeWatch(machine, plan, !isJoining(plan, policy));
   let present: Cache | null = null;
-  // Other releases may tell less.
+  // Other releases may report less.
   const figures =
     machine.release === PRESENT ? createFigures(plan, policy, () => machine.clock.now().monoMs) : null;
   const failovers = watchFailovers(machine, plan, () => present?.getStateSnapshot());
@@ -208,7 +212,8 @@ function watchDisk({ machine, plan, settings }: Incarnation, witness: Witness | 
   const folder = openFolder(plan, machine.disk);
   // Other releases do not say what they have found.
   const safe = machine.release === PRESENT ? watchSafeJournal(folder?.disk ?? machine.disk) : null;
-  const keptIncarnations = safe === null ? null : watchKeptIncarnations(machine, plan, safe, witness?.standing);
+  const keptIncarnations =
+    safe === null ? null : watchKeptIncarnations(machine, plan, safe, witness?.standing);
   const fullStarts = watchFullStarts(async () => folder?.hasSpareRoom() ?? false);
   const size = watchJournal(
     safe?.disk ?? folder?.disk ?? machine.disk,

@@ -8,12 +8,12 @@ import { isFlushable } from "../../../src/base/key-names.ts";
 export type Change = "write" | "touch";
 
 /**
- * Follows the sets, deletes and touches of one incarnation of a node. Each comes after everything that enough owners had confirmed before it
+ * Follows the sets, deletes and touches of one incarnation of a node. Each comes after everything that enough replicas had confirmed before it
  * began. And no load that has found nothing comes after a write that was acknowledged meanwhile.
  */
 export interface WriteOrder {
   began(operation: string, key: string): void;
-  /** Enough owners have confirmed a record. Returns what is wrong, if anything. */
+  /** Enough replicas have confirmed a record. Returns what is wrong, if anything. */
   confirmed(record: CacheRecord): string | null;
   /** A node holds the record. If it is a later write, it may take effect, and be forgotten, though no client ever hears of it. */
   held(record: CacheRecord): void;

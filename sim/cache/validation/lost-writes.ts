@@ -11,7 +11,7 @@ import { machineNames } from "./quiet-plan.ts";
  * Reproduces acknowledged writes that Jepsen's analyses found lost. Clients add elements to a set one after
  * the other, and the set is read at the end. The mechanism and the order must agree, and not the decimals.
  *
- * For two thirds of the time, a partition separates the first owner of the set's key and another machine from
+ * For two thirds of the time, a partition separates the first replica of the set's key and another machine from
  * the other three. There is a client at each machine. If the set is one key, a client may only replace the
  * value that it has read. It uses compareAndSet, which an asynchronous primary decides alone, even if another
  * primary has taken over. Or it uses a get and a set, so that the last write wins.

@@ -116,7 +116,7 @@ export type CacheEvent =
     })
   | (OfBackground & { readonly type: "cache.cleanup.completed"; readonly evictions: number })
   | (OfBackground & {
-      /** Its messages are in a wire version that this node does not know; told once of each node. */
+      /** Its messages are in a wire version that this node does not know; reported once for each node. */
       readonly type: "cache.node.incompatible";
       readonly nodeId: string;
       readonly error: string;

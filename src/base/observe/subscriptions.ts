@@ -6,7 +6,7 @@ import type { CacheEvent } from "./events.ts";
 export type EventFilters = Omit<AuditFilters, "since">;
 export type EventListener = (event: CacheEvent) => void;
 
-/** Who is told of events as they happen. */
+/** Who is notified of events as they happen. */
 export interface Subscriptions {
   /** Returns a way to end it. The same listener may subscribe several times. */
   subscribe(listener: EventListener, filters?: EventFilters): () => void;
@@ -20,7 +20,7 @@ interface Subscription {
 }
 
 export function createSubscriptions(first: EventListener | undefined): Subscriptions {
-  // Replaced, not changed: whoever ends a subscription while all are told skips nobody.
+  // Replaced, not changed: ending a subscription while an event is emitted skips no listener.
   let subscriptions: readonly Subscription[] = first === undefined ? [] : [{ listener: first, filters: {} }];
 
   return {

@@ -129,7 +129,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     return this.#hidden !== null;
   }
 
-  /** Tells from now on how many records are looked up or walked over, in this map and all that are derived from it. */
+  /** Reports from now on how many records are looked up or walked over, in this map and all that are derived from it. */
   meter(onWork: Lineage["onWork"]): void {
     this.#lineage.onWork = onWork;
   }

@@ -68,7 +68,7 @@ export function answerListings(node: OperationHost, generations: Generations, de
     };
   }
 
-  /** For earlier releases: the keys here, by the owners that have to count them before this node does. O(records). */
+  /** For earlier releases: the keys here, by the replicas that have to count them before this node does. O(records). */
   async function countByReplicas(held: HeldKeys, question: Question) {
     const nodes = namesIn(question["nodes"]);
     const counts = new Map<string, readonly [before: readonly string[], count: number]>();

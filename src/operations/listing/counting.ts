@@ -1,7 +1,7 @@
 /**
  * Counts the keys of the cluster from the counts of its nodes, which costs the same at any size.
  *
- * Owners that agree on count and digest hold the same keys. If they do not agree, either writes are under way, and a count between theirs
+ * Replicas that agree on count and digest hold the same keys. If they do not agree, either writes are under way, and a count between theirs
  * is as good as any; or one has missed something, and the keys must be listed.
  */
 import { ms } from "@phyxius/clock";
@@ -12,11 +12,11 @@ import { COUNT, type CountAnswer } from "./answers.ts";
 import { listPage } from "./pages.ts";
 import type { Survey } from "./survey.ts";
 
-/** To list so many takes one page. Writes under way do not make owners differ by more. */
+/** To list so many takes one page. Writes under way do not make replicas differ by more. */
 const FEW = 2048;
 const PAUSE_MS = ms(20);
 
-/** @param onProgress told whenever a large store makes the count take longer */
+/** @param onProgress called whenever a large store makes the count take longer */
 export async function countKeys(
   node: OperationHost,
   survey: Survey,
@@ -55,7 +55,7 @@ async function countByListing(node: OperationHost, survey: Survey, onProgress: (
   return count;
 }
 
-/** For each set of owners, what each of them has counted, ascending. Null if a node cannot tell. */
+/** For each set of replicas, what each of them has counted, ascending. Null if a node cannot tell. */
 function viewsOf(answers: ReadonlyMap<string, CountAnswer>): KeyGroup[][] | null {
   const byReplicas = new Map<string, Map<string, KeyGroup>>();
   for (const [name, { groups }] of answers) {
@@ -64,7 +64,8 @@ function viewsOf(answers: ReadonlyMap<string, CountAnswer>): KeyGroup[][] | null
       const [replicas] = group;
       const id = JSON.stringify(replicas);
       const reported =
-        byReplicas.get(id) ?? new Map(replicas.map((replica): [string, KeyGroup] => [replica, [replicas, 0, 0]]));
+        byReplicas.get(id) ??
+        new Map(replicas.map((replica): [string, KeyGroup] => [replica, [replicas, 0, 0]]));
       byReplicas.set(id, reported.set(name, group));
     }
   }
@@ -77,7 +78,7 @@ function viewsOf(answers: ReadonlyMap<string, CountAnswer>): KeyGroup[][] | null
   return views.some((view) => view.length === 0) ? null : views;
 }
 
-/** While members change, a key has more owners. One newcomer cannot outvote those who hold it, but two could. */
+/** While members change, a key has more replicas. One newcomer cannot outvote those who hold it, but two could. */
 function quorumOf(view: readonly KeyGroup[], replication: number): number {
   const replicas = medianOf(view)[0].length;
   return replicas > replication + 1 ? replicas : majorityOf(Math.max(replication, view.length));

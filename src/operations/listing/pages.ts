@@ -27,7 +27,7 @@ export async function listPage(
   if (isIndexed && hasEarlier && pages.some(({ prefix }) => prefix !== undefined && prefix !== "")) {
     return listPage(node, survey, EARLIER_ORDER, count);
   }
-  // Beyond that, some have not told yet.
+  // Beyond that, some nodes have not listed their keys yet.
   const end = Math.min(...pages.map(({ next }) => next ?? Infinity));
   const holders = new Map<string, number>();
   for (const { keys, next, prefix = "", isBehind = false } of pages) {
@@ -48,7 +48,7 @@ export async function listPage(
   return { keys: [...holders.keys()], next: end === Infinity ? null : end + offset };
 }
 
-/** An owner that lacks a key has missed its write, or the others have missed its deletion. The newest version decides. */
+/** A replica that lacks a key has missed its write, or the others have missed its deletion. The newest version decides. */
 async function deletedAmong(survey: Survey, keys: readonly string[]): Promise<string[]> {
   const answers = [...(await survey.ask<VersionsAnswer>(LIST, { keys })).values()];
   return keys.filter((_, place) => {

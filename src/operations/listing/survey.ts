@@ -36,7 +36,7 @@ export class Survey {
     const { state, membership } = this.node;
     const all = this.members();
     const suspects = all.filter((name) => state.deref().nodes.get(name)?.isSuspected === true);
-    // All owners of a key may be among them. And who suspects most members may be cut off itself.
+    // All replicas of a key may be among them. And who suspects most members may be cut off itself.
     if (suspects.length >= membership.replication || all.length - suspects.length < majorityOf(all.length))
       return;
     for (const name of suspects) this.silent.add(name);

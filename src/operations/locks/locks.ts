@@ -104,7 +104,7 @@ export function createLocks(
       text === null || seen.isOver(key, text) ? { ...put(counter, 0), result: counter } : leave(null),
     );
     if (token === null) return null;
-    // Nobody would renew it, or tell its holder that it is lost.
+    // Nobody would renew it, or notify its holder that it is lost.
     if (hasEnded) throw new StoppedError();
     let renewals = 0;
     const lock = new HeldLock({

@@ -19,7 +19,7 @@ export function createCoordinator(kit: PolicyKit, { ask, commit }: Requests): Om
   const revisions = createRevisions(self, incarnation);
   let lastCounter = 0;
 
-  /** This node if it can answer, or else the owner with the fastest pings. */
+  /** This node if it can answer, or else the replica with the fastest pings. */
   const nearest =
     (key: string): Choose =>
     (chain) => {
@@ -42,7 +42,7 @@ export function createCoordinator(kit: PolicyKit, { ask, commit }: Requests): Om
       if (held.isCommitted && held.record !== null)
         kit.messages.send(self, { kind: "commit", key, body: [formatVersion(held.record.version)] });
     }
-    // A load must come before every later write, and any owner may number that one.
+    // A load must come before every later write, and any replica may number that one.
     if (held.record === null && held.counter > 0 && operation.precedesLoad === true) {
       held = newestOf(await ask(operation, "get", "all"));
     }

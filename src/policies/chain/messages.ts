@@ -4,15 +4,15 @@ import type { CacheRecord } from "../../base/record.ts";
 import type { Placement } from "../../replication/membership/placement.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
 
-/** The head comes first. While members change, these are the new owners. */
+/** The head comes first. While members change, these are the new replicas. */
 export function chainOf(placement: Placement, key: string): readonly string[] {
   const { nodes, groups } = placement.quorumsOf(key);
   return groups[1]?.map((place) => nodes[place] as string) ?? nodes;
 }
 
-/** What an owner says of a key. */
+/** What a replica says of a key. */
 export interface Held {
-  /** In the answer to `version`, only if the owner is full. */
+  /** In the answer to `version`, only if the replica is full. */
   readonly record: CacheRecord | null;
   /** Also true if there is no record. */
   readonly isCommitted: boolean;
@@ -47,7 +47,7 @@ export interface Write {
   readonly origin: string;
   readonly incarnation: number;
   readonly request: number;
-  /** The incarnations of the owners that it has passed. */
+  /** The incarnations of the replicas that it has passed. */
   readonly passed: readonly number[];
   /** Whether all of them hold at least the record that this message carries. */
   readonly isSame: boolean;

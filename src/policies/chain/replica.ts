@@ -1,4 +1,4 @@
-/** What an owner does: it stores writes and passes them on, and says what it holds. Every message may come twice, late or never. */
+/** What a replica does: it stores writes and passes them on, and says what it holds. Every message may come twice, late or never. */
 import type { PolicyReply, PolicyRequest } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { recordsOf } from "../../base/state.ts";
@@ -54,7 +54,7 @@ export function createReplica(kit: PolicyKit, leases: Leases, onEnd: Requests["o
   }
 
   function answerRead(from: string, request: PolicyRequest): PolicyReply | null {
-    // A call that outlives its epoch has asked the wrong owners.
+    // A call that outlives its epoch has asked the wrong replicas.
     if (request.body !== membership.epoch || !mayVote(request.key)) return null;
     if (membership.configuration.previous !== null || leases.isHeld()) {
       const held = heldOf(request);
@@ -87,7 +87,7 @@ export function createReplica(kit: PolicyKit, leases: Leases, onEnd: Requests["o
     hooks.crashpoint(write.origin === self ? "after-own-store" : "before-confirm");
     const chain = chainOf(membership, key);
     const record = store.get(key);
-    // An owner that has restarted since may have caught up from this one before the write was here.
+    // A replica that has restarted since may have caught up from this one before the write was here.
     const isLost = write.passed.some(
       (incarnation, place) => incarnation < kit.incarnations.latestOf(chain[place] as string),
     );
@@ -105,7 +105,8 @@ export function createReplica(kit: PolicyKit, leases: Leases, onEnd: Requests["o
     messages.send(origin, { kind: "commit", key, body: [version, incarnation, request] });
     if (version === null || kit.parameters["craq"] !== 1) return;
     for (const replica of chainOf(membership, key)) {
-      if (replica !== self && replica !== origin) messages.send(replica, { kind: "commit", key, body: [version] });
+      if (replica !== self && replica !== origin)
+        messages.send(replica, { kind: "commit", key, body: [version] });
     }
   }
 

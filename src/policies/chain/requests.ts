@@ -1,4 +1,4 @@
-/** The two steps of which operations consist: ask owners what they hold, and commit a record. Both start again in a new epoch. */
+/** The two steps of which operations consist: ask replicas what they hold, and commit a record. Both start again in a new epoch. */
 import type { PolicyRequest } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
@@ -13,11 +13,11 @@ type WriteEnd = "commit" | "full";
 export type Choose = (chain: readonly string[]) => string;
 
 export interface Requests {
-  /** Asks the one owner that `choose` picks, or all. During a change of members and just after it, a majority stands in for the one. */
+  /** Asks the one replica that `choose` picks, or all. During a change of members and just after it, a majority stands in for the one. */
   readonly ask: (operation: Operation, kind: "get" | "version", choose: Choose | "all") => Promise<Held[]>;
-  /** Resolves when all owners hold the record or a newer one. */
+  /** Resolves when all replicas hold the record or a newer one. */
   readonly commit: (operation: Operation, record: CacheRecord) => Promise<void>;
-  /** The tail has acknowledged a write of this node, or an owner has refused it. */
+  /** The tail has acknowledged a write of this node, or a replica has refused it. */
   readonly onEnd: (request: number, end: WriteEnd) => void;
 }
 

@@ -1,5 +1,5 @@
 /**
- * A change of members is complete when a majority of each key's new owners has its records, so that a node that dies meanwhile cannot
+ * A change of members is complete when a majority of each key's new replicas has its records, so that a node that dies meanwhile cannot
  * block it. The others may lack what was committed before. They answer only as part of a majority, until they have copied from one.
  */
 import { majorityOf } from "../../replication/membership/placement.ts";

@@ -1,7 +1,7 @@
 /**
- * An owner's side: promises, votes, and tells what it holds.
+ * A replica's side: promises, votes, and reports what it holds.
  *
- * With a journal a promise and a vote are told when they cannot be lost any more. What was promised meanwhile counts: a
+ * With a journal a promise and a vote are notified when they cannot be lost any more. What was promised meanwhile counts: a
  * record whose ballot has been outbid on its way to the disk is kept, as a copy, and not confirmed.
  */
 import type { CacheRecord } from "../../base/record.ts";
@@ -16,7 +16,7 @@ import { createSameEnds } from "./same-ends.ts";
 /** Answers at once, or later by `kit.reply`; null says nothing, or nothing yet. */
 export type Accept = (from: string, request: PolicyRequest) => PolicyReply | null;
 
-/** @param onBallot told of every ballot that somebody uses */
+/** @param onBallot notified of every ballot that somebody uses */
 export function createAcceptor(
   kit: PolicyKit,
   promises: Promises,

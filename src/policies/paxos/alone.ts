@@ -1,5 +1,5 @@
 /**
- * Keys that no other node owns, as in a cluster of one: a majority of their owners is this node, so it reads and changes them in
+ * Keys that no other node owns, as in a cluster of one: a majority of their replicas is this node, so it reads and changes them in
  * the moment in which it is asked, without a question to anybody.
  *
  * Nothing here is another algorithm: a ballot is prepared and accepted in one go, and nobody can come in between. Where anything

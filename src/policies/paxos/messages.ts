@@ -1,5 +1,5 @@
 /**
- * What a proposer and the owners of a key say to each other, as bodies of policy messages. What arrives is checked: null
+ * What a proposer and the replicas of a key say to each other, as bodies of policy messages. What arrives is checked: null
  * stands for what no node of this policy says.
  */
 import type { ReplicaAnswer } from "../../base/errors.ts";
@@ -56,7 +56,7 @@ export function readAnswer(reply: ReplyMessage | null): Answer | null {
   return outcome === "full" ? { outcome } : null;
 }
 
-/** What an owner has said, as errors tell it. Null if it has promised a higher ballot. */
+/** What a replica has said, as errors describe it. Null if it has promised a higher ballot. */
 export function saidIn(reply: ReplyMessage): ReplicaAnswer["said"] {
   const answer = readAnswer(reply);
   if (answer?.outcome === "accepts") return "stored";

@@ -7,7 +7,7 @@ import { nextBallot } from "./promises.ts";
 
 /**
  * What was decided on last by a ballot of this node: from there it may go on with the next one, without preparing it. Others may
- * have come since; then they are told of by whoever refuses.
+ * have come since; then they are notified of by whoever refuses.
  */
 export interface OwnRecords {
   put(record: CacheRecord): void;
@@ -54,7 +54,7 @@ export function createOwnRecords(
     versions.clear();
   }
 
-  /** Where the wall was set back values end earlier than they say, and their owners know when. */
+  /** Where the wall was set back values end earlier than they say, and their replicas know when. */
   function heedClock(): void {
     const { wallMs, monoMs } = clock.now();
     const leadMs = wallMs - monoMs;

@@ -1,5 +1,5 @@
 /**
- * What an owner has promised: not to vote for a ballot below another one. Ballots are versions, and a record's version is the
+ * What a replica has promised: not to vote for a ballot below another one. Ballots are versions, and a record's version is the
  * ballot in which it was voted for.
  *
  * Most of it needs no memory of its own:
@@ -7,14 +7,14 @@
  * - Who holds a record votes for nothing older, nor for anything between it and the next ballot of the same proposer. So that
  *   one may go on without asking, as long as nobody else has come.
  * - Up to `Store.forgotten` it votes for nothing of which it holds nothing: it may have dropped what came later. Who holds a
- *   record has dropped nothing newer of that key, since owners drop a record together, when none of them has an older one.
+ *   record has dropped nothing newer of that key, since replicas drop a record together, when none of them has an older one.
  * - Up to `Store.promisedUpTo` it votes for nothing at all. Promises that are dropped, since there are too many or since
- *   members have changed, or that an earlier life made, go into that one number. Nor does it know whether it has voted for a
- *   record from before, or was given a copy, unless its journal says so: whatever it has promised since, it has told of that record.
+ *   members have changed, or that an earlier incarnation made, go into that one number. Nor does it know whether it has voted for a
+ *   record from before, or was given a copy, unless its journal says so: whatever it has promised since, it has reported that record.
  *
  * What is left are ballots that were prepared and have not become a record yet.
  *
- * A copy is no vote. Repair brings records, and they are kept whatever was promised: an owner that tells of more than it has
+ * A copy is no vote. Repair brings records, and they are kept whatever was promised: a replica that reports more than it has
  * voted for does no harm. But the ballot that it has promised may have been prepared without that record, and may still win. So
  * it must not count as a vote, and a promise remembers what was voted for when it was made.
  */
@@ -35,13 +35,13 @@ export interface Promises {
   hasVotedFor(record: CacheRecord): boolean;
   /** The record is held from now on, with this node's vote. */
   noteVote(record: CacheRecord): void;
-  /** A counter that the next ballot for the key must be above, as far as this owner knows. */
+  /** A counter that the next ballot for the key must be above, as far as this replica knows. */
   readonly lowest: (key: string) => number;
   /** Of a key that is not held: up to which counter it was forgotten, and nothing is voted for any more. */
   forgotten(key: string): number;
   /** See `PolicyNode.promised`. */
   readonly highest: () => number;
-  /** What was prepared with the owners of before counts no more. */
+  /** What was prepared with the replicas of before counts no more. */
   dropAll(): void;
 }
 

@@ -1,5 +1,5 @@
 /**
- * The coordinator's side: the two steps of a ballot, each a question to a majority of the key's owners.
+ * The coordinator's side: the two steps of a ballot, each a question to a majority of the key's replicas.
  *
  * Who is refused tries again with a higher ballot. If somebody else was quicker, it waits first, for a random time that grows
  * with every attempt and with how long answers take: so of several who outbid each other one gets through, and then the next.
@@ -20,7 +20,7 @@ import { type AskKind, readAnswer, saidIn } from "./messages.ts";
 import { isFull } from "./capacity.ts";
 import { isVoteFor } from "./votes.ts";
 
-/** What a majority of the owners has told. */
+/** What a majority of the replicas has answered. */
 export interface MajorityAnswer {
   readonly quorumCall: QuorumCall;
   /** The newest; null when none of them holds anything. */
@@ -42,7 +42,7 @@ export interface Proposer {
     isSettled?: () => Promise<boolean>,
   ): Promise<(MajorityAnswer & { readonly ballot: Version }) | null>;
   /**
-   * False when an owner was promised to a higher ballot: the record may be decided on all the same, or later.
+   * False when a replica was promised to a higher ballot: the record may be decided on all the same, or later.
    * @param votes from an earlier question
    * @param endOf the version before, if the record ends when that would have
    */

@@ -2,7 +2,7 @@
  * One register for each key, which is read and changed by rounds of Paxos.
  *
  * A change is a function of what is held. Its proposer prepares a ballot, applies the function to the newest record that a
- * majority tells of, and asks to accept the result. While nobody else comes it goes on from there with its next change, in
+ * majority reports, and asks to accept the result. While nobody else comes it goes on from there with its next change, in
  * one round trip: accepting a ballot promises the next one too (see `promises.ts`).
  *
  * A change whose confirmation was lost is made once all the same: see `record-changes.ts`.
@@ -25,7 +25,7 @@ import { isVoteFor } from "./votes.ts";
 import { keyText } from "../../base/key-names.ts";
 
 export interface Register {
-  /** What a majority of the owners holds, live or not. */
+  /** What a majority of the replicas holds, live or not. */
   read(operation: Operation): Promise<MajorityAnswer>;
   /** Resolves when the change is decided on, or when it is certain that there is none to make. */
   change<Result>(operation: Operation, decide: Decide<Result>): Promise<Result>;
@@ -52,8 +52,8 @@ export function createRegister(
   let knownIncarnations = incarnations.restarted;
 
   /**
-   * If most owners restart empty, they forget later changes, and accept an outdated guess. So this node prepares a ballot when it
-   * has heard of a restart, or suspects most owners and may have missed one.
+   * If most replicas restart empty, they forget later changes, and accept an outdated guess. So this node prepares a ballot when it
+   * has heard of a restart, or suspects most replicas and may have missed one.
    */
   function guessAt(key: string): Next | null {
     if (knownIncarnations !== incarnations.restarted) own.clear();
@@ -103,7 +103,7 @@ export function createRegister(
           requireFit(store, operation, next.value);
           requireRoom(operation, prepared.quorumCall, next.value);
         } else if (guess !== null && !store.hasRoomFor({ key, value: next.value })) {
-          // Owners tell of their room when they are asked to prepare a ballot.
+          // Replicas report their room when they are asked to prepare a ballot.
           guess = null;
           continue;
         }
@@ -114,7 +114,7 @@ export function createRegister(
         hooks.crashpoint("before-store");
         operation.mayHaveHappened = true;
       } else {
-        // No attempt that an owner may have kept must win later, since the client is told that it was not made.
+        // No attempt that a replica may have kept must win later, since the client is told that it was not made.
         const isOpen = made === null && attempts.length > 0;
         const hasEnded = made === null && record !== null && isOver(record);
         if ((record === null || prepared.isDecided) && !hasEnded && !isOpen) return result;

@@ -1,9 +1,9 @@
 /**
  * When a value ends that nodes change while it keeps its time, where each move of a record makes its end earlier.
  *
- * Whoever proposes a change says which version the new record ends with. That stays true whatever becomes of the proposal. So an owner
- * remembers which versions end together, also those that it refused, and the latest end that it was told for any of them: none is too late.
- * Where several nodes change a value at the same moment, an owner often misses the version before, and would have to take the end
+ * Whoever proposes a change says which version the new record ends with. That stays true whatever becomes of the proposal. So a replica
+ * remembers which versions end together, also those that it refused, and the latest end that it received for any of them: none is too late.
+ * Where several nodes change a value at the same moment, a replica often misses the version before, and would have to take the end
  * that was under way.
  */
 import type { CacheRecord } from "../../base/record.ts";

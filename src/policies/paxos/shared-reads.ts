@@ -1,8 +1,8 @@
 /**
  * Reads of one key that wait at the same node are answered together.
  *
- * A read has to see every write that was acknowledged before it began. So it cannot take part in a question that is under way: an
- * owner may have answered that before it confirmed such a write. But it can wait for the end of it, together with all others that
+ * A read has to see every write that was acknowledged before it began. So it cannot take part in a question that is under way: a
+ * replica may have answered that before it confirmed such a write. But it can wait for the end of it, together with all others that
  * come, and then one question serves them all. It is asked after each of them has begun, and answered before any of them ends,
  * so each could have asked it itself.
  */
@@ -95,7 +95,7 @@ export function createSharedReads<Answer>(
   }
 
   return (operation) => {
-    // It ends as soon as too few owners are there, and others may want to wait for them.
+    // It ends as soon as too few replicas are there, and others may want to wait for them.
     if (!operation.waitsForGone) return ask(operation);
     const line = lines.get(operation.key);
     if (line !== undefined) return wait(operation, line);

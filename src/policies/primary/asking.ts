@@ -3,7 +3,7 @@
  *
  * A write is carried out once. It stays with the node that it was handed to, through a change of members too, until that
  * one has carried it out or says that it will not (see `RequestLedger`). A node that has restarted cannot know what its
- * former life did with it, nor one that had to stop leading while the write went to its disk; then nobody knows.
+ * former incarnation did with it, nor one that had to stop leading while the write went to its disk; then nobody knows.
  */
 import { IndeterminateError, UnavailableError } from "../../base/errors.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -13,7 +13,7 @@ import { type Answer, type AskKind, readAnswer } from "./messages.ts";
 import { leadersAmong } from "./rights.ts";
 import { keyText } from "../../base/key-names.ts";
 
-/** No life has this number, so nobody carries out a write that is for it. The answer tells the right one. */
+/** No incarnation has this number, so nobody carries out a write that is for it. The answer has the right one. */
 const UNKNOWN_INCARNATION = 0;
 
 /** What came of it, but for where else it was sent on the way. */
@@ -53,9 +53,9 @@ export function createAsking(kit: PolicyKit): AskPrimary {
     const number = ++lastNumber;
     open.add(number);
     operation.context.defer(() => void open.delete(number));
-    /** The life of each node that was asked, as far as it was known then. */
+    /** The incarnation of each node that was asked, as far as it was known then. */
     const incarnationByNode = new Map<string, number>();
-    // Where this node is in life 1, lives are counted, and so is the first one of whoever was not heard of yet.
+    // Where this node is in incarnation 1, incarnations are counted, and so is the first one of whoever was not heard of yet.
     const incarnationOf = (node: string): number =>
       node === self || incarnation === 1 || incarnations.isMet(node)
         ? incarnations.latestOf(node)

@@ -1,15 +1,15 @@
 /**
- * Who leads which key, as one of its owners knows it.
+ * Who leads which key, as one of its replicas knows it.
  *
- * The first owner of a key leads it without asking where it has the right (see `rights.ts`). Everybody else takes over:
- * it asks all other owners to follow it in a higher epoch, which makes them refuse whatever comes from a lower one, and
+ * The first replica of a key leads it without asking where it has the right (see `rights.ts`). Everybody else takes over:
+ * it asks all other replicas to follow it in a higher epoch, which makes them refuse whatever comes from a lower one, and
  * starts from the newest record that they or it itself hold (see `Takeover`). If all of them answer, the leader before
  * is one of them, and has stopped: then the key was handed over, and nothing is lost. Otherwise that is a failover.
  *
  * Whoever hears of a higher epoch leads no more. Its last writes may be unknown to the one who leads now: `retired`
- * remembers them until that one's first write tells what he had found, and then it is known how many were lost.
+ * remembers them until that one's first write shows what it had found, and then it is known how many were lost.
  *
- * When members change, who is not the first owner any more stops leading. So the leader of a new configuration has the
+ * When members change, who is not the first replica any more stops leading. So the leader of a new configuration has the
  * word of the one before as soon as that one is in the new configuration too.
  */
 import { sizeOf } from "../../base/hooks.ts";
@@ -36,7 +36,7 @@ export interface Leadership {
   epochHeard(key: string): number;
   /** Hears from a later leader what he had found. */
   settle(key: string, epoch: number, leader: string, base: Version | null): void;
-  /** Members have changed: leads on where it is the first owner, and nowhere else. */
+  /** Members have changed: leads on where it is the first replica, and nowhere else. */
   move(): void;
 }
 
@@ -159,8 +159,8 @@ export function createLeadership(host: LeadershipHost): Leadership {
   }
 
   /**
-   * The next write of the key must have a higher counter. What was forgotten counts too: it may still be in a journal, or at an
-   * owner that was not told, and would then replace that write.
+   * The next write of the key must have a higher counter. What was forgotten counts too: it may still be in a journal, or at a
+   * replica that was not notified, and would then replace that write.
    */
   function floorOf(key: string): number {
     return store.get(key)?.version.counter ?? store.forgotten();
@@ -288,7 +288,7 @@ export function createLeadership(host: LeadershipHost): Leadership {
   };
 }
 
-/** How many writes of a lead the next leader did not know, as far as what he found tells. */
+/** How many writes of a lead the next leader did not know, as far as what it found shows. */
 function lostOf({ counter, first }: Lead, base: Version | null): number {
   const known = base?.counter ?? 0;
   return Math.max(0, counter - Math.max(first, known));

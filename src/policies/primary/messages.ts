@@ -1,5 +1,5 @@
 /**
- * What owners of a key and those who ask them say to each other, as bodies of policy messages. What arrives is
+ * What replicas of a key and those who ask them say to each other, as bodies of policy messages. What arrives is
  * checked: null stands for what no node of this policy says.
  */
 import { isCount, isObject, readWriteVersion } from "../../replication/policy-bodies.ts";
@@ -15,7 +15,7 @@ export interface Ask {
   readonly number: number;
   readonly oldestOpen: number;
   readonly attempt: number;
-  /** The life of the primary that is to carry it out: a later one cannot know whether it did. */
+  /** The incarnation of the primary that is to carry it out: a later one cannot know whether it did. */
   readonly life: number;
   /** swap and fill only: the version that must be there, null for none. */
   readonly expected: string | null;
@@ -32,7 +32,7 @@ export type Answer =
   /** Whoever answers does not lead the key; this owner should. */
   | { readonly outcome: "elsewhere"; readonly leader: string };
 
-/** Of an owner that is asked to follow a leader, or to keep a write of his. */
+/** Of a replica that is asked to follow a leader, or to keep a write of his. */
 export type Following =
   | { readonly outcome: "follows" }
   | { readonly outcome: "full" }

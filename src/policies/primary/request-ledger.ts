@@ -5,16 +5,16 @@
  *
  * A node numbers what it asks for, and says in every request which of that is the oldest still open. What is older is
  * over, whatever comes of it: if it comes again it is dropped, and its outcome need not be kept. So the ledger keeps
- * of each node the outcomes since its oldest open operation, and forgets them with the node's life.
+ * of each node the outcomes since its oldest open operation, and forgets them with the node's incarnation.
  */
 export interface RequestLedger<Outcome> {
   /**
    * `fresh`: carry it out, and `note` its outcome, or `refuse` it. `over`: its operation has ended or belongs to a former
-   * life, so drop it. `refused`: it was refused, and is carried out somewhere else by now. Otherwise it was carried out,
+   * incarnation, so drop it. `refused`: it was refused, and is carried out somewhere else by now. Otherwise it was carried out,
    * and this is what came of it.
    */
   look(from: string, incarnation: number, request: NumberedRequest): "fresh" | "over" | "refused" | Outcome;
-  /** Does nothing if the operation is over by then: a later life of the node uses the same numbers for others. */
+  /** Does nothing if the operation is over by then: a later incarnation of the node uses the same numbers for others. */
   note(from: string, incarnation: number, number: number, outcome: Outcome): void;
   /** It is not carried out here, and neither is an earlier attempt at the same operation that is still to come. */
   refuse(from: string, request: NumberedRequest): void;
@@ -66,7 +66,8 @@ export function createRequestLedger<Outcome extends object>(): RequestLedger<Out
     },
     note(from, incarnation, number, outcome) {
       const account = accounts.get(from);
-      if (account?.incarnation === incarnation && number >= account.oldestOpen) account.outcomes.set(number, outcome);
+      if (account?.incarnation === incarnation && number >= account.oldestOpen)
+        account.outcomes.set(number, outcome);
     },
     refuse(from, { number, attempt }) {
       accounts.get(from)?.refused.set(number, attempt);

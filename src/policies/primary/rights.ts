@@ -1,7 +1,7 @@
 /**
  * Who may lead which keys without asking anybody.
  *
- * Only one of a key's owners in the present configuration may lead it; while members change, one of its new owners. The
+ * Only one of a key's replicas in the present configuration may lead it; while members change, one of its new replicas. The
  * first of them leads it by right if nobody else can have acknowledged anything that it does not hold:
  *
  * - in the first configuration, if its node has nothing to catch up with (see `CatchUpWatch.begin`);
@@ -20,7 +20,7 @@ export interface Rights {
   holds(key: string): boolean;
 }
 
-/** The owners of a key of which one may lead it, the first choice first. */
+/** The replicas of a key of which one may lead it, the first choice first. */
 export function leadersAmong({ nodes, groups }: Owners): readonly string[] {
   const present = groups.at(-1);
   return groups.length === 1 || present === undefined

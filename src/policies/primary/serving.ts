@@ -30,7 +30,7 @@ interface Writing {
   readonly waiting: (() => void)[];
 }
 
-/** What came of a write, as its primary tells it, and tells it again. */
+/** What came of a write, as its primary reports it, also to a repeated request. */
 interface Outcome {
   readonly answer: Answer;
   /** What is there instead of what a compare-and-set expected. */
@@ -54,7 +54,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     return replyTo(kit, request, { ...answer }, record);
   }
 
-  /** Who should be asked instead: an owner before this one that seems to be there, if there is one. */
+  /** Who should be asked instead: a replica before this one that seems to be there, if there is one. */
   function betterThan(key: string): string | undefined {
     const { nodes } = state.deref();
     const leaders = leadersAmong(membership.quorumsOf(key));
@@ -147,7 +147,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     }
   }
 
-  /** Gives a write its place, stores it here and sends it on. Tells what came of it, or nothing if that is open. */
+  /** Gives a write its place, stores it here and sends it on. Reports the outcome, or nothing if that is open. */
   function order(
     from: string,
     request: PolicyRequest,
@@ -181,7 +181,8 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
       if (end === "kept") {
         hooks.crashpoint("after-own-store");
         // Whoever leads now may have asked what this node holds before it held this.
-        if (leadership.leadOf(key) !== lead || membership.isFlushed(key, epoch)) notify({ outcome: "unknown" });
+        if (leadership.leadOf(key) !== lead || membership.isFlushed(key, epoch))
+          notify({ outcome: "unknown" });
         else {
           const others = membership.ownersOf(key).filter((replica) => replica !== self);
           stream.push(others, ordered, lead.base, operationId(from, request.incarnation, record.operation));

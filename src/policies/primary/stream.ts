@@ -1,7 +1,7 @@
 /**
- * A primary's writes on their way to the other owners, in the background: each is sent at once, and again while an
- * owner has not confirmed it, ever more slowly. Of each key only the newest write is on its way, and of all keys
- * so many: what does not fit is left to the repair, which compares all that two owners hold.
+ * A primary's writes on their way to the other replicas, in the background: each is sent at once, and again while a
+ * replica has not confirmed it, ever more slowly. Of each key only the newest write is on its way, and of all keys
+ * so many: what does not fit is left to the repair, which compares all that two replicas hold.
  */
 import { oldestOf } from "../../base/in-flight.ts";
 import { sizeOf } from "../../base/hooks.ts";
@@ -24,7 +24,7 @@ export interface WriteStream {
   push(to: readonly string[], record: CacheRecord, base: Version | null, operation: string): void;
   /** The key was somebody else's to lead in this epoch. What is written since this node leads it again stays on its way. */
   drop(key: string, epoch: number): void;
-  /** Members have changed. @param ownersOf the other owners of a key that this node leads; null if it does not */
+  /** Members have changed. @param ownersOf the other replicas of a key that this node leads; null if it does not */
   move(replicasOf: (key: string) => readonly string[] | null): void;
 }
 
@@ -131,7 +131,7 @@ class StreamedWrite implements PendingCall {
   readonly request: number;
   /** Monotonic time. */
   readonly sinceMs: number;
-  /** Owners that have not confirmed it. */
+  /** Replicas that have not confirmed it. */
   readonly silent: Set<string>;
   /** In which round it is sent again, and how many rounds pass then. */
   dueRound = 0;

@@ -14,7 +14,7 @@ export interface TakeoverEnd {
   /** The higher epoch in which somebody leads already. */
   readonly refusedIn: number | null;
   readonly newest: CacheRecord | null;
-  /** Every owner has answered, the leader before among them: nothing that was acknowledged is unknown. */
+  /** Every replica has answered, the leader before among them: nothing that was acknowledged is unknown. */
   readonly isHandedOver: boolean;
 }
 
@@ -27,9 +27,9 @@ export interface TakeoverOptions {
 /**
  * One attempt to lead a key in one epoch.
  *
- * It waits until every owner that it does not suspect has answered, and one at least, but no longer than
+ * It waits until every replica that it does not suspect has answered, and one at least, but no longer than
  * `TAKEOVER_RETRIES` retries; then it leads with what it has heard. A node that has not caught up since its start needs
- * the answer of one other owner even then, and gives up without: with nothing in hand it would lead from nothing.
+ * the answer of one other replica even then, and gives up without: with nothing in hand it would lead from nothing.
  */
 export class Takeover implements PendingCall {
   readonly key: string;

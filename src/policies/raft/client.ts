@@ -24,7 +24,10 @@ export interface Changed<Outcome> {
 
 export interface Client {
   /** @param see gets the committed record, and must not wait. Its value, if it has one, is live. */
-  readonly read: <Outcome>(operation: Operation, see: (record: CacheRecord | null) => Outcome) => Promise<Outcome>;
+  readonly read: <Outcome>(
+    operation: Operation,
+    see: (record: CacheRecord | null) => Outcome,
+  ) => Promise<Outcome>;
   readonly put: Put;
   /** The counter that `decide` gets is not that of the write, but for an `update` it is above those of all earlier writes. */
   readonly change: <Outcome>(operation: Operation, decide: Decide<Outcome>) => Promise<Changed<Outcome>>;

@@ -119,7 +119,10 @@ export class Log {
   /** Whether the followers that have said last that they have room are a quorum by themselves. */
   haveFollowersRoom(): boolean {
     const { replicas, kit } = this.group;
-    return isQuorum(replicas, (node) => this.heard.has(node) && !this.reports.has(node) && isThere(kit, node));
+    return isQuorum(
+      replicas,
+      (node) => this.heard.has(node) && !this.reports.has(node) && isThere(kit, node),
+    );
   }
 
   hear(from: string, { body }: Answer): void {

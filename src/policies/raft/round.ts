@@ -78,7 +78,7 @@ export class Round {
   private readonly call: PolicyCall;
   private readonly onAnswer: (from: string, answer: Answer) => void;
 
-  /** @param onAnswer told of refusals too, and after the quorum, until the round is closed */
+  /** @param onAnswer notified of refusals too, and after the quorum, until the round is closed */
   constructor(group: GroupKit, message: PolicyMessage, onAnswer: Round["onAnswer"]) {
     const { clock, messages } = group.kit;
     this.group = group;

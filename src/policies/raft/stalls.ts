@@ -22,7 +22,9 @@ export class Stalls {
   isOverdue(waitedMs: number, leader: string | null): boolean {
     const { kit, replicas } = this.group;
     const { nodes } = kit.state.deref();
-    const pingsMs = replicas.nodes.map((node) => (node === leader ? 0 : (nodes.get(node)?.avgLatencyMs ?? 0)));
+    const pingsMs = replicas.nodes.map((node) =>
+      node === leader ? 0 : (nodes.get(node)?.avgLatencyMs ?? 0),
+    );
     return waitedMs >= Math.max(TIMES.overdue * kit.timing.retryMs, ROUND_TRIPS * Math.max(...pingsMs));
   }
 

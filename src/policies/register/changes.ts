@@ -32,7 +32,7 @@ export const REGISTER_PROMISES: readonly PolicyPromise[] = [
 
 type Content = Pick<CacheRecord, "value" | "expireAtMs">;
 
-/** What is to be there instead, if anything, and what the client is told then. */
+/** What is to be there instead, if anything, and the client's result in that case. */
 export interface Change<Result> {
   readonly next:
     | (Pick<CacheRecord, "value" | "expireAtMs"> & {
@@ -98,7 +98,7 @@ export function createChanges(ttl: TtlClock) {
       const last = held === null ? null : lastChange(held);
       // A touch that came meanwhile has left the value that was met.
       const isMet = last === null || (seen !== null && compareVersions(writeIn(last), seen) <= 0);
-      // An owner may still hold what the others had forgotten when they were asked.
+      // A replica may still hold what the others had forgotten when they were asked.
       const isForgotten = seen === null && last !== null && last.counter <= operation.forgotten;
       if (!isMet && !isForgotten) return { next: null, result: false };
       return { next: ending(operation, value, ttlMs), result: true };

@@ -5,8 +5,8 @@
  * This is the voter's side, as pure functions; `reconfiguration.ts` is the proposer's. A voter promises a ballot, and then
  * neither promises nor accepts a lower one. What it has promised and accepted must survive as long as it may vote:
  * it is in the journal where there is one; otherwise a node that restarted takes it over from others, together with
- * their records and under the same rules (see `CatchUpWatch`), before it votes again. As a vote tells of the lives
- * that the voter knows of, a quorum that counts a life which is over is found out (see `QuorumCall`).
+ * their records and under the same rules (see `CatchUpWatch`), before it votes again. As a vote reports the incarnations
+ * that the voter knows of, a quorum that counts an incarnation which is over is found out (see `QuorumCall`).
  */
 import type { Configuration } from "../../base/configuration.ts";
 import { compareVersions } from "../../base/version.ts";

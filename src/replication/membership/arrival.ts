@@ -5,19 +5,19 @@
  * members for what they hold. Most of the time that is enough, and it has caught up (see `CatchUpWatch`). Otherwise, when
  * each of them has given all that it has, or is down and holds nothing, waiting is of no use:
  *
- * - _Nobody remembers an earlier life of it_: there is nothing to catch up with. So it is for a new node, and for all when
+ * - _Nobody remembers an earlier incarnation of it_: there is nothing to catch up with. So it is for a new node, and for all when
  *   a cluster starts, or has lost everything.
- * - _Too few remember._ Of some keys, or of all, a majority of the owners has forgotten what it confirmed. What is left may
+ * - _Too few remember._ Of some keys, or of all, a majority of the replicas has forgotten what it confirmed. What is left may
  *   have been replaced, and nobody can tell. When that has lasted for a while, the node deletes what is left of these keys,
  *   by a tombstone that is newer. It then votes on them, and the others catch up with it. Since no majority could vote on
  *   these keys, nobody has written them meanwhile.
  *
  * Silence is no answer: who is cut off may remember. But where everybody else has an empty memory, and too few are silent to
- * vote among themselves, whatever they remember is of no use any more. So after a while their lives are declared over: when
+ * vote among themselves, whatever they remember is of no use any more. So after a while their incarnations are declared over: when
  * they are back, they hear of that, forget everything and catch up.
  *
  * And an answer is outdated when it comes: while the second member answers, the first may have begun to vote. So a roll
- * call, begun after everybody has answered, must find the same lives in the same state; then there was a moment at which
+ * call, begun after everybody has answered, must find the same incarnations in the same state; then there was a moment at which
  * all of it was true.
  */
 import type { Clock } from "@phyxius/clock";
@@ -34,7 +34,7 @@ import { createSilence } from "./silence.ts";
 export interface Arrival {
   /** Asks whoever has not answered. Harmless at any time, and nothing once it may vote on every key. */
   ask(): void;
-  /** Begins from nothing, in another life. */
+  /** Begins from nothing, in another incarnation. */
   startOver(): void;
   stop(): void;
 }
@@ -89,7 +89,7 @@ export function createArrival(options: ArrivalOptions): Arrival {
     return gift !== undefined && gift.incarnation < incarnations.latestOf(node) ? undefined : gift;
   }
 
-  /** What each other member gave in its present life, if it has answered. */
+  /** What each other member gave in its present incarnation, if it has answered. */
   function giftsOfAll(): Gifts {
     const gifts = new Map<string, Pulled | null>();
     for (const node of membership.others) {
@@ -120,7 +120,7 @@ export function createArrival(options: ArrivalOptions): Arrival {
   }
 
   /**
-   * Declares the lives of those over who do not answer the roll call, if it is right to go on without them. Who has answered
+   * Declares the incarnations of those over who do not answer the roll call, if it is right to go on without them. Who has answered
    * may have begun to vote since, or be cut off as well; so all of them are asked once more, and must answer soon.
    */
   function dropSilent({ standings }: RollCall): void {
@@ -198,7 +198,7 @@ export function createArrival(options: ArrivalOptions): Arrival {
     const voters = [...gifts].flatMap(([node, gift]) =>
       gift === null || gift.missing.includes(node) ? [] : [node],
     );
-    // While members change, it may have told already that it has taken over what it owns.
+    // While members change, it may have reported already that it has taken over what it owns.
     if (!isForgotten) options.bury();
     else if (membership.configuration.previous === null) options.clear();
     if (isForgotten) incarnations.forgetEarlier(voters.length === 0);

@@ -1,13 +1,13 @@
 /**
- * When a change of members may be completed: from then on the old owners of a key are not asked any more.
+ * When a change of members may be completed: from then on the old replicas of a key are not asked any more.
  *
- * Whatever was confirmed before the change is held by a majority of the key's old owners. A new owner that has what a
+ * Whatever was confirmed before the change is held by a majority of the key's old replicas. A new replica that has what a
  * majority of them holds has it too, provided that none of these confirms anything in the old way afterwards: so
  * only what was given by a node that is in the joint configuration, and refuses older requests, counts. (Records are
- * pulled by nodes of the same epoch only.) What is confirmed meanwhile is confirmed by a majority of the new owners
+ * pulled by nodes of the same epoch only.) What is confirmed meanwhile is confirmed by a majority of the new replicas
  * as well.
  *
- * So when a majority of each key's new owners have taken over, every majority of them holds, with one member at
+ * So when a majority of each key's new replicas have taken over, every majority of them holds, with one member at
  * least, all that was ever confirmed. (Where a policy confirms with other numbers, it says of how many: `Handover`.) Givers must be able to vote themselves, and have been alive together: as for a
  * node that catches up, and for the same reasons (see `CatchUpWatch`).
  */
@@ -19,11 +19,11 @@ import type { Standing, Standings } from "./roll-call.ts";
 import type { Atom } from "@phyxius/atom";
 import type { CacheState } from "../../base/state.ts";
 
-/** How many of a key's N owners a change of members needs. */
+/** How many of a key's N replicas a change of members needs. */
 export interface Handover {
-  /** Of its old owners: from so many a new one must have taken over all that they hold. */
+  /** Of its old replicas: from so many a new one must have taken over all that they hold. */
   readonly givers: number;
-  /** Of its new owners: so many must have done that. */
+  /** Of its new replicas: so many must have done that. */
   readonly takers: number;
   /**
    * For a policy that would rather go on than wait: whoever gave what it had has given, though it may have forgotten
@@ -34,13 +34,13 @@ export interface Handover {
 
 export interface HandoverWatch {
   /**
-   * Whether a change that begins now can be completed, as far as these answers of the other members tell: enough of them are there,
+   * Whether a change that begins now can be completed, as far as these answers of the other members show: enough of them are there,
    * with all that they own. One that began without them would hold up everybody, as nobody could take over what they lack.
    */
   readonly canBegin: (standings: Standings) => boolean;
   /** Whether it can be completed without what these members hold. */
   canSpare(members: readonly string[]): boolean;
-  /** True for a new member that has what enough of the old owners of its keys hold. */
+  /** True for a new member that has what enough of the old replicas of its keys hold. */
   hasTakenOver(): boolean;
   /** Of how many new members it must be known that they have taken over, as things are. */
   readonly takersNeeded: () => number;
@@ -79,7 +79,7 @@ export function createHandover(
     });
   }
 
-  /** With no more than so many of the group left out, `needed` of the owners of any key are not. */
+  /** With no more than so many of the group left out, `needed` of the replicas of any key are not. */
   function spareOf(needed: number, suspects: number): number {
     const spare = replication - needed;
     return isBestEffort ? Math.min(Math.max(spare, suspects), replication - majority) : spare;
@@ -90,7 +90,7 @@ export function createHandover(
     return nodes.filter((id) => known.get(id)?.isSuspected === true).length;
   }
 
-  /** Among so many members are `needed` owners of every key. */
+  /** Among so many members are `needed` replicas of every key. */
   function membersFor(needed: number): number {
     const members = membership.configuration.members.map(({ id }) => id);
     return members.length - spareOf(needed, suspectsAmong(members));

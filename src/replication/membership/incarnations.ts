@@ -4,45 +4,45 @@ import { type KnownIncarnation, NO_INCARNATIONS } from "../../base/messages.ts";
 import { isEnd } from "./incarnation-numbers.ts";
 
 /**
- * The latest life of each node that this node has heard of. What a former life confirmed may have been lost with
- * its memory, so a quorum counts a node's answer only while no newer life of it is known.
+ * The latest incarnation of each node that this node has heard of. What a former incarnation confirmed may have been lost with
+ * its memory, so a quorum counts a node's answer only while no newer incarnation of it is known.
  */
 export interface Incarnations {
-  /** All that are known by another number than 1; what every reply tells. The same array until something is learnt. */
+  /** All that are known by another number than 1; what every reply carries. The same array until something is learnt. */
   readonly restarted: readonly KnownIncarnation[];
   /** 1 for a node of which no other number is known. */
   latestOf(node: string): number;
   /** Whether anything was ever heard of the node. */
   isMet(node: string): boolean;
-  /** The other nodes that were met in two lives. */
+  /** The other nodes that were met in two incarnations. */
   seenRestarted(): readonly string[];
   /** Its connections were reset. */
   noteDown(node: string): void;
-  /** It has lost all that it held, or will when it is back; neither it nor anybody else has told of a later life. */
+  /** It has lost all that it held, or will when it is back; neither it nor anybody else has reported a later incarnation. */
   isDown(node: string): boolean;
-  /** The node speaks, in that life. False when a later one is known: then it is over, and nobody listens to it. */
+  /** The node speaks, in that incarnation. False when a later one is known: then it is over, and nobody listens to it. */
   hear(node: string, incarnation: number): boolean;
   /** True when it was news. */
   learn(node: string, incarnation: number): boolean;
   learnAll(known: readonly KnownIncarnation[]): void;
   /**
-   * What is told to a node that catches up: it does not find itself there if this node is sure that it has no earlier life
+   * The list for a node that catches up: it does not find itself there if this node is sure that it has no earlier incarnation
    * than the present one. Whoever votes has asked all others before, and has been heard by them.
    */
   toldTo(node: string): readonly KnownIncarnation[];
   /**
-   * Whatever nodes were whose lives were declared over is as good as never met.
+   * Whatever nodes were whose incarnations were declared over is as good as never met.
    * @param isAll nobody remembers anything any more: nor is what all others were before
    */
   forgetEarlier(isAll: boolean): void;
-  /** The node is silent, and everybody else goes on without it: if it lives it must begin another life. */
+  /** The node is silent, and everybody else goes on without it: if it lives it must begin another incarnation. */
   declareOver(node: string, end: number): void;
-  /** Told when a life has spoken for the first time, and when a node is down. */
+  /** Called when an incarnation has spoken for the first time, and when a node is down. */
   onChange(callback: () => void): void;
-  /** Told of a later life of this node than the present one, which must then take a number above that: see `become`. */
+  /** Notified of a later incarnation of this node than the present one, which must then take a number above that: see `become`. */
   onOvertaken(callback: (later: number) => void): void;
   /**
-   * The number of this node's own life from now on. What it declared in the one that is over is taken back: nobody listened, and
+   * The number of this node's own incarnation from now on. What it declared in the one that is over is taken back: nobody listened, and
    * the others may have gone on with whom it found silent.
    */
   become(incarnation: number): void;
@@ -51,7 +51,7 @@ export interface Incarnations {
 }
 
 /**
- * @param self whose own later lives `onOvertaken` tells of
+ * @param self whose own later incarnations `onOvertaken` reports
  * @param isSure false for a node that votes without having asked: so may others, of whom it never hears
  */
 export function createIncarnations(
@@ -74,10 +74,10 @@ class IncarnationTable implements Incarnations {
   private readonly isSure: boolean;
   /** The same as in the state, where looking up takes longer. */
   private readonly latest: Map<string, number>;
-  /** The life in which each node was met first. */
+  /** The incarnation in which each node was met first. */
   private readonly met: Map<string, number>;
   private readonly down = new Set<string>();
-  /** The lives that this node has declared over, by node. */
+  /** The incarnations that this node has declared over, by node. */
   private readonly declared = new Map<string, { readonly incarnation: number; readonly end: number }>();
   private overtaken: ((later: number) => void) | null = null;
   private changed: (() => void) | null = null;
@@ -168,7 +168,7 @@ class IncarnationTable implements Incarnations {
     this.restarted = list(
       this.state.swap((current) => {
         const { incarnations } = current;
-        // The first of lives that are counted is told by its absence.
+        // The first of incarnations that are counted is implied by its absence.
         return {
           ...current,
           incarnations: incarnation === 1 ? incarnations.delete(node) : incarnations.set(node, incarnation),
@@ -227,14 +227,15 @@ class IncarnationTable implements Incarnations {
   }
 }
 
-/** How many of the lives that the node knows it does not tell others, or does not go by. */
+/** How many of the incarnations that the node knows it does not report to others, or does not go by. */
 export function countUnreported(
   { incarnations }: CacheState,
   known: Pick<Incarnations, "restarted" | "latestOf">,
 ): number {
   const reported = new Map(known.restarted.map(({ node, incarnation }) => [node, incarnation]));
-  return [...incarnations].filter(([node, incarnation]) => reported.get(node) !== incarnation || known.latestOf(node) !== incarnation)
-    .length;
+  return [...incarnations].filter(
+    ([node, incarnation]) => reported.get(node) !== incarnation || known.latestOf(node) !== incarnation,
+  ).length;
 }
 
 function list({ incarnations }: CacheState): readonly KnownIncarnation[] {

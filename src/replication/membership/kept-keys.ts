@@ -1,11 +1,11 @@
 /**
  * Which of its records a node keeps when it moves on to a later configuration: those of keys that it has owned all the time. While it
- * was no owner, the others may have deleted a key and forgotten that, and its old value would come back.
+ * was no replica, the others may have deleted a key and forgotten that, and its old value would come back.
  *
  * A node that has missed whole changes cannot know what it owned in between, and keeps nothing. No confirmed write is lost by that:
- * a change is complete only when enough new owners have taken everything over, and this node was not among them.
+ * a change is complete only when enough new replicas have taken everything over, and this node was not among them.
  *
- * A flush changes no owners, and ends the keys that it deletes.
+ * A flush changes no replicas, and ends the keys that it deletes.
  */
 import { type KeptKeys, includes, epochsBetween, FLUSH_EPOCHS } from "../../base/configuration.ts";
 import { createReplicaSets } from "./placement.ts";

@@ -28,9 +28,9 @@ import { isFlushable } from "../../base/key-names.ts";
 export interface Membership extends Placement {
   readonly configuration: Configuration;
   readonly epoch: number;
-  /** The owners of every key, in no order, if all keys have the same; otherwise null. */
+  /** The replicas of every key, in no order, if all keys have the same; otherwise null. */
   readonly commonOwners: readonly string[] | null;
-  /** The owners sorted by name. Unlike `ownersOf`, it is fast for keys that were not used lately. */
+  /** The replicas sorted by name. Unlike `ownersOf`, it is fast for keys that were not used lately. */
   ownerSetOf(key: string): readonly string[];
   /** Whether this node owns the key, or any node may hold any key. */
   mayHold(key: string): boolean;
@@ -40,22 +40,22 @@ export interface Membership extends Placement {
   keptIn(next: Configuration): ReturnType<KeptKeys>;
   /** Whether a flush has deleted the key after that epoch. What was read or sent until then must not be stored any more. */
   isFlushed(key: string, sinceEpoch: number): boolean;
-  /** Tells of a move across a flush, before `onLeave`. */
+  /** Reports a move across a flush, before `onLeave`. */
   onFlush(callback: () => void): void;
   /** Moves on to a configuration that was decided. False when it is no newer. */
   adopt(configuration: Configuration): boolean;
   /**
-   * This node goes on in another life: what it has begun must begin anew, in the same configuration. Tells of it as of a
+   * This node goes on in another incarnation: what it has begun must begin anew, in the same configuration. Reports it as of a
    * move.
    */
   renew(): void;
-  /** Tells of every move, in the order of asking. */
+  /** Reports every move, in the order of asking. */
   onMove(callback: (configuration: Configuration) => void): void;
-  /** Tells just before every move, to which configuration it is. */
+  /** Calls back just before every move, with the next configuration. */
   onLeave(callback: (next: Configuration) => void): void;
   /**
-   * Tells which records a move has dropped, because others own them now. Readers miss them at once. A small store frees them before it
-   * tells of the move, and a large one in steps afterwards.
+   * Calls back with the records that a move has dropped, because others own them now. Readers miss them at once. A small store frees them before it
+   * reports the move, and a large one in steps afterwards.
    */
   onDropped(callback: (records: readonly CacheRecord[]) => void): void;
 }

@@ -12,18 +12,18 @@ import { SIZES } from "../../base/sizes.ts";
 
 /**
  * Which nodes own a key: rendezvous hashing (Thaler and Ravishankar, 1998). Every node gets a score for the
- * key; the owners are the N highest, best first. All nodes compute the same list without talking, it depends on
+ * key; the replicas are the N highest, best first. All nodes compute the same list without talking, it depends on
  * no one's view of who is healthy, and a node that joins n others takes over about 1/(n+1) of the keys while
  * no other key moves.
  *
- * Where nodes have zones, the owners are the best of each zone, and after that the best of the rest: they lie in as
+ * Where nodes have zones, the replicas are the best of each zone, and after that the best of the rest: they lie in as
  * many zones as there are, and if nobody says where nodes are they are the N highest. A node that comes or goes
  * then moves hardly more keys than without zones, though some of them between others.
  */
 export interface Placement {
-  /** How many owners each key has: the replication, or all nodes when there are fewer. */
+  /** How many replicas each key has: the replication, or all nodes when there are fewer. */
   readonly replication: number;
-  /** The key's owners in order of preference. O(nodes) the first time, then from a bounded memo, which ends with the configuration. */
+  /** The key's replicas in order of preference. O(nodes) the first time, then from a bounded memo, which ends with the configuration. */
   ownersOf(key: string): readonly string[];
   /** The same nodes, and how they count. */
   quorumsOf(key: string): Owners;
@@ -37,7 +37,7 @@ export interface PlacementOptions {
   readonly zones?: ReadonlyMap<string, string> | undefined;
 }
 
-/** Owners of each key, where nothing is said. */
+/** Replicas of each key, where nothing is said. */
 export const DEFAULT_REPLICATION = 3;
 
 /** Any two sets of so many of them share one. */
@@ -94,8 +94,8 @@ export function createConfiguredPlacement(
 }
 
 /**
- * The owners of a key, sorted by name, for work on all keys. It remembers no keys, and mostly allocates nothing: keys with the same
- * owners share one array.
+ * The replicas of a key, sorted by name, for work on all keys. It remembers no keys, and mostly allocates nothing: keys with the same
+ * replicas share one array.
  */
 export function createReplicaSets(
   configuration: Configuration,
@@ -172,7 +172,7 @@ function score(scores: Uint32Array, nodeHashes: readonly number[], key: string):
   }
 }
 
-/** Finds a key's owners among the members in one pass over their scores, and no sorting of all. O(members). */
+/** Finds a key's replicas among the members in one pass over their scores, and no sorting of all. O(members). */
 function createRanking(members: readonly Member[], replication: number): (key: string) => readonly string[] {
   // Sorted, so that the order in which a node lists its peers makes no difference, not even in a tie.
   const nodes = [...members].sort((a, b) => (a.id < b.id ? -1 : 1));

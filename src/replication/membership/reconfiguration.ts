@@ -1,6 +1,6 @@
 /**
  * How a change of members is carried out, by any node: wait until it can be completed, let a majority of the members agree on the
- * joint configuration, wait until the new members have taken over, complete it, and tell everybody.
+ * joint configuration, wait until the new members have taken over, complete it, and notify everybody.
  *
  * Every step may be done by several nodes at once, or again by another one when the first is gone: the joint
  * configuration of an epoch is decided once (`agreement.ts`), and what completes it follows from it.
@@ -149,7 +149,7 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
       const asked = await ask(context, voters, majority, { ...head(), ...request, configuration: null });
       if (asked.end === "complete") {
         const configuration = mustPropose(votesOf(asked.quorumCall), own);
-        // The voters may have told of restarts that this node had missed.
+        // The voters may have reported restarts that this node had missed.
         if (mayWait && configuration === own && host.incarnations.restarted !== knownIncarnations) {
           await untilWhole(context, epoch);
           if (membership.epoch !== epoch) return;
@@ -199,7 +199,7 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
   }
 
   /**
-   * Tells the others first: once this node has moved, it asks them in the new configuration, and who does not know that one
+   * Notifies the others first: once this node has moved, it asks them in the new configuration, and a node that does not know it
    * keeps silent.
    */
   function adoptWithAll(configuration: Configuration, nodes?: readonly string[]): void {

@@ -23,7 +23,7 @@ export function isRollCall({ upTo }: { readonly upTo: string | null }): boolean 
  * Asks every other member where it stands, until each has answered or is known to be down. Silence is no answer, however
  * long it lasts. It travels as a pull of no keys, which nodes of any release answer.
  *
- * Members whose lives were declared over are not asked. Instead, an answer counts only if whoever gives it knows that.
+ * Members whose incarnations were declared over are not asked. Instead, an answer counts only if whoever gives it knows that.
  */
 export class RollCall implements PendingCall {
   isOver = false;
@@ -98,7 +98,7 @@ export class RollCall implements PendingCall {
   }
 }
 
-/** Whether the same lives were found, each voting on as much as before. */
+/** Whether the same incarnations were found, each voting on as much as before. */
 export function isSame(before: Standing | null | undefined, after: Standing | null): boolean {
   if (before === undefined || before === null || after === null) return before === after;
   const { incarnation, missing } = after;

@@ -31,12 +31,12 @@ export interface ChangeLog {
 const CHARACTERS_MAX = 4_000_000;
 /** An answer has room for so many, however small values must be. */
 const ANSWERED_CHARACTERS_MIN = 8192;
-/** An answer comes after that time even if there is nothing to tell, since silence means something else. */
+/** An answer comes after that time even if there is nothing to report, since silence means something else. */
 const HOLD_MS = 1000;
 /** Followers ask all the time. */
 const SILENCE_MS_MAX = 30_000;
 
-/** @param life of this node */
+/** @param incarnationNumber of this node */
 export function createChangeLog(
   clock: Clock,
   incarnationNumber: number,
@@ -125,7 +125,12 @@ export function createChangeLog(
       askedMs = clock.now().monoMs;
       log.isFollowed = true;
       const [knownIncarnation, from] = Array.isArray(position) ? position : [];
-      if (knownIncarnation !== incarnationNumber || typeof from !== "number" || from < first || from > next()) {
+      if (
+        knownIncarnation !== incarnationNumber ||
+        typeof from !== "number" ||
+        from < first ||
+        from > next()
+      ) {
         return [incarnationNumber, next(), null];
       }
       if (from === next()) {

@@ -1,12 +1,12 @@
 /**
- * What a node that has near copies knows of one owner: whether it has heard of all that changed there, and until
+ * What a node that has near copies knows of one replica: whether it has heard of all that changed there, and until
  * when it may rely on that.
  */
 export interface ChannelState {
-  /** The life of the owner, and the number that it has given the channel. */
+  /** The incarnation of the replica, and the number that it has given the channel. */
   readonly incarnation: number;
   readonly channel: number;
-  /** How many invalidations the owner has sent. */
+  /** How many invalidations the replica has sent. */
   readonly sequence: number;
 }
 
@@ -18,13 +18,13 @@ export class ReplicaChannel {
   private heard: ChannelState | null = null;
   private readonly onLost: () => void;
 
-  /** @param onLost told whenever what was backed until now is not backed any more */
+  /** @param onLost called whenever what was backed until now is not backed any more */
   constructor(onLost: () => void = () => {}) {
     this.onLost = onLost;
   }
 
   /**
-   * The owner answered a request that may be relied on until `validUntilMs`: a time after its *sending*, since the
+   * The replica answered a request that may be relied on until `validUntilMs`: a time after its *sending*, since the
    * answer may be as old as that. False when the answer is older than what was heard since.
    */
   answered(now: ChannelState, validUntilMs: number): boolean {
@@ -41,7 +41,8 @@ export class ReplicaChannel {
   /** An invalidation came: true when none before it is missing. */
   noteInvalidation(now: ChannelState): boolean {
     const { heard } = this;
-    if (heard === null || heard.incarnation !== now.incarnation || heard.channel !== now.channel) return false;
+    if (heard === null || heard.incarnation !== now.incarnation || heard.channel !== now.channel)
+      return false;
     if (now.sequence <= heard.sequence) return true;
     const isNext = now.sequence === heard.sequence + 1;
     if (!isNext) this.lose();

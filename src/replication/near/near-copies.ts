@@ -2,9 +2,9 @@
  * Local copies of values that other nodes own, for reading without asking anybody.
  *
  * A copy may be served while
- * - its time is not over: the owner says how long that is from now, and it counts from the *sending* of the question,
+ * - its time is not over: the replica says how long that is from now, and it counts from the *sending* of the question,
  *   by the monotonic clock, so clocks need not agree; and
- * - enough of its owners back it: each has said, within the last `staleMsMax` (again counted from the sending), that
+ * - enough of its replicas back it: each has said, within the last `staleMsMax` (again counted from the sending), that
  *   it has sent so many invalidations, which is how many have come.
  *
  * Why no copy is served more than `staleMsMax` after a write that replaced it was acknowledged: enough are so many that
@@ -13,7 +13,7 @@
  * either it has come, or it is noticed as missing; and an answer to a question sent before has no more effect.
  * (Leases: Gray and Cheriton, SOSP 1989.)
  *
- * What this node itself writes or takes over as an owner drops the copy at once.
+ * What this node itself writes or takes over as a replica drops the copy at once.
  *
  * The monotonic clock may stand still while the machine sleeps. So when the wall has moved forward against it, nothing
  * that was known before counts any more.
@@ -36,17 +36,17 @@ import { heapBytesOf } from "../../base/records/record-bytes.ts";
 import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
 
 export interface NearCopies {
-  /** What the copy says, if it may be served now. O(owners). */
+  /** What the copy says, if it may be served now. O(replicas). */
   read<T>(key: string): Hit<T> | undefined;
   /** The copy, and until when it may be served if nothing is lost. */
   peek(key: string): { readonly version: Version; readonly untilMs: number } | undefined;
-  /** A value that was read just now: asks its owners to back a copy of it. */
+  /** A value that was read just now: asks its replicas to back a copy of it. */
   offer(key: string, json: string, version: Version, versionName: string | null, staleMs: number): void;
   /** The key is being written here, or was: neither a copy nor one in the making outlives that. */
   drop(key: string): void;
-  /** The owners of keys have changed: who backs the copies is not asked any more. */
+  /** The replicas of keys have changed: who backs the copies is not asked any more. */
   dropAll(): void;
-  /** This node has met the version, or holds it as an owner: no older copy is served from now on. */
+  /** This node has met the version, or holds it as a replica: no older copy is served from now on. */
   noteNewer(key: string, version: Version): void;
   onInvalidate(from: string, message: InvalidateMessage): void;
   report(): NearReport;
@@ -71,9 +71,9 @@ export interface NearCopiesParts {
   readonly mayVote: (key: string) => boolean;
   readonly recordsMax: number;
   readonly staleMsMax: number;
-  /** How many owners hold a write when it is acknowledged. */
+  /** How many replicas hold a write when it is acknowledged. */
   readonly acknowledgedBy: number;
-  /** @param onLost told whenever the word of the owner is lost */
+  /** @param onLost called whenever the word of the replica is lost */
   readonly createChannel: (onLost: () => void) => ReplicaChannel;
   readonly hooks: Pick<Hooks, "sizes" | "holds">;
 }
@@ -158,7 +158,7 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
     watchBytes -= bytesOfCopy(key, watch.copy);
   }
 
-  /** Until when a copy may be served if nothing is lost: to its end, and as long as enough owners back it. */
+  /** Until when a copy may be served if nothing is lost: to its end, and as long as enough replicas back it. */
   function findServedUntil({ deadlineMs, backing, isReplicaHere }: NearCopy): number {
     const ends = isReplicaHere ? [Number.POSITIVE_INFINITY] : [];
     for (const { channel, epoch } of backing) if (channel.epoch === epoch) ends.push(channel.validUntilMs);
@@ -175,7 +175,7 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
     renewing = null;
   }
 
-  /** Asks all owners anew how much they have sent. A round that was not answered by the next one is given up. */
+  /** Asks all replicas anew how much they have sent. A round that was not answered by the next one is given up. */
   function renew(): void {
     const monoMs = awakeMs();
     for (const [key, { sentMs }] of watches) if (monoMs - sentMs >= staleMsMax) endWatch(key);
@@ -247,11 +247,11 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
 
     offer(key, json, version, versionName, staleMs) {
       const monoMs = awakeMs();
-      // Some of its owners were silent then.
+      // Some of its replicas were silent then.
       if (monoMs - (watches.get(key)?.sentMs ?? monoMs) >= staleMsMax) endWatch(key);
       const known = copies.peek(key) ?? watches.get(key);
       if (known !== undefined && compareVersions(known.version, version) >= 0) return;
-      // An owner backs one version only, and what was newer once must not be older again.
+      // A replica backs one version only, and what was newer once must not be older again.
       drop(key);
       const { nodes: replicas, groups } = placement.quorumsOf(key);
       // While members change, who holds a write is another question; soon it is the usual one again.

@@ -4,7 +4,7 @@ import type { Values } from "../../storage/store/serializer.ts";
 import type { Version } from "../../base/version.ts";
 import type { ReplicaChannel } from "./channel.ts";
 
-/** An owner's word that it will tell of whatever replaces the copy. */
+/** A replica's word that it will report whatever replaces the copy. */
 interface Backing {
   readonly channel: ReplicaChannel;
   readonly epoch: number;
@@ -21,7 +21,7 @@ export interface NearCopy {
   /** By the monotonic clock, in milliseconds; not served from then on. */
   deadlineMs: number;
   readonly backing: Backing[];
-  /** This node is one of the owners, and backs the copy itself. */
+  /** This node is one of the replicas, and backs the copy itself. */
   readonly isReplicaHere: boolean;
 }
 
@@ -43,7 +43,7 @@ export interface WatchOptions {
   readonly onShorter: () => void;
 }
 
-/** A copy in the making: its owners have been asked to back it. */
+/** A copy in the making: its replicas have been asked to back it. */
 export class Watch {
   readonly request: number;
   readonly sentMs: number;

@@ -1,8 +1,8 @@
 /**
- * The owner's side of near copies: who is to be told when a key changes here.
+ * The replica's side of near copies: who is to be notified when a key changes here.
  *
- * Each peer that watches keys has a channel. What it is told is numbered within the channel, so that it notices what
- * it has missed; a channel that was forgotten here, or belongs to another life of either end, has another number. So
+ * Each peer that watches keys has a channel. Notifications are numbered within the channel, so that it notices what
+ * it has missed; a channel that was forgotten here, or belongs to another incarnation of either end, has another number. So
  * anything may be lost or forgotten at any time, and it will be noticed.
  */
 import type { Clock } from "@phyxius/clock";
@@ -20,7 +20,7 @@ import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
 export interface Watches {
   answerWatch(from: string, request: WatchRequest): WatchReply | null;
   answerRenew(from: string, request: RenewRequest): RenewReply;
-  /** The record is held here now. Tells those who watch an older version of it. O(channels). */
+  /** The record is held here now. Notifies the watchers of an older version of it. O(channels). */
   noteHeld(record: CacheRecord): void;
   /** No copy of the key depends on this node any more. Copies of others need the place. O(channels). */
   forget(key: string): void;
@@ -45,9 +45,9 @@ export interface WatchesOptions {
 const WATCHES_MAX = COPIES_HEAP_BYTES / 256;
 
 interface Channel {
-  /** Unique in this life of the owner. */
+  /** Unique in this incarnation of the replica. */
   readonly id: number;
-  /** The life of the peer. */
+  /** The incarnation of the peer. */
   readonly holder: number;
   /** How many invalidations were sent. */
   sequence: number;
@@ -60,7 +60,7 @@ interface Channel {
 export function createWatches(options: WatchesOptions): Watches {
   const { clock, ttl, incarnation, incarnations, catchUp, watchesMax } = options;
   const channels = new Map<string, Channel>();
-  /** A peer that has been silent for longer is not told any more. */
+  /** A peer that has been silent for longer is not notified any more. */
   const silenceMsMax = sizeOf(options.hooks ?? {}, "watcherSilenceMs");
   let lastId = 0;
   options.hooks?.holds?.("near copies of others that were replaced", countReplaced);
@@ -115,7 +115,7 @@ export function createWatches(options: WatchesOptions): Watches {
   return {
     answerWatch(from, request) {
       const { key, version } = request;
-      // A former life may have confirmed what this one does not know yet.
+      // A former incarnation may have confirmed what this one does not know yet.
       if (!catchUp.mayVote(key)) return null;
       const record = options.store().get(key);
       const order = record === undefined ? -1 : compareVersions(record.version, version);

@@ -1,25 +1,25 @@
 /**
  * When a replica that came back with an empty memory may vote again.
  *
- * Its former life may have confirmed writes that it no longer has. Such a write is held by the rest of its write
- * quorum: at least `majority - 1` of the key's N - 1 other owners. Whoever has all that `ceil(N / 2)` of those
- * hold has it too, since `ceil(N / 2) + (majority - 1) > N - 1`: the two sets share an owner. (With N = 3 that
+ * Its former incarnation may have confirmed writes that it no longer has. Such a write is held by the rest of its write
+ * quorum: at least `majority - 1` of the key's N - 1 other replicas. Whoever has all that `ceil(N / 2)` of those
+ * hold has it too, since `ceil(N / 2) + (majority - 1) > N - 1`: the two sets share a replica. (With N = 3 that
  * is both others.) Until then the replica keeps what it is given but neither answers reads nor confirms stores.
  *
  * With write quorums of another size W the same count says: all but N - W of the others, and one more, so N - W + 1.
- * (Where W is 1, no other owner need hold the write, and none can be counted on: a policy must not promise it then.)
+ * (Where W is 1, no other replica need hold the write, and none can be counted on: a policy must not promise it then.)
  *
  * It may only rely on givers that may vote on the key themselves. So a giver says from whom it still misses
  * something, and the question is answered key by key: two nodes that restart together leave the keys that both
  * own without a vote, as they must, and no other.
  *
- * And the givers must have been alive together: what y gave in one life does not count beside what u gave
- * knowing of y's next life. (Otherwise, with N = 5, y could have recovered before u heard of this node's restart,
- * and confirm together with this node's former life what neither u nor y's former life had to give.) If no giver
- * knew of y's next life, then y heard of this node's restart while it recovered, and says so in all it confirms.
+ * And the givers must have been alive together: what y gave in one incarnation does not count beside what u gave
+ * knowing of y's next incarnation. (Otherwise, with N = 5, y could have recovered before u heard of this node's restart,
+ * and confirm together with this node's former incarnation what neither u nor y's former incarnation had to give.) If no giver
+ * knew of y's next incarnation, then y heard of this node's restart while it recovered, and says so in all it confirms.
  * These are the crash-consistent quorums of `QuorumCall` again, for recovery. Later restarts take nothing back.
  *
- * Where a node needs all other owners, as with N = 3, they need not have been alive together: what y gave before its own
+ * Where a node needs all other replicas, as with N = 3, they need not have been alive together: what y gave before its own
  * restart still counts. After that restart y cannot vote until this node has given it everything, and this node gives as a
  * voter only once it has recovered itself. So two nodes that restart shortly after each other both recover.
  *
@@ -51,7 +51,7 @@ export interface CatchUpWatch {
   mayVoteOnMembers(): boolean;
   /** Peers from which this node has not yet all that both own, without reserve. Empty when it is done. */
   missing(): readonly string[];
-  /** Those of them that have given already, which no longer counts: somebody gave since who knew of a later life. */
+  /** Those of them that have given already, which no longer counts: somebody gave since who knew of a later incarnation. */
   outdated(): readonly string[];
   /** True while it may vote on nothing, nor could with what it was given so far. */
   isBlank(): boolean;
@@ -64,14 +64,14 @@ export interface CatchUpWatch {
    * @param isFirst nobody remembers anything that this node may have forgotten
    */
   begin(isFirst: boolean): void;
-  /** Whether it may vote, and nobody remembers an earlier life of it. */
+  /** Whether it may vote, and nobody remembers an earlier incarnation of it. */
   isFirst(): boolean;
-  /** Told whenever it was given something, and when it begins. */
+  /** Called whenever it was given something, and when it begins. */
   onProgress(callback: () => void): void;
   /** Whatever was given counts no more, and it votes on nothing. */
   startOver(): void;
   /**
-   * The peer, in that life, has given all that both own, except for what it itself misses from others; and what
+   * The peer, in that incarnation, has given all that both own, except for what it itself misses from others; and what
    * binds it as a voter.
    */
   notePulled(peer: string, pulled: Pulled, votes: Votes): void;
@@ -87,11 +87,11 @@ export function createCatchUp(
   needed = neededOf(membership.replication),
 ): CatchUpWatch {
   const { replication } = membership;
-  /** With no more than this many peers missing, every set of N - 1 other owners has `needed` that are not. */
+  /** With no more than this many peers missing, every set of N - 1 other replicas has `needed` that are not. */
   const spare = replication - 1 - needed;
 
   /**
-   * Whether what the peer gave no longer counts, since one of the others gave knowing of a later life of it.
+   * Whether what the peer gave no longer counts, since one of the others gave knowing of a later incarnation of it.
    * @param isAllNeeded all others have to give: then it counts for good
    */
   function hasExpired(
@@ -157,7 +157,7 @@ export function createCatchUp(
 
   /**
    * Whoever is no member owns nothing, and has nothing to catch up with, unless there is a newer configuration that
-   * its former life was in: a majority of the members would have accepted that one, or have moved on.
+   * its former incarnation was in: a majority of the members would have accepted that one, or have moved on.
    */
   function isKnownToBeOut({ catchUp }: CacheState): boolean {
     const { members, previous } = membership.configuration;
@@ -176,7 +176,7 @@ export function createCatchUp(
     return relied < Math.max(1, needed);
   }
 
-  /** Whether the peer knows of an earlier life of this node, as far as that is known. */
+  /** Whether the peer knows of an earlier incarnation of this node, as far as that is known. */
   function mayRemember(peer: string): boolean {
     const gift = gifts.get(peer);
     return gift === undefined || gift.known.some(({ node }) => node === self);
@@ -212,7 +212,7 @@ export function createCatchUp(
 
   // What was given in another configuration was given by others, of other keys. All must be asked again.
   membership.onMove(() => gifts.clear());
-  // Alone, or the only owner of everything: there is nobody to wait for.
+  // Alone, or the only replica of everything: there is nobody to wait for.
   state.swap(completed);
 
   return {
@@ -279,7 +279,7 @@ function isReliable(giver: string, { missing }: Pulled, group: readonly string[]
   return relied >= enough;
 }
 
-/** True when one of the others gave knowing of a newer life of this giver. */
+/** True when one of the others gave knowing of a newer incarnation of this giver. */
 export function isOutdated(
   giver: string,
   { incarnation }: Pulled,

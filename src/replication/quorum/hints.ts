@@ -5,8 +5,8 @@ import { heapBytesOf } from "../../base/records/record-bytes.ts";
 import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
 
 /**
- * Records that an owner of theirs did not confirm, kept for it until it is back. (Hinted handoff: G. DeCandia et al.,
- * "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007.) A hint saves the owner from being stale until
+ * Records that a replica of theirs did not confirm, kept for it until it is back. (Hinted handoff: G. DeCandia et al.,
+ * "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007.) A hint saves the replica from being stale until
  * repair finds it out, and nothing else: it is no replica, nobody reads it, and no quorum may count it.
  */
 export interface Hints {
@@ -18,7 +18,7 @@ export interface Hints {
   add(replica: string, record: CacheRecord, writtenMs: number): boolean;
   /** For whom there is something. */
   owners(): readonly string[];
-  /** What waits for the owner, the oldest first, at most that many. */
+  /** What waits for the replica, the oldest first, at most that many. */
   for(replica: string, countMax: number): readonly CacheRecord[];
   /** When the first of the writes began whose records wait; Infinity for none. */
   oldestMs(): number;
@@ -26,9 +26,9 @@ export interface Hints {
   countSince(sinceMs: number): number;
   /** Gives up what was written before that. */
   dropOlder(oldestMs: number): void;
-  /** Gives up what is for others than the owners of its key, as after a change of members. */
+  /** Gives up what is for others than the replicas of its key, as after a change of members. */
   keepFor(isReplica: (node: string, key: string) => boolean): void;
-  /** The owner holds this record, or a newer one. */
+  /** The replica holds this record, or a newer one. */
   settle(replica: string, record: CacheRecord): void;
 }
 

@@ -5,7 +5,7 @@
  * physical part, the highest wall time that its maker had seen on its own clock or in a stamp, and a logical part,
  * which tells stamps of one such time apart. As the paper suggests both share one number: milliseconds times 1024
  * plus the logical part, which carries over into the next millisecond. So stamps compare as numbers, are exact until
- * the year 2248, and serve as the counter of a `Version`, whose node and life break ties.
+ * the year 2248, and serve as the counter of a `Version`, whose node and incarnation break ties.
  */
 
 const STAMPS_PER_MS = 1024;

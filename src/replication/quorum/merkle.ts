@@ -48,7 +48,7 @@ export class MerkleTree {
   /** Level by level. They wrap around. */
   private readonly sums: Uint32Array;
 
-  /** The tree must be told of each of the records that it includes, which are all by default. */
+  /** The tree must be notified of each of the records that it includes, which are all by default. */
   constructor(depth: number, records: () => RecordMap, includes?: (key: string) => boolean) {
     this.depth = depth;
     this.records = records;
@@ -118,7 +118,8 @@ function placeOf(depth: number, bits: number): number {
 function digestOf({ version }: CacheRecord, hash: number): Digest {
   const { counter, node, incarnation, revision } = version;
   const incarnationNumber = mix32(hashText(node) ^ mix32(incarnation));
-  const writer = revision === undefined ? incarnationNumber : mix32(incarnationNumber + digestOfRevision(revision));
+  const writer =
+    revision === undefined ? incarnationNumber : mix32(incarnationNumber + digestOfRevision(revision));
   const time = mix32((counter >>> 0) ^ mix32(Math.floor(counter / LOW_VALUES) ^ writer));
   const low = mix32(hash ^ time);
   return { low, high: mix32(low ^ mix32(time + 1)) & HIGH_MASK };

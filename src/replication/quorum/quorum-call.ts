@@ -10,7 +10,7 @@ import { canHaveQuorum, hasQuorum, isBlocked, leastOf, verdictOf } from "./tally
 import { formatVersion } from "../../base/version.ts";
 import type { DataRequest, MembershipRequest, PolicyReply, ReplyMessage } from "../../base/messages.ts";
 
-/** After so many answers of former lives, a replica is asked again only with the next repetition. */
+/** After so many answers of former incarnations, a replica is asked again only with the next repetition. */
 const OUTDATED_MAX = 8;
 
 /** What all quorum calls of a node share. */
@@ -32,11 +32,11 @@ export interface Granted {
 }
 
 export interface QuorumCallOptions {
-  /** The replicas to ask, which may include this node. Default: the present owners of the key. */
+  /** The replicas to ask, which may include this node. Default: the present replicas of the key. */
   readonly targets?: readonly string[] | undefined;
   /** Further replicas to which the targets pass the request on. All of them are needed, so errors name them too. */
   readonly passesThrough?: readonly string[] | undefined;
-  /** How many must answer. During a change of members, each of the two groups of owners needs this many. */
+  /** How many must answer. During a change of members, each of the two groups of replicas needs this many. */
   readonly needed: number;
   readonly request: QuorumRequest;
   /** From an earlier quorum call for the same key. */
@@ -63,10 +63,10 @@ const NONE: readonly string[] = [];
  * Sends a request to several replicas and waits until enough of them have answered. There is one promise for all
  * messages. `resend` repeats the request to those that have not answered. The call never gives up by itself.
  *
- * If this node moves on to another configuration, the call starts again there with the new owners of the key, and
+ * If this node moves on to another configuration, the call starts again there with the new replicas of the key, and
  * earlier answers no longer count.
  *
- * An answer counts only while no newer life of the replica is known. This example shows why (N = 3: r, a, b):
+ * An answer counts only while no newer incarnation of the replica is known. This example shows why (N = 3: r, a, b):
  *
  *     coordinator          r                    a                    b
  *     store W  ----------> keeps W, confirms
@@ -76,8 +76,8 @@ const NONE: readonly string[] = [];
  *                          votes again
  *     store W  (delayed) ------------------------------------------> keeps W, confirms
  *
- * Two of three replicas confirmed W, but only b stores it, so a read of r and a would miss it. The second life of r
- * had asked b before b stored W. So the confirmation of b mentions that life, the earlier confirmation of r no longer
+ * Two of three replicas confirmed W, but only b stores it, so a read of r and a would miss it. The second incarnation of r
+ * had asked b before b stored W. So the confirmation of b mentions that incarnation, the earlier confirmation of r no longer
  * counts, and W is sent to r again. (Michael, Ports, Sharma and Szekeres, "Recovering Shared Objects Without Stable
  * Storage", DISC 2017: crash-consistent quorums.)
  */
@@ -289,12 +289,12 @@ export class QuorumCall implements PendingCall {
   onOutdated(from: string): void {
     if (this.replies[this.targets.indexOf(from)] !== null) return;
     this.host.hooks.sometimes("outdated-answer");
-    // A life that was declared over may go on answering until it hears of that.
+    // An incarnation that was declared over may go on answering until it hears of that.
     if (++this.outdatedAnswers <= OUTDATED_MAX) this.sending.to(from);
   }
 
   onReset(peer: string): void {
-    // The peer may return within the deadline, with a new life. The next repetition finds this out. The other
+    // The peer may return within the deadline, with a new incarnation. The next repetition finds this out. The other
     // replicas are up.
     if (this.sending.isSparing && this.unanswered().includes(peer)) this.sending.toSpared(this.isSilent);
     if (!this.isOver) this.whenReset?.(peer);
@@ -321,7 +321,7 @@ export class QuorumCall implements PendingCall {
     if (verdict !== null) this.end(verdict);
   }
 
-  /** Drops answers from lives that are known to be over. Returns the nodes that gave them. */
+  /** Drops answers from incarnations that are known to be over. Returns the nodes that gave them. */
   private dropOutdated(): readonly string[] {
     const { incarnations } = this.host;
     if (incarnations.restarted.length === 0) return NONE;
@@ -349,7 +349,7 @@ export class QuorumCall implements PendingCall {
     resolve?.(end);
   }
 
-  /** Whether enough replicas of every group have confirmed, each in its latest known life. */
+  /** Whether enough replicas of every group have confirmed, each in its latest known incarnation. */
   private isQuorum(): boolean {
     const { incarnations } = this.host;
     const isLatest = ({ incarnation }: ReplyMessage, place: number): boolean =>

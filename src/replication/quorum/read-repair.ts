@@ -5,12 +5,12 @@ import { compareMaybeVersions, type Version } from "../../base/version.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
 
 /**
- * Brings the owners that answered a read to the newest record that any of them told of, those that answer when the
+ * Brings the replicas that answered a read to the newest record that any of them reported, those that answer when the
  * read is long over included.
  */
 export class ReadRepair implements LateListener {
   private newest: CacheRecord | null;
-  /** What each owner that answered holds, as far as is known. */
+  /** What each replica that answered holds, as far as is known. */
   private readonly held = new Map<string, Version | null>();
   private readonly handOver: (to: string, record: CacheRecord) => void;
 

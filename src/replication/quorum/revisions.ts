@@ -12,8 +12,8 @@
  * Whoever fills has met a value that is over, or none. So a fill comes above every touch of that value: one that was
  * still under way when the value ended must not bring it back.
  *
- * Where a fill has met nothing, one owner may still hold what the others have forgotten (see `tombstone-collection.ts`), and not have
- * been asked. The fill must come after that, or it is lost. Every owner that has forgotten it knows of a counter as high;
+ * Where a fill has met nothing, one replica may still hold what the others have forgotten (see `tombstone-collection.ts`), and not have
+ * been asked. The fill must come after that, or it is lost. Every replica that has forgotten it knows of a counter as high;
  * so the least that any of those who were asked knows of is high enough. And it is not too high: a write that begins
  * later hears of a higher one from one of them.
  */
@@ -24,7 +24,7 @@ export interface Revisions {
    * A version that no other revision has, newer than `seen` and older than every other write that is; and if it is a
    * touch, older than every other load that is.
    * @param seen null where nothing was met
-   * @param forgotten where nothing was met: the counter that every owner that was asked knows to be forgotten
+   * @param forgotten where nothing was met: the counter that every replica that was asked knows to be forgotten
    */
   after(seen: Version | null, reason: "touch" | "fill", forgotten?: number): Version;
 }

@@ -1,5 +1,5 @@
 /**
- * Counts the answers of replicas. During a change of members a key has two groups of owners, and each must have enough.
+ * Counts the answers of replicas. During a change of members a key has two groups of replicas, and each must have enough.
  */
 import type { Owners } from "../../base/configuration.ts";
 import type { ReplyMessage } from "../../base/messages.ts";

@@ -2,10 +2,10 @@
  * Waits until everything is over that any node had begun before, and makes sure that nothing of it arrives any more. After
  * that no replica can be given anything older than what all of them hold, so what keeps that out may be forgotten at once.
  *
- * Every node tells since when the oldest of what it has under way has been (see `InFlight`), and the number of its last
- * request. When all that it had begun at the first telling is over, what is left of it are messages on their way: they have
- * numbers up to the one that it tells then. When all is over that it had begun by then, nobody waits for any request up to
- * that number. So all nodes are told to take no heed of these, and have confirmed it when the barrier is complete.
+ * Every node reports when its oldest work in flight began (see `InFlight`), and the number of its last
+ * request. When all that it had begun at the first report is over, what is left of it are messages on their way: they have
+ * numbers up to the one that it reports then. When all is over that it had begun by then, nobody waits for any request up to
+ * that number. So all nodes are asked to ignore these, and have confirmed it when the barrier is complete.
  *
  * A node that does not answer holds it up, however long that takes. It is asked ever more rarely.
  */
@@ -15,7 +15,7 @@ import type { PendingCall } from "../../wire/transport/rpc.ts";
 import type { Json, PolicyReply, PolicyRequest, ReplyMessage } from "../../base/messages.ts";
 import type { BackgroundKit } from "./background.ts";
 
-/** Up to this request of that life of the node, nobody waits for an answer. */
+/** Up to this request of that incarnation of the node, nobody waits for an answer. */
 interface Over {
   readonly node: string;
   readonly incarnation: number;
@@ -99,7 +99,7 @@ export class Barrier implements PendingCall {
 
   isComplete(): boolean {
     const { incarnations } = this.kit;
-    // Who has started again has taken no heed of anything yet.
+    // A node that has restarted ignores no request yet.
     return (
       this.over() !== null &&
       this.others().every(

@@ -16,13 +16,13 @@ import type { Settled } from "./settled-records.ts";
 /** As a share of the grace: for so long after its end a value may still be served where clocks differ. */
 const SPARE = 1 / 256;
 
-/** By then everything is over that had begun before, where everybody is there. A record for another owner may take a few rounds. */
+/** By then everything is over that had begun before, where everybody is there. A record for another replica may take a few rounds. */
 const LONG_MS = 8000;
 
 export interface EarlyEnd {
   /** Whether the record can be given up, for the reason that room is short. */
   isUseless(record: CacheRecord, nowMs: number): boolean;
-  /** Whether this node settles it early, being at that place among the owners. */
+  /** Whether this node settles it early, being at that place among the replicas. */
   isDue(place: number): boolean;
   /** @param oldest of what is settled */
   goOn(oldest: Settled | undefined): void;
@@ -44,7 +44,7 @@ export function createEarlyEnd(kit: BackgroundKit): EarlyEnd {
   );
 
   const shortShare = sizeOf(hooks, "shortPercent") / 100;
-  /** Room is short later for the second owner of a key, when half of that share is left, and for the third at a third. */
+  /** Room is short later for the second replica of a key, when half of that share is left, and for the third at a third. */
   const isShort = (place = 0): boolean =>
     endsWithOperations &&
     (Math.min(store.freeShare(), store.freeStubShare()) < shortShare / (place + 1) || store.isHeapShort());

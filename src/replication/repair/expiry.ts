@@ -9,7 +9,7 @@ import { createTombstoneCollection, type CollectionStep } from "./tombstone-coll
 import { sizeOf } from "../../base/hooks.ts";
 
 /**
- * Frees expired values. Drops what expired or was deleted longer than the grace ago: where keys have owners when these agree (see
+ * Frees expired values. Drops what expired or was deleted longer than the grace ago: where keys have replicas when these agree (see
  * `tombstone-collection.ts`), otherwise by time alone.
  */
 export function createExpiryProcess(kit: BackgroundKit): BackgroundProcess {

@@ -10,7 +10,7 @@ import {
 } from "./background.ts";
 import { IN_FLIGHT } from "../../base/in-flight.ts";
 
-/** In so many rounds, an owner that is there has taken another one of the records for it. */
+/** In so many rounds, a replica that is there has taken another one of the records for it. */
 const LONG_ROUNDS = 3;
 
 /** A value with more characters may be on its way for longer than a round. */
@@ -18,7 +18,7 @@ const LONG_VALUE = 65_536;
 /** Over a slower line, a node counts as gone. */
 const CHARACTERS_PER_MS_MIN = 16;
 
-/** Hands hints over to their owners, again and again until these confirm. */
+/** Hands hints over to their replicas, again and again until these confirm. */
 export function createHintsProcess(kit: BackgroundKit): BackgroundProcess {
   const { ttl, hints, hooks, membership, timing } = kit;
   let round: HintRound | null = null;
@@ -45,7 +45,7 @@ export function createHintsProcess(kit: BackgroundKit): BackgroundProcess {
     work() {
       const before = round;
       const arriving = before?.end() ?? [];
-      // Repair finds out what the owner lacks.
+      // Repair finds out what the replica lacks.
       hints.dropOlder(kit.clock.now().monoMs - timing.graceMs * IN_FLIGHT.hint);
       if (hints.size === 0) {
         round = null;
@@ -57,7 +57,7 @@ export function createHintsProcess(kit: BackgroundKit): BackgroundProcess {
       round = current;
       for (const [request, hint] of arriving) current.expect(request, hint);
       for (const replica of hints.owners()) {
-        // An owner that has not confirmed one lately gets one, to find out.
+        // A replica that has not confirmed one lately gets one, to find out.
         const countMax = before?.confirmed.has(replica) === true ? sizeOf(hooks, "hintsPerRound") : 1;
         for (const record of hints.for(replica, countMax)) {
           if (!isDue(replica, record) || current.isArriving(replica, record)) continue;
@@ -102,7 +102,7 @@ class HintRound implements PendingCall {
     const hint = this.sent.get(reply.request);
     if (hint?.replica !== from || reply.type !== "store-reply") return;
     this.forget(reply.request);
-    // An owner without room for it gets it from repair, when it has room again.
+    // A replica without room for it gets it from repair, when it has room again.
     const { hints } = this.kit;
     const { size } = hints;
     hints.settle(from, hint.record);
@@ -118,7 +118,7 @@ class HintRound implements PendingCall {
   }
 
   /**
-   * Waits for nothing any more. Returns what may be on its way still: if a long value was sent again, its owner could read nothing
+   * Waits for nothing any more. Returns what may be on its way still: if a long value was sent again, its replica could read nothing
    * else, and would never confirm it.
    */
   end(): readonly (readonly [number, SentHint])[] {

@@ -32,7 +32,7 @@ export interface PullHost {
   readonly store: Store;
   /** The highest counter of what this node has dropped, or promised not to vote for; 0 for none. */
   readonly forgotten: () => number;
-  /** Told how many records a peer has just fetched. */
+  /** Called with how many records a peer has just fetched. */
   readonly onFetched?: (count: number) => void;
   readonly hooks: Hooks;
   readonly clock: Clock;

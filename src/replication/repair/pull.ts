@@ -35,7 +35,7 @@ export class PullSession implements PendingCall {
   private frame: Outgoing;
   /** Place in `shared` of the first record that the current page names. */
   private next = 0;
-  /** The life of the giver, and from whom it misses something, as of the first page. */
+  /** The incarnation of the giver, and from whom it misses something, as of the first page. */
   private given: Pulled | null = null;
   private byTrees: TreePull | null = null;
   private isComparing = false;
@@ -104,7 +104,7 @@ export class PullSession implements PendingCall {
     const epoch = this.host.epoch();
     this.host.takeOver(reply.records, (isWhole) => {
       this.isTakingOver = false;
-      // Nobody has told of a move while no request was open.
+      // Nobody has reported a move while no request was open.
       if (this.host.epoch() !== epoch) this.end();
       if (!isWhole) this.isWhole = false;
       if (!this.isOver) this.tookOver(reply, this.given as Pulled);

@@ -40,7 +40,7 @@ export function createPulls(host: PullHost): Pulls {
     session.send();
   }
 
-  /** What was given in a former life has to be given again, and need not wait for the next round. */
+  /** What was given in a former incarnation has to be given again, and need not wait for the next round. */
   function askAgain(): void {
     for (const peer of host.catchUp.outdated()) if (sessions.get(peer)?.isOver !== false) start(peer);
   }

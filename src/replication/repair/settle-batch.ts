@@ -5,7 +5,7 @@ import type { BackgroundKit } from "./background.ts";
 import { sizeOf } from "../../base/hooks.ts";
 import { RECORD_CHARACTERS } from "./pull-host.ts";
 
-/** One question to each owner, about the records that it owns. */
+/** One question to each replica, about the records that it owns. */
 export class SettleBatch implements PendingCall {
   readonly records: readonly CacheRecord[];
   /** Monotonic time. */
@@ -84,7 +84,7 @@ export function firstOf(
   return records.slice(0, count);
 }
 
-/** Adds to what there is for the owner. */
+/** Adds to what there is for the replica. */
 export function push<T>(byReplica: Map<string, T[]>, replica: string, item: T): void {
   const items = byReplica.get(replica);
   if (items === undefined) byReplica.set(replica, [item]);

@@ -3,7 +3,7 @@ import { type Version, compareVersions } from "../../base/version.ts";
 import { SIZES } from "../../base/sizes.ts";
 import type { HeldVersion } from "../../base/messages.ts";
 
-/** A record that every owner of its key has held. */
+/** A record that every replica of its key has held. */
 export interface Settled extends HeldVersion {
   /** Monotonic time. */
   readonly sinceMs: number;

@@ -23,7 +23,7 @@ export const PROCESSES: BackgroundProcesses = {
 /** The supervised processes of one node. */
 export interface Background {
   readonly names: readonly BackgroundWork[];
-  /** Ends the present life of a process with an error, so that its supervisor starts the next one. */
+  /** Ends the present incarnation of a process with an error, so that its supervisor starts the next one. */
   readonly fail: (name: string) => void;
   /** Stops them all. */
   readonly stop: () => Promise<void>;

@@ -1,17 +1,17 @@
 /**
- * How the owners of a key forget what is past its use: a tombstone, or a value whose time is over.
+ * How the replicas of a key forget what is past its use: a tombstone, or a value whose time is over.
  *
- * Such a record keeps older ones out. So nobody drops it by himself, however long ago it ended: an owner that was away
- * may still hold what it has replaced, and would bring that back. One owner, the first at first, asks all the others to
- * hold the record, or a newer one of its key. When every one of them has confirmed, no owner holds anything older, and
+ * Such a record keeps older ones out. So nobody drops it by himself, however long ago it ended: a replica that was away
+ * may still hold what it has replaced, and would bring that back. One replica, the first at first, asks all the others to
+ * hold the record, or a newer one of its key. When every one of them has confirmed, no replica holds anything older, and
  * none can get it any more but from a message that was under way by then. That is waited for, half the grace; then all
- * are told that they may drop the record. While an owner cannot be heard, what it may have missed is kept.
+ * are told that they may drop the record. While a replica cannot be heard, what it may have missed is kept.
  *
- * The confirmations must come from lives that were alive together, as in `QuorumCall`: an owner that has restarted may have
- * taken over an older record from another one that had not confirmed yet. That one then tells of the newer life.
+ * The confirmations must come from incarnations that were alive together, as in `QuorumCall`: a replica that has restarted may have
+ * taken over an older record from another one that had not confirmed yet. That one then reports the newer incarnation.
  *
- * Whoever is not told keeps its record, which does no harm: it may give it to others again, and settles it in its turn,
- * one grace later for each place among the owners.
+ * A replica that is not notified keeps its record, which does no harm: it may give it to others again, and settles it in its turn,
+ * one grace later for each place among the replicas.
  *
  * When room is short nobody waits that long: neither for the grace, nor for messages that may be under way. These are made
  * harmless instead, see `early-end.ts`.
@@ -87,14 +87,14 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     const lateMs = LATE_ROUNDS * expiryMs + 2 * roundMs;
     const nowMs = ttl.nowMs() - lateMs;
     const monoMs = clock.now().monoMs - lateMs;
-    // What has piled up while an owner was away takes a round trip for each page.
+    // What has piled up while a replica was away takes a round trip for each page.
     const isWorking = batch !== null && clock.now().monoMs - lastSettledMs < expiryMs;
     let count = 0;
     for (const { key, version, expireAtMs } of records.values()) {
       if (expireAtMs + graceMs / 2 > nowMs) continue;
       const sinceMs = settled.sinceMs(key, version);
       const place = membership.ownersOf(key).indexOf(self);
-      // The next owners begin later, and may have just begun.
+      // The next replicas begin later, and may have just begun.
       const graces = place === 0 ? 0.5 : place + 1;
       if (sinceMs === null)
         count += !isWorking && place >= 0 && expireAtMs + graces * graceMs <= nowMs ? 1 : 0;
@@ -107,7 +107,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     return batch === null && due.found.length > 0 && settled.length < SETTLED_MAX;
   }
 
-  /** Asks about the next ones. Where a key has one owner there is nobody to ask, and it goes on while the step is short. */
+  /** Asks about the next ones. Where a key has one replica there is nobody to ask, and it goes on while the step is short. */
   function askNext(): void {
     while (mayAsk() && !steps.isLong()) {
       const first = firstOf(kit, due.found);
@@ -210,7 +210,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
 
   membership.onMove(() => {
     giveUp();
-    // The owners are others.
+    // The replicas are others.
     settled.clear();
   });
   kit.onStop(giveUp);

@@ -97,7 +97,7 @@ export class TreePull implements PendingCall {
   private goOn(): void {
     const { rpc, trees, hooks, epoch } = this.host;
     const { ranges, wanted, incarnation } = this;
-    // Nobody tells of a move while no request is open.
+    // Nobody reports a move while no request is open.
     if (epoch() !== this.epoch || rpc.incarnation !== incarnation) this.finish(false);
     const openMax = Math.ceil(REQUESTS_MAX / Math.max(2, this.host.others().length));
     const fetchedMax = sizeOf(hooks, "keysPerFetch");

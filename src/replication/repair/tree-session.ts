@@ -161,7 +161,7 @@ export class TreeSession implements PendingCall {
     const epoch = this.host.epoch();
     this.host.takeOver(records, (isWhole) => {
       if (!isWhole) this.isWhole = false;
-      // Nobody has told of a move while no request was open.
+      // Nobody has reported a move while no request was open.
       if (this.host.epoch() !== epoch) this.end();
       const { store } = this.host;
       // Perhaps the same came from elsewhere meanwhile, or something newer.
@@ -187,7 +187,7 @@ export function answerTree(host: PullHost, from: string, request: TreeRequest): 
   for (const { depth, bits, digest } of request.ranges) {
     const path = { depth, bits };
     if (tree.digestAt(path) === digest) continue;
-    // The rest is told when the asker has these, and asks again in a later round.
+    // The rest is notified when the asker has these, and asks again in a later round.
     if (characters >= charactersMax) break;
     if (depth < DEPTH_MAX && tree.countAt(path) > namedMax) {
       branches.push({

@@ -1,4 +1,4 @@
-/** What CLIENT tells of clients, and how it finds those that are meant. */
+/** What CLIENT reports clients, and how it finds those that are meant. */
 import { nameOfEndpoint } from "../../cluster/endpoints.ts";
 import { type Client, isSubscriber } from "../client.ts";
 import type { Host } from "../host.ts";

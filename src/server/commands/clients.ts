@@ -20,7 +20,7 @@ function kill(host: Host, client: Client, words: readonly Text[]): Reply {
     ? ({ remote }: Client) => nameOfEndpoint(remote) === wordOf(address as Text)
     : killedBy(client, words);
   const found = [...host.clients.values()].filter(isMeant);
-  // It is told first, if it has ended itself.
+  // It is notified first, if it has ended itself.
   for (const each of found)
     if (each === client) each.quit();
     else each.kill();

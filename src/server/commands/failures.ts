@@ -1,4 +1,4 @@
-/** What clients are told that something went wrong with, in the words that they know. */
+/** The error replies, worded as clients know them. */
 import { CacheError } from "../../base/errors.ts";
 import { Failure } from "../protocol/reply.ts";
 

@@ -66,7 +66,7 @@ function expire(unitMs: number, isPoint: boolean): KeyCommand {
   };
 }
 
-/** @param tell what is said of a value that ends after so long */
+/** @param format gives the reply for a value that expires after so long */
 function remaining(format: (leftMs: number, nowMs: number) => number): KeyCommand {
   return {
     arity: 2,

@@ -1,4 +1,4 @@
-/** SET, with all that it can be told. */
+/** SET, with all its options. */
 import { OK } from "../protocol/reply.ts";
 import { bytesOf, optionOf, type Text } from "../text.ts";
 import { type ExpiryOption, expiryOptionAt, ttlMsOf } from "./expiry-options.ts";

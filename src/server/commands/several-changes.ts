@@ -8,7 +8,7 @@ const NOTHING_HAPPENED = "CLUSTERDOWN ";
 const isUndone = (reply: Reply): boolean =>
   reply instanceof Failure && reply.message.startsWith(NOTHING_HAPPENED);
 
-/** What the client is told if one of the changes has failed. That nothing has happened is said only if it is true of all. */
+/** The reply if one of the changes has failed. That nothing has happened is said only if it is true of all. */
 export function failureAmong(replies: readonly Reply[]): Failure | undefined {
   const failure = replies.find((reply) => reply instanceof Failure);
   if (failure === undefined || !isUndone(failure) || replies.every(isUndone)) return failure;

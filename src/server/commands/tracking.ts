@@ -1,4 +1,4 @@
-/** The subcommands of CLIENT by which clients keep values themselves, and are told when these change. */
+/** The subcommands of CLIENT by which clients keep values themselves, and are notified when these change. */
 import type { Client } from "../client.ts";
 import type { Host } from "../host.ts";
 import { Failure, Members, OK, Pairs, type Reply } from "../protocol/reply.ts";

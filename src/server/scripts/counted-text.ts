@@ -2,7 +2,7 @@
 import fengari, { type LuaState } from "fengari";
 import lstring from "fengari/src/lstring.js";
 
-/** Replaces the text on top of the stack by an equal one that tells whenever it is read. */
+/** Replaces the text on top of the stack by an equal one that reports whenever it is read. */
 export function countReads(state: LuaState, onRead: () => void): void {
   const text = fengari.lua["lua_tostring"](state, -1) as Uint8Array;
   state.stack[state.top - 1]?.setsvalue(lstring["luaS_bless"](state, counted(text, onRead)) as object);

@@ -1,4 +1,4 @@
-/** The library `cjson`, by which scripts read and write JSON. Errors are told in its words. */
+/** The library `cjson`, by which scripts read and write JSON. Errors are reported in its words. */
 import { isUtf8 } from "node:buffer";
 import fengari, { type LuaState } from "fengari";
 import { bytes } from "./lua-values.ts";

@@ -29,7 +29,7 @@ export function wordsIn(state: LuaState): readonly Text[] | null {
   return words;
 }
 
-/** @param protocol in whose words scripts are told: older ones get false for nothing */
+/** @param protocol in which scripts get replies: older ones get false for nothing */
 export function pushReply(state: LuaState, reply: Reply, protocol: ProtocolVersion = 2): void {
   if (reply === null && protocol === 3) lua["lua_pushnil"](state);
   else if (reply === null) lua["lua_pushboolean"](state, 0);

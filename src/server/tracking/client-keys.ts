@@ -14,13 +14,13 @@ export interface ClientKeys extends Pick<
   "peek" | "get" | "remainingMs" | "set" | "compareAndSet" | "updateEntry"
 > {
   /**
-   * The client was told of the key within a change, as by a script: which of its versions is not known. So it gives up at once
+   * The client was notified of the key within a change, as by a script: which of its versions is not known. So it gives up at once
    * what it may keep of that.
    */
   readonly giveUp?: (key: string) => void;
 }
 
-/** Owners tell of a change soon. */
+/** Replicas report a change soon. */
 const OWN_MAX = 1000;
 const WRITE_STARTS: ReadonlySet<string> = new Set([
   "cache.set.started",
@@ -53,7 +53,7 @@ export function trackedKeysOf(
     }
   }
 
-  /** Writes the key, and tells the client behind the reply, so that it does not read an older value of its own after that. */
+  /** Writes the key, and notifies the client behind the reply, so that it does not read an older value of its own after that. */
   async function write<A>(key: string, work: () => Promise<A>, hasChanged: () => boolean): Promise<A> {
     const { own } = tracker;
     let started = 0;

@@ -1,5 +1,5 @@
 /**
- * Which keys clients have read, and have to be told of when these change: each once, until it is read again.
+ * Which keys clients have read, and have to be notified of when these change: each once, until it is read again.
  *
  * A key counts from before its read begins. What changes while it is read is compared with what was read, once that is known.
  */
@@ -18,13 +18,13 @@ export interface ReadKeysParts<Reader> {
 export interface ReadKeys<Reader> {
   /** The reader is about to read the key. Returns what to call with what it got; null when that is not known. */
   begin(reader: Reader, database: number, key: string): (read: Entry | null) => void;
-  /** The key has changed. Tells who has read something else there. */
+  /** The key has changed. Notifies the clients that have read something else there. */
   change(database: number, key: string, change: KeyChange): void;
-  /** True if the reader would have been told of the next change. */
+  /** True if the reader would have been notified of the next change. */
   drop(reader: Reader, database: number, key: string): boolean;
   /** The same for all that the reader has read. */
   dropAll(reader: Reader): boolean;
-  /** Beyond so many keys, readers are told of those that were read first; 0 for no limit. */
+  /** Beyond so many keys, readers are notified of those that were read first; 0 for no limit. */
   limit(keysMax: number): void;
   readonly size: number;
   /** The sum of the keys of each reader. */
@@ -48,7 +48,7 @@ interface Seen<Reader> {
 
 const TICK_MS = 100;
 
-/** @param tell has a reader give up what it knows of a key */
+/** @param notify makes a reader give up what it knows of a key */
 export function createReadKeys<Reader>(
   clock: Clock,
   { notify, ignores }: ReadKeysParts<Reader>,
@@ -187,7 +187,7 @@ export function createReadKeys<Reader>(
   };
 }
 
-/** Versions begin with a number that only grows. Owners tell of a change one after the other, some long after it was read. */
+/** Versions begin with a number that only grows. Replicas report a change one after the other, some long after it was read. */
 function isNews({ version, hasValue }: KeyChange, { version: known, value }: Entry): boolean {
   if (!hasValue && value === undefined) return false;
   if (known === null) return true;

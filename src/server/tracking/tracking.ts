@@ -1,7 +1,7 @@
 /**
- * Tells clients which of the values that they keep have changed, wherever in the cluster, as CLIENT TRACKING asks for.
+ * Notifies clients which of the values that they keep have changed, wherever in the cluster, as CLIENT TRACKING asks for.
  *
- * What is promised: a client that gives up what it is told of keeps no value for ever that was replaced, whatever happens to nodes and
+ * What is promised: a client that gives up what it is notified of keeps no value for ever that was replaced, whatever happens to nodes and
  * the network between them. When this node may have missed a change, clients are told that everything may have changed; when
  * that is, `near/following.ts` says. A client whose own node is gone notices by its connection.
  */
@@ -16,22 +16,22 @@ import { createReadKeys, type ReadKeys } from "./read-keys.ts";
 
 /** What a client has asked for. */
 export interface Tracker {
-  /** The client that is told in its place; 0 for none. */
+  /** The client that is notified in its place; 0 for none. */
   readonly redirect: number;
-  /** It is told of all keys that begin with one of these (see `beginningOf`); null: of those that it reads. */
+  /** It is notified of all keys that begin with one of these (see `beginningOf`); null: of those that it reads. */
   readonly prefixes: readonly string[] | null;
   /** Which reads count: with `optin` those that CLIENT CACHING announces, with `optout` all others. */
   readonly mode: "all" | "optin" | "optout";
-  /** It does not want to be told of what it changes itself. */
+  /** It does not want to be notified of what it changes itself. */
   readonly isDeafToItself: boolean;
   /**
-   * Operations by which it has changed keys, the latest, and whether each was seen to leave a value. It was told of these at once, or
+   * Operations by which it has changed keys, the latest, and whether each was seen to leave a value. It was notified of these at once, or
    * does not want to be.
    */
   readonly own: Map<string, boolean>;
   /** CLIENT CACHING was said: the next command is an exception. */
   isException: boolean;
-  /** The client that was to be told in its place is gone. */
+  /** The client that was to be notified in its place is gone. */
   isBroken: boolean;
 }
 
@@ -44,7 +44,7 @@ export interface Tracking {
   giveUp(client: Client, key: string): void;
   /** The client has changed the key, or, if that is not certain, may have. */
   noteOwn(client: Client, database: number, key: string, isCertain: boolean): void;
-  /** Its command is over. In broadcast mode, it is now told of all keys that the command changed. */
+  /** Its command is over. In broadcast mode, it is now notified of all keys that the command changed. */
   endCommand(client: Client): void;
   /** The client has emptied a database. Clients at all nodes are told that everything has changed. */
   noteFlush(client: Client): void;
@@ -54,7 +54,7 @@ export interface Tracking {
 
 const CHANNEL = "__redis__:invalidate";
 const FLUSHED = "flushed";
-/** What concerns many keys is told together. */
+/** Many keys go into one invalidation. */
 const TOGETHER_MS = 5;
 
 /** Texts that begin with the same bytes begin with the same characters of this. */
@@ -87,7 +87,7 @@ export function createTracking(
   let following: Promise<() => void> | null = null;
   /** What they have not heard yet. */
   let changed: KeyChange[] = [];
-  /** Who is about to be told that everything may have changed, and whether it is certain. */
+  /** The clients that are about to be notified that everything may have changed, and whether it is certain. */
   const flushed = new Map<Client, boolean>();
 
   function invalidate(client: Client, keys: readonly Text[] | null): void {
@@ -107,7 +107,7 @@ export function createTracking(
     if (isCertain || hadRead || listeners.has(client)) invalidate(client, null);
   }
 
-  /** @param isCertain otherwise only those are told who may keep something */
+  /** @param isCertain otherwise only clients that may keep something are notified */
   function invalidateEverybody(isCertain: boolean): void {
     const isWaiting = flushed.size > 0;
     for (const client of trackers) flushed.set(client, isCertain || flushed.get(client) === true);

@@ -19,7 +19,7 @@ export interface Store {
   /** True while there is no room for another key; or for a larger value in the place of what is held. */
   isFull(held?: CacheRecord): boolean;
   /**
-   * Whether a write may begin that leaves this here. What has begun is kept beyond the limits, up to a reserve: one owner may hold
+   * Whether a write may begin that leaves this here. What has begun is kept beyond the limits, up to a reserve: one replica may hold
    * it already, and then it can only be read if others hold it too.
    */
   hasRoomFor(record: Content): boolean;
@@ -56,7 +56,7 @@ export interface Store {
   noteDropped(records: readonly CacheRecord[]): void;
   /** Drops everything but what belongs to the keys that are kept. */
   clear(isKept?: (key: string) => boolean): void;
-  /** The same in O(keys), for a node without peers. Nobody is told of single records. */
+  /** The same in O(keys), for a node without peers. Nobody is notified of single records. */
   dropAllBut(keys: readonly string[]): void;
   /**
    * A flush is about to hide records, so later writes must get higher versions than any of them.
@@ -68,12 +68,12 @@ export interface Store {
   /** The highest counter of a version that was dropped, here or at whom this node caught up with; 0 for none. */
   forgotten(): number;
   /**
-   * At least as high as `forgotten` ever was, in an earlier life too. A journal does not tell at once what was dropped, and has
+   * At least as high as `forgotten` ever was, in an earlier incarnation too. A journal does not record at once what was dropped, and has
    * those records instead.
    */
   forgottenEver(): number;
   /**
-   * The highest counter that this node may have promised or voted for without remembering it; 0 for none. Where owners have
+   * The highest counter that this node may have promised or voted for without remembering it; 0 for none. Where replicas have
    * dropped a record together, nothing of that kind is lost.
    */
   promisedUpTo(): number;
@@ -88,7 +88,7 @@ export interface StoreOptions extends RoomOptions {
   readonly graceMs: number | null;
   /** How long after its expiry a value is freed, while the heap has room. `Infinity` by default. */
   readonly freeAfterMs?: number | undefined;
-  /** Told of every change but `dropForgotten`, before anybody else hears. */
+  /** Notified of every change but `dropForgotten`, before anybody else hears. */
   readonly onChange?: NoteChanges | undefined;
 }
 
@@ -165,7 +165,7 @@ export function createStore(
   /** Returns how many values had to make way. @param arrived those that are larger than all the room go first */
   function evict(draft: Draft, arrived: readonly CacheRecord[], nowMs: number): number {
     if (evictor === null || !room.mustEvict(draft.records)) return 0;
-    // Where nodes have different limits, they come from other owners.
+    // Where nodes have different limits, they come from other replicas.
     const tooLarge = arrived.filter(
       (record) => !room.fits(record) && !room.fits(draft.records.get(record.key) ?? record),
     );
@@ -204,7 +204,7 @@ export function createStore(
     return draft.records;
   }
 
-  /** A journal does not tell what was evicted, so a node may read more values than it may keep. */
+  /** A journal does not record what was evicted, so a node may read more values than it may keep. */
   function evictAtStart(): void {
     const draft = begin();
     if (evictor === null || draft.records.size === 0) return;
@@ -275,7 +275,7 @@ export function createStore(
     applyAll(records) {
       const nowMs = ttl.nowMs();
       const { membership, catchUp } = state.deref();
-      // A change of members ends when the new owners have everything, and a node that has started votes when it has. Until
+      // A change of members ends when the new replicas have everything, and a node that has started votes when it has. Until
       // then only the heap is a limit.
       const mustKeepAll = membership.configuration.previous !== null || !catchUp.isDone;
       const draft = begin();

@@ -36,7 +36,7 @@ export function isValue(text: string | null): text is string {
   return text !== null && (isPlain(text) || decodeStored(text).json !== null);
 }
 
-/** Whether a get finds nothing, and a load refreshes it. @param remainingMs as the node's `TtlClock` tells it */
+/** Whether a get finds nothing, and a load refreshes it. @param remainingMs as the node's `TtlClock` gives it */
 export function isStale({ value }: CacheRecord, remainingMs: number): boolean {
   return value !== null && !isPlain(value) && remainingMs <= decodeStored(value).staleMs;
 }

@@ -1,6 +1,6 @@
 /**
  * Values without an end. Records always have one, so theirs lies a thousand years ahead, and whatever is left of more than
- * half of that is told as no end at all.
+ * half of that is reported as no end at all.
  */
 export const FOREVER_MS = 31_557_600_000_000;
 
@@ -9,7 +9,7 @@ export function recordedTtlMs(ttlMs: number): number {
   return ttlMs === Number.POSITIVE_INFINITY ? FOREVER_MS : ttlMs;
 }
 
-/** What is told of the time that a record has left. */
+/** What is notified of the time that a record has left. */
 export function publicRemainingMs(remainingMs: number): number {
   return remainingMs > FOREVER_MS / 2 ? Number.POSITIVE_INFINITY : remainingMs;
 }

@@ -20,7 +20,7 @@ import type { PeerClock } from "../../wire/stamp.ts";
 export interface PeerClocks {
   /** Null while nothing was heard of the peer. */
   of(peer: string): PeerClock | null;
-  /** A message from that life of the peer is handled now. */
+  /** A message from that incarnation of the peer is handled now. */
   note(peer: string, incarnation: number, sentMs: number): void;
 }
 
@@ -34,8 +34,11 @@ export function createPeerClocks(nowMs: () => number, clockDriftPpm: number): Pe
       // What this node's clock shows may be rounded down.
       const aheadMs = sentMs - slowest * (nowMs() + TICK_MS);
       const known = clocks.get(peer);
-      // Another life may count from another beginning.
-      if (known !== undefined && (incarnation < known.incarnation || (incarnation === known.incarnation && aheadMs <= known.aheadMs)))
+      // Another incarnation may count from another beginning.
+      if (
+        known !== undefined &&
+        (incarnation < known.incarnation || (incarnation === known.incarnation && aheadMs <= known.aheadMs))
+      )
         return;
       clocks.set(peer, { incarnation, aheadMs });
     },

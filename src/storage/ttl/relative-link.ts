@@ -2,7 +2,7 @@
  * Between a node and its peers where times to live are relative: what goes out is stamped, and what comes in has its
  * deadlines restated in this node's monotonic time. Nothing else of the node knows that others have other clocks.
  *
- * A message with a deadline whose sender has never heard of this life cannot be restated. It is refused, as a network
+ * A message with a deadline whose sender has never heard of this incarnation cannot be restated. It is refused, as a network
  * may lose it, and answered with a ping, whose stamp tells the sender what it was missing; what must not be lost is
  * sent again anyway. A node that starts pings everybody, so that hardly ever happens; and never to a reply, since the
  * question was stamped.
@@ -21,7 +21,7 @@ export interface RelativeLinkOptions {
   readonly transport: Transport;
   readonly codec: Codec;
   readonly clock: Pick<Clock, "now">;
-  /** The life in which this node is now. */
+  /** The incarnation in which this node is now. */
   readonly incarnation: () => number;
   readonly clockDriftPpm: number;
 }
@@ -111,7 +111,7 @@ function restatingOf({ sentMs, receiver }: Stamp, sender: string, times: Times):
           `a deadline by the clock of ${sender}, which does not know the clock of this life`,
         );
       }
-      // The message itself has taken no time at the least. So much follows from the other, but for lives that share a
+      // The message itself has taken no time at the least. So much follows from the other, but for incarnations that share a
       // number although they must not: then the value ends late by no more than the message was under way.
       const atMostMs = nowMs() + slowest * (deadlineMs - sentMs);
       return Math.min(slowest * deadlineMs + receiver.aheadMs, atMostMs);

@@ -1,6 +1,6 @@
 /**
  * What a wall clock that is set back does to records that say in wall time when they end: each would live longer by the
- * step. So this remembers which versions were there before it, and their owners tell readers when they really end.
+ * step. So this remembers which versions were there before it, and their replicas report to readers when they really end.
  *
  * A step forward needs nothing. Values end early then, as they must if the machine has slept.
  */

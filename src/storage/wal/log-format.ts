@@ -52,7 +52,8 @@ export interface IncarnationState {
 }
 
 export type LogEntry =
-  { readonly type: "life"; readonly life: IncarnationState } | { readonly type: "record"; readonly record: CacheRecord };
+  | { readonly type: "life"; readonly life: IncarnationState }
+  | { readonly type: "record"; readonly record: CacheRecord };
 
 /** Where an entry starts in a piece of the file: how long it is, or why that cannot be told. */
 export type EntrySize = number | "incomplete" | "damaged";
@@ -83,7 +84,7 @@ export function createLogFormat(): LogFormat {
   const writer = frameWriter;
   const reader = createFrameReader(FRAME_BYTES_MAX);
 
-  /** Of the log that is read: its life comes first. */
+  /** Of the log that is read: its incarnation comes first. */
   let version = LOG_VERSION;
 
   function decodeRecord(frame: Uint8Array): CacheRecord {
@@ -214,7 +215,7 @@ function requireNoUnnamedRevision(reader: FrameReader, version: number): void {
 
 /**
  * The release before has one counter for what was forgotten and what was promised, the higher one. It reads, and leaves out, what
- * the list of lives says of the node itself, which is one entry at most. So more of them at its end are a place for numbers: the
+ * the list of incarnations says of the node itself, which is one entry at most. So more of them at its end are a place for numbers: the
  * votes, how many these are, and what was forgotten.
  */
 function apart(node: string, forgotten: number, votes: readonly number[]): readonly KnownIncarnation[] {

@@ -3,7 +3,7 @@
  *
  * It is read to its first entry that is not as it was written. Two things may be wrong there:
  * - The file *ends within the entry*, or holds nothing but zeros from there on. A crash leaves just that of what
- *   was appended and not synced. Nobody was told of it, so nothing is lost: the log is whole.
+ *   was appended and not synced. Nobody was notified of it, so nothing is lost: the log is whole.
  * - The entry is *damaged*: all of it is there, but a checksum does not match. A crash alone never leaves that,
  *   so what was synced has changed since, this entry and perhaps any after it. What the log lost may have been
  *   confirmed, so its node must not vouch for what is left.
@@ -38,8 +38,8 @@ export interface FoundLog {
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * @param keptKeys a log does not tell which records the node dropped when members changed, so this decides it again
- * @param makeRoom nor does it tell which values were evicted or freed
+ * @param keptKeys a log does not record which records the node dropped when members changed, so this decides it again
+ * @param makeRoom nor does it record which values were evicted or freed
  * @param giveWay lets the rest of the process run during long work
  * @throws InvalidArgumentError when a release that knew more wrote it, UnopenedError
  */
@@ -103,7 +103,7 @@ export async function readLog(
       const size = format.sizeAt(bytes, position);
       if (size === "incomplete") break;
       const entry = size === "damaged" ? null : format.entryAt(bytes, position, size);
-      // The life comes first; without it the beginning of the log is lost.
+      // The incarnation comes first; without it the beginning of the log is lost.
       if (entry === null || size === "damaged" || (life === null && entry.type !== "life")) {
         const left = bytes.subarray(position);
         const isBlank =
@@ -124,7 +124,7 @@ export async function readLog(
     replayed.records = makeRoom(replayed.isFull ? await replayed.all(giveWay) : replayed.records);
   }
   if (offset === 0) return result("none", 0, null);
-  // A log is created whole, with a life at its beginning.
+  // A log is created whole, with an incarnation at its beginning.
   if (life === null) return result("damaged", rest.length, "the log ends within its first entry");
   return result("whole", rest.length, null);
 }

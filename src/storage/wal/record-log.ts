@@ -1,12 +1,12 @@
 /**
- * The log of a node at work: what is written to it survives a crash once it is told to be kept.
+ * The log of a node at work: what is written to it survives a crash once it is reported as kept.
  *
  * Every write is appended and synced at once; the disk lets writes that wait together share a sync. The log is
  * rewritten with what is live
- * - at the start of a life, so whatever a crash left at its end is gone before anything is appended (where there is no
+ * - at the start of an incarnation, so whatever a crash left at its end is gone before anything is appended (where there is no
  *   room for two logs, and a crash left nothing, the old one goes on; a long one goes on while it is rewritten);
  * - when it has grown to several times that;
- * - after any failure but a full disk. What waited then is told that it failed, and nothing more is written to the
+ * - after any failure but a full disk. The writes that waited then fail, and nothing more is written to the
  *   old file: after a failed sync nobody knows what of it is on the disk, and no later sync tells.
  *
  * What failed may be on the disk all the same, and come back after a crash. That is a write which took effect
@@ -48,7 +48,7 @@ export type KeepRecord = (record: CacheRecord, done: (end: WriteEnd) => void) =>
 export interface RecordLog {
   /**
    * Appends the records, in this order, each of which must supersede those of its key that were written before.
-   * Calls back once: at once if the log has failed and is not mended yet, otherwise later. When it is told "kept",
+   * Calls back once: at once if the log has failed and is not mended yet, otherwise later. When the result is "kept",
    * the caller must make the records part of what `live` gives before it returns.
    */
   write(records: readonly CacheRecord[], done: (end: WriteEnd) => void): void;
@@ -78,7 +78,7 @@ export interface RecordLogOptions {
   readonly random: () => number;
   /** How much longer than its live part the log may always be. */
   readonly slackBytes: number;
-  /** Told of each append, since checksums cover all of it. */
+  /** Notified of each append, since checksums cover all of it. */
   readonly onWork?: Hooks["onWork"];
 }
 
@@ -97,7 +97,7 @@ interface Write {
 }
 
 /**
- * Writes the log anew, as the first act of a life. Rejects as the disk does.
+ * Writes the log anew, as the first act of an incarnation. Rejects as the disk does.
  *
  * @param mayGoOn whether the old log ends with a whole entry, so that something may be appended to it
  */
@@ -115,7 +115,12 @@ export async function startRecordLog(
     onFailure() {},
     onRewritten() {},
   });
-  if (mayGoOn && incarnationState.isWhole && records.size > ASIDE_RECORDS_MIN && options.disk.compact !== undefined) {
+  if (
+    mayGoOn &&
+    incarnationState.isWhole &&
+    records.size > ASIDE_RECORDS_MIN &&
+    options.disk.compact !== undefined
+  ) {
     await log.goOn();
     log.isDue = true;
     return log;
@@ -130,7 +135,7 @@ export async function startRecordLog(
 }
 
 class DiskLog implements RecordLog {
-  /** The rewrite with which a life begins is left until the node runs. */
+  /** The rewrite with which an incarnation begins is left until the node runs. */
   isDue = false;
   private readonly options: RecordLogOptions;
   private owner: LogOwner;
@@ -175,8 +180,13 @@ class DiskLog implements RecordLog {
   keepLife(done: (end: WriteEnd) => void): void {
     const incarnationState = this.owner.life();
     if (isSame(incarnationState, this.keptIncarnation)) done("kept");
-    else if (this.incarnationWrite !== null && isSame(incarnationState, this.incarnationWrite.incarnationState)) this.incarnationWrite.waiting.push(done);
-    else this.incarnationWrite = this.start(this.options.format.life(incarnationState), incarnationState, done);
+    else if (
+      this.incarnationWrite !== null &&
+      isSame(incarnationState, this.incarnationWrite.incarnationState)
+    )
+      this.incarnationWrite.waiting.push(done);
+    else
+      this.incarnationWrite = this.start(this.options.format.life(incarnationState), incarnationState, done);
   }
 
   writeVotes(votes: readonly number[]): void {
@@ -219,7 +229,7 @@ class DiskLog implements RecordLog {
     const incarnationState = this.owner.life();
     const records = this.owner.live();
     const { isVote = () => false, mayHold = () => true } = this.owner;
-    // A life on its way is older than the one at the beginning, or the same.
+    // An incarnation on its way is older than the one at the beginning, or the same.
     const underWay = [...this.unsettled].flatMap((write) =>
       write.records.filter(({ key }) => mayHold(key, write.epoch)),
     );
@@ -233,7 +243,7 @@ class DiskLog implements RecordLog {
       this.isRewriting = false;
     }
     if (this.isClosed) return;
-    // Otherwise a later life may have been kept meanwhile, or a write may have failed.
+    // Otherwise a later incarnation may have been kept meanwhile, or a write may have failed.
     if (!isAside) {
       this.keptIncarnation = incarnationState;
       this.isBroken = false;
@@ -242,7 +252,7 @@ class DiskLog implements RecordLog {
     this.owner.onRewritten(this.bytes);
   }
 
-  /** Begins a life at the end of the log of the one before. */
+  /** Begins an incarnation at the end of the log of the one before. */
   async goOn(): Promise<void> {
     const { disk, format, slackBytes } = this.options;
     const incarnationState = this.owner.life();
@@ -265,7 +275,13 @@ class DiskLog implements RecordLog {
       done("failed");
       return null;
     }
-    const write: Write = { bytes, incarnationState, epoch: this.owner.epoch?.() ?? 0, records, waiting: [done] };
+    const write: Write = {
+      bytes,
+      incarnationState,
+      epoch: this.owner.epoch?.() ?? 0,
+      records,
+      waiting: [done],
+    };
     this.unsettled.add(write);
     this.options.onWork?.(0, bytes.length);
     this.bytes += bytes.length;

@@ -1,8 +1,8 @@
 /**
- * For which records a node has voted, so that its next life knows. It takes all others from before for copies, which costs whoever
+ * For which records a node has voted, so that its next incarnation knows. It takes all others from before for copies, which costs whoever
  * reads them a write, and where disks are full nobody can read them.
  *
- * A vote is noted after it was given. So nothing that a later promise does not tell of is ever taken for one, whatever becomes of
+ * A vote is noted after it was given. So nothing that a later promise does not report is ever taken for one, whatever becomes of
  * the log meanwhile: a note that is lost costs no more than that write. That is why notes are written together, and nobody waits.
  */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";

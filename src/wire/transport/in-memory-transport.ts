@@ -20,9 +20,9 @@ export interface InMemoryNetworkOptions {
 }
 
 export interface InMemoryNetwork {
-  /** The node's end of the network. Joining again is a restart: what was under way to its former life is lost. */
+  /** The node's end of the network. Joining again is a restart: what was under way to its former incarnation is lost. */
   join(node: string): Transport;
-  /** The node is gone: its peers are told, and so is whoever sends to it from now on. */
+  /** The node is gone: its peers are notified, and so is any node that sends to it from now on. */
   leave(node: string): void;
   /** Cuts every link between the two groups, in both directions; silently, as a partition does. */
   cut(group: readonly string[], others: readonly string[]): void;

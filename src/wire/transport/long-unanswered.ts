@@ -6,7 +6,7 @@ const LONG_MS = 2200;
 
 /**
  * Counts the requests that were made long ago and still wait. Nobody notes when they were made, so this compares with what it was
- * told when it was called before.
+ * called when it was called before.
  * @param turnsMs how long it takes to compare with everybody once
  */
 export function createLongUnanswered(

@@ -21,7 +21,7 @@ export interface PendingCall {
   onReply(from: string, reply: ReplyMessage): void;
   /** The peer's connection is gone; it may never have seen the request. */
   onReset(peer: string): void;
-  /** An answer has come from a life of the peer that is over. */
+  /** An answer has come from an incarnation of the peer that is over. */
   onOutdated?(from: string): void;
   /** This node has moved on to another configuration, and whoever was asked may refuse. */
   onMove?(): void;
@@ -37,19 +37,19 @@ export type AnswerRequest = (from: string, request: RequestMessage) => ReplyMess
  * no promise is made but for a caller that waits.
  */
 export interface Rpc {
-  /** This node's life; goes into every message it sends, whatever the message says itself. */
+  /** This node's incarnation; goes into every message it sends, whatever the message says itself. */
   readonly incarnation: number;
-  /** Goes on in another life. Whatever is pending must be asked anew: see `Membership.renew`. */
+  /** Goes on in another incarnation. Whatever is pending must be asked anew: see `Membership.renew`. */
   become(incarnation: number): void;
-  /** A number for the next request, never used before in this life. */
+  /** A number for the next request, never used before in this incarnation. */
   nextRequest(): number;
   /** Of the configuration in which this node is now, whenever it is sent. */
   encode(message: Message): Outgoing;
-  /** What this node says in its present life. The message itself, as long as it has had one only. */
+  /** What this node says in its present incarnation. The message itself, as long as it has had one only. */
   inThisLife<Said extends Message>(message: Said): Said;
   /** In the latest wire version that the peer speaks too, as far as it has been heard of. */
   send(to: string, message: Outgoing): void;
-  /** Tells the peer, unasked, of all lives that are known here. */
+  /** Sends the peer, unasked, all incarnations that are known here. */
   tellLives(peer: string): void;
   /** Replies to `request` go to `call` until it is forgotten. */
   expect(request: number, call: PendingCall): void;
@@ -68,11 +68,11 @@ export interface Rpc {
    */
   ask(peer: string, request: RequestMessage): Promise<ReplyMessage>;
   /**
-   * Drops what still comes of requests to store or to change something, up to that number, from that life of the peer:
+   * Drops what still comes of requests to store or to change something, up to that number, from that incarnation of the peer:
    * nobody waits for an answer any more.
    */
   ignoreUpTo(peer: string, incarnation: number, request: number): void;
-  /** The latest that `ignoreUpTo` was told of the peer. */
+  /** The latest that `ignoreUpTo` was notified of the peer. */
   ignoredOf(peer: string): { readonly incarnation: number; readonly request: number } | undefined;
   /** A reply that did not come over the network: this node's own. */
   deliver(from: string, reply: ReplyMessage): void;
@@ -107,7 +107,7 @@ export interface RpcOptions {
   readonly onBehind: (peer: string) => void;
   readonly answer: AnswerRequest;
   readonly onRejected: (from: string, problem: WireError | "unknown-node" | "former-life") => void;
-  /** Told of each frame, since its checksum covers all of it. */
+  /** Notified of each frame, since its checksum covers all of it. */
   readonly onWork?: Hooks["onWork"];
   /** See `createPendingCalls`. */
   readonly slotsMax?: number | undefined;
@@ -119,7 +119,7 @@ export function createRpc(options: RpcOptions): Rpc {
     options;
   let peers = new Set(transport.peers);
   const pending = createPendingCalls<PendingCall>(options.slotsMax);
-  /** The latest wire version that a peer's present life and this node speak; of those that were heard. */
+  /** The latest wire version that a peer's present incarnation and this node speak; of those that were heard. */
   const spoken = new Map<string, number>();
   /** By peer: see `ignoreUpTo`. */
   const ignored = new Map<string, { readonly incarnation: number; readonly request: number }>();
@@ -142,7 +142,7 @@ export function createRpc(options: RpcOptions): Rpc {
     }
     const { epoch } = codec;
     if (witness !== undefined && !isReply(message)) witness.heard?.(from, message, epoch);
-    // Before anything else: an answer must not be given, nor counted, in ignorance of a life it comes from.
+    // Before anything else: an answer must not be given, nor counted, in ignorance of an incarnation it comes from.
     if (!incarnations.hear(from, message.incarnation)) {
       refuseFormerIncarnation(from, message);
       return;
@@ -165,7 +165,7 @@ export function createRpc(options: RpcOptions): Rpc {
 
   /**
    * A request of another epoch than this node's. An older one is refused, and told why: what this node has given to
-   * the owners of its keys since must stay complete. A newer one waits until this node knows the configuration: it
+   * the replicas of its keys since must stay complete. A newer one waits until this node knows the configuration: it
    * will be sent again. A question would not be, so whoever asks it is told to ask anew.
    */
   function answerAcross(from: string, request: RequestMessage, epoch: number): ReplyMessage | null {
@@ -181,7 +181,7 @@ export function createRpc(options: RpcOptions): Rpc {
   }
 
   /**
-   * What is under way from a life that is over is as good as lost. If the sender is alive all the same, it has taken too
+   * What is under way from an incarnation that is over is as good as lost. If the sender is alive all the same, it has taken too
    * low a number, and learns so from the refusal.
    */
   function refuseFormerIncarnation(from: string, message: Message): void {
@@ -211,14 +211,14 @@ export function createRpc(options: RpcOptions): Rpc {
   }
 
   function settle(from: string, reply: ReplyMessage): void {
-    // To a question of this node's former life: it is not ours, though the numbers may be the same.
+    // To a question of this node's former incarnation: it is not ours, though the numbers may be the same.
     if (reply.requester === rpc.incarnation) take(from, reply);
   }
 
   function take(from: string, reply: ReplyMessage): void {
     const { incarnation } = rpc;
     incarnations.learnAll(reply.known);
-    // It was told of a later life of its own, and has begun another one.
+    // It was notified of a later incarnation of its own, and has begun another one.
     if (rpc.incarnation !== incarnation) return;
     if (reply.type === "configuration") membership.adopt(reply.configuration);
     pending.get(reply.request)?.onReply(from, reply);

@@ -14,7 +14,7 @@ export interface Transport {
   onPeers?(callback: (peers: readonly string[]) => void): void;
   /**
    * How often this node has joined, including this time. Only for a transport that has existed all the time,
-   * like one within a process. The number then identifies the life of the node, and a node that joins for the
+   * like one within a process. The number then identifies the incarnation of the node, and a node that joins for the
    * first time has forgotten nothing.
    */
   readonly starts?: number | undefined;

@@ -41,7 +41,7 @@ test("a password with a line break at its end gets a warning", async () => {
   expect(await running).toBe(0);
 });
 
-test("a node that ends its own life ends the process, which can be started again then", async () => {
+test("a node that ends its own incarnation ends the process, which can be started again then", async () => {
   let kit: PolicyKit | undefined;
   const policy: Policy = {
     ...paxos,
@@ -196,7 +196,7 @@ test("a node that waits, or whose cluster cannot go on, says why it is not ready
   expect(await ended).toBe(0);
 });
 
-test("a node that is told of a cluster, and not where it is, says that it is alone", async () => {
+test("a node that is notified of a cluster, and not where it is, says that it is alone", async () => {
   const { process, heard } = createProcess();
   const [warning, ready] = [heard("alone"), heard('"ready"')];
   const ended = runNode({ ...SETTINGS, expect: 3, secret: "s" }, process);

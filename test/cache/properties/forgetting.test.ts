@@ -104,7 +104,7 @@ describe.for(policies)("forgetting, with %s", ([, options]) => {
       try {
         await play(cluster, steps);
         for (const name of ["a", "b"]) await cluster.await(cluster.node("n1").delete(name));
-        // The first owner settles half a grace on and drops another half later; an owner that it did not reach, in its turn.
+        // The first replica settles half a grace on and drops another half later; a replica that it did not reach, in its turn.
         await cluster.pass(6 * GRACE_MS);
         for (const name of NODES) expect(cluster.node(name).getStateSnapshot().records.size).toBe(0);
       } finally {

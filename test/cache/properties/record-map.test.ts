@@ -5,7 +5,10 @@ import { hashText } from "../../../src/base/hash.ts";
 import type { CacheRecord } from "../../../src/base/record.ts";
 import { Packer } from "../../../src/base/records/packing.ts";
 import { RecordMap, VALUES } from "../../../src/base/records/record-map.ts";
-import { createConfiguredPlacement, createReplicaSets } from "../../../src/replication/membership/placement.ts";
+import {
+  createConfiguredPlacement,
+  createReplicaSets,
+} from "../../../src/replication/membership/placement.ts";
 
 /** These have the same hash. */
 const TWINS = ["costarring", "liquid"] as const;
@@ -172,7 +175,7 @@ test("it is a Map of Immutable.js", () => {
   for (const use of uses) expect(use(map)).toEqual(use(plain));
 });
 
-test("the set of a key's owners has the nodes of its placement", () => {
+test("the set of a key's replicas has the nodes of its placement", () => {
   const group = fc.subarray(
     Array.from({ length: 20 }, (_, index) => `n${index}`),
     { minLength: 3 },

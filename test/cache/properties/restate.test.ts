@@ -58,7 +58,7 @@ test.prop([fc.oneof(fc.uint8Array({ maxLength: 100 }), message), fc.nat(300)])(
 );
 
 test.prop([message])(
-  "a deadline that was meant for another life is refused, and no other message is",
+  "a deadline that was meant for another incarnation is refused, and no other message is",
   (sample) => {
     const codec = createCodec({ frameBytesMax: 1_000_000 });
     const bearsDeadline = JSON.stringify(marked(sample, (name) => `time ${name}`)).includes(

@@ -57,7 +57,7 @@ describe("commands", () => {
     expect(requests.map(({ words }) => words)).toEqual([["SET", "à", "voilà", "日本\u00a0\u0085"]]);
   });
 
-  test("with arguments that are too long are told of, and those after them are read", () => {
+  test("with arguments that are too long are notified of, and those after them are read", () => {
     const { reader, requests } = createReader();
     const long = requestOf(["SET", "k", "x".repeat(1001)]);
     for (const byte of long) reader.read(Uint8Array.of(byte));

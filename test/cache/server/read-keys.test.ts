@@ -69,7 +69,7 @@ describe("a reader of a key is told", () => {
     expect(reported).toEqual(["a k"]);
   });
 
-  test("when an owner has given up the value that it read", () => {
+  test("when a replica has given up the value that it read", () => {
     keys.begin("a", 0, "k")(entry(5));
     change(5, { hasValue: false });
     expect(reported).toEqual(["a k"]);

@@ -46,7 +46,7 @@ describe.each(comparedServers)("clients of %s that keep values", (_, start) => {
     const early: Readonly<Record<Names, string[]>> = { a: [], b: [], c: [] };
 
     /**
-     * The next answer, or the message that is expected. Each node that holds a key tells of its change. So with several nodes a
+     * The next answer, or the message that is expected. Each node that holds a key reports its change. So with several nodes a
      * message may come once more, and before or after an answer.
      */
     async function heard(name: Names, expected: string): Promise<string> {

@@ -43,7 +43,7 @@ function agree(from: string, sequence = 0): void {
   arrives(from, { type: "watch-reply", request: 1, sequence, isWatched: true, remainingMs: null });
 }
 
-test("a copy may be served while enough owners back it, from when they were asked", () => {
+test("a copy may be served while enough replicas back it, from when they were asked", () => {
   monoMs = 1050;
   agree("n1");
   expect(backing.untilMs("k")).toBe(0);
@@ -58,7 +58,7 @@ test("a copy may be served while enough owners back it, from when they were aske
   expect(backing.untilMs("k")).toBe(1300);
 });
 
-test("an owner that has told something that never came backs nothing from before", () => {
+test("a replica that has told something that never came backs nothing from before", () => {
   agree("n1");
   agree("n2");
   send("n1", { type: "renew", request: 2 });
@@ -68,7 +68,7 @@ test("an owner that has told something that never came backs nothing from before
   expect(backing.untilMs("k")).toBe(1200);
 });
 
-test("an owner may forget who has a copy only if that one notices", () => {
+test("a replica may forget who has a copy only if that one notices", () => {
   agree("n1", 4);
   const standing = () => ({
     incarnation: 1,

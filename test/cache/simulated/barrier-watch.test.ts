@@ -19,7 +19,7 @@ function problemAfter(
 ): string | null {
   const view = createView();
   for (const [request, body, incarnation = INCARNATION] of heard) {
-    // Each time in another life.
+    // Each time in another incarnation.
     noteBarrier(view, node("b"), "a", {
       type: "policy",
       kind: "barrier",
@@ -40,7 +40,7 @@ test("a barrier is passed only when the others were told what is over, after the
   );
 });
 
-test("a question that comes late, or from an earlier life, changes nothing", () => {
+test("a question that comes late, or from an earlier incarnation, changes nothing", () => {
   expect(problemAfter([2, OVER], [1, null])).toBeNull();
   expect(problemAfter([2, OVER], [9, null, INCARNATION - 1])).toBeNull();
 });

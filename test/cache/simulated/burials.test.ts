@@ -13,7 +13,7 @@ const GIVEN_UP: CacheRecord = {
   operation: 0,
 };
 
-/** Those of the owners are named that remember enough to vote. */
+/** Those of the replicas are named that remember enough to vote. */
 function judge(voters: readonly string[], record: CacheRecord = GIVEN_UP): string | null {
   const nodes = REPLICAS.nodes.map((id): SeenNode => {
     const vote = voters.includes(id) ? { epoch: 1, owners: REPLICAS, record: null, forgotten: 0 } : null;
@@ -26,12 +26,12 @@ function judge(voters: readonly string[], record: CacheRecord = GIVEN_UP): strin
   );
 }
 
-test("a value may be given up when a majority of its owners has lost its memory", () => {
+test("a value may be given up when a majority of its replicas has lost its memory", () => {
   expect(judge(["n3"])).toBeNull();
   expect(judge([])).toBeNull();
 });
 
-test("a value that enough owners remember must stay", () => {
+test("a value that enough replicas remember must stay", () => {
   expect(judge(["n2", "n3"])).toBe('n1 gave up the value of "k", which n2 and n3 had not lost');
   expect(judge(["n1"])).toBe('n1 gave up the value of "k", though it had all that it needed to vote on it');
 });

@@ -13,6 +13,8 @@ propertyTest.prop([fc.noShrink(message)])(
 
 test("a message that is not the cache's own is told by its type, whatever that is", () => {
   expect(describeCacheEvent({ kind: "message", data: { type: "gossip" } })).toBe('a message "gossip"');
-  expect(describeCacheEvent({ kind: "message", data: { type: "constructor" } })).toBe('a message "constructor"');
+  expect(describeCacheEvent({ kind: "message", data: { type: "constructor" } })).toBe(
+    'a message "constructor"',
+  );
   expect(describeCacheEvent({ kind: "journal", data: { type: "toString" } })).toBeNull();
 });

@@ -24,7 +24,7 @@ function planOf(cluster: Partial<Plan["cluster"]>, changes: Plan["changes"]): Pl
   });
 }
 
-/** When machines began and ended lives, in order. */
+/** When machines began and ended incarnations, in order. */
 function incarnationsIn({ events }: Replay): readonly string[] {
   return events.flatMap(({ kind, machine, timeUs }) =>
     kind.startsWith("machine.") && timeUs > 0 ? [`${machine} ${kind.slice("machine.".length)}`] : [],

@@ -45,7 +45,7 @@ describe("a background process that fails", () => {
     expect(entries(replay, "cache.background.failure")).toEqual([5000, 9000, 15_000]);
     expect(entries(replay, "cache.background.restarted")).toEqual([6000, 11_000, 19_000]);
 
-    // Every two seconds, from some moment within the first two of each life on.
+    // Every two seconds, from some moment within the first two of each incarnation on.
     const firstMs = pings(calm)[0] as number;
     expect(firstMs).toBeLessThanOrEqual(2000);
     const within = (fromMs: number, toMs: number, bornMs: number) => {

@@ -40,6 +40,6 @@ test.each<[string, (cache: Cache) => Partial<Cache>]>([
   ['the limit of "hints"', () => ({ getUsage: () => [{ what: "hints", level: 0, max: 1 }] })],
   ["other nodes that cannot be as it says", (cache) => withNode(cache, { isSuspected: true })],
   ["other nodes that cannot be as it says", (cache) => withNode(cache, { status: "unhealthy" })],
-])("it is noticed that the wrong number is told of %s", (what, change) => {
+])("it is noticed that the wrong number is notified of %s", (what, change) => {
   expect(wrongWith(change)).toEqual([`too many or too few, as it told of ${what}`]);
 });

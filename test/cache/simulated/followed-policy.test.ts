@@ -27,7 +27,7 @@ async function contradictions(policy: Policy, faults: Plan["faults"] = []): Prom
   return violations.map(({ summary }) => summary);
 }
 
-test("so many owners store a confirmed write as the policy says", async () => {
+test("so many replicas store a confirmed write as the policy says", async () => {
   const asyncPrimary = named("async-primary");
   expect(await contradictions(asyncPrimary)).toEqual([]);
   expect(await contradictions({ ...asyncPrimary, acknowledgedBy: majorityOf })).toEqual([

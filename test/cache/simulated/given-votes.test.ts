@@ -27,14 +27,14 @@ function confirm(askedIn: readonly number[], now: Pick<Standing, "epoch" | "hasC
   return watch.answers("b", { type: "store-reply", ...head, requester: 1, known: [], isStored: true });
 }
 
-test("an owner confirms a write in the configuration in which it was sent last", () => {
+test("a replica confirms a write in the configuration in which it was sent last", () => {
   expect(confirm([2, 3, 2], { epoch: 3, hasCaughtUp: true })).toBeNull();
   expect(confirm([2], { epoch: 3, hasCaughtUp: true })).toBe(
     "in epoch 3, a confirmed a write that b had sent in epoch 2",
   );
 });
 
-test("an owner that may not vote on a key confirms nothing", () => {
+test("a replica that may not vote on a key confirms nothing", () => {
   expect(confirm([3], { epoch: 3, hasCaughtUp: false })).toBe(
     'a had not caught up, and sent b a "store-reply" for "k"',
   );

@@ -29,7 +29,7 @@ describe("a journal in a folder of a simulated machine", () => {
     expect(openFolder(cachePlan(), {} as DiskPort)).toBeNull();
   });
 
-  test("is there for one life after another, and for no second process", async () => {
+  test("is there for one incarnation after another, and for no second process", async () => {
     const machine = createMachine();
     for (let incarnation = 1; incarnation <= 4; incarnation++) {
       const folder = machine.open();
@@ -60,7 +60,7 @@ describe("a journal in a folder of a simulated machine", () => {
     for (const { level, max } of gauges()) expect(level).toBeLessThanOrEqual(max);
   });
 
-  test("hears nothing more from a life that is over", async () => {
+  test("hears nothing more from an incarnation that is over", async () => {
     const machine = createMachine();
     const [first, second] = [machine.open(), machine.open()];
     await first.disk.append(bytes("x"));

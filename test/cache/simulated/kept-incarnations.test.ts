@@ -20,7 +20,11 @@ const whole = { status: "whole", life, problem: null } as unknown as FoundLog;
 
 function contradictionOf(
   found: FoundLog,
-  { disks = 1, changes = {}, safe = life }: { disks?: number; changes?: object; safe?: IncarnationState } = {},
+  {
+    disks = 1,
+    changes = {},
+    safe = life,
+  }: { disks?: number; changes?: object; safe?: IncarnationState } = {},
 ): unknown {
   const reported: unknown[] = [];
   const plan = cachePlan(changes);
@@ -36,7 +40,10 @@ function contradictionOf(
     keepLife: (done: (end: "kept") => void) => done("kept"),
   } as unknown as RecordLog;
   const journal = { found() {}, life: () => safe };
-  const watched = watchKeptIncarnations(incarnationOn(1, 1), plan, journal).watch(log, { ...life, promised: 0 });
+  const watched = watchKeptIncarnations(incarnationOn(1, 1), plan, journal).watch(log, {
+    ...life,
+    promised: 0,
+  });
   watched.follow({ life: () => life } as unknown as LogOwner);
   watched.keepLife(() => {});
   watchKeptIncarnations(incarnationOn(disks, 2), plan, journal).found(found);
@@ -86,7 +93,12 @@ test("what a node reads in its journal, it knows from then on", () => {
       journal: ({ contradiction }: { contradiction: unknown }) => reported.push(contradiction),
     } as unknown as MachineEnv;
     const standing = () => ({ promisedUpTo }) as Standing;
-    const incarnations = watchKeptIncarnations(machine, cachePlan(), { found() {}, life: () => life }, standing);
+    const incarnations = watchKeptIncarnations(
+      machine,
+      cachePlan(),
+      { found() {}, life: () => life },
+      standing,
+    );
     incarnations.found({ ...whole, life: { ...life, forgotten: 5 }, votes: new Set(["one"]) });
     const log = { follow() {} } as unknown as RecordLog;
     const owner = {

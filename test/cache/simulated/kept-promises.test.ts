@@ -27,17 +27,20 @@ const holds = (held: CacheRecord | null, { isVoted = true, forgotten = 0 } = {})
   reply({ outcome: "holds", isVoted, forgotten, isFull: false }, held);
 const prepare = (counter: number) => request("prepare", null, { counter, node: "n2", incarnation: 1 });
 
-describe("an owner", () => {
-  /** What it is told of after these questions and answers. */
+describe("a replica", () => {
+  /** What it is notified of after these questions and answers. */
   function reportsOf(...said: readonly (readonly [PolicyRequest, PolicyReply])[]): readonly string[] {
     const reported: string[] = [];
     const kit = { self: "n3", membership: { epoch: 1 }, store: { get: () => undefined } };
-    const watch = watchReplica(kit as unknown as PolicyKit, (contradiction) => void reported.push(contradiction));
+    const watch = watchReplica(
+      kit as unknown as PolicyKit,
+      (contradiction) => void reported.push(contradiction),
+    );
     for (const [question, answer] of said) watch.answer("n1", question, () => answer);
     return reported;
   }
 
-  test("votes for nothing below its promise, unless it has told of it then", () => {
+  test("votes for nothing below its promise, unless it has reported it then", () => {
     const vote = [request("accept", record(4)), accepts] as const;
     expect(reportsOf([prepare(5), holds(null)], vote)).toEqual([
       'n3 voted for 4.n1@1 of "k", though it had promised 5.n2@1 and not told of that',
@@ -53,7 +56,10 @@ describe("an owner", () => {
   test("promises nothing below the next ballot of whoever proposed what it holds", () => {
     const reported: string[] = [];
     const kit = { self: "n3", membership: { epoch: 1 }, store: { get: () => record(5) } };
-    const watch = watchReplica(kit as unknown as PolicyKit, (contradiction) => void reported.push(contradiction));
+    const watch = watchReplica(
+      kit as unknown as PolicyKit,
+      (contradiction) => void reported.push(contradiction),
+    );
     watch.answer("n2", prepare(5), () => reply({ outcome: "refuses", counter: 6 }));
     watch.answer("n2", prepare(6), () => holds(record(5)));
     expect(reported).toEqual([]);
@@ -62,7 +68,10 @@ describe("an owner", () => {
   });
 
   test("keeps its promises when members change", () => {
-    const reportsAfter = (promisedUpTo: number, ...said: readonly (readonly [PolicyRequest, PolicyReply])[]) => {
+    const reportsAfter = (
+      promisedUpTo: number,
+      ...said: readonly (readonly [PolicyRequest, PolicyReply])[]
+    ) => {
       const reported: string[] = [];
       const store = { get: () => undefined, forgotten: () => 0, promisedUpTo: () => promisedUpTo };
       const kit = { self: "n3", membership: { epoch: 1 }, store } as unknown as PolicyKit;
@@ -101,14 +110,14 @@ describe("whoever changes a key", () => {
   const write = request("accept", { ...record(6, '"longer"'), version: ballot(6) });
 
   interface Node {
-    /** What all owners answer to each question. */
+    /** What all replicas answer to each question. */
     readonly answer?: PolicyReply;
     readonly end?: string;
     readonly hasRoom?: boolean;
     readonly isOver?: boolean;
   }
 
-  /** What it is told of after it has asked this, found nothing, and changed nothing. */
+  /** What it is notified of after it has asked this, found nothing, and changed nothing. */
   async function reportsOf(questions: readonly PolicyRequest[], node: Node = {}): Promise<readonly string[]> {
     const { answer = holds(null), end = "complete", hasRoom = true, isOver = false } = node;
     const reported: string[] = [];
@@ -131,7 +140,7 @@ describe("whoever changes a key", () => {
     return reported;
   }
 
-  test("heeds that owners have no room", async () => {
+  test("heeds that replicas have no room", async () => {
     const refused = ['n1 wrote "k", though its owners had said that they had no room'];
     const after = (answer: PolicyReply) => reportsOf([prepare(4), write], { answer });
     expect(await after(full(true, false, null))).toEqual(refused);
@@ -146,7 +155,7 @@ describe("whoever changes a key", () => {
     ]);
   });
 
-  test("is told what owners hold, and not refused", async () => {
+  test("is told what replicas hold, and not refused", async () => {
     expect(await reportsOf([prepare(4)], { end: "refused" })).toEqual([
       'n1 took what the owners of "k" hold for a refusal',
     ]);

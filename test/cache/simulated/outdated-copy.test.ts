@@ -9,7 +9,7 @@ function holder(replicas: readonly string[]): SeenNode {
   return { id: "n1", insights: [{ voteOn: () => vote }] } as unknown as SeenNode;
 }
 
-test("an owner makes no near copy of a version that it has replaced", () => {
+test("a replica makes no near copy of a version that it has replaced", () => {
   expect(copiesOutdated(holder(["n1"]), "k", version(1))).toBe(
     'n1 made a near copy of 1.n2@1 of "k", though it held 2.n2@1',
   );

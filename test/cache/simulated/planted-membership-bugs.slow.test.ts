@@ -13,7 +13,7 @@ import { plainCache } from "../../support/plain-cache.ts";
 
 /** Mistakes that changes of members are known for, each of which the harness must find. */
 
-/** During a change only the new owners of a key are asked. */
+/** During a change only the new replicas of a key are asked. */
 const asksNewReplicasOnly: Policy = {
   ...abd,
   create: (kit) =>

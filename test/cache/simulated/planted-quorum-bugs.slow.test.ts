@@ -17,7 +17,7 @@ function planted(lie: (kit: PolicyKit) => Partial<PolicyKit>, changes: Partial<P
   return { ...quorum, ...changes, create: (kit) => quorum.create({ ...kit, ...lie(kit) }) };
 }
 
-/** A copy kept for an owner that cannot be reached counts as if the owner had it. */
+/** A copy kept for a replica that cannot be reached counts as if the replica had it. */
 const countsHints = planted((kit) => ({
   gather: (operation, options) =>
     kit.gather(operation, {

@@ -4,10 +4,13 @@ import { policies } from "../../../src/index.ts";
 
 function parameters(policy: string, thresholds: Readonly<Record<string, number>>, replication = 3) {
   const guarantees = policies.find(({ name }) => policy.startsWith(name));
-  return parametersOf({ policy, thresholds, cluster: { machines: ["n1"], replication } }, guarantees?.parameters);
+  return parametersOf(
+    { policy, thresholds, cluster: { machines: ["n1"], replication } },
+    guarantees?.parameters,
+  );
 }
 
-test("with fewer owners for a read, a write needs more", () => {
+test("with fewer replicas for a read, a write needs more", () => {
   expect(parameters("quorum", { read: 1 })).toEqual({ read: 1, write: 3 });
   expect(parameters("quorum", { read: 2 }, 5)).toEqual({ read: 2, write: 4 });
   expect(parameters("quorum", {})).toEqual({});

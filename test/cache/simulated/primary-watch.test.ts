@@ -41,7 +41,7 @@ describe("a primary", () => {
     return { reported, watch: watchStream(kit, (contradiction) => void reported.push(contradiction)) };
   }
 
-  test("sends what it acknowledges to all other owners", () => {
+  test("sends what it acknowledges to all other replicas", () => {
     const { reported, watch } = watched();
     watch.sent("n2", ask("append", null, record(5)));
     watch.said(ask("get"), done);
@@ -76,7 +76,7 @@ describe("a primary", () => {
     return [right, wrong].map(({ violations }) => violations[0]?.summary);
   }
 
-  test("is found out in a run if it leaves out an owner", async () => {
+  test("is found out in a run if it leaves out a replica", async () => {
     const found = await foundIn("calm", 1, ({ membership }) => ({
       membership: Object.assign(Object.create(membership) as typeof membership, {
         ownersOf: (key: string) => membership.ownersOf(key).slice(0, -1),
@@ -141,8 +141,8 @@ test("a read waits for a takeover or a write, and for nothing else", () => {
   expect(reported).toEqual(['n1 lets a read of "k" wait, and does nothing for which it could wait']);
 });
 
-describe("an owner that takes a key over", () => {
-  /** What it is told of when it leads in epoch 4, after these answers. */
+describe("a replica that takes a key over", () => {
+  /** What it is notified of when it leads in epoch 4, after these answers. */
   function reportsAfter(
     answers: Readonly<Record<string, PolicyReply>>,
     { isHandedOver = false, held = 0, suspected = "", waitedMs = 0 },
@@ -196,7 +196,7 @@ describe("an owner that takes a key over", () => {
   });
 });
 
-describe("an owner that follows a primary", () => {
+describe("a replica that follows a primary", () => {
   function watched() {
     const reported: string[] = [];
     const kit = {
@@ -219,7 +219,7 @@ describe("an owner that follows a primary", () => {
     expect(reported).toEqual(['n2 follows n3 in epoch 3 of "k", and had followed in epoch 4']);
   });
 
-  test("names an owner that seems to be there", () => {
+  test("names a replica that seems to be there", () => {
     const { reported, watch } = watched();
     for (const leader of ["n1", "n3", "n4"]) {
       watch.said("n1", ask("set"), reply({ outcome: "elsewhere", leader }));
@@ -230,7 +230,7 @@ describe("an owner that follows a primary", () => {
     ]);
   });
 
-  test("hands requests to the first owner that seems to be there", () => {
+  test("hands requests to the first replica that seems to be there", () => {
     const { reported, watch } = watched();
     for (const to of ["n1", "n2"]) watch.hands({ key: KEY } as Operation, to);
     expect(reported).toEqual(['n2 took n2 for the primary of "k", and that was n1']);

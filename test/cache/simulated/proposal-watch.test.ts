@@ -14,7 +14,7 @@ const record = (version: Version, changes?: readonly Version[]): CacheRecord => 
   return { key: KEY, version, value: '"a"', expireAtMs: 1000, operation: 1, ...(changes && { changes }) };
 };
 
-/** What an owner says. */
+/** What a replica says. */
 const reply = (body: Json, held: CacheRecord | null = null) => ({ type: "policy-reply", body, record: held });
 const holds = (held: CacheRecord | null, isVoted = true) =>
   reply({ outcome: "holds", isVoted, forgotten: 0 }, held);
@@ -23,7 +23,7 @@ const refuses = reply({ outcome: "refuses", counter: 9 });
 
 type Reply = ReturnType<typeof reply>;
 
-/** A question to the owners, and their answers. */
+/** A question to the replicas, and their answers. */
 function ask(kind: string, body: Json, asked: CacheRecord | null, replies: readonly Reply[]): QuorumCall {
   const request = { type: "policy", kind, key: KEY, record: asked, body };
   return { request, replies, isComplete: true, ended: Promise.resolve("complete") } as unknown as QuorumCall;
@@ -37,7 +37,7 @@ const MOVES: readonly QuorumCall[] = [];
 const accept = (asked: CacheRecord, answer = accepts) => ask("accept", null, asked, [accepts, answer]);
 
 describe("whoever changes a key", () => {
-  /** What it is told of when each of these operations has asked this, and has a result. */
+  /** What it is notified of when each of these operations has asked this, and has a result. */
   async function reportsOf(...operations: readonly (readonly QuorumCall[])[]): Promise<readonly string[]> {
     const reported: string[] = [];
     let wallMs = 1000;

@@ -29,7 +29,7 @@ async function brokenBy(lie: (kit: PolicyKit) => Partial<PolicyKit>): Promise<re
   return violations.map(({ summary }) => summary.replace(/^N\d (read|wrote) .* and /, ""));
 }
 
-test("an owner that has missed something is brought up to date", async () => {
+test("a replica that has missed something is brought up to date", async () => {
   expect(await brokenBy(() => ({}))).toEqual([]);
   const unrepaired = await brokenBy(() => ({ handOver: () => 0 }));
   expect(unrepaired[0]).toMatch(/^did not give it to n\d, which had answered without it$/);
@@ -37,7 +37,7 @@ test("an owner that has missed something is brought up to date", async () => {
   expect(unkept[0]).toMatch(/^kept nothing for n\d, which had not answered$/);
 });
 
-/** What is told of a node whose read is answered by one owner after half of the grace. */
+/** What is notified of a node whose read is answered by one replica after half of the grace. */
 async function reportsOfLateAnswer(lie: (kit: PolicyKit) => Partial<PolicyKit>): Promise<readonly string[]> {
   const reported: string[] = [];
   const policy = bringingUp(withKit(quorum, lie), (text) => reported.push(text));

@@ -16,7 +16,7 @@ const ZONES = new Map([
   ["n4", "b"],
 ]);
 
-/** What a node knows that finds the owners by `ownersOf`, or as the cache does. */
+/** What a node knows that finds the replicas by `ownersOf`, or as the cache does. */
 function known(
   ids: readonly string[],
   epoch = 1,
@@ -29,7 +29,7 @@ function known(
   return { configuration, ownersOf: replicasOf ?? ((key: string) => placement.ownersOf(key)) };
 }
 
-test("the owners that the cache finds are right for any members", () => {
+test("the replicas that the cache finds are right for any members", () => {
   const machines = ["n1", "n2", "n3", "n4", "n5", "n6", "n7", "s1", "s2"];
   const { judge } = createPlacementWatch(3, new Map());
   const problems = Array.from({ length: 2 ** machines.length }, (_, bits) => {
@@ -42,7 +42,7 @@ test("the owners that the cache finds are right for any members", () => {
   ).toBeNull();
 });
 
-test("a node that asks only the new owners while members change is noticed", () => {
+test("a node that asks only the new replicas while members change is noticed", () => {
   const { judge } = createPlacementWatch(3, new Map());
   const [before, after] = [known(["n1", "n2", "n3"]), known(["n1", "n2", "n3", "n4"], 2)];
   const configuration = { ...after.configuration, previous: before.configuration.members };
@@ -54,7 +54,7 @@ test("a node that asks only the new owners while members change is noticed", () 
   );
 });
 
-test("wrong owners are noticed", () => {
+test("wrong replicas are noticed", () => {
   const four = ["n1", "n2", "n3", "n4"];
   const { judge } = createPlacementWatch(3, new Map());
   expect(

@@ -3,8 +3,12 @@ import { watchAnswers } from "../../../sim/cache/monitors/reported-answers.ts";
 import type { GatherOptions, Operation, PolicyKit } from "../../../src/index.ts";
 import type { StoreReply } from "../../../src/base/messages.ts";
 
-/** What it is told of when n2 has answered, and an error names these. */
-function reportsOf(answered: readonly string[], said: string | null = "stored", incarnation = 1): readonly string[] {
+/** What it is notified of when n2 has answered, and an error names these. */
+function reportsOf(
+  answered: readonly string[],
+  said: string | null = "stored",
+  incarnation = 1,
+): readonly string[] {
   const reported: string[] = [];
   const targets = ["n2", "n3"];
   const call = {
@@ -20,7 +24,10 @@ function reportsOf(answered: readonly string[], said: string | null = "stored", 
     }),
   };
   const kit = { self: "n1", gather: () => call, incarnations: { latestOf: () => incarnation } };
-  const gather = watchAnswers(kit as unknown as PolicyKit, (contradiction) => void reported.push(contradiction));
+  const gather = watchAnswers(
+    kit as unknown as PolicyKit,
+    (contradiction) => void reported.push(contradiction),
+  );
   const operation = { kind: "set", key: "k" } as Operation;
   const watched = gather(operation, {} as GatherOptions);
   const head = { incarnation: 1, request: 7, requester: 1, known: [] };
@@ -33,7 +40,9 @@ function reportsOf(answered: readonly string[], said: string | null = "stored", 
 test("errors name those that have answered, and what they said", () => {
   expect(reportsOf(["n2"])).toEqual([]);
   expect(reportsOf([])).toEqual(['n1 told of a set of "k" that n2 was silent, which is not true']);
-  expect(reportsOf(["n2"], "full")).toEqual(['n1 told of a set of "k" that n2 said "full", which is not true']);
+  expect(reportsOf(["n2"], "full")).toEqual([
+    'n1 told of a set of "k" that n2 said "full", which is not true',
+  ]);
   // It has restarted since.
   expect(reportsOf([], null, 2)).toEqual([]);
 });

@@ -6,7 +6,7 @@ import type { Operation } from "../../../src/replication/operation.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 
-/** What it is told of when a node that holds the version 5 has found this one there. */
+/** What it is notified of when a node that holds the version 5 has found this one there. */
 async function reportsOf(counter: number, source: HitSource, name = "abd"): Promise<readonly string[]> {
   const reported: string[] = [];
   const found = { value: '"a"', source, version: `${counter}.n1@1` };
@@ -17,7 +17,9 @@ async function reportsOf(counter: number, source: HitSource, name = "abd"): Prom
     membership: { epoch: 1 },
     state: { deref: () => ({ records }) },
   } as unknown as PolicyKit;
-  const watched = checkingSources(policy, {}, (contradiction) => void reported.push(contradiction)).create(kit);
+  const watched = checkingSources(policy, {}, (contradiction) => void reported.push(contradiction)).create(
+    kit,
+  );
   await watched.get({ key: "k" } as Operation);
   return reported;
 }

@@ -12,7 +12,7 @@ function record(value: string): CacheRecord {
   };
 }
 
-/** What it is told of when all owners have answered so, and it writes "longer" all the same. */
+/** What it is notified of when all replicas have answered so, and it writes "longer" all the same. */
 function reportsAfter(isFull: boolean, held: CacheRecord | null, wants = "version"): readonly string[] {
   const reported: string[] = [];
   const answer = { type: "read-reply", isFull, record: held };
@@ -32,7 +32,7 @@ function reportsAfter(isFull: boolean, held: CacheRecord | null, wants = "versio
   return reported;
 }
 
-test("a write heeds that owners have no room", () => {
+test("a write heeds that replicas have no room", () => {
   const refused = ['n1 wrote "k", though its owners had said that they had no room'];
   expect(reportsAfter(true, null)).toEqual(refused);
   expect(reportsAfter(false, record('"a"'))).toEqual(refused);

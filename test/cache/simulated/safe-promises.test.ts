@@ -14,6 +14,8 @@ test.each([
     create: (kit: PolicyKit) => kit.keepPromise(7, () => heard.push("done")),
   } as unknown as Policy;
   const kit = { self: "n1", keepPromise: (_counter: number, done: () => void) => done() } as PolicyKit;
-  promisingSafely(policy, { life: () => ({ promised }) as IncarnationState }, (text) => heard.push(text)).create(kit);
+  promisingSafely(policy, { life: () => ({ promised }) as IncarnationState }, (text) =>
+    heard.push(text),
+  ).create(kit);
   expect(heard).toEqual([...reported, "done"]);
 });

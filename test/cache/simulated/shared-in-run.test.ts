@@ -20,7 +20,8 @@ test.each([
     { id: "n1", incarnation: first + 1 },
   ];
   for (let run = 0; run < 2; run++) {
-    for (const incarnation of incarnations) noted(plan, incarnation).push(`${incarnation.id}@${incarnation.incarnation}`);
+    for (const incarnation of incarnations)
+      noted(plan, incarnation).push(`${incarnation.id}@${incarnation.incarnation}`);
     expect(noted(plan, { id: "n2", incarnation: first + 1 })).toHaveLength(3);
   }
 });

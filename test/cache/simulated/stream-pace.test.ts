@@ -5,7 +5,7 @@ import type { Message } from "../../../src/index.ts";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import { DEFAULT_TIMING } from "../../../src/base/options.ts";
 
-/** What it is told of when a write is sent again after these waits, and forgotten after the last one. */
+/** What it is notified of when a write is sent again after these waits, and forgotten after the last one. */
 function reportsAfter(waitsMs: readonly number[], writesPerRound = 64): readonly string[] {
   const reported: string[] = [];
   const clock = createControlledClock(0);
@@ -31,7 +31,7 @@ test("a write is sent again more and more slowly", () => {
   ]);
 });
 
-test("a write that is not sent again in time is told of", () => {
+test("a write that is not sent again in time is notified of", () => {
   expect(reportsAfter([300])).toEqual([
     problem("did not send it again after 300 ms, and not after 0 to 100 ms"),
   ]);

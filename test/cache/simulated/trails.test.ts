@@ -7,7 +7,7 @@ const problemsOf = (...events: readonly object[]): readonly (string | null)[] =>
   return events.map((event) => problemOf({ operation: "n1@1#1", key: "k", ...event } as CacheEvent));
 };
 
-test("all that is told of an operation is about its key, and it ends as what it began as", () => {
+test("all that is notified of an operation is about its key, and it ends as what it began as", () => {
   const began = { type: "cache.get.started" };
   expect(problemsOf(began, { type: "cache.node.error", nodeId: "n2" }, { type: "cache.get.miss" })).toEqual([
     null,

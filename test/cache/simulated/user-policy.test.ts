@@ -114,7 +114,7 @@ describe("a policy file that cannot be used", () => {
     expect(problem).toMatch(/^PolicyFileError: [^\n]*$/);
   });
 
-  test("is told when it does not exist", async () => {
+  test("is notified when it does not exist", async () => {
     await expect(load("./reports/none.ts")).rejects.toThrow("./reports/none.ts: there is no such file");
   });
 });

@@ -7,7 +7,7 @@ import { DEFAULT_TIMING } from "../../../src/base/options.ts";
 
 const REPORTED = 'n1 let a read of "k" wait for the answers to others, and did not ask anew';
 
-/** What it is told of when a read has waited for so long, and then either asks or gives up. */
+/** What it is notified of when a read has waited for so long, and then either asks or gives up. */
 function reportsAfter(
   waitedMs: number,
   isAsked: boolean,

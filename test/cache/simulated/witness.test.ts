@@ -38,7 +38,7 @@ function node(id: string, insight: Insight, monoMs = 0): SeenNode {
   return { id, insights: [{}, insight], clock, backing: null, isUp: true };
 }
 
-/** An owner that holds the record, or has forgotten all versions up to a counter. */
+/** A replica that holds the record, or has forgotten all versions up to a counter. */
 function replica(
   id: string,
   held: CacheRecord | null,
@@ -95,12 +95,17 @@ describe("a read can miss what was confirmed", () => {
 
   test("also one that no write has confirmed, once another read has returned it", () => {
     const judge = (n2: CacheRecord) =>
-      missedRead(viewOf([replica("n1", present), replica("n2", n2), replica("n3", old)], old), KEY, "2.n1@1", 2);
+      missedRead(
+        viewOf([replica("n1", present), replica("n2", n2), replica("n3", old)], old),
+        KEY,
+        "2.n1@1",
+        2,
+      );
     expect(judge(present)).toBeNull();
     expect(judge(old)).toMatch(/^a read has returned 2\.n1@1 of "k", and the next one can miss it: n2 has /);
   });
 
-  test("while members change, only if it can miss it in both groups of owners", () => {
+  test("while members change, only if it can miss it in both groups of replicas", () => {
     const among = (groups: readonly (readonly number[])[]) => {
       const owners = { nodes: ["n1", "n2", "n3", "n4"], groups };
       const held = [present, old, old, present];
@@ -244,7 +249,7 @@ describe("a write is refused for want of room", () => {
     expect(watch.ended("o", KEY, true) ?? "").toMatch(isWrong ? REFUSED : /^$/);
   });
 
-  test("nor if an owner was full for a moment", () => {
+  test("nor if a replica was full for a moment", () => {
     let records = Records([[KEY, deleted]]);
     const self = node("n1", {
       voteOn: () => ({ epoch: 1, owners: REPLICAS, record: deleted, forgotten: 0 }),
@@ -260,7 +265,7 @@ describe("a write is refused for want of room", () => {
   });
 });
 
-test("an owner forgets a key only when no other one has anything older", () => {
+test("a replica forgets a key only when no other one has anything older", () => {
   const self = replica("n1", null);
   const forgets = (held: CacheRecord | null) =>
     forgottenTooEarly(viewOf([self, replica("n2", held)]), self, record(2));
@@ -268,7 +273,7 @@ test("an owner forgets a key only when no other one has anything older", () => {
   expect([forgets(record(2)), forgets(null)]).toEqual([null, null]);
 });
 
-test("what an owner has forgotten does not make way for anything older that was held before", () => {
+test("what a replica has forgotten does not make way for anything older that was held before", () => {
   let incarnation = 1;
   const self = replica("n1", null);
   self.insights.push({ standing: () => ({ incarnation }) as Standing });
@@ -283,7 +288,7 @@ test("what an owner has forgotten does not make way for anything older that was 
   expect(watch.holds(record(1))).toBeNull();
   incarnation = 2;
   expect(watch.holds(record(2))).toBeNull();
-  // Who is no owner any more drops what it held, and may be given it again.
+  // Who is no replica any more drops what it held, and may be given it again.
   const former = createForgettingWatch(view, node("n4", { voteOn: () => null }));
   former.forgot(record(3));
   expect(former.holds(record(2))).toBeNull();
@@ -327,7 +332,7 @@ describe("a node gives up in time", () => {
   });
 });
 
-test("a load that has found nothing comes after what most owners have forgotten, and no further", () => {
+test("a load that has found nothing comes after what most replicas have forgotten, and no further", () => {
   const revision = { number: 1, node: "n1", incarnation: 1 };
   const loaded = record(4, { version: { counter: 4, node: "", incarnation: 1, revision } });
   const among = (...forgotten: readonly number[]) =>
@@ -356,7 +361,7 @@ test("a version of a load or a touch names one value, whoever holds it", () => {
   expect(revisedTwice(view, revised('"b"'))).toBe('two values of "k" have the version 4.n1@1+1.n1@1');
 });
 
-test("a read that spares some owners asks the healthiest, and of these the fastest", () => {
+test("a read that spares some replicas asks the healthiest, and of these the fastest", () => {
   const peers = new Map<string, NodeInfo>(
     (
       [
@@ -462,7 +467,7 @@ describe("a node that compares what it holds with another", () => {
   });
 });
 
-test("the audit log of a node must tell of the members that the node goes by", () => {
+test("the audit log of a node must report the members that the node goes by", () => {
   const members = ["n1", "n2"].map((id) => ({ id, zone: null }));
   const configuration = { epoch: 2, members, previous: null };
   const self = node("n1", { members: () => ({ configuration, ownersOf: () => [] }) });

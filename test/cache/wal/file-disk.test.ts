@@ -229,7 +229,14 @@ describe("a disk that is a file", () => {
 
 test("a log cut off at any byte of the file gives back every entry before", async () => {
   const format = createLogFormat();
-  const incarnationState = { node: "n1", incarnation: 1, isWhole: true, known: [], membership: null, forgotten: 0 };
+  const incarnationState = {
+    node: "n1",
+    incarnation: 1,
+    isWhole: true,
+    known: [],
+    membership: null,
+    forgotten: 0,
+  };
   const entries = [
     format.life(incarnationState),
     ...Array.from({ length: 12 }, (_, index) =>

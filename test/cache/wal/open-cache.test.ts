@@ -114,7 +114,7 @@ describe("a node with a journal", () => {
     }
   });
 
-  test("begins a life of its own each time, and so never issues a version twice", async () => {
+  test("begins an incarnation of its own each time, and so never issues a version twice", async () => {
     cluster = createDurableCluster(1);
     const versions: (string | null)[] = [];
     for (let incarnation = 1; incarnation <= 3; incarnation++) {
@@ -239,7 +239,7 @@ describe("a journal that cannot be vouched for", () => {
     expect(cluster.node("n2").getStateSnapshot().records.size).toBe(1);
   });
 
-  test("is that of a life which had not caught up: the next one must, again", async () => {
+  test("is that of an incarnation which had not caught up: the next one must, again", async () => {
     cluster = createDurableCluster(3, { limits: { logSlackBytes: 100 } });
     await cluster.openAll();
     await cluster.await(cluster.node("n1").set("k", "v"));
@@ -260,7 +260,7 @@ describe("a journal that cannot be vouched for", () => {
     expect(isCaughtUp("n2")).toBe(true);
   });
 
-  test("has lost even its number: the node takes one above every life before, or is given one", async () => {
+  test("has lost even its number: the node takes one above every incarnation before, or is given one", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     cluster.crash("n2");
@@ -276,7 +276,7 @@ describe("a journal that cannot be vouched for", () => {
     expect(cluster.node("n2").getStateSnapshot().incarnations.get("n2")).toBe(taken + 9);
   });
 
-  test("belongs to another node, or to a later life: it is refused and left alone", async () => {
+  test("belongs to another node, or to a later incarnation: it is refused and left alone", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     for (const name of cluster.names) cluster.crash(name);
@@ -396,7 +396,7 @@ describe("a sync that fails", () => {
 /**
  * The counterexample at `Gather`, with a member of the quorum that crashes and reads its journal in between: r
  * forgets, catches up from a and b, and b crashes before the late store of W reaches it. b's confirmation must tell
- * of r's second life all the same, or r's own confirmation, from its first, would still count.
+ * of r's second incarnation all the same, or r's own confirmation, from its first, would still count.
  */
 test("whom it gave what it held is known to a node after a crash", async () => {
   const nodes = ["a", "b", "c", "r"];

@@ -71,7 +71,7 @@ describe("a log", () => {
     expect(await read(torn, bytesPerRead)).toEqual(await read(torn));
   });
 
-  test("gives back the life and the newest record of each key", async () => {
+  test("gives back the incarnation and the newest record of each key", async () => {
     expect(await read(whole)).toEqual({
       status: "whole",
       life: incarnationState(),
@@ -88,7 +88,7 @@ describe("a log", () => {
     expect((await read(new Uint8Array(Buffer.concat(bytes)))).records).toEqual(new Map([["a", newer]]));
   });
 
-  test("that ends anywhere holds the entries before, and is whole unless not even the life is", async () => {
+  test("that ends anywhere holds the entries before, and is whole unless not even the incarnation is", async () => {
     for (let length = 1; length < whole.length; length++) {
       const found = await read(whole.subarray(0, length));
       const entryCount = ends.filter((end) => end <= length).length;
@@ -122,14 +122,14 @@ describe("a log", () => {
     }
   });
 
-  test("with a later life and later knowledge goes by the last", async () => {
+  test("with a later incarnation and later knowledge goes by the last", async () => {
     const later = incarnationState({ isWhole: false, known: [] });
     const found = await read(Buffer.concat([whole, format.life(later)]));
     expect(found.life).toEqual(later);
     expect(found.records).toEqual(recordsOf(5));
   });
 
-  test("that begins with anything but a life is damaged", async () => {
+  test("that begins with anything but an incarnation is damaged", async () => {
     const found = await read(format.record(record("a", 1)));
     expect(found).toMatchObject({ status: "damaged", life: null, records: new Map() });
   });
@@ -228,7 +228,9 @@ describe("a log", () => {
   });
 
   test("says which was the highest counter that was forgotten", async () => {
-    expect((await read(format.life(incarnationState({ membership, forgotten: 70_000 })))).life?.forgotten).toBe(70_000);
+    expect(
+      (await read(format.life(incarnationState({ membership, forgotten: 70_000 })))).life?.forgotten,
+    ).toBe(70_000);
   });
 
   test("tells what its node may have promised from what was forgotten", async () => {

@@ -6,7 +6,14 @@ import { startRecordLog, type WriteEnd } from "../../../src/storage/wal/record-l
 import type { CacheRecord } from "../../../src/index.ts";
 import { FakeDisk } from "../../fuzz/harness/fake-disk.ts";
 
-const INCARNATION_STATE: IncarnationState = { node: "n1", incarnation: 1, isWhole: true, known: [], membership: null, forgotten: 0 };
+const INCARNATION_STATE: IncarnationState = {
+  node: "n1",
+  incarnation: 1,
+  isWhole: true,
+  known: [],
+  membership: null,
+  forgotten: 0,
+};
 
 function recordOf(key: string): CacheRecord {
   return {

@@ -30,7 +30,7 @@ test.each([
   { node: "n2", incarnation: 1, sign: 404_059_578_877_220 },
   { node: "n1", incarnation: 2, sign: 3_672_566_514_039_181 },
 ])(
-  "a version by $node in life $incarnation keeps the sign that journals have for it",
+  "a version by $node in incarnation $incarnation keeps the sign that journals have for it",
   ({ sign, ...author }) => {
     expect(signOf({ ...recordOf("k", 7), version: { counter: 7, ...author } })).toBe(sign);
   },

@@ -103,7 +103,7 @@ async function runBatch(pick: RandomInt, cluster: TimedCluster, isWrite: boolean
 
 /**
  * Nodes fall silent and return while a call without a deadline goes through its keys. It asks for a key unless its own errors have
- * shown that too many of the owners are silent. Returns what is wrong, or null.
+ * shown that too many of the replicas are silent. Returns what is wrong, or null.
  */
 export function checkChangingSilence(pick: RandomInt): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);

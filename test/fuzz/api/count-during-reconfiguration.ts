@@ -6,7 +6,7 @@ import { FIVE, keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-/** After this time all new owners have their keys. */
+/** After this time all new replicas have their keys. */
 const MOVED_MS = 3000;
 
 /** Returns what is wrong, or null. */

@@ -1,4 +1,4 @@
-/** A node tells of its operations twice: in events, and in statistics. Both must say the same. */
+/** A node reports its operations twice: in events, and in statistics. Both must say the same. */
 import { isDeepStrictEqual, inspect } from "node:util";
 import { type Cache, type CacheEvent, edgeOf } from "../../../src/index.ts";
 import { type End, endOf, must } from "../../../sim/cache/workload/api/api-call.ts";

@@ -75,7 +75,9 @@ async function meet(
 
   const present = call.next === undefined ? version : await versionOf(next);
   const named = (reported: unknown): unknown =>
-    present !== null && has(reported, { version: present }) ? { ...(reported as object), version: PRESENT } : reported;
+    present !== null && has(reported, { version: present })
+      ? { ...(reported as object), version: PRESENT }
+      : reported;
   mustBe(has(error ?? named(value), call.result), `${what} ended with`, error ?? value, call.result);
   const starts = { type: `cache.${call.kind}.started`, ...call.starts };
   const ends = { type: `cache.${call.kind}.completed`, ...call.ends };

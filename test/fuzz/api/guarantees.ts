@@ -12,7 +12,7 @@ const OF_READS = [
   "writes-follow-reads",
   "acknowledged-writes-survive",
 ];
-/** A value may be missing at any time, on one owner earlier than on another. */
+/** A value may be missing at any time, on one replica earlier than on another. */
 const LOST_BY_EVICTION = [...OF_READS, "replicas-converge", "replication-factor"];
 /** A read may give a value that was replaced or deleted a moment ago. */
 const LOST_BY_NEAR_COPIES = [...OF_READS, "no-resurrection"];

@@ -39,7 +39,7 @@ async function standStill(
   if (lostMs < 1) jump();
 }
 
-/** Stopping ends the call at once. If an owner has got its write, the error leaves open whether it has happened. */
+/** Stopping ends the call at once. If a replica has got its write, the error leaves open whether it has happened. */
 async function stop(
   { cluster: { caches, clock, pass }, cache, part, key, what, run }: Trial,
   afterMs: number,

@@ -9,7 +9,7 @@ export const LIVE_TAG = "live tag";
 /** The fuzzer deletes it after it has prepared all keys. */
 export const DEAD_TAG = "dead tag";
 
-/** What the owners of a key hold. */
+/** What the replicas of a key hold. */
 export interface Held {
   /** Undefined where a loader found nothing. */
   readonly value: unknown;

@@ -50,7 +50,7 @@ export function checkTwinKeys(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Keys move to other owners between two pages. Returns what is wrong, or null. */
+/** Keys move to other replicas between two pages. Returns what is wrong, or null. */
 export function checkMovedPages(pick: RandomInt): Promise<string | null> {
   const links = createLinks(2);
   const options = { policy: oneOf(pick, SAFE_POLICIES), replication: 1, connect: links.connect };

@@ -84,7 +84,7 @@ export function checkUsualDeadlines(pick: RandomInt): Promise<string | null> {
 /** A value ends during some step of a read. Returns what is wrong, or null. */
 export function checkLateHits(pick: RandomInt): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);
-  // The owners of a key may answer before those of its namespace or its tag.
+  // The replicas of a key may answer before those of its namespace or its tag.
   const slow = new Set(shuffled(pick, FIVE).slice(0, oneOf(pick, [0, 2, 3])));
   links.delayOf = (from) => (slow.has(from) ? 3 * ONE_WAY_MS : ONE_WAY_MS);
   const ttlMode = oneOf(pick, ["absolute", "relative"] as const);

@@ -13,7 +13,7 @@ const GONE_MS = 1200;
 const NEEDED_MS = 1400;
 
 /**
- * Each key is at one node, which tells of it once. That everything may have changed is told once when a node is gone, and not
+ * Each key is at one node, which reports it once. That everything may have changed is told once when a node is gone, and not
  * before.
  */
 export async function followQuietly(fuzzCall: FuzzCall): Promise<void> {

@@ -10,7 +10,7 @@ const TAGGING = ["abd", "quorum", "paxos"] as const;
 const COMPARING = ["paxos", "async-primary"] as const;
 const POLICIES = [...TAGGING, "async-primary"] as const;
 const REPLICAS = [1, 3] as const;
-/** They have different first owners. */
+/** They have different first replicas. */
 const KEYS = ["one", "two", "three"];
 const KEY = "value";
 const TAG = "tag";

@@ -1,4 +1,4 @@
-/** Near copies of values whose owners disagree about the time that is left. */
+/** Near copies of values whose replicas disagree about the time that is left. */
 import { ms } from "@phyxius/clock";
 import type { Transport } from "../../../src/wire/transport/transport.ts";
 import { createPick, must } from "../../../sim/cache/workload/api/api-call.ts";
@@ -11,13 +11,13 @@ const KEYS = Array.from({ length: 6 }, (_, number) => `key ${number}`);
 const LASTING_MS = 60_000;
 const TTL_MS = 80;
 const BEHIND_MS = 60;
-/** So much later comes the word of the other owner. */
+/** So much later comes the word of the other replica. */
 const LATE_MS = 10;
 const SOON_MS = 2;
 const NEEDED_MS = 400;
 
 /**
- * The clock of one owner is behind, and it answers first. The other one is right. A copy ends with its value all the same, also
+ * The clock of one replica is behind, and it answers first. The other one is right. A copy ends with its value all the same, also
  * if it was read before.
  */
 export async function endWithValue(fuzzCall: FuzzCall): Promise<void> {

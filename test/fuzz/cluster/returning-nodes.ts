@@ -6,7 +6,7 @@ import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../../../sim/cache/workload/api/deadlines.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
 
-/** They have different first owners. */
+/** They have different first replicas. */
 const KEYS = ["one", "two", "three"];
 const TTL_MS = 60_000;
 const RETRY_MS = 5;

@@ -78,7 +78,9 @@ export function checkFirstClusters(pick: RandomInt): string | null {
       linked,
       open: there.flatMap(({ self }) => (isCut(name, self.name) ? [self.name] : [])),
       // Whoever is cut off may be there.
-      isOver: (incarnationState) => !isCut(name, incarnationState.name) && nodes.get(incarnationState.name)?.self.life !== incarnationState.life,
+      isOver: (incarnationState) =>
+        !isCut(name, incarnationState.name) &&
+        nodes.get(incarnationState.name)?.self.life !== incarnationState.life,
     });
     if (founders === null) return null;
     node.cluster = founders.map((founder) => `${founder.name}@${founder.life}`).join();

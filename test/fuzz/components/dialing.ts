@@ -151,7 +151,8 @@ export async function checkCallingNodes(pick: RandomInt): Promise<string | null>
     for (const [place, { problems }] of nodes.entries()) {
       const reported = [...problems].join();
       const mustReport = code !== null && (place === 0 ? isCaller : isCalled);
-      if (reported !== (code ?? "") && (mustReport || reported !== "")) return `${what} told of "${reported}"`;
+      if (reported !== (code ?? "") && (mustReport || reported !== ""))
+        return `${what} told of "${reported}"`;
     }
     if (code !== null) return null;
     const event = EVENTS[pick(EVENTS.length)] as (typeof EVENTS)[number];

@@ -56,19 +56,22 @@ export function checkHandover(pick: RandomInt): string | null {
     handover,
   );
 
-  /** How many owners of each key it takes, where only so many can be had of some. */
+  /** How many replicas of each key it takes, where only so many can be had of some. */
   function enoughOf(needed: number, group: readonly string[]): number {
     if (!isBestEffort) return needed;
     const present = replication - group.filter((node) => suspects.includes(node)).length;
     return Math.max(majority, Math.min(needed, present));
   }
 
-  /** Any members may be the owners of a key. */
+  /** Any members may be the replicas of a key. */
   const isEnoughWithout = (missing: number, needed: number, group: readonly string[]): boolean =>
     replication - missing >= enoughOf(needed, group);
 
   const isLater = (giver: string): boolean =>
-    [...gifts].some(([node, { known }]) => node !== giver && known.some((incarnationState) => incarnationState.node === giver));
+    [...gifts].some(
+      ([node, { known }]) =>
+        node !== giver && known.some((incarnationState) => incarnationState.node === giver),
+    );
   const isWhole = (node: string): boolean => gifts.get(node)?.missing.length === 0 && !isLater(node);
   const lacking = previous.filter((node) => (node === SELF ? !isDone : !isWhole(node)));
   const silent = previous.filter((node) => node !== SELF && !gifts.has(node));

@@ -1,4 +1,4 @@
-/** What a node keeps for owners that did not confirm it: in any order of events, it must be what is left to hand over. */
+/** What a node keeps for replicas that did not confirm it: in any order of events, it must be what is left to hand over. */
 import type { CacheRecord } from "../../../src/index.ts";
 import { createHints, type Hints } from "../../../src/replication/quorum/hints.ts";
 import type { RandomInt } from "../harness/random.ts";
@@ -33,7 +33,7 @@ export function checkHints(pick: RandomInt): string | null {
   for (let step = 1; step <= STEPS; step++) {
     const replica = REPLICAS[pick(REPLICAS.length)] as string;
     const record = drawRecord(pick);
-    // Writes begin in another order than that in which owners miss them.
+    // Writes begin in another order than that in which replicas miss them.
     const sinceMs = step - pick(Math.ceil(STEPS / 2));
     const gone = pick(REPLICAS.length);
     const isReplica = (node: string, key: string) => REPLICAS.indexOf(node) !== gone || key === record.key;

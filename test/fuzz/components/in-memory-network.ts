@@ -28,7 +28,9 @@ export async function checkOwnNetwork(pick: RandomInt, clock: Clock): Promise<st
     const incarnation = (starts.get(node) ?? 0) + 1;
     starts.set(node, incarnation);
     ends.set(node, end);
-    end.onFrame((from, frame) => heard.push(`${node} in life ${incarnation} heard ${String(frame)} of ${from}`));
+    end.onFrame((from, frame) =>
+      heard.push(`${node} in life ${incarnation} heard ${String(frame)} of ${from}`),
+    );
     end.onReset((peer) => heard.push(`${node} in life ${incarnation} heard that ${peer} is gone`));
     expected.push(`${node} has started ${incarnation} times`);
     heard.push(`${node} has started ${end.starts} times`);

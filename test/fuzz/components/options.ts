@@ -153,7 +153,7 @@ function takes(setup: CacheSetup, clock: Clock): string | null {
   }
 }
 
-/** Whether each policy promises as much with its usual parameters as its page says, with so many owners of a key. */
+/** Whether each policy promises as much with its usual parameters as its page says, with so many replicas of a key. */
 function keepsPromises(replicas: number, clock: Clock): string | null {
   for (const policy of policies) {
     const { parameters } = resolve({ policy, replication: replicas }, clock);

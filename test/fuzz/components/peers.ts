@@ -1,4 +1,4 @@
-/** What a node does about others: whom it knows, whom it asks for news of the members, and when it asks further owners. */
+/** What a node does about others: whom it knows, whom it asks for news of the members, and when it asks further replicas. */
 import { createAtom } from "@phyxius/atom";
 import { type Clock, createControlledClock } from "@phyxius/clock";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
@@ -103,7 +103,7 @@ const PERCENTILES = [1, 50, 90, 100];
 const WIDTH = 1 / 32;
 const ROUNDED_MS = 1;
 
-/** Reads that ask further owners when the nearest one takes longer than usual. */
+/** Reads that ask further replicas when the nearest one takes longer than usual. */
 export function checkHedging(pick: RandomInt): string | null {
   const clock = createControlledClock(pick(1000));
   const percentile = PERCENTILES[pick(PERCENTILES.length)] as number;

@@ -39,7 +39,13 @@ export function checkMovingEnds(pick: RandomInt): string | null {
       onFrame: (callback) => void (receive = callback),
       onReset() {},
     };
-    const link = createRelativeLink({ transport, codec, clock, incarnation: () => incarnation, clockDriftPpm: ppm });
+    const link = createRelativeLink({
+      transport,
+      codec,
+      clock,
+      incarnation: () => incarnation,
+      clockDriftPpm: ppm,
+    });
     link.transport.onFrame((_from, frame) => void (read = decoded(() => link.codec.decode(frame))));
     return {
       rate,

@@ -45,7 +45,9 @@ export interface Stage extends VirtualTime {
   /** Does it after that time, unless the fuzzer is over by then. */
   readonly after: (delayMs: number, act: () => void) => void;
   /** Wraps a listener, so that what it throws becomes the problem of the fuzzer and does not reach the node. */
-  readonly judged: <Answer extends unknown[]>(listener: (...reported: Answer) => void) => (...reported: Answer) => void;
+  readonly judged: <Answer extends unknown[]>(
+    listener: (...reported: Answer) => void,
+  ) => (...reported: Answer) => void;
 }
 
 function move({ membership }: BackgroundKit, ids: readonly string[], before: readonly string[] | null): void {
@@ -126,7 +128,8 @@ export async function amongFakePeers(
       judged,
       nowMs: () => time.clock.now().monoMs,
       onSend: (listener) => void listeners.push(judged(listener)),
-      deliver: (from, message, epoch = kit.membership.epoch) => wire.receive(from, codec.encode(message, epoch)),
+      deliver: (from, message, epoch = kit.membership.epoch) =>
+        wire.receive(from, codec.encode(message, epoch)),
       reset: wire.reset,
       setPeers: wire.setPeers,
       move: (members, previous) => move(kit, members, previous),

@@ -11,7 +11,7 @@ import { createTestCluster, type NodeOptions } from "./test-cluster.ts";
 import { createVirtualTime, type VirtualTime } from "./virtual-time.ts";
 
 export const POLICIES: readonly string[] = ["abd", "quorum", "paxos", "async-primary"];
-/** The policies that keep every confirmed write while a minority of the owners fails. */
+/** The policies that keep every confirmed write while a minority of the replicas fails. */
 export const SAFE_POLICIES: readonly string[] = ["abd", "quorum", "paxos"];
 const NODES = ["a", "b", "c"];
 /** Nodes that do more than this at one moment would go on for ever. */

@@ -1,5 +1,5 @@
 /**
- * Two nodes load the same key, and the owners forget another key between the beginnings of these loads. One load may end, then somebody
+ * Two nodes load the same key, and the replicas forget another key between the beginnings of these loads. One load may end, then somebody
  * writes the key, and then the rest ends. No load may replace that write.
  */
 import type { Cache } from "../../../src/index.ts";
@@ -36,7 +36,7 @@ export function checkRivalLoads(pick: RandomInt): Promise<string | null> {
     await pass(1);
     const countHolders = (): number => caches.filter((cache) => hasRecord(cache, OTHER)).length;
     const [early, late] = shuffled(pick, caches) as [Cache, Cache];
-    // Nobody knows when the owners will forget, so each step loads a new key, and the last one counts.
+    // Nobody knows when the replicas will forget, so each step loads a new key, and the last one counts.
     let [key, ends] = ["", [] as (() => Promise<unknown>)[]];
     for (let step = 0; countHolders() > 0; step++) {
       must(step < STEPS_MAX, "the owners kept a deleted key long after its grace");

@@ -1,4 +1,4 @@
-/** The network has reported owners as gone. A load does not wait for them. */
+/** The network has reported replicas as gone. A load does not wait for them. */
 import type { Clock } from "@phyxius/clock";
 import type { Transport } from "../../../src/wire/transport/transport.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";

@@ -1,4 +1,4 @@
-/** Tags and namespaces whose deletion comes at a bad moment, reaches one owner only, or is known to owners who are away. */
+/** Tags and namespaces whose deletion comes at a bad moment, reaches one replica only, or is known to replicas who are away. */
 import { type Cache, createPlacement, type KeyedOperations, UnavailableError } from "../../../src/index.ts";
 import { generationKeyOf } from "../../../src/base/key-names.ts";
 import type { Transport } from "../../../src/wire/transport/transport.ts";
@@ -53,7 +53,7 @@ const READS: readonly ((part: KeyedOperations) => Promise<unknown>)[] = [
   (part) => part.getOrLoad(KEY, () => undefined),
 ];
 
-/** Under `quorum`, a node meets a clearing that one owner has, and then asks the others. Returns what is wrong, or null. */
+/** Under `quorum`, a node meets a clearing that one replica has, and then asks the others. Returns what is wrong, or null. */
 export function checkHalfClearing(pick: RandomInt): Promise<string | null> {
   const name = `${API_NAMESPACE} ${pick(100)}`;
   const group = generationKeyOf(name);
@@ -95,7 +95,7 @@ export function checkHalfClearing(pick: RandomInt): Promise<string | null> {
 
 const KEYS = Array.from({ length: 8 }, (_, number) => `key ${number}`);
 
-/** Nodes cannot ask some owners of tags. A listing or a count is exact all the same, or fails. Returns what is wrong, or null. */
+/** Nodes cannot ask some replicas of tags. A listing or a count is exact all the same, or fails. Returns what is wrong, or null. */
 export function checkListedTags(pick: RandomInt): Promise<string | null> {
   const [policy, replication] = [oneOf(pick, POLICIES), 1 + pick(3)];
   const options = { policy, replication, nodes: NODES, timing: { deadlineMs: 3 * LATE_MS } };

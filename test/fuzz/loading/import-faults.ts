@@ -102,7 +102,7 @@ async function importBesideWrites({ pick, caches, pass }: Scene): Promise<void> 
 
 async function importAfterForgetting({ pick, policy, caches, within }: Scene): Promise<void> {
   await within(4 * TIMING.graceMs, () => !caches.some((cache) => hasRecord(cache, KEY)));
-  // Under `async-primary`, only an owner knows that it has forgotten a deletion.
+  // Under `async-primary`, only a replica knows that it has forgotten a deletion.
   const node = policy === "async-primary" || pick(3) === 0 ? oneOf(pick, WITH_GUEST.members) : GUEST;
   const { stored } = await named(caches, node).importFrom(FILE);
   mustBeSame(stored, 0, `the owners had time to forget a deletion, and ${node} imported values:`);

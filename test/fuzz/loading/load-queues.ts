@@ -15,7 +15,7 @@ const ONCE = { waitForOthersMs: 5000, negativeTtlMs: LONG_MS, ttlMs: LONG_MS };
 
 /** One node loads at a time. If it stores nothing, the next one begins at once. If it stores its result, all others get that. */
 export function checkLoadLines(pick: RandomInt): Promise<string | null> {
-  // The state of the first owner of one key.
+  // The state of the first replica of one key.
   const replica = oneOf(pick, ["there", "there", "suspected", "just gone"] as const);
   const gone = replica === "there" ? undefined : replicasAmong(FIVE)[0];
   const policy = oneOf(pick, gone === undefined ? POLICIES : SAFE_POLICIES);

@@ -30,7 +30,7 @@ interface Scene {
 export function checkLoadSequences(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, [...POLICIES, "naive"]);
   const hasVersions = policy !== "naive";
-  // Under `naive`, a node that is no owner keeps what it has read beyond its end.
+  // Under `naive`, a node that is no replica keeps what it has read beyond its end.
   const replication = hasVersions ? oneOf(pick, [1, 3]) : 3;
   const options = { policy, defaultTtlMs: DEFAULT_TTL_MS, replication, timing: QUIET };
   return inTimedCluster(pick, options, async (cluster) => {

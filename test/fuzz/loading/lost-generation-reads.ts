@@ -1,4 +1,4 @@
-/** A node reaches the owners of keys, while its questions for the generations of namespaces and tags may be lost. */
+/** A node reaches the replicas of keys, while its questions for the generations of namespaces and tags may be lost. */
 import type { Namespace } from "../../../src/index.ts";
 import { isGenerationKey } from "../../../src/base/key-names.ts";
 import type { Message } from "../../../src/base/messages.ts";

@@ -1,4 +1,4 @@
-/** A node cannot ask the owners of a tag, while it reaches those of the key. */
+/** A node cannot ask the replicas of a tag, while it reaches those of the key. */
 import { isGenerationKey } from "../../../src/base/key-names.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";

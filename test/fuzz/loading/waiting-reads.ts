@@ -37,7 +37,11 @@ async function readLate(scene: Scene, fate: (typeof FATES)[number]): Promise<voi
   const times = [part.remainingMs(key), part.read(key).then(({ remainingMs }) => remainingMs)].map(
     async (reported) => {
       const reportedMs = (await reported) ?? 0;
-      mustBeSame(reportedMs, Math.max(0, endMs - clock.now().monoMs), `${what} the time that it had left was`);
+      mustBeSame(
+        reportedMs,
+        Math.max(0, endMs - clock.now().monoMs),
+        `${what} the time that it had left was`,
+      );
     },
   );
   async function meanwhile(): Promise<void> {

@@ -1,4 +1,4 @@
-/** Which changes of members an operator may ask for, and who the members and the owners of keys are afterwards. */
+/** Which changes of members an operator may ask for, and who the members and the replicas of keys are afterwards. */
 import { InvalidArgumentError } from "../../../src/base/errors.ts";
 import { type Cache, createPlacement } from "../../../src/index.ts";
 import {
@@ -87,7 +87,7 @@ export function checkPlannedMembers(pick: RandomInt): string | null {
   return null;
 }
 
-/** The owners of each key lie in as many zones as they can, and hold its value. */
+/** The replicas of each key lie in as many zones as they can, and hold its value. */
 function misplaced(caches: readonly Cache[], members: readonly Member[], replication: number): string | null {
   const zones = new Map(members.flatMap(({ id, zone }) => (zone === null ? [] : [[id, zone] as const])));
   const nodes = members.map(({ id }) => id);

@@ -65,7 +65,7 @@ function expectedOf(setting: Setting): Expected {
   return { deeds: [...declared, ...(isRemembered ? ["buries"] : blank), "votes"], fromMs, untilMs };
 }
 
-/** Two rounds have found each member as it is, and the node knows what it may tell of the past. */
+/** Two rounds have found each member as it is, and the node knows what it may report the past. */
 function mustHaveAsked(
   { peers }: Setting,
   { deeds, heard, catchUp, incarnations }: Played,

@@ -14,7 +14,7 @@ const FIVE = NODES.slice(0, 5);
 const SILENCE = { fromMs: 400, untilMs: 1000 };
 
 /**
- * A bare majority of the owners confirms a write. Some of them restart while the others are cut off, mostly during a change of
+ * A bare majority of the replicas confirms a write. Some of them restart while the others are cut off, mostly during a change of
  * members. No read may return the value before. Returns what is wrong, or null.
  */
 export function checkRareWrite(pick: RandomInt): Promise<string | null> {
@@ -77,7 +77,7 @@ export function checkAwaitedVote(pick: RandomInt): Promise<string | null> {
 
 /**
  * Of five nodes some are silent and the others restart, or all but one. They go on by themselves only if all of them are empty and
- * hold a majority of the owners of every key. Returns what is wrong, or null.
+ * hold a majority of the replicas of every key. Returns what is wrong, or null.
  */
 export function checkSilentOfFive(pick: RandomInt): Promise<string | null> {
   const { replication, silentCount, keptCount } = oneOf(pick, [

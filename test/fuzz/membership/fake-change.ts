@@ -69,7 +69,13 @@ export class FakeChange {
     this.cast = cast;
     const incarnation = { incarnation: OWN_INCARNATION, mustCatchUp: this.habitsOf(self).wholeMs > 0 };
     const configuration = firstConfiguration(membersNamed(from));
-    this.parts = createParts(this.clock, { self, peers, configuration, replication: REPLICATION, ...incarnation });
+    this.parts = createParts(this.clock, {
+      self,
+      peers,
+      configuration,
+      replication: REPLICATION,
+      ...incarnation,
+    });
     this.reconfiguration = this.createReconfiguration(pick);
     const { incarnations, membership } = this.parts;
     for (const peer of peers) incarnations.hear(peer, 1);

@@ -73,7 +73,14 @@ class Stage {
     const configuration = isChanging
       ? { epoch: 2, members, previous: members }
       : { epoch: 1, members, previous: null };
-    const options = { self, peers, configuration, replication, incarnation: OWN_INCARNATION, mustCatchUp: true };
+    const options = {
+      self,
+      peers,
+      configuration,
+      replication,
+      incarnation: OWN_INCARNATION,
+      mustCatchUp: true,
+    };
     this.setting = setting;
     this.fake = { ...createParts(this.clock, options), deeds: new Map(), heard: new Set() };
     this.fake.membership.onMove(() => {
@@ -104,10 +111,7 @@ class Stage {
     if (role === "down") this.later(STEP_MS, () => this.reset(node));
     if (!answers({ role })) return;
     if (request !== null) this.past.add(`called ${node}`);
-    const [standing, known] = [
-      { incarnation, missing: this.missingOf(node, role) },
-      this.knownTo(peer),
-    ];
+    const [standing, known] = [{ incarnation, missing: this.missingOf(node, role) }, this.knownTo(peer)];
     const { epoch } = membership;
     this.later(request === null ? STEP_MS : this.setting.callMs, () => {
       if (!incarnations.hear(node, incarnation)) return;
@@ -141,7 +145,8 @@ class Stage {
   private stateOf({ node, role, before }: Peer): { role: Role; incarnation: number; isLast: boolean } {
     const isSettled = this.past.has("roll call") || this.nowMs >= SETTLED_MS;
     const isLast = before === "empty until it is called" ? this.past.has(`called ${node}`) : isSettled;
-    if (before === null || before === role || isLast) return { role, incarnation: this.end + 2, isLast: true };
+    if (before === null || before === role || isLast)
+      return { role, incarnation: this.end + 2, isLast: true };
     const incarnation = this.end + (before === "empty in another life" ? 1 : 2);
     return { role: before === "down" || before === "over" ? before : "empty", incarnation, isLast };
   }

@@ -1,12 +1,16 @@
 /**
  * What a node knows of the incarnations of others after any order of news: the latest incarnation of each, who is down, who was met, and who has
- * restarted. It keeps nothing of strangers, and tells of each change that may let it vote.
+ * restarted. It keeps nothing of strangers, and reports each change that may let it vote.
  */
 import { createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
 import { firstConfiguration } from "../../../src/base/configuration.ts";
 import { createIncarnations, type Incarnations } from "../../../src/replication/membership/incarnations.ts";
-import { createNextIncarnation, endOf, isEnd } from "../../../src/replication/membership/incarnation-numbers.ts";
+import {
+  createNextIncarnation,
+  endOf,
+  isEnd,
+} from "../../../src/replication/membership/incarnation-numbers.ts";
 import { createInitialState } from "../../../src/base/state.ts";
 import type { KnownIncarnation } from "../../../src/base/messages.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
@@ -49,7 +53,12 @@ function learn(incarnations: HeardIncarnations, incarnation: number): void {
 }
 
 const hear: Step = ({ pick, clock, known, members }, node, incarnations) => {
-  const incarnation = oneOf(pick, [1, incarnations.latest, incarnations.latest, createNextIncarnation(node, clock)(incarnations.latest)]);
+  const incarnation = oneOf(pick, [
+    1,
+    incarnations.latest,
+    incarnations.latest,
+    createNextIncarnation(node, clock)(incarnations.latest),
+  ]);
   if (!members.has(node) || isEnd(incarnation)) return "waited";
   const isLatest = incarnation >= incarnations.latest;
   must(
@@ -169,7 +178,8 @@ function hearNews(pick: RandomInt, clock: Clock): void {
     done.push(step(scene, node, incarnations));
     compare(scene, isSure, what);
     const isNewIncarnation = incarnations.latest !== before.latest || incarnations.first !== before.first;
-    const isChange = step === hear ? isNewIncarnation : step !== become && incarnations.isDown !== before.isDown;
+    const isChange =
+      step === hear ? isNewIncarnation : step !== become && incarnations.isDown !== before.isDown;
     if (isChange && changes === changesBefore) must(false, `${what()}, and did not tell of the last change`);
   }
 }

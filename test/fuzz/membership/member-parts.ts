@@ -69,7 +69,7 @@ export function drawHistory(pick: RandomInt, replication: number): Configuration
   return history;
 }
 
-/** The owners of a key: while members change, the old ones and then the new ones. */
+/** The replicas of a key: while members change, the old ones and then the new ones. */
 export function groupsOf({ members, previous }: Configuration, replication: number, key: string): string[][] {
   const lists = previous === null ? [members] : [previous, members];
   return lists.map((list) => [...createPlacement({ nodes: idsOf(list), replication }).ownersOf(key)]);

@@ -1,6 +1,6 @@
 /**
  * A node moves on through a history of members, and misses parts of it. It keeps no record of a key that it has not owned all the
- * time, and drops no other unless it has missed a whole change. It tells of what it drops, and begins each epoch without votes or gifts.
+ * time, and drops no other unless it has missed a whole change. It reports what it drops, and begins each epoch without votes or gifts.
  */
 import type { Clock } from "@phyxius/clock";
 import { NO_VOTES } from "../../../src/base/votes.ts";

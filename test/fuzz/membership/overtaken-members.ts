@@ -10,8 +10,8 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 const NODES = ["a", "b", "c", "d", "e", "f"];
 
 /**
- * A read finds a value that one owner has, and hears of new members before it writes that back. It may return the value only when a
- * majority of the new owners has it. Returns what is wrong, or null.
+ * A read finds a value that one replica has, and hears of new members before it writes that back. It may return the value only when a
+ * majority of the new replicas has it. Returns what is wrong, or null.
  */
 export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
   const [reader = "", holder = "", second = "", third = "", ...add] = shuffled(pick, NODES);
@@ -40,7 +40,7 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
     // The answers wait at the gate. Behind them comes the refusal of a repeated request, which names the new members.
     await pass(400);
     const replicas = createPlacement({ nodes: [second, third, ...add] }).ownersOf(key);
-    // The write-back reaches only the first owner to which it goes.
+    // The write-back reaches only the first replica to which it goes.
     let reached: string | undefined;
     gate.rule = (from, to, message) =>
       carries(message, "new") && (from !== reader || to !== (reached ??= to));

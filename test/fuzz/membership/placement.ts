@@ -1,5 +1,5 @@
 /**
- * The owners of a key are as many as there are copies, and lie in as many zones as they can. They depend on nothing but the key and
+ * The replicas of a key are as many as there are copies, and lie in as many zones as they can. They depend on nothing but the key and
  * the members, and a member that goes gives up only its own keys.
  */
 import { createPlacement } from "../../../src/index.ts";

@@ -85,7 +85,9 @@ function mustBeOnTime({ deeds, epochs, nowMs }: FakeChange, story: Story, what: 
     );
     lastMs = atMs;
   }
-  const unnotified = [...from, ...to].filter((node) => node !== self && !deeds.has(`tells ${node} of epoch 3`));
+  const unnotified = [...from, ...to].filter(
+    (node) => node !== self && !deeds.has(`tells ${node} of epoch 3`),
+  );
   mustEqual(
     [unnotified, notified.filter((node) => epochs.get(node) !== 3)],
     [[], []],

@@ -1,5 +1,5 @@
 /**
- * Some old owners are cut off, just enough to answer a read together, and the others remove them. Then either the change waits for
+ * Some old replicas are cut off, just enough to answer a read together, and the others remove them. Then either the change waits for
  * them, or no write may succeed that they would miss.
  */
 import { majorityOf } from "../../../src/replication/membership/placement.ts";

@@ -32,7 +32,10 @@ const listOf = (found: Standings): string[] =>
 function callRoll(pick: RandomInt): void {
   const [others, over, enough] = [FIVE.slice(1 + pick(3)), someOf(pick, ENDS), 1 + pick(6)];
   const [sent, reported, done]: [string[], string[], string[]] = [[], [], []];
-  const { rpc, pending } = playCalls({ onSent: (to) => sent.push(to), onIncarnationsSent: (to) => reported.push(to) });
+  const { rpc, pending } = playCalls({
+    onSent: (to) => sent.push(to),
+    onIncarnationsSent: (to) => reported.push(to),
+  });
   const [ends, wanted]: [string[][], string[][]] = [[], []];
   const onEnd = (standings: Standings): void => void ends.push(listOf(standings));
   const call = new RollCall(rpc, others, over, onEnd, ({ size }) => size >= enough);

@@ -115,7 +115,7 @@ export async function listAll(session: Session, draw: Draw): Promise<void> {
   if (!isRepaired) return;
   const gone = world.keys.find((key) => model.presenceOf(key, span) === "absent" && listed.includes(key));
   must(gone === undefined, `"${gone}" had no value, and was on a page of ${cache.self}`);
-  // Where owners disagree on the time, a value may have ended for the one that counts it, and not for one that lists it.
+  // Where replicas disagree on the time, a value may have ended for the one that counts it, and not for one that lists it.
   if (world.isRelative || skewMsOf(world) > 0 || session.setBackMs > 0) return;
   // Values may end meanwhile.
   const [{ size }, countAfter] = [new Set(listed), await count()];

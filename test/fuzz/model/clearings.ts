@@ -15,7 +15,7 @@ export async function clear(session: Session, draw: Draw): Promise<string | null
   const { world, cluster, clock, model } = session;
   if (world.namespace === undefined) return null;
   const cache = drawNode(session, draw);
-  // An owner of the generation hears of the clearing at once, and a node that is no member is none.
+  // A replica of the generation hears of the clearing at once, and a node that is no member is none.
   const other = cluster.cacheOf(
     draw.pick("other", [drawNode(session, draw.at("other")).self, ...sparesOf(session)]),
   );

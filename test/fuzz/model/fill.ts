@@ -18,7 +18,7 @@ const UNASKED_MAX = 1;
 /** Whether the write has certainly not happened. @throws what has another reason than room */
 function isRefusal({ world }: Session, error: unknown): boolean {
   if (error instanceof StoreFullError) return true;
-  // There a write takes one round trip, in which some owners may store it.
+  // There a write takes one round trip, in which some replicas may store it.
   if (world.policy === "quorum" && error instanceof IndeterminateError) return false;
   throw error;
 }

@@ -1,4 +1,4 @@
-/** One member of a cluster that is compared with a model is full. Its keys are written all the same, since the other owners have room. */
+/** One member of a cluster that is compared with a model is full. Its keys are written all the same, since the other replicas have room. */
 import { createPlacement } from "../../../src/index.ts";
 import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
@@ -10,14 +10,14 @@ import { TIGHT_RECORDS } from "./world.ts";
 
 const WRITES_WHILE_FULL = 4;
 const CANDIDATES = 12;
-/** Some records may still be on their way to an owner. */
+/** Some records may still be on their way to a replica. */
 const ROOMY_RECORDS = TIGHT_RECORDS - 3;
 
 function recordsAt({ cluster }: Session, node: string): number {
   return cluster.cacheOf(node).getStateSnapshot().records.size;
 }
 
-/** A new key of the node whose other owners have the most room. Null if they have too little. */
+/** A new key of the node whose other replicas have the most room. Null if they have too little. */
 function nextKey(session: Session, full: string): string | null {
   const { cluster, world } = session;
   const placement = createPlacement({ nodes: cluster.members(), replication: world.replication });

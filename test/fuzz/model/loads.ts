@@ -12,7 +12,7 @@ const STALES_MS = [0, 0, 400, 60_000, 60_000];
 const BRIEF_TTLS_MS = [20, 20, 150];
 const NOTHING_SHARE = 0.25;
 
-/** A load waits neither for owners that its node suspects, nor for that node to catch up. */
+/** A load waits neither for replicas that its node suspects, nor for that node to catch up. */
 function mayGiveUp(cache: Cache): boolean {
   const { nodes, catchUp } = cache.getStateSnapshot();
   return !catchUp.isDone || nodes.some(({ isSuspected }) => isSuspected);
@@ -58,9 +58,9 @@ export async function getOrLoad(call: Call): Promise<boolean> {
   if (isStale) await eventually(session, () => loading(session, cache.self));
   must(calls === 1, `${what} asked the source ${calls} times`);
   const span = { ...answered, untilMs: nowMs(session) };
-  // Where the old value had not ended for all owners, either may stay.
+  // Where the old value had not ended for all replicas, either may stay.
   if (model.keptOf(key, span) === "either") return overwrite(call);
-  // An owner that forgets what the load has met cannot order the two.
+  // A replica that forgets what the load has met cannot order the two.
   const isExcused = wasImpatient || mayGiveUp(cache) || countRecords(session, key) < heldBefore;
   const isStored = loaded.status === "loaded" ? loaded.isStored : !isExcused;
   must(isStored || isExcused, `${what} was not stored`);

@@ -29,9 +29,9 @@ async function writeWithout(session: Session, draw: Draw, missing: string | null
   await setAll(session, cluster.cacheOf(draw.pick("writer", others)), Infinity);
 }
 
-/** The keys of which too few owners will know the latest value. */
+/** The keys of which too few replicas will know the latest value. */
 function keysAtRisk({ world, cluster, happened }: Session, forgetting: readonly string[]): readonly string[] {
-  // The generations of namespaces and tags have owners of their own.
+  // The generations of namespaces and tags have replicas of their own.
   if (happened.has("clear") || happened.has("deleteTag")) return world.keys;
   const placement = createPlacement({ nodes: cluster.members(), replication: world.replication });
   const held = forgetting.flatMap((node) => [...cluster.cacheOf(node).getStateSnapshot().records.keys()]);

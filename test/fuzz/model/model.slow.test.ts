@@ -17,7 +17,7 @@ test("a value is there until its earliest end, and gone from its latest", () => 
   expect(model.presenceOf("other", span(20, 21))).toBe("absent");
 });
 
-test("a touch never shortens a life, and a step back of the clocks delays only its latest end", () => {
+test("a touch never shortens a time to live, and a step back of the clocks delays only its latest end", () => {
   const model = createModel(() => 0);
   model.write("k", "v", 100, span(0, 0));
   model.extend("k", 10, span(5, 5));

@@ -44,7 +44,7 @@ export interface Model {
 /** @param earlyMs by how much a value with this time to live may end early */
 export function createModel(earlyMs: (ttlMs: number) => number): Model {
   const entries = new Map<string, Entry>();
-  /** @param lifeMs with the time in which the value is stale */
+  /** @param ttlMs with the time in which the value is stale */
   const endsOf = (ttlMs: number, staleMs: number, { fromMs, untilMs }: Span) => ({
     sureUntilMs: ttlMs === Infinity ? Infinity : fromMs + ttlMs - staleMs - earlyMs(ttlMs),
     goneFromMs: untilMs + ttlMs - staleMs + ROUNDED_MS,

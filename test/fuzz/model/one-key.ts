@@ -76,7 +76,7 @@ export async function crowd(session: Session, draw: Draw): Promise<void> {
 
 /** However a client asks how long a loaded value has left, the time in which it will be stale does not count. */
 export async function timeLeft(session: Session, draw: Draw): Promise<void> {
-  // A load is not stored while owners are taken for gone.
+  // A load is not stored while replicas are taken for gone.
   if (unhealthy(session) !== null) return;
   const cache = drawNode(session, draw);
   const [part, key] = [partOf(session, cache), newName(session, "stale")];

@@ -114,7 +114,7 @@ const OPERATIONS: Readonly<Record<string, KeyOperation>> = {
 };
 const NAMES = ["get", "set", "set", "loadAnew", ...Object.keys(OPERATIONS)];
 
-/** Owners confirm a near copy after the read that has made it. */
+/** Replicas confirm a near copy after the read that has made it. */
 export async function awaitCopies({ clock, world }: Session): Promise<void> {
   await clock.sleep(ms(1 + 4 * world.latencyMs));
 }
@@ -144,7 +144,7 @@ export async function useKey(
   session.trail.push(`${name} "${key}" at ${cache.self}`);
   // A node sees at once what it has written, also if it had a near copy.
   const readsAround = draw.uniform("again") < 0.6;
-  // So does another one, once it has read that from the owners.
+  // So does another one, once it has read that from the replicas.
   const other = drawNode(session, draw.at("other"));
   const watching = { ...call, cache: other, part: partOf(session, other) };
   const isWatched = readsAround && session.world.hasNear;

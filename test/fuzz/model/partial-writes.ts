@@ -1,4 +1,4 @@
-/** Writes reach only some owners in a cluster that is compared with a model. Clients must agree on whether they have happened. */
+/** Writes reach only some replicas in a cluster that is compared with a model. Clients must agree on whether they have happened. */
 import { hasConsensus } from "./consensus.ts";
 import { IndeterminateError, type KeyedOperations } from "../../../src/index.ts";
 import type { Draw } from "../../../sim/engine/kernel/draw.ts";
@@ -19,7 +19,7 @@ const LOOKERS = 3;
 const HALF_WRITES = 4;
 const HALF_MS = 25;
 
-/** A write reaches some owners, and may fail. Resolves with its error, or null. */
+/** A write reaches some replicas, and may fail. Resolves with its error, or null. */
 async function writeHalf(session: Session, draw: Draw, key: string, isDeleted: boolean): Promise<unknown> {
   const { world, cluster, trail } = session;
   const writer = drawNode(session, draw);

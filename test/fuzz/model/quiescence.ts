@@ -54,7 +54,7 @@ export function unsuspected({ world, cluster, cutOff }: Session): string | null 
   });
 }
 
-/** The owners of each key that reach each other hold the same record. A write that was half made can then do nothing more. */
+/** The replicas of each key that reach each other hold the same record. A write that was half made can then do nothing more. */
 export function disagreeing(session: Session): string | null {
   const { world, cluster } = session;
   const placement = createPlacement({ nodes: cluster.members(), replication: world.replication });
@@ -93,7 +93,7 @@ export function loading({ cluster }: Session, node: string): string | null {
   return loads?.level === 0 ? null : `${node} still loads`;
 }
 
-/** Each owner holds each value, though nobody reads it. */
+/** Each replica holds each value, though nobody reads it. */
 export function unrepaired(session: Session): string | null {
   const { world, cluster, model } = session;
   const members = cluster.members();

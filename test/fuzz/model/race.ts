@@ -27,7 +27,7 @@ export interface Race {
   /** Whether nodes wait for the loads of others, and find their values afterwards. */
   readonly isOnce: boolean;
   readonly hasNear: boolean;
-  /** Otherwise a load may not be stored, since it does not wait for owners that are taken for gone. */
+  /** Otherwise a load may not be stored, since it does not wait for replicas that are taken for gone. */
   readonly isHealthy: boolean;
   readonly loads: Act[];
   readonly writes: Act[];
@@ -52,7 +52,7 @@ const SPREAD_MS = 90;
 const HURRY_MS = 25;
 /** Longer than all loads together. */
 const WAIT_MS = 450;
-/** Where room is short, owners would forget a deletion within this time if they did not wait for the load. */
+/** Where room is short, replicas would forget a deletion within this time if they did not wait for the load. */
 const LONG_LOAD_MS = 500;
 /** The time of a value may begin so long before its loader is called. */
 const BEFORE_LOADER_MS = 15;

@@ -61,7 +61,7 @@ export const DEFAULT_TTL_MS = 900;
 export const BACKING_MS = 25;
 const SKEW_MS = 10;
 export const STALE_MS = 120;
-/** With small sizes, owners forget a node with near copies that is silent for so long. */
+/** With small sizes, replicas forget a node with near copies that is silent for so long. */
 export const SILENCE_MS = 300;
 export const TIMING = {
   retryMs: 20,
@@ -106,7 +106,7 @@ export interface World {
   readonly hasNear: boolean;
   /** Nodes then find out by themselves that a near copy is outdated. */
   readonly losesInvalidations: boolean;
-  /** Owners confirm near copies late, so that something can come in between. */
+  /** Replicas confirm near copies late, so that something can come in between. */
   readonly backsLate: boolean;
   /** Whether nodes are told that they are new, or have forgotten something. Otherwise they find that out. */
   readonly isStartGiven: boolean;

@@ -1,4 +1,4 @@
-/** Which near copies a node keeps when it has too many, and for how long it serves one when it hears only some of the owners. */
+/** Which near copies a node keeps when it has too many, and for how long it serves one when it hears only some of the replicas. */
 import type { Cache } from "../../../src/index.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
@@ -74,7 +74,7 @@ export function checkMissedInvalidation(pick: RandomInt): Promise<string | null>
   });
 }
 
-/** Returns the options, and how many owners must back a copy according to the docs. */
+/** Returns the options, and how many replicas must back a copy according to the docs. */
 function drawBacking(
   pick: RandomInt,
   policy: Policy,
@@ -97,7 +97,7 @@ function drawBacking(
 }
 
 /**
- * The network splits. With enough owners on its side a reader keeps its copy. With one less, the others can replace the value,
+ * The network splits. With enough replicas on its side a reader keeps its copy. With one less, the others can replace the value,
  * and the copy must end in time, also if the network heals. Returns what is wrong, or null.
  */
 export function checkSplitReplicas(pick: RandomInt): Promise<string | null> {
@@ -116,7 +116,7 @@ export function checkSplitReplicas(pick: RandomInt): Promise<string | null> {
 
     const replicas = (kits[0] as PolicyKit).placement.ownersOf(key);
     const others = replicas.filter((replica) => replica !== reader.self);
-    // The first owner is the last to join the reader, since it may be the only one that writes.
+    // The first replica is the last to join the reader, since it may be the only one that writes.
     const away = others.slice(0, replicas.length - needed + pick(2));
     const heard = replicas.length - away.length;
     network.cut(

@@ -58,7 +58,13 @@ function reportAll(pick: RandomInt): Promise<string | null> {
   return runStories("a node that tells of changes", STORIES, async (trail) => {
     const clock = createControlledClock();
     const sizes = { changesTold: oneOf(pick, [1, 2, 3, 8]), changesPerAnswer: oneOf(pick, [1, 2, 100]) };
-    const story: Story = { pick, clock, log: createChangeLog(clock, INCARNATION, 1, { sizes }), sizes, changes: [] };
+    const story: Story = {
+      pick,
+      clock,
+      log: createChangeLog(clock, INCARNATION, 1, { sizes }),
+      sizes,
+      changes: [],
+    };
     const followers = [null, [INCARNATION - 1, 1]].slice(pick(2)).map((position): Follower => {
       return { position, heard: null, askedMs: 0, isWaiting: false, wasSilent: false, answer: undefined };
     });
@@ -159,7 +165,8 @@ function look({ clock, changes, sizes }: Story, follower: Follower): void {
     );
     must(reported.length > 0 || sinceMs > 0, "an answer without news came at once");
     const characters = reported.reduce((sum, [key]) => sum + key.length, 0);
-    const fits = reported.length <= sizes.changesPerAnswer && (characters <= CHARACTERS_MAX || reported.length === 1);
+    const fits =
+      reported.length <= sizes.changesPerAnswer && (characters <= CHARACTERS_MAX || reported.length === 1);
     must(fits, `an answer had ${reported.length} keys with ${characters} characters`);
   }
   follower.heard = reported === null ? changes.length : (heard ?? 0) + reported.length;

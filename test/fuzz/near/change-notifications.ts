@@ -1,5 +1,5 @@
 /**
- * Each owner of a key tells a follower of each change once: with the key, its namespace, the version that reads give, and the
+ * Each replica of a key tells a follower of each change once: with the key, its namespace, the version that reads give, and the
  * operation. Nothing else is told. That goes on when a listener throws, another one ends, and members leave and come back.
  */
 import { isDeepStrictEqual } from "node:util";
@@ -20,7 +20,7 @@ interface Story {
   readonly pick: RandomInt;
   readonly cluster: TimedCluster;
   readonly replication: number;
-  /** Under `async-primary`, an owner does not know the operations of other nodes. */
+  /** Under `async-primary`, a replica does not know the operations of other nodes. */
   readonly namesOperations: boolean;
   /** What each follower has heard lately. */
   readonly heard: (KeyChange | null)[][];
@@ -93,7 +93,10 @@ async function changeKeys(story: Story, when: string): Promise<void> {
       .splice(0)
       .map((change) => (namesOperations ? change : change && { ...change, operation: "" }))
       .toSorted((one, other) => (String(one?.key) < String(other?.key) ? -1 : 1));
-    must(isDeepStrictEqual(reported, due), `${when}, ${JSON.stringify(due)} was told as ${JSON.stringify(reported)}`);
+    must(
+      isDeepStrictEqual(reported, due),
+      `${when}, ${JSON.stringify(due)} was told as ${JSON.stringify(reported)}`,
+    );
   }
 }
 

@@ -44,7 +44,10 @@ export function checkFollowedOutages(pick: RandomInt): Promise<string | null> {
       heard.clear();
       const end = await begin(cluster, follower);
       const isNotified = await cluster.within(NOTIFICATION_MS, () => heard.has(null));
-      must(isNotified, `${name} (event ${number}), and a follower did not hear that every key may have changed`);
+      must(
+        isNotified,
+        `${name} (event ${number}), and a follower did not hear that every key may have changed`,
+      );
       if (number === EVENTS) return;
       await end();
       await cluster.pass(BACK_MS);

@@ -30,6 +30,9 @@ export function checkFollowedRivals(pick: RandomInt): Promise<string | null> {
     await Promise.all([writing, rival ?? second.getOrLoad(KEY, () => "second")]);
     if (!replaced.some((cache) => holds(cache, "second"))) return;
     const cause = isLoaded ? "a load" : "a write at the same time";
-    must(await within(NOTIFICATION_MS, () => isNotified), `${cause} replaced a value, and a follower did not hear of it`);
+    must(
+      await within(NOTIFICATION_MS, () => isNotified),
+      `${cause} replaced a value, and a follower did not hear of it`,
+    );
   });
 }

@@ -1,6 +1,6 @@
 /**
- * A node serves a near copy just as long as enough owners back it, and no owner has said that its time is over. Both count from the
- * sending of a question. Owners answer at different speeds, hold other versions, disagree on the end, catch up, and fall silent.
+ * A node serves a near copy just as long as enough replicas back it, and no replica has said that its time is over. Both count from the
+ * sending of a question. Replicas answer at different speeds, hold other versions, disagree on the end, catch up, and fall silent.
  * Whatever ends a copy also ends one in the making, and nothing is left of either.
  */
 import { type CacheRecord, isNewer } from "../../../src/base/record.ts";
@@ -115,7 +115,7 @@ function begin(pick: RandomInt, trail: string[]): Story {
   return { pick, startMs: world.nowMs(), world, replicas, staleMs, answers: [] };
 }
 
-/** The reader knows the owners from an earlier copy. */
+/** The reader knows the replicas from an earlier copy. */
 function meetReplicas(world: NearWorld): void {
   world.near.offer("earlier", "1", COPY.version, null, 0);
   world.deliverAll();
@@ -139,7 +139,7 @@ function carry(story: Story): void {
   });
 }
 
-/** Until when these owners allow the copy. */
+/** Until when these replicas allow the copy. */
 function allowedMs({ world, replicas, staleMs }: Story, counts: (replica: Replica) => boolean): number {
   const heard = replicas.filter(({ askedMs }) => askedMs !== null);
   const backers = heard.filter(({ held = COPY }) => !isNewer(held, COPY));

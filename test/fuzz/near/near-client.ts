@@ -32,7 +32,7 @@ export class NearClient {
 
   writesOf = (key: string): Written[] => this.written.filter(({ record }) => record.key === key);
 
-  /** Only as many owners get it as must. Returns them. */
+  /** Only as many replicas get it as must. Returns them. */
   write(key: string, ttlMs: number, staleMs = 0): readonly string[] {
     const { world, pick } = this;
     const { acknowledgedBy } = world.settings;

@@ -1,4 +1,4 @@
-/** A reader with near copies and the owners that back them, without the rest of the cache. That makes thousands of steps cheap. */
+/** A reader with near copies and the replicas that back them, without the rest of the cache. That makes thousands of steps cheap. */
 import { createControlledClock } from "@phyxius/clock";
 import { DEFAULT_LIMITS } from "../../../src/index.ts";
 import { type CacheRecord, isNewer } from "../../../src/base/record.ts";
@@ -45,7 +45,7 @@ export class NearWorld {
   readonly timers = createControlledClock({ initialTime: 1_000_000 });
   readonly letters: Letter[] = [];
   readonly nodes = new Map<string, Node>();
-  /** The owners of all keys. While members change, the old ones and the new ones. */
+  /** The replicas of all keys. While members change, the old ones and the new ones. */
   groups: readonly (readonly string[])[];
   near: NearCopies;
   readonly settings: NearSettings;

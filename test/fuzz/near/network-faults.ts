@@ -1,5 +1,5 @@
 /**
- * Messages of near copies are lost, repeated and overtaken, while nodes restart, sleep, and hand keys to other owners. No copy is ever
+ * Messages of near copies are lost, repeated and overtaken, while nodes restart, sleep, and hand keys to other replicas. No copy is ever
  * too stale, expired, or older than what its node has seen. When all is calm again, copies come about, last, and end with a write.
  */
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
@@ -132,7 +132,7 @@ function reset({ pick, world }: Story): string {
   return `the connection to ${name} is reset`;
 }
 
-/** A change of members begins, or it ends when the new owners have all. */
+/** A change of members begins, or it ends when the new replicas have all. */
 function move({ pick, world, client }: Story): string {
   const [old = [], next] = world.groups;
   for (const { record } of client.written) for (const name of next ?? []) world.hold(name, record);

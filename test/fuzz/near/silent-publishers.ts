@@ -30,7 +30,10 @@ export function checkSilentTellers(pick: RandomInt): Promise<string | null> {
     const story: Story = { ...cluster, isSilentAtFirst: pick(2) === 0, notifiedMs: [] };
     const end = await begin(story);
     await cluster.pass(pick(1500));
-    must(story.notifiedMs.length === 0, "a follower had just begun, and heard that every key may have changed");
+    must(
+      story.notifiedMs.length === 0,
+      "a follower had just begun, and heard that every key may have changed",
+    );
     await keepSilent(story);
     await goDownTwice(story);
     end();
@@ -68,7 +71,10 @@ async function keepSilent({ clock, network, pass, isSilentAtFirst, notifiedMs }:
 async function goDownTwice({ network, pass, restart, notifiedMs }: Story): Promise<void> {
   network.leave("c");
   await pass(2 * AGAIN_MS + ROUND_MS);
-  must(notifiedMs.length === 1, `a silent node went down, and a follower was told ${notifiedMs.length} times`);
+  must(
+    notifiedMs.length === 1,
+    `a silent node went down, and a follower was told ${notifiedMs.length} times`,
+  );
   await restart(["c"], "rejoin");
   await pass(ROUND_MS);
   notifiedMs.length = 0;

@@ -1,5 +1,5 @@
 /**
- * An owner backs a copy unless it holds something newer, and tells each peer once when it stops backing one: when the value is replaced,
+ * A replica backs a copy unless it holds something newer, and tells each peer once when it stops backing one: when the value is replaced,
  * or the peer has too many. It numbers these messages without a gap. Whenever it forgets a peer, their channel gets a new number.
  */
 import { isDeepStrictEqual } from "node:util";
@@ -21,13 +21,13 @@ const SILENCE_MS = 100;
 interface Peer {
   readonly name: string;
   incarnation: number;
-  /** Null until the owner has answered this incarnation. */
+  /** Null until the replica has answered this incarnation. */
   channel: number | null;
   /** Those that it has had, in any incarnation. */
   readonly channels: Set<number>;
   sequence: number;
   askedMs: number;
-  /** Whether the owner may have given up on it. */
+  /** Whether the replica may have given up on it. */
   wasSilent: boolean;
   /** The one that was backed last comes last. */
   readonly copies: Map<string, CacheRecord>;
@@ -55,7 +55,7 @@ function createPeer(name: string): Peer {
   return { name, incarnation: 1, channel: null, channels, sequence: 0, askedMs: 0, wasSilent: false, copies };
 }
 
-/** It is close to the one that the owner holds. */
+/** It is close to the one that the replica holds. */
 function drawRecord({ pick, world }: Story): CacheRecord {
   const key = oneOf(pick, KEYS);
   const counter = world.nodeOf(REPLICA).held.get(key)?.version.counter ?? 1;
@@ -116,7 +116,7 @@ function forget({ pick, world, peers }: Story): string {
   return `${key} ends`;
 }
 
-/** The owner hears of that only with the next question. */
+/** The replica hears of that only with the next question. */
 function restart(story: Story): string {
   const peer = oneOf(story.pick, story.peers);
   Object.assign(peer, { incarnation: peer.incarnation + 1, channel: null });
@@ -147,7 +147,10 @@ function requireReported({ world, peers }: Story, dueOf: (peer: Peer) => readonl
     if (peer.wasSilent && reported.length < keys.length) peer.channel = null;
     if (peer.channel === null) continue;
     const due = keys.map((key) => [key, peer.incarnation, peer.channel, ++peer.sequence]);
-    must(isDeepStrictEqual(reported, due), `${peer.name} was told [${reported.join()}], and not [${due.join()}]`);
+    must(
+      isDeepStrictEqual(reported, due),
+      `${peer.name} was told [${reported.join()}], and not [${due.join()}]`,
+    );
     for (const key of keys) peer.copies.delete(key);
   }
 }

@@ -1,4 +1,4 @@
-/** What an owner has said about one key, and what it therefore must never say: see `docs/decisions/0023-paxos.md`. */
+/** What a replica has said about one key, and what it therefore must never say: see `docs/decisions/0023-paxos.md`. */
 import type { Store } from "../../../src/storage/store/store.ts";
 import {
   compareMaybeVersions,
@@ -12,7 +12,7 @@ import type { Exchange } from "./lone-acceptor.ts";
 export const after = (ballot: Version): Version => ({ ...ballot, counter: ballot.counter + 1 });
 
 export class GivenWords {
-  /** Each with the record that the owner told of. */
+  /** Each with the record that the replica told of. */
   private readonly promises: { readonly ballot: Version; readonly reported: Version | null }[] = [];
   /** The last one. */
   private vote: Version | null = null;
@@ -40,7 +40,7 @@ export class GivenWords {
     return this.store.get(this.key)?.version ?? null;
   }
 
-  /** Whether the owner has given its word to refuse a new request with this ballot. A vote promises the next ballot too. */
+  /** Whether the replica has given its word to refuse a new request with this ballot. A vote promises the next ballot too. */
   rulesOut(ballot: Version): boolean {
     const { vote, held, open } = this;
     if (compareMaybeVersions(ballot, held) === 0) return false;
@@ -54,7 +54,7 @@ export class GivenWords {
     this.barred = Math.max(this.barred, this.open?.counter ?? 0);
   }
 
-  /** All owners have dropped the record. */
+  /** All replicas have dropped the record. */
   noteDrop(): void {
     this.vote = null;
   }

@@ -1,5 +1,5 @@
 /**
- * An owner keeps its word, in whatever order ballots, copies, its disk and changes of members come. And it refuses nobody without
+ * A replica keeps its word, in whatever order ballots, copies, its disk and changes of members come. And it refuses nobody without
  * a reason.
  */
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
@@ -65,7 +65,7 @@ function drop({ replica, words, key }: Turn): void {
   words.noteDrop();
 }
 
-/** Whoever catches up from this owner learns a counter that covers all its promises. */
+/** Whoever catches up from this replica learns a counter that covers all its promises. */
 function handOn({ replica: { node, kit }, words }: Turn): void {
   const reported = Math.max(node.promised?.() ?? 0, kit.store.promisedUpTo(), kit.store.forgotten());
   const promised = words.open?.counter ?? 0;

@@ -44,7 +44,7 @@ async function takeTurns(pick: RandomInt, cluster: TimedCluster, users: readonly
       cluster.shift.wallMs -= SKEW_MS;
       last = null;
     }
-    // An owner knows of every ballot. Any other node may have to be refused first.
+    // A replica knows of every ballot. Any other node may have to be refused first.
     const trips = (): number => (cache === last ? 1 : replicas.includes(self) ? 2 : 3);
     if (pick(4) === 0) {
       await within(trips(), `a conflict at ${self}`, cache.compareAndSet(KEY, null, 0));
@@ -55,7 +55,7 @@ async function takeTurns(pick: RandomInt, cluster: TimedCluster, users: readonly
   }
 }
 
-/** Clocks differ and go back, and one owner may be away for so long that the others suspect it. Returns what is wrong, or null. */
+/** Clocks differ and go back, and one replica may be away for so long that the others suspect it. Returns what is wrong, or null. */
 export function checkBallotCosts(pick: RandomInt): Promise<string | null> {
   const links = createLinks(TRIP_MS / 2);
   const away = oneOf(pick, [undefined, oneOf(pick, replicasAmong(FIVE))]);

@@ -1,4 +1,4 @@
-/** Under `paxos`, an owner with a journal restarts between its promise and the votes. It keeps what it has promised. */
+/** Under `paxos`, a replica with a journal restarts between its promise and the votes. It keeps what it has promised. */
 import type { Cache } from "../../../src/index.ts";
 import { FOREVER_MS, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
@@ -9,7 +9,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 /** A journal notes promises a second ahead. */
 const PAUSES_MS = [10, 500, 1500];
 
-/** Two nodes count, and reach only that owner. The one with the lower ballot asks for its vote first. */
+/** Two nodes count, and reach only that replica. The one with the lower ballot asks for its vote first. */
 export function checkKeptPromises(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: "paxos", syncMs: 1 + pick(3), timing: NO_REPAIR, connect: gate.connect };

@@ -1,4 +1,4 @@
-/** Under `paxos`, a node remembers its last change of a key. It must not build on that when owners have forgotten a later one. */
+/** Under `paxos`, a node remembers its last change of a key. It must not build on that when replicas have forgotten a later one. */
 import type { Cache } from "../../../src/index.ts";
 import { FOREVER_MS, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
@@ -8,7 +8,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const MEMBERS = ["a", "b", "c"];
 const TIMING = { retryMs: 20, retryMsMax: 80, repairMs: 100, healthMs: 250, deadlineMs: 500 };
-/** By then, the owners have given up on what too few remember. */
+/** By then, the replicas have given up on what too few remember. */
 const GIVEN_UP_MS = 2000;
 
 /** Each says whether it has found a value. */

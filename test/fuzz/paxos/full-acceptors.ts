@@ -1,4 +1,4 @@
-/** Some owners are full. A write that needs no room succeeds, one that needs room is refused before it is sent, and the log says who was full. */
+/** Some replicas are full. A write that needs no room succeeds, one that needs room is refused before it is sent, and the log says who was full. */
 import { type Cache, IndeterminateError, StoreFullError } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { holds, named } from "../harness/node-states.ts";
@@ -46,7 +46,7 @@ export function checkFullReplicas(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** The owners have used up their reserve too, or one of them has. Returns what is wrong, or null. */
+/** The replicas have used up their reserve too, or one of them has. Returns what is wrong, or null. */
 export function checkRefusedVotes(pick: RandomInt): Promise<string | null> {
   const full = shuffled(pick, REPLICAS).slice(0, 1 + pick(2));
   const links = createLinks(TRIP_MS);

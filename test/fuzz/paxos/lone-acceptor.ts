@@ -1,4 +1,4 @@
-/** One owner under `paxos`. A fuzzer sends it requests, and decides what its disk does, whether it may vote, and when members change. */
+/** One replica under `paxos`. A fuzzer sends it requests, and decides what its disk does, whether it may vote, and when members change. */
 import type { WriteEnd } from "../../../src/storage/wal/record-log.ts";
 import type { CacheRecord } from "../../../src/base/record.ts";
 import type { Version } from "../../../src/base/version.ts";
@@ -37,7 +37,7 @@ export class LoneReplica {
   private readonly whenMoved: Parameters<Membership["onMove"]>[0][] = [];
   private readonly hear: (exchange: Exchange) => void;
 
-  /** @param hear gets each answer in the moment in which the owner gives it */
+  /** @param hear gets each answer in the moment in which the replica gives it */
   constructor(kit: PolicyKit, hear: (exchange: Exchange) => void) {
     const membership: Membership = Object.create(kit.membership, {
       epoch: { get: () => this.epoch },

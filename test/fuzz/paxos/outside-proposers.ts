@@ -1,4 +1,4 @@
-/** Under `paxos`, nodes that do not own a key compete for it, and each reaches only some of its owners. */
+/** Under `paxos`, nodes that do not own a key compete for it, and each reaches only some of its replicas. */
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
 import { named, votes } from "../harness/node-states.ts";
@@ -13,7 +13,7 @@ const CLUSTER = { policy: "paxos", nodes: FIVE, members: REPLICAS, timing: NO_RE
 /** More than all other changes add together. */
 const MUCH = 1000;
 
-/** An owner restarts empty between its promise and the votes. It learns of that promise as it catches up. */
+/** A replica restarts empty between its promise and the votes. It learns of that promise as it catches up. */
 export function checkInheritedPromises(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const [unasked = "", emptied = "", witness = ""] = shuffled(pick, REPLICAS);
@@ -45,7 +45,7 @@ export function checkInheritedPromises(pick: RandomInt): Promise<string | null> 
   });
 }
 
-/** A slow read sees a change that one owner has voted for. Others outbid the read, so it may give that change only if that wins. */
+/** A slow read sees a change that one replica has voted for. Others outbid the read, so it may give that change only if that wins. */
 export function checkOutbidRead(pick: RandomInt): Promise<string | null> {
   const links = createLinks(1);
   const [lone = "", ...others] = shuffled(pick, REPLICAS);

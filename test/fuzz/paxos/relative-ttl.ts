@@ -1,5 +1,5 @@
 /**
- * With relative times to live, an owner gives a change that keeps its time the latest end that it knows for that value. It never
+ * With relative times to live, a replica gives a change that keeps its time the latest end that it knows for that value. It never
  * gives it the end of another value.
  */
 import type { CacheRecord } from "../../../src/base/record.ts";
@@ -18,7 +18,7 @@ interface Value {
   readonly trueEndMs: number;
   /** The latest first, each with the version that it ends with. */
   proposals: readonly (readonly [version: Version, endOf: Version])[];
-  /** The end that the owner gave last. */
+  /** The end that the replica gave last. */
   bestMs: number;
 }
 
@@ -37,7 +37,7 @@ export function checkKnownEnds(pick: RandomInt): string | null {
     expireAtMs: trueEndMs - pick(TRANSFER_MS),
   });
 
-  /** Somebody writes another value, which the owner may miss. Returns the first proposal that builds on it. */
+  /** Somebody writes another value, which the replica may miss. Returns the first proposal that builds on it. */
   function replace(key: string): readonly [Value, Version, Version] {
     const [value, written] = [{ trueEndMs: 1000 * (1 + pick(9)), proposals: [], bestMs: 0 }, nextVersion()];
     values.set(key, value);
@@ -45,7 +45,7 @@ export function checkKnownEnds(pick: RandomInt): string | null {
     return [value, nextVersion(), written];
   }
 
-  /** It builds on a recent version, or comes late: the owner has heard of its version only as what another one ends with. */
+  /** It builds on a recent version, or comes late: the replica has heard of its version only as what another one ends with. */
   function propose(value: Value): readonly [Value, Version, Version] {
     const [version, endOf] = oneOf(pick, value.proposals);
     return pick(5) === 0

@@ -334,7 +334,7 @@ test("checkIdleNodes notices a cache that waits in the foreground", async () => 
   expect(await firstProblem(checkIdleNodes, DRAWS)).toContain("a timer kept the process alive");
 });
 
-test("checkCountedRepairs notices a cache that tells of nothing under way", async () => {
+test("checkCountedRepairs notices a cache that reports nothing under way", async () => {
   vi.spyOn(product, "openCache").mockImplementation((setup) => {
     const usual = setup?.policy as Policy;
     const create: Policy["create"] = (kit) =>

@@ -1,6 +1,6 @@
 /**
  * A primary forgets who leads the keys that it no longer holds. Each write of such a key still gets a higher version than all before, and
- * after a rival the primary asks the other owners again.
+ * after a rival the primary asks the other replicas again.
  */
 import type { CacheRecord } from "../../../src/base/record.ts";
 import { counterAt, epochOf } from "../../../src/policies/primary/epochs.ts";

@@ -1,4 +1,4 @@
-/** With `async-primary`, the owners of a key fail one after another. Each time the next one takes over, also if it is the last. */
+/** With `async-primary`, the replicas of a key fail one after another. Each time the next one takes over, also if it is the last. */
 import type { Cache } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { named, votes } from "../harness/node-states.ts";
@@ -9,10 +9,10 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const NODES = ["a", "b", "c"];
 const HEALTH_MS = 400;
-/** In that time, a write reaches the other owners. */
+/** In that time, a write reaches the other replicas. */
 const SENT_MS = 10;
 
-/** The last owner may once have lost its memory, and has caught up since. Returns what is wrong, or null. */
+/** The last replica may once have lost its memory, and has caught up since. Returns what is wrong, or null. */
 export function checkFailingPrimaries(pick: RandomInt): Promise<string | null> {
   const hasRejoined = pick(2) === 0;
   const [replication, suspectedAfter] = [2 + pick(2), 1 + pick(3)];
@@ -56,7 +56,7 @@ async function fail(pick: RandomInt, { network }: TimedCluster, primary: Cache):
   await primary.stop();
 }
 
-/** The next owner holds the last value, and takes the next one. */
+/** The next replica holds the last value, and takes the next one. */
 async function goOn(client: Cache, primary: Cache, value: number): Promise<void> {
   const { value: found, error } = await endOf(client.read<number>(KEY));
   must(error === null, `${primary.self} had failed, and the next owner did not take over: ${String(error)}`);

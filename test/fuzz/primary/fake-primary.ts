@@ -1,4 +1,4 @@
-/** One owner under `async-primary`. A fuzzer fakes its clients and the other owners. */
+/** One replica under `async-primary`. A fuzzer fakes its clients and the other replicas. */
 import type { CacheRecord } from "../../../src/base/record.ts";
 import type { Version } from "../../../src/base/version.ts";
 import { asyncPrimary } from "../../../src/policies/async-primary.ts";
@@ -14,7 +14,7 @@ import { FakeNode, type Sent } from "./fake-node.ts";
 /** The node through which clients ask. */
 export const CLIENT = "client";
 export const FOLLOWS = { outcome: "follows" };
-/** Each of five nodes is the first owner of several of these. */
+/** Each of five nodes is the first replica of several of these. */
 const KEYS = keysOf(60);
 
 export interface Wish {
@@ -33,7 +33,7 @@ export interface Asked {
   readonly repeat: () => void;
 }
 
-/** What another owner has written in that epoch. */
+/** What another replica has written in that epoch. */
 export function recordOf(node: string, epoch: number, sequence: number, key = KEY): CacheRecord {
   const version = { counter: counterAt(epoch) + sequence, node, incarnation: 1 };
   return { key, version, value: `"${epoch}.${sequence}"`, expireAtMs: START_MS + TTL_MS, operation: 0 };
@@ -49,7 +49,7 @@ export class FakePrimary extends FakeNode {
     return this.parts.membership.ownersOf(key).filter((replica) => replica !== this.parts.self);
   }
 
-  /** Keys of which it is the first owner. */
+  /** Keys of which it is the first replica. */
   ownKeys(): string[] {
     return KEYS.filter((key) => this.parts.membership.ownersOf(key)[0] === this.parts.self);
   }
@@ -72,7 +72,7 @@ export class FakePrimary extends FakeNode {
     return { number, answers, repeat };
   }
 
-  /** Another owner wants to lead the key. Returns the answer. */
+  /** Another replica wants to lead the key. Returns the answer. */
   hearRival(epoch: number, key = KEY): PolicyReply | undefined {
     const replies: PolicyReply[] = [];
     this.note(`a rival asked to lead "${key}" in epoch ${epoch}`);
@@ -100,7 +100,7 @@ export class FakePrimary extends FakeNode {
     this.calls.pending.get(request)?.onReply(to, { type: "policy-reply", ...head, record, body });
   }
 
-  /** All owners agree to whatever the node has sent. Returns those messages. */
+  /** All replicas agree to whatever the node has sent. Returns those messages. */
   followAll(): Sent[] {
     const followed: Sent[] = [];
     for (let sent = this.sent.shift(); sent !== undefined; sent = this.sent.shift()) {

@@ -1,6 +1,6 @@
 /**
- * A node hands a request to the first owner that it does not suspect, and follows where it is sent. The request keeps its number, and
- * stays with the incarnation of each owner that it was first meant for. Where nobody knows what came of a write, the error says so.
+ * A node hands a request to the first replica that it does not suspect, and follows where it is sent. The request keeps its number, and
+ * stays with the incarnation of each replica that it was first meant for. Where nobody knows what came of a write, the error says so.
  */
 import { IndeterminateError, UnavailableError } from "../../../src/base/errors.ts";
 import type { Operation } from "../../../src/replication/operation.ts";
@@ -31,13 +31,13 @@ const NONSENSE: readonly Json[] = [
   { outcome: "follows" },
 ];
 
-/** One operation, as its owners see it. */
+/** One operation, as its replicas see it. */
 interface Course {
   readonly mayHaveHappened: boolean;
   /** Whom the node must ask next. */
   primary: string;
   last: Ask | null;
-  /** The incarnation of each owner for which the request is meant. */
+  /** The incarnation of each replica for which the request is meant. */
   readonly incarnations: Map<string, number>;
   /** What the operation must give. */
   end: unknown;
@@ -87,12 +87,13 @@ class Replicas {
       `with [${[...this.open.keys()].join()}] open, it asked ${JSON.stringify(ask)}`,
     );
     course.last = ask;
-    // A node that has restarted cannot know the incarnation of an owner that it has not met.
+    // A node that has restarted cannot know the incarnation of a replica that it has not met.
     const isGuess =
       !incarnations.has(primary) && primary !== node.parts.self && !node.parts.incarnations.isMet(primary);
     if (!incarnations.has(primary)) incarnations.set(primary, incarnation);
     if (isGuess) node.must(ask.life !== 1, `it took ${primary} for being in its first life`);
-    else node.mustEqual(ask.life, incarnations.get(primary), `it meant its request for this life of ${primary}`);
+    else
+      node.mustEqual(ask.life, incarnations.get(primary), `it meant its request for this life of ${primary}`);
     course.end = IndeterminateError.name;
     if (ask.life !== incarnation) return { outcome: "unknown" };
     if (pick(3) > 0) return { outcome: "elsewhere", leader: (course.primary = oneOf(pick, FIVE.slice(2))) };
@@ -111,7 +112,13 @@ async function operate(pick: RandomInt, node: FakeNode, replicas: Replicas, ask:
   node.suspect(suspects);
   const leaders = groupsOf(membership.configuration, REPLICATION, KEY).at(-1) as string[];
   const primary = leaders.find((id) => id === self || !suspects.includes(id)) ?? leaders[0] ?? self;
-  const course: Course = { mayHaveHappened: pick(2) === 0, primary, last: null, incarnations: new Map(), end: null };
+  const course: Course = {
+    mayHaveHappened: pick(2) === 0,
+    primary,
+    last: null,
+    incarnations: new Map(),
+    end: null,
+  };
   const finalizers: (() => void)[] = [];
   const context = { defer: (finalizer: () => void) => finalizers.push(finalizer) };
   const operation = {

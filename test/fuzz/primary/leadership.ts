@@ -1,5 +1,5 @@
 /**
- * A node leads a key without asking only if nobody else can have acknowledged a write that it lacks. It is the first owner, in its first
+ * A node leads a key without asking only if nobody else can have acknowledged a write that it lacks. It is the first replica, in its first
  * incarnation, and has been a member from the start or has taken over from every member before.
  */
 import type { Configuration } from "../../../src/base/configuration.ts";

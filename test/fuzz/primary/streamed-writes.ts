@@ -1,5 +1,5 @@
 /**
- * A primary sends each write to the other owners at once, and again to those that are silent, ever more slowly. It sends only the
+ * A primary sends each write to the other replicas at once, and again to those that are silent, ever more slowly. It sends only the
  * newest write of a key, only of so many keys, and only while it leads the key. It reports each answer once.
  */
 import { type CacheRecord, operationId } from "../../../src/base/record.ts";
@@ -18,7 +18,7 @@ const RIVAL_EPOCH = 7;
 interface Write {
   readonly operation: string;
   readonly sinceMs: number;
-  /** What it has sent to the owners that have not answered. */
+  /** What it has sent to the replicas that have not answered. */
   silent: Sent[];
   /** In rounds: how long ago it was sent, and when it is due again. */
   age: number;
@@ -123,7 +123,7 @@ const hearRival: Step = ({ pick, node, keys, writes }, key) => {
   writes.delete(key);
 };
 
-/** What it still leads goes to the old owners and the new ones. */
+/** What it still leads goes to the old replicas and the new ones. */
 const move: Step = (scene) => {
   const { pick, node, keys, writes } = scene;
   const { membership, self } = node.parts;

@@ -1,4 +1,4 @@
-/** One attempt of a node to take a key over. The other owners follow, refuse or keep silent, and other things come in between. */
+/** One attempt of a node to take a key over. The other replicas follow, refuse or keep silent, and other things come in between. */
 import type { CacheRecord } from "../../../src/base/record.ts";
 import { compareVersions } from "../../../src/base/version.ts";
 import { KEY } from "../harness/settings.ts";
@@ -6,7 +6,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import type { Sent } from "./fake-node.ts";
 import { type Asked, epochIn, FOLLOWS, type FakePrimary, recordOf } from "./fake-primary.ts";
 
-/** Owners answer within so many rounds or never, and a takeover gives the silent up within so many. */
+/** Replicas answer within so many rounds or never, and a takeover gives the silent up within so many. */
 const ROUNDS = { answers: 4, silence: 12 };
 
 export interface Scene {
@@ -39,7 +39,7 @@ function answerLead(scene: Scene, sent: Sent, answers: Answers): void {
   scene.heard = Math.max(scene.heard, refusedIn ?? 0);
 }
 
-/** Plays the other owners until the node stops waiting for them. */
+/** Plays the other replicas until the node stops waiting for them. */
 function answerAll(scene: Scene, request: number): Answers {
   const { pick, node, suspects } = scene;
   const others = node.othersOf();

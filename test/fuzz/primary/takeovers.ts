@@ -1,5 +1,5 @@
 /**
- * An owner takes a key over only if it suspects all owners before it. It asks the others to follow an epoch of its own, waits for those
+ * A replica takes a key over only if it suspects all replicas before it. It asks the others to follow an epoch of its own, waits for those
  * that it does not suspect, and goes on from the newest record. It does not lead after a refusal, a rival, a change of members or a
  * failure of its disk, and tries again when it is asked again.
  */
@@ -42,7 +42,7 @@ function mustLead({ node, heard, forgotten }: Scene): void {
   node.mustBeIdle();
 }
 
-/** It sends a write to the first owner that it does not suspect. Returns that write, which it must never carry out. */
+/** It sends a write to the first replica that it does not suspect. Returns that write, which it must never carry out. */
 function sendElsewhere({ pick, node, replicas }: Scene): Asked | null {
   const rank = replicas.indexOf(node.parts.self);
   if (rank === 0) return null;

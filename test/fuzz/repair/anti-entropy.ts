@@ -65,7 +65,7 @@ export function checkEqualReplicas(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Of the owners of a key, the first by name gets the newest record, and the others get any or none. Returns the newest ones. */
+/** Of the replicas of a key, the first by name gets the newest record, and the others get any or none. Returns the newest ones. */
 function scatter(pick: RandomInt, kits: readonly PolicyKit[]): readonly CacheRecord[] {
   const byName = kits.toSorted((one, other) => (one.self < other.self ? -1 : 1));
   const differsIn = oneOf(pick, [1, 1, 2, 8]);

@@ -1,6 +1,6 @@
 /**
  * When room is short, a node drops ended records within seconds. But first all work must be over that any node had begun when the
- * owners confirmed them, and all nodes must ignore its requests: also those that are no members, that restart, or that are silent.
+ * replicas confirmed them, and all nodes must ignore its requests: also those that are no members, that restart, or that are silent.
  */
 import type { CacheRecord } from "../../../src/index.ts";
 import { generationKeyOf, tagKeyOf } from "../../../src/base/key-names.ts";

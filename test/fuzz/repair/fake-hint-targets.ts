@@ -1,4 +1,4 @@
-/** Fake owners that a node hands hints to. They judge each hint that comes, and answer it late, without room for it, or never. */
+/** Fake replicas that a node hands hints to. They judge each hint that comes, and answer it late, without room for it, or never. */
 import type { CacheRecord } from "../../../src/index.ts";
 import type { StoreRequest } from "../../../src/base/messages.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
@@ -21,10 +21,10 @@ interface Hint {
 }
 
 export interface FakeTakers {
-  /** The hints that wait for an answer, by owner and key. */
+  /** The hints that wait for an answer, by replica and key. */
   readonly hints: Map<string, Hint>;
   readonly silent: Set<string>;
-  /** All owners store every hint, and answer. */
+  /** All replicas store every hint, and answer. */
   isCalm: boolean;
   /** Gives the node a hint. */
   readonly add: (replica: string, record: CacheRecord, writtenMs: number) => void;
@@ -37,7 +37,7 @@ export const isLong = ({ value }: CacheRecord): boolean => value?.length === LON
 export function playTakers(pick: RandomInt, stage: Stage): FakeTakers {
   const { kit, after, nowMs, deliver } = stage;
   const hints = new Map<string, Hint>();
-  /** When each owner last confirmed a hint, and when it was last sent one. */
+  /** When each replica last confirmed a hint, and when it was last sent one. */
   const [tookMs, sentMs] = [new Map<string, number>(), new Map<string, number>()];
   const takers: FakeTakers = {
     hints,
@@ -57,7 +57,8 @@ export function playTakers(pick: RandomInt, stage: Stage): FakeTakers {
     const ageMs = nowMs() - writtenMs;
     must(ageMs <= HINT_MS, `the node sent a hint ${ageMs} ms after its write`);
     must(nowMs() >= arrivesMs, "the node sent a long value again while it could be on its way");
-    const isSpared = sentMs.get(replica) !== nowMs() || nowMs() - (tookMs.get(replica) ?? -Infinity) <= ROUND_MS;
+    const isSpared =
+      sentMs.get(replica) !== nowMs() || nowMs() - (tookMs.get(replica) ?? -Infinity) <= ROUND_MS;
     must(isSpared, `${replica} had not confirmed a hint for a round, and the node sent it several`);
     sentMs.set(replica, nowMs());
   }

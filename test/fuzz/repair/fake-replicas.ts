@@ -1,4 +1,4 @@
-/** Fake owners that a node asks to hold ended records. They keep a list of what they have confirmed, and judge what the node does. */
+/** Fake replicas that a node asks to hold ended records. They keep a list of what they have confirmed, and judge what the node does. */
 import { isDeepStrictEqual } from "node:util";
 import { sizeOf } from "../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../src/index.ts";
@@ -7,7 +7,7 @@ import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { SELF, type Stage } from "../harness/fake-peers.ts";
 import { headOf } from "./fake-messages.ts";
 
-/** How an owner treats one question. */
+/** How a replica treats one question. */
 export interface Treatment {
   /** For each copy of the answer. */
   readonly delaysMs: readonly number[];
@@ -19,7 +19,7 @@ export interface ReplicasOptions {
   readonly incarnationOf: (replica: string) => number;
   /**
    * The node has dropped the record.
-   * @param settledMs since when it has had the word of all other owners, in this configuration, from incarnations that were alive together
+   * @param settledMs since when it has had the word of all other replicas, in this configuration, from incarnations that were alive together
    */
   readonly onDrop: (record: CacheRecord, settledMs: number) => void;
 }
@@ -36,7 +36,7 @@ interface Word {
   readonly incarnation: number;
   readonly record: CacheRecord;
   readonly atMs: number;
-  /** The latest incarnations of the owners, as the node knew them then. */
+  /** The latest incarnations of the replicas, as the node knew them then. */
   readonly incarnations: ReadonlyMap<string, number>;
 }
 
@@ -52,7 +52,10 @@ export function playReplicas(stage: Stage, { treat, incarnationOf, onDrop }: Rep
 
   function answer(replica: string, request: SettleRequest): void {
     const length = request.records.slice(0, -1).reduce((sum, { key }) => sum + key.length, 0);
-    must(length < sizeOf(kit.hooks, "charactersPerPage"), `the node sent ${replica} more keys than fit a page`);
+    must(
+      length < sizeOf(kit.hooks, "charactersPerPage"),
+      `the node sent ${replica} more keys than fit a page`,
+    );
     const records = request.records.map((sent) => {
       const record = held.get(sent.key);
       const isHeld = record !== undefined && isDeepStrictEqual(sent, { ...record, value: null });
@@ -82,7 +85,15 @@ export function playReplicas(stage: Stage, { treat, incarnationOf, onDrop }: Rep
         );
         const confirmed =
           epoch === membership.epoch ? records.filter(({ key }) => !refused.includes(key)) : [];
-        words.push(...confirmed.map((record) => ({ replica, incarnation, record, atMs: nowMs(), incarnations: incarnationByNode })));
+        words.push(
+          ...confirmed.map((record) => ({
+            replica,
+            incarnation,
+            record,
+            atMs: nowMs(),
+            incarnations: incarnationByNode,
+          })),
+        );
         deliver(replica, { type: "settle-reply", ...headOf(request, incarnation), refused }, epoch);
       });
     }
@@ -92,7 +103,9 @@ export function playReplicas(stage: Stage, { treat, incarnationOf, onDrop }: Rep
     const [others, given] = [othersOf(record.key), words.filter((word) => word.record === record)];
     const last = given.find(({ incarnations }, place) =>
       others.every((other) =>
-        given.slice(0, place + 1).some(({ replica, incarnation }) => replica === other && incarnation === incarnations.get(other)),
+        given
+          .slice(0, place + 1)
+          .some(({ replica, incarnation }) => replica === other && incarnation === incarnations.get(other)),
       ),
     );
     must(

@@ -50,9 +50,12 @@ export function playWork(pick: RandomInt, stage: Stage, linkDelays: LinkDelays):
     ignored: new Map(),
   };
   const incarnations = [own, ...kit.peers.map((peer) => drawIncarnation(pick, peer, 1))];
-  const latestOf = (node: string): FakeIncarnation => incarnations.findLast((incarnation) => incarnation.node === node) as FakeIncarnation;
+  const latestOf = (node: string): FakeIncarnation =>
+    incarnations.findLast((incarnation) => incarnation.node === node) as FakeIncarnation;
   const find = (node: string, incarnation: number): FakeIncarnation | undefined =>
-    incarnations.find((nodeIncarnation) => nodeIncarnation.node === node && nodeIncarnation.incarnation === incarnation);
+    incarnations.find(
+      (nodeIncarnation) => nodeIncarnation.node === node && nodeIncarnation.incarnation === incarnation,
+    );
 
   function begin(node: string): void {
     const incarnation = latestOf(node);
@@ -67,12 +70,19 @@ export function playWork(pick: RandomInt, stage: Stage, linkDelays: LinkDelays):
       if (pick(3) === 0) begin(nodeIncarnation.node);
       const oldest = nodeIncarnation.works.find(({ last }) => last === null);
       const sinceMs = oldest === undefined ? null : oldest.sinceMs + nodeIncarnation.aheadMs;
-      return { nowMs: nowMs() + nodeIncarnation.aheadMs, sinceMs, lastRequest: nodeIncarnation.nextRequest() };
+      return {
+        nowMs: nowMs() + nodeIncarnation.aheadMs,
+        sinceMs,
+        lastRequest: nodeIncarnation.nextRequest(),
+      };
     }
     for (const { node, incarnation, request } of readOver(body) ?? []) {
       const other = find(node, incarnation) as FakeIncarnation;
       const isAwaited = other.works.some(({ first, last }) => last === null && first <= request);
-      must(!isAwaited, `the node told ${nodeIncarnation.node} to ignore a request that ${node} still waited for`);
+      must(
+        !isAwaited,
+        `the node told ${nodeIncarnation.node} to ignore a request that ${node} still waited for`,
+      );
       nodeIncarnation.ignored.set(other, Math.max(request, nodeIncarnation.ignored.get(other) ?? 0));
     }
     return true;
@@ -80,7 +90,11 @@ export function playWork(pick: RandomInt, stage: Stage, linkDelays: LinkDelays):
 
   function hear(peer: string, request: PolicyRequest): void {
     const incarnation = latestOf(peer);
-    const reply = { ...headOf(request, incarnation.incarnation), record: null, body: answerOf(incarnation, request) };
+    const reply = {
+      ...headOf(request, incarnation.incarnation),
+      record: null,
+      body: answerOf(incarnation, request),
+    };
     for (const delayMs of delaysOf(peer))
       after(delayMs, () => deliver(peer, { type: "policy-reply", ...reply }));
     const restartsSoon = reply.body === true && !linkDelays.isCalm && pick(8) === 0;
@@ -112,8 +126,13 @@ export function playWork(pick: RandomInt, stage: Stage, linkDelays: LinkDelays):
       const known = nodes.map((node) => find(node, kit.incarnations.latestOf(node)) as FakeIncarnation);
       for (const incarnation of known) {
         for (const { last } of incarnation.works.filter(({ sinceMs }) => sinceMs <= untilMs)) {
-          must(last !== null, `the node dropped a record while older work of ${incarnation.node} was under way`);
-          const heeding = known.find((other) => other !== incarnation && ignoredBy(other, incarnation) < (last ?? 0));
+          must(
+            last !== null,
+            `the node dropped a record while older work of ${incarnation.node} was under way`,
+          );
+          const heeding = known.find(
+            (other) => other !== incarnation && ignoredBy(other, incarnation) < (last ?? 0),
+          );
           must(
             heeding === undefined,
             `the node dropped a record while ${heeding?.node} would take an older request of ${incarnation.node}`,

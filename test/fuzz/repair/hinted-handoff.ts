@@ -1,6 +1,6 @@
 /**
- * A node hands each hint to its owner until that answers, and for three eighths of the grace at most. It spares an owner that is
- * silent, does not send a long value again while that may be on its way, and sends nothing to a former owner.
+ * A node hands each hint to its replica until that answers, and for three eighths of the grace at most. It spares a replica that is
+ * silent, does not send a long value again while that may be on its way, and sends nothing to a former replica.
  */
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
@@ -55,7 +55,7 @@ export function checkHandedHints(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Owners miss writes, fall silent and lose their connections. The wall clock is set. In the end they miss most keys. */
+/** Replicas miss writes, fall silent and lose their connections. The wall clock is set. In the end they miss most keys. */
 async function disturb(pick: RandomInt, stage: Stage, { add, reset, silent }: FakeTakers): Promise<void> {
   const { kit, nowMs, pass, shift } = stage;
   let counter = 0;

@@ -65,5 +65,8 @@ function mustBeTrue(
   const isWilling = !hasRoom || !catchUp.isDone() || !lacking.some((key) => membership.mayHold(key));
   must(isWilling, `the node had room, and refused [${found}]`);
   const incarnation = reply.known.find(({ node }) => node === "c")?.incarnation ?? 1;
-  must(incarnation === incarnations.latestOf("c"), "the node vouched for records, and kept a restart to itself");
+  must(
+    incarnation === incarnations.latestOf("c"),
+    "the node vouched for records, and kept a restart to itself",
+  );
 }

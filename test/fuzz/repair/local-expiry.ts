@@ -1,4 +1,4 @@
-/** Where keys have no fixed owners, a node asks nobody. It drops an ended record in the first round after its grace, and says so. */
+/** Where keys have no fixed replicas, a node asks nobody. It drops an ended record in the first round after its grace, and says so. */
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { hasRecord } from "../harness/node-states.ts";
 import { keysOf } from "../harness/settings.ts";
@@ -18,7 +18,9 @@ export function checkLoneClearing(pick: RandomInt): Promise<string | null> {
       recordOf(key, 1, oneOf(pick, [null, "1"]), startMs + pick(TTL_MS_MAX)),
     );
     let reported = 0;
-    cache.subscribe((event) => void (event.type === "cache.cleanup.completed" && (reported += event.evictions)));
+    cache.subscribe(
+      (event) => void (event.type === "cache.cleanup.completed" && (reported += event.evictions)),
+    );
     kit.store.applyAll(records);
     while (reported < records.length) {
       await pass(1 + pick(TIMING.expiryMs));

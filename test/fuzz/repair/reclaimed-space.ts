@@ -1,4 +1,4 @@
-/** When room is short, deleted keys make room within seconds: also on slow machines, after wall clocks went back, and after an owner has refused records. */
+/** When room is short, deleted keys make room within seconds: also on slow machines, after wall clocks went back, and after a replica has refused records. */
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { hasRecord } from "../harness/node-states.ts";
 import { keysOf, TTL_MS, QUIET, SOON_MS } from "../harness/settings.ts";
@@ -34,7 +34,7 @@ export function checkSlowRounds(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** One owner has less room than the others, and refuses what they hand over. Returns what is wrong, or null. */
+/** One replica has less room than the others, and refuses what they hand over. Returns what is wrong, or null. */
 export function checkRefusedRecords(pick: RandomInt): Promise<string | null> {
   const keys = keysOf(10);
   const options = {

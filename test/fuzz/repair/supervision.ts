@@ -57,7 +57,7 @@ export function checkSupervisedWork(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Judges the time between two rounds. Returns what the node tells of its processes, and when each did its last round. */
+/** Judges the time between two rounds. Returns what the node reports its processes, and when each did its last round. */
 function watchRounds(
   { cache, judged, nowMs, onSend }: Stage,
   periods: Readonly<Record<BackgroundWork, number>>,

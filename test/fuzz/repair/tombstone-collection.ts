@@ -1,6 +1,6 @@
 /**
- * With room to spare, a node drops an ended record after its grace, and half a grace after all other owners have confirmed it. It
- * does so neither earlier nor much later, whatever the owners lose, refuse or forget, and however the members change.
+ * With room to spare, a node drops an ended record after its grace, and half a grace after all other replicas have confirmed it. It
+ * does so neither earlier nor much later, whatever the replicas lose, refuse or forget, and however the members change.
  */
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../src/index.ts";
@@ -79,7 +79,11 @@ export function checkSettledTogether(pick: RandomInt): Promise<string | null> {
       );
     }
 
-    const replicas = playReplicas(stage, { treat, onDrop, incarnationOf: (peer) => incarnations.get(peer) ?? 1 });
+    const replicas = playReplicas(stage, {
+      treat,
+      onDrop,
+      incarnationOf: (peer) => incarnations.get(peer) ?? 1,
+    });
     await disturb(pick, stage, replicas, options.members);
     isCalm = true;
     const isBlocked = (key: string): boolean =>
@@ -129,7 +133,7 @@ async function disturb(
   for (const key of KEYS) if (pick(2) === 0) write(key);
 }
 
-/** Each owner in its turn settles what has ended, one grace after the one before. */
+/** Each replica in its turn settles what has ended, one grace after the one before. */
 async function mustDropInTime(
   { kit, pass }: Stage,
   { held }: FakeReplicas,

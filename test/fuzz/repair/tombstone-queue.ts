@@ -1,4 +1,4 @@
-/** A node lists the records that all owners have confirmed as ended. Whichever it takes out, the others wait in their order. */
+/** A node lists the records that all replicas have confirmed as ended. Whichever it takes out, the others wait in their order. */
 import { type Settled, SettledRecords } from "../../../src/replication/repair/settled-records.ts";
 import type { RandomInt } from "../harness/random.ts";
 

@@ -60,7 +60,7 @@ export class AskingNode {
     };
   }
 
-  /** The last owner is the nearest. */
+  /** The last replica is the nearest. */
   private hedging(): Hedging {
     return {
       order: (targets) => [...targets.keys()].toReversed(),

@@ -88,7 +88,9 @@ export class Gifts {
     const reported = gifts.flatMap(([peer, { known }]) => known.filter(({ node }) => node !== peer));
     return new Map(
       gifts.filter(([peer, gift]) =>
-        reported.every((incarnation) => incarnation.node !== peer || incarnation.incarnation <= gift.incarnation),
+        reported.every(
+          (incarnation) => incarnation.node !== peer || incarnation.incarnation <= gift.incarnation,
+        ),
       ),
     );
   }
@@ -110,7 +112,7 @@ export class Gifts {
     return this.membership.others.filter((peer) => inTime.get(peer)?.missing.length !== 0);
   }
 
-  /** A member needs enough owners of any key. Another node needs the word of a majority that it is none. */
+  /** A member needs enough replicas of any key. Another node needs the word of a majority that it is none. */
   private hasAll(): boolean {
     const { configuration, replication } = this.membership;
     const [members, previous] = [idsOf(configuration.members), idsOf(configuration.previous)];

@@ -1,4 +1,4 @@
-/** What the owners hold when a read begins, and what follows from that. */
+/** What the replicas hold when a read begins, and what follows from that. */
 import type { CacheRecord } from "../../../src/index.ts";
 import { isValue } from "../../../src/storage/store/stored-value.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -15,7 +15,7 @@ export interface Reading {
   readonly made: readonly CacheRecord[];
   readonly newest: CacheRecord | undefined;
   readonly isAgreed: boolean;
-  /** Reaches all owners while their first answers are on the way. */
+  /** Reaches all replicas while their first answers are on the way. */
   readonly replacement: CacheRecord | undefined;
 }
 

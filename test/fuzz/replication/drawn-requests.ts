@@ -37,7 +37,13 @@ function readOf(wants: "record" | "version"): Question {
       const version = versionOf(1 + pick(9));
       const record = wants === "record" && pick(3) > 0 ? { ...RECORD, version } : null;
       const said = { version: wants === "record" && record === null ? null : `${version.counter}.n@1` };
-      const reply = { type: "read-reply", ...headOf(incarnation), version, record, isFull: pick(2) === 0 } as const;
+      const reply = {
+        type: "read-reply",
+        ...headOf(incarnation),
+        version,
+        record,
+        isFull: pick(2) === 0,
+      } as const;
       return { reply, said, isRefusal: false };
     },
   };

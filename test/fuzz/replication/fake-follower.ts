@@ -1,4 +1,4 @@
-/** An owner under `async-primary` whose disk a fuzzer controls, and to which it speaks as the successor of the primary. */
+/** A replica under `async-primary` whose disk a fuzzer controls, and to which it speaks as the successor of the primary. */
 import type { WriteEnd } from "../../../src/storage/wal/record-log.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 import { asyncPrimary } from "../../../src/policies/async-primary.ts";

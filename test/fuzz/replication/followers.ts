@@ -1,5 +1,5 @@
 /**
- * Under `async-primary`, an owner follows the highest epoch that it has heard of, and confirms a write only when it has kept it.
+ * Under `async-primary`, a replica follows the highest epoch that it has heard of, and confirms a write only when it has kept it.
  * A primary that hears of a successor stops sending, and counts exactly the writes that the successor has not found.
  */
 import type { Cache, CacheRecord } from "../../../src/index.ts";
@@ -39,7 +39,10 @@ function tryFollower(pick: RandomInt, replica: Replica): void {
     replica.writes = replica.hasRoom && pick(2) === 0 ? [] : null;
     const done = `an owner in epoch ${heard} got ${JSON.stringify({ epoch, record })}, and its disk said "${replica.end}"`;
     replica.ask(record === null ? "lead" : "append", record, record === null ? { epoch } : { base: null });
-    must(!isNew || replica.writes === null || replica.replies.length === 0, `${done}: it answered before that`);
+    must(
+      !isNew || replica.writes === null || replica.replies.length === 0,
+      `${done}: it answered before that`,
+    );
     for (const write of replica.writes ?? []) write();
     const end = isNew ? replica.end : "kept";
     const body =

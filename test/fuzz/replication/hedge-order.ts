@@ -1,4 +1,4 @@
-/** A hedged read asks the healthiest owners first, and of those the fastest. */
+/** A hedged read asks the healthiest replicas first, and of those the fastest. */
 import { createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
 import { firstConfiguration } from "../../../src/base/configuration.ts";
@@ -11,7 +11,7 @@ import { mustMatch } from "./expected.ts";
 const [SELF, ...PEERS] = FIVE as [string, ...string[]];
 const FIRST = { incarnation: 1, mustCatchUp: false, replication: 3, configuration: firstConfiguration([]) };
 
-/** The best first. An owner that was never measured gets its chance. */
+/** The best first. A replica that was never measured gets its chance. */
 const STANDINGS = (["healthy", "degraded", "unhealthy"] as const).flatMap((status) =>
   [undefined, 2, 11].map((avgLatencyMs) => ({ status, avgLatencyMs })),
 );

@@ -24,7 +24,7 @@ interface Scene extends VirtualTime {
 
 type Past = (scene: Scene) => Promise<unknown>;
 
-/** All owners but the last one forget a deletion. */
+/** All replicas but the last one forget a deletion. */
 async function forget({ key, cache, replicas, pass }: Scene): Promise<void> {
   await cache.delete(key);
   await pass(SETTLED_MS);
@@ -60,7 +60,7 @@ async function tryLoad(pick: RandomInt, scene: Scene, caches: readonly Cache[], 
     void (links.delayOf = (from, to) => (from === slow?.self || to === slow?.self ? 3 : 1));
   await makePast(scene);
   await pass(SETTLED_MS);
-  // The load reads from other owners than those that confirm its value.
+  // The load reads from other replicas than those that confirm its value.
   slowDown(replicas[2]);
   let isStored: boolean | undefined;
   const unsubscribe = cache.subscribe(
@@ -78,7 +78,7 @@ async function tryLoad(pick: RandomInt, scene: Scene, caches: readonly Cache[], 
   const value = await oneOf(pick, caches).get(key);
   const done = `a load met ${met}, and these calls came meanwhile: [${calls.join()}]`;
   mustMatch(done, { value }, expected);
-  // `abd` does not learn whether an owner holds something newer.
+  // `abd` does not learn whether a replica holds something newer.
   if (last === undefined || policy !== "abd") mustMatch(done, { isStored }, { isStored: last === undefined });
 }
 

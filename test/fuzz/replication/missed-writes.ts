@@ -1,4 +1,4 @@
-/** Nodes whose clocks differ write in turn, and each write misses another owner. The last one counts. */
+/** Nodes whose clocks differ write in turn, and each write misses another replica. The last one counts. */
 import type { Clock } from "@phyxius/clock";
 import { FOREVER_MS, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { aheadOf } from "../harness/skew.ts";

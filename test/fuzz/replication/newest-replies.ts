@@ -1,4 +1,4 @@
-/** Of the answers to a read, the newest record counts. If one owner has evicted its value and another has not, the value does. */
+/** Of the answers to a read, the newest record counts. If one replica has evicted its value and another has not, the value does. */
 import type { CacheRecord } from "../../../src/index.ts";
 import { newestRecord } from "../../../src/replication/quorum/newest-answer.ts";
 import type { ReplyMessage } from "../../../src/base/messages.ts";

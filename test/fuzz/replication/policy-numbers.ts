@@ -1,4 +1,4 @@
-/** What each policy says of itself agrees with `docs/cache/policies.md`, for every number of owners and with all parameters. */
+/** What each policy says of itself agrees with `docs/cache/policies.md`, for every number of replicas and with all parameters. */
 import { InvalidArgumentError } from "../../../src/index.ts";
 import { policyNamed } from "../../../src/policies/index.ts";
 import { resolveParameters } from "../../../src/base/policy-parameters.ts";

@@ -42,7 +42,7 @@ export class QuorumModel {
     return outdated.map(([from]) => from);
   }
 
-  /** Compares all that the call tells of its answers. */
+  /** Compares all that the call reports its answers. */
   compare(pick: RandomInt, done: string, call: QuorumCall): void {
     const { nodes } = this.replicas;
     const gone = new Set(nodes.filter(() => pick(3) === 0));

@@ -26,7 +26,7 @@ const TRIPS: Readonly<Record<string, Partial<Record<Call, number>>>> = {
   paxos: { set: 1, get: 1, touch: 1, delete: 1, compareAndSet: 1, increment: 1 },
 };
 
-/** No operation costs more than the table says. A slow or unreachable owner, unless it is the primary, delays nobody. */
+/** No operation costs more than the table says. A slow or unreachable replica, unless it is the primary, delays nobody. */
 export function checkCosts(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, [...POLICIES, "paxos"]);
   const trips = TRIPS[policy] ?? {};
@@ -91,7 +91,7 @@ export function checkLastKeys(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A hedged read asks as many owners as it needs. It asks the others when it has waited as long as answers usually take. */
+/** A hedged read asks as many replicas as it needs. It asks the others when it has waited as long as answers usually take. */
 export function checkHedgedReads(pick: RandomInt): Promise<string | null> {
   const [policy, replication] = [oneOf(pick, ["abd", "quorum"]), oneOf(pick, [3, 5])];
   const read = policy === "abd" ? (replication + 1) / 2 : 1 + pick(replication - 1);
@@ -121,7 +121,7 @@ export function checkHedgedReads(pick: RandomInt): Promise<string | null> {
       const startMs = clock.now().monoMs;
       links.sent.length = 0;
       const asked = () => links.sent.filter(({ from }) => from === cache.self);
-      // Answers now come sooner than usual, except that the first owner who is asked may never give one.
+      // Answers now come sooner than usual, except that the first replica who is asked may never give one.
       links.delayOf = (from) => (isLost && from === asked()[0]?.to ? Infinity : ONE_WAY_MS);
       await cache.get(KEY);
       const tookMs = clock.now().monoMs - startMs;

@@ -1,4 +1,4 @@
-/** One story on a stage: a new key, the node that the story calls, and the owners in the order of their answers. */
+/** One story on a stage: a new key, the node that the story calls, and the replicas in the order of their answers. */
 import type { CacheRecord } from "../../../src/index.ts";
 import { compareMaybeVersions, formatVersion, type Version } from "../../../src/base/version.ts";
 import type { CacheEvent } from "../../../src/base/observe/events.ts";
@@ -35,7 +35,9 @@ function drawScene(stage: Stage, key: string): Scene {
     node.distanceMs = 2 * place;
   }
   const replicas = nodes.filter(({ name }) => asker.kit.placement.ownersOf(key).includes(name));
-  const silent = new Set(shuffled(pick, replicas).slice(0, pick(replicas.length - Math.max(read, write) + 1)));
+  const silent = new Set(
+    shuffled(pick, replicas).slice(0, pick(replicas.length - Math.max(read, write) + 1)),
+  );
   for (const replica of replicas) {
     if (!silent.has(replica)) replica.votes = oneOf(pick, ["on all keys", "on this key"] as const);
     else if (replica === asker || pick(2) === 0) replica.votes = "not";
@@ -61,19 +63,19 @@ export async function play(stage: Stage, stories: readonly Story[]): Promise<voi
 
 export const namesOf = (nodes: readonly ScriptedNode[]): string[] => nodes.map(({ name }) => name);
 
-/** How long the answers of so many owners take. */
+/** How long the answers of so many replicas take. */
 export const tripMs = ({ voters }: Scene, count: number): number => 2 * (voters[count - 1]?.distanceMs ?? 0);
 
 export function compareRecords(one: CacheRecord | undefined, other: CacheRecord | undefined): number {
   return compareMaybeVersions(one?.version ?? null, other?.version ?? null);
 }
 
-/** The records of these owners, the newest first. */
+/** The records of these replicas, the newest first. */
 export function recordsOf({ key }: Scene, replicas: readonly ScriptedNode[]): CacheRecord[] {
   return replicas.flatMap((replica) => replica.recordOf(key) ?? []).toSorted((a, b) => compareRecords(b, a));
 }
 
-/** The owners that hold this record or a newer one. */
+/** The replicas that hold this record or a newer one. */
 export function holdersOf({ key, replicas }: Scene, record: CacheRecord | undefined): ScriptedNode[] {
   return replicas.filter((replica) => compareRecords(replica.recordOf(key), record) >= 0);
 }

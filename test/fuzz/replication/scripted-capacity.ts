@@ -1,4 +1,4 @@
-/** A call succeeds if enough owners have room. If they have not, its error and its events tell what each of them has done. */
+/** A call succeeds if enough replicas have room. If they have not, its error and its events tell what each of them has done. */
 import { IndeterminateError, StoreFullError, UnavailableError } from "../../../src/index.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -53,7 +53,7 @@ const REFUSALS = {
   ahead: { event: /ahead/, error: /ahead of their clocks/ },
 };
 
-/** Only these owners may refuse. If too many do, the error and the audit log name them, and say why. */
+/** Only these replicas may refuse. If too many do, the error and the audit log name them, and say why. */
 export function requireRefusals(
   { asker, replicas, write }: Scene,
   error: unknown,
@@ -103,7 +103,7 @@ export async function tryCrampedRead(scene: Scene): Promise<void> {
   must(error instanceof UnavailableError && error.answers?.needed === write, done);
 }
 
-/** With `lru`, no owner gets a value that is larger than all its room. */
+/** With `lru`, no replica gets a value that is larger than all its room. */
 export async function tryOversized(scene: Scene): Promise<void> {
   const { key, asker, replicas } = scene;
   const value = "x".repeat(LIMITS.bytesMax);

@@ -1,4 +1,4 @@
-/** A cluster in which a fuzzer decides what each owner holds, how far away it is, and whether it answers. */
+/** A cluster in which a fuzzer decides what each replica holds, how far away it is, and whether it answers. */
 import type { Cache, CacheRecord } from "../../../src/index.ts";
 import type { CacheEvent } from "../../../src/base/observe/events.ts";
 import { policyNamed } from "../../../src/policies/index.ts";
@@ -75,7 +75,7 @@ export interface Stage extends VirtualTime {
   readonly isAbd: boolean;
   readonly nodes: readonly ScriptedNode[];
   readonly links: Links;
-  /** How many owners must answer a read, and how many must confirm a write. */
+  /** How many replicas must answer a read, and how many must confirm a write. */
   readonly read: number;
   readonly write: number;
   readonly clockSkewMs: number;

@@ -1,4 +1,4 @@
-/** What a node under `quorum` does for owners that answer late, or never. */
+/** What a node under `quorum` does for replicas that answer late, or never. */
 import type { CacheRecord } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -10,7 +10,7 @@ import { DEADLINE_MS, LATE_MS, type ScriptedNode } from "./scripted-cluster.ts";
 /** The grace grows by `clockSkewMs`, so the limit for late answers does by an eighth of that. */
 const MARGIN_MS = 3;
 
-/** Until the node has handed a write to each owner, the write is under way: nobody may forget what has replaced it. */
+/** Until the node has handed a write to each replica, the write is under way: nobody may forget what has replaced it. */
 export async function requireHints(
   scene: Scene,
   written: CacheRecord | undefined,
@@ -38,7 +38,7 @@ export async function requireHints(
   );
 }
 
-/** A read is under way until its last answer. That owner is repaired, unless others may have forgotten a deletion by then. */
+/** A read is under way until its last answer. That replica is repaired, unless others may have forgotten a deletion by then. */
 export async function tryLateReplica(scene: Scene): Promise<void> {
   const { pick, key, asker, voters, read, clock } = scene;
   if (voters.length === read || tripMs(scene, read) === 0) return;

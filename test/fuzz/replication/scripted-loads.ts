@@ -8,7 +8,7 @@ import { closeVersions, cram, eventsOf, give, recordsOf, type Scene, SETTLED_MS,
 
 const LOADED = 7;
 
-/** All owners have held a record that has ended. Some have forgotten it, and other keys since. */
+/** All replicas have held a record that has ended. Some have forgotten it, and other keys since. */
 function drawEnded(scene: Scene): void {
   const { pick, key, replicas, voters, read, clock } = scene;
   const [version, value] = [oneOf(pick, closeVersions(scene)), oneOf(pick, [null, "1"])];
@@ -44,18 +44,18 @@ export async function tryLoad(scene: Scene): Promise<void> {
   mustMatch(done, { held }, { held: reached.map(() => value) });
   const leftMs = (recordsOf(scene, reached)[0]?.expireAtMs ?? 0) - startMs;
   must(leftMs >= TTL_MS && leftMs <= TTL_MS + SETTLED_MS, `${done} has left a value for ${leftMs} ms`);
-  // `abd` does not learn whether an owner holds something newer.
+  // `abd` does not learn whether a replica holds something newer.
   if (scene.isAbd && writer !== null) return;
   mustMatch(done, eventsOf(asker, "cache.load.completed")[0] ?? {}, { isStored: writer === null });
 }
 
-/** No full owner keeps a loaded value. When there is room again, a load soon costs no more than before. */
+/** No full replica keeps a loaded value. When there is room again, a load soon costs no more than before. */
 export async function tryCrampedLoad(scene: Scene): Promise<void> {
   const { pick, key, asker, replicas, nodes, read, write, clock } = scene;
   const readsMeanwhile = pick(2) === 0;
   for (const node of nodes) cram(scene, node, "recordsMax", true);
   const load = async (): Promise<number> => (readsMeanwhile && (await asker.cache.get("other 0")), LOADED);
-  // Then the owners of the other key answer, whoever they are.
+  // Then the replicas of the other key answer, whoever they are.
   for (const node of nodes)
     Object.assign(node, { votes: "on all keys", distanceMs: Math.min(node.distanceMs, 2 * nodes.length) });
   const seen = { value: await asker.cache.getOrLoad(key, load), kept: 0 };

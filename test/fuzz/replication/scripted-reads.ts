@@ -1,5 +1,5 @@
 /**
- * Whatever the owners hold, a read or a touch goes by the newest of the first answers, and leaves that with enough owners. If that
+ * Whatever the replicas hold, a read or a touch goes by the newest of the first answers, and leaves that with enough replicas. If that
  * value ends meanwhile, the call does not miss one that has replaced it in time.
  */
 import type { CacheRecord } from "../../../src/index.ts";
@@ -34,7 +34,7 @@ export async function tryRead(scene: Scene): Promise<void> {
   must(sent <= sentMax || !isUsual, `a get sent ${sent} requests, where ${sentMax} are enough`);
 }
 
-/** A get asks each owner once. It sends no owner a record twice, and none that this owner has said to hold. */
+/** A get asks each replica once. It sends no replica a record twice, and none that this replica has said to hold. */
 function requestsMax(scene: Scene, { newest, isAgreed }: Reading): number {
   const { key, asker, replicas, voters, read, isAbd } = scene;
   const reported = [...new Set(recordsOf(scene, voters))];

@@ -25,7 +25,10 @@ export async function tryWriteAhead(scene: Scene): Promise<void> {
       holds: replica.recordOf(key) !== undefined,
       counted: replica.cache.getStats().stampsAhead ?? 0,
     };
-    mustMatch(replica.name, seen, { holds: !behind.includes(replica), counted: Number(behind.includes(replica)) });
+    mustMatch(replica.name, seen, {
+      holds: !behind.includes(replica),
+      counted: Number(behind.includes(replica)),
+    });
   }
 }
 

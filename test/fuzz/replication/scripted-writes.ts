@@ -1,5 +1,5 @@
 /**
- * Whatever the owners hold or have forgotten, a confirmed write comes after it. Its events name the owners that have confirmed it.
+ * Whatever the replicas hold or have forgotten, a confirmed write comes after it. Its events name the replicas that have confirmed it.
  * A write that is not confirmed says whether it may have happened.
  */
 import { type CacheRecord, IndeterminateError, UnavailableError } from "../../../src/index.ts";
@@ -27,7 +27,7 @@ const KINDS_OF_PAST = [true, false].flatMap((holds) =>
   ([undefined, "forgotten", "recovered"] as const).map((lost) => ({ holds, lost })),
 );
 
-/** Returns for each owner a record that it holds or stands for, the newest first. A write that hears of it must follow it. */
+/** Returns for each replica a record that it holds or stands for, the newest first. A write that hears of it must follow it. */
 export function drawPast(scene: Scene): CacheRecord[] {
   const { pick, key, replicas, clock } = scene;
   const usual = oneOf(pick, KINDS_OF_PAST);
@@ -48,7 +48,7 @@ export function drawPast(scene: Scene): CacheRecord[] {
 
 export async function tryWrite(scene: Scene): Promise<void> {
   const { pick, key, asker, replicas, write, clock } = scene;
-  // Every quorum of owners has one who knows of this.
+  // Every quorum of replicas has one who knows of this.
   const known = drawPast(scene)[replicas.length - write];
   const [before, value] = [recordsOf(scene, replicas), oneOf(pick, [null, 2])];
   const { wallMs, monoMs } = clock.now();
@@ -66,7 +66,7 @@ export async function tryWrite(scene: Scene): Promise<void> {
   await requireHints(scene, written, monoMs);
   await scene.pass(SETTLED_MS);
   if (tripMs(scene, write) === 0) return;
-  // Also an owner that may not vote yet keeps what it is given.
+  // Also a replica that may not vote yet keeps what it is given.
   const without = replicas.find(
     (replica) => replica.distanceMs < Infinity && !holdersOf(scene, written).includes(replica),
   );
@@ -89,5 +89,8 @@ export async function tryUnheardWrite(scene: Scene): Promise<void> {
   must(!isUnsent || error instanceof UnavailableError, `a write that no owner got said ${String(error)}`);
   const isNew = (record: CacheRecord): boolean => before.every((old) => compareRecords(old, record) !== 0);
   const isOpen = error === null || error instanceof IndeterminateError;
-  must(isOpen || !recordsOf(scene, replicas).some(isNew), `an owner holds a write that said ${String(error)}`);
+  must(
+    isOpen || !recordsOf(scene, replicas).some(isNew),
+    `an owner holds a write that said ${String(error)}`,
+  );
 }

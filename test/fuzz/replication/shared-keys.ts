@@ -57,7 +57,7 @@ export function trySharedKeys(pick: RandomInt, clock: Clock): void {
     const changes = [...new Set(keys)]
       .map((key): Change => [before.get(key), records.get(key)])
       .filter(([held, record]) => held !== record);
-    // Nobody tells of what expires.
+    // Nobody reports what expires.
     if (pick(15) > 0) trees.note(changes, before, records);
     // A build goes on between the changes.
     timers.advanceBy(waitMs % 3);

@@ -70,7 +70,7 @@ async function writeBehind(scene: Scene): Promise<void> {
   await write(scene, behind, "second");
 }
 
-/** Owners refuse a write that is far ahead. They go on with their own time, also after they have read it. */
+/** Replicas refuse a write that is far ahead. They go on with their own time, also after they have read it. */
 async function keepOwnTime(scene: Scene): Promise<void> {
   const [ahead, ...others] = scene.caches;
   scene.firstShift.wallMs = FAR_MS;
@@ -89,7 +89,7 @@ async function setAllBack(scene: Scene): Promise<void> {
   const { pick, caches, shift } = scene;
   await scene.pass(1);
   const first = oneOf(pick, caches).set(KEY, "before", FOREVER_MS);
-  // The other owners hear of this write only after the step.
+  // The other replicas hear of this write only after the step.
   shift.wallMs -= FAR_MS;
   await first;
   for (const cache of shuffled(pick, caches))

@@ -14,7 +14,7 @@ import { WireError } from "../../../src/wire/wire-error.ts";
 import type { RandomInt } from "../harness/random.ts";
 
 export const PEERS = ["b", "c"];
-/** The life of the node at this end. Nodes that do not count their lives take the number from the wall clock. */
+/** The incarnation of the node at this end. Nodes that do not count their incarnations take the number from the wall clock. */
 export const INCARNATION = 1_800_000_000_003;
 export const MILLION = 1_000_000;
 /** With one of a later release, so that the node has a version to choose. */
@@ -48,7 +48,13 @@ export function createEnd(pick: RandomInt, clockDriftPpm: number): End {
     nowMs: pick(MILLION),
     now: (): Instant => ({ monoMs: ms(clock.nowMs), wallMs: ms(pick(MILLION)) }),
   };
-  const link = createRelativeLink({ transport, codec: newCodec(), clock, incarnation: () => INCARNATION, clockDriftPpm });
+  const link = createRelativeLink({
+    transport,
+    codec: newCodec(),
+    clock,
+    incarnation: () => INCARNATION,
+    clockDriftPpm,
+  });
   link.transport.onFrame((_from, frame) => void (read = link.codec.decode(frame)));
   return {
     clock,

@@ -1,6 +1,6 @@
 /**
  * With relative times to live, a stamp stands before each frame. A node refuses a frame whose stamp is damaged or missing, and learns
- * nothing from it. It takes a whole one wherever that lies in memory, and tells each peer the best that it knows of its latest life.
+ * nothing from it. It takes a whole one wherever that lies in memory, and tells each peer the best that it knows of its latest incarnation.
  */
 import { isDeepStrictEqual } from "node:util";
 import { readStamp, type Stamp, STAMP_BYTES, stamped, withoutStamp } from "../../../src/wire/stamp.ts";
@@ -37,12 +37,17 @@ export function checkStampedFrames(pick: RandomInt): string | null {
       mustRefuse(pick, end, peer, incarnation);
       mustTake(pick, end, peer, incarnation, sentMs);
       const [before, aheadMs] = [known.get(peer), sentMs - slowest * end.clock.nowMs];
-      if (before === undefined || incarnation > before.incarnation || (incarnation === before.incarnation && aheadMs > before.aheadMs))
+      if (
+        before === undefined ||
+        incarnation > before.incarnation ||
+        (incarnation === before.incarnation && aheadMs > before.aheadMs)
+      )
         known.set(peer, { incarnation, aheadMs });
       const to = oneOf(pick, PEERS);
       const { sentMs: reportedMs, receiver } = mustPass(pick, end, to);
       const lossMs = (known.get(to)?.aheadMs ?? 0) - (receiver?.aheadMs ?? 0);
-      const isBest = receiver?.incarnation === known.get(to)?.incarnation && lossMs >= 0 && lossMs <= 2 * TICK_MS;
+      const isBest =
+        receiver?.incarnation === known.get(to)?.incarnation && lossMs >= 0 && lossMs <= 2 * TICK_MS;
       must(
         isBest,
         `a node knew ${JSON.stringify(known.get(to))} of a peer's clock, and told it ${JSON.stringify(receiver)}`,
@@ -61,7 +66,10 @@ export function checkStampedFrames(pick: RandomInt): string | null {
 /** The frames claim a clock that is far ahead, so the node must not believe them. */
 function mustRefuse(pick: RandomInt, { plain, hear }: End, peer: string, incarnation: number): void {
   const frame = plain.encode({ type: "ping", incarnation, request: 1 });
-  const whole = stamped(frame, { sentMs: 100 * MILLION, receiver: { incarnation: INCARNATION, aheadMs: pick(1000) } });
+  const whole = stamped(frame, {
+    sentMs: 100 * MILLION,
+    receiver: { incarnation: INCARNATION, aheadMs: pick(1000) },
+  });
   const flipped = (place: number): Uint8Array => whole.with(place, (whole[place] as number) ^ (1 << pick(8)));
   const damaged = [
     ["version", frame],
@@ -87,12 +95,19 @@ function mustTake(
   incarnation: number,
   sentMs: number,
 ): void {
-  const [epoch, leftMs, incarnationNumber] = [1 + pick(5), pick(5000), oneOf(pick, [INCARNATION, INCARNATION, INCARNATION - 1, INCARNATION + 1])];
+  const [epoch, leftMs, incarnationNumber] = [
+    1 + pick(5),
+    pick(5000),
+    oneOf(pick, [INCARNATION, INCARNATION, INCARNATION - 1, INCARNATION + 1]),
+  ];
   const frame = plain.encode(
     { type: "store", incarnation, request: 1, record: recordOf("key", 1, "1", sentMs + leftMs) },
     epoch,
   );
-  const read = hear(peer, stamped(frame, { sentMs, receiver: { incarnation: incarnationNumber, aheadMs: pick(3 * MILLION) } }));
+  const read = hear(
+    peer,
+    stamped(frame, { sentMs, receiver: { incarnation: incarnationNumber, aheadMs: pick(3 * MILLION) } }),
+  );
   if (incarnationNumber !== INCARNATION)
     return must(
       read === "clock",

@@ -29,7 +29,7 @@ async function change(
 /** Returns what is wrong, or null. */
 export function checkSteppedClocks(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, ["abd", "paxos", "paxos", "async-primary"]);
-  // Repair trusts the end that an old record states, so here every owner gets every write at once.
+  // Repair trusts the end that an old record states, so here every replica gets every write at once.
   return inTimedCluster(
     pick,
     { policy, replication: oneOf(pick, [1, 3]) },

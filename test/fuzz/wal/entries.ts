@@ -18,7 +18,8 @@ export function inEpoch(incarnationState: IncarnationState, epoch: number): Inca
   return { ...incarnationState, membership: { configuration, votes: NO_VOTES } };
 }
 
-export const epochOf = (incarnationState: IncarnationState | null): number => incarnationState?.membership?.configuration.epoch ?? 0;
+export const epochOf = (incarnationState: IncarnationState | null): number =>
+  incarnationState?.membership?.configuration.epoch ?? 0;
 
 export const firstIncarnationState = (): IncarnationState =>
   inEpoch(

@@ -63,7 +63,8 @@ async function exportWithMishap(pick: RandomInt, machine: UnluckyComputer, open:
   const { error } = await endOf(cache.exportTo(FILE));
   machine.plan(mishap, Infinity);
   const code = NO_ROOM.includes(mishap) ? "disk-full" : "disk-failed";
-  const isReported = machine.met === null ? error === null : error instanceof DiskError && error.code === code;
+  const isReported =
+    machine.met === null ? error === null : error instanceof DiskError && error.code === code;
   must(isReported, `it ended with ${String(error)}`);
   await requireWhole(String(error).includes("as it was") ? 1 : 2);
   await fill(3);

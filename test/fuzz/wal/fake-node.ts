@@ -7,13 +7,26 @@ import { type CacheRecord, isNewer } from "../../../src/base/record.ts";
 import type { Disk } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { epochOf, firstIncarnationState, inEpoch, isReplicaHere, keptKeys, recordOf, textOf, wasReplicaHere } from "./entries.ts";
+import {
+  epochOf,
+  firstIncarnationState,
+  inEpoch,
+  isReplicaHere,
+  keptKeys,
+  recordOf,
+  textOf,
+  wasReplicaHere,
+} from "./entries.ts";
 
 /** Each makes an incarnation that the node never had before. */
-const CHANGES: Readonly<Record<string, (incarnationState: IncarnationState, number: number) => IncarnationState>> = {
+const CHANGES: Readonly<
+  Record<string, (incarnationState: IncarnationState, number: number) => IncarnationState>
+> = {
   promise: (incarnationState, number) => ({ ...incarnationState, promised: number }),
   "catch up": (incarnationState, number) =>
-    incarnationState.isWhole ? { ...incarnationState, isWhole: false, promised: number } : { ...incarnationState, isWhole: true },
+    incarnationState.isWhole
+      ? { ...incarnationState, isWhole: false, promised: number }
+      : { ...incarnationState, isWhole: true },
   "meet a node": (incarnationState, number) => ({
     ...incarnationState,
     known: [...incarnationState.known, { node: `n${number}`, incarnation: 1 }],
@@ -68,7 +81,8 @@ export class LoggingNode implements LogOwner {
     log.write(records, (end) => {
       this.ends.push(end);
       for (const record of records)
-        if (end === "kept" && wasReplicaHere(record.key, epoch, this.epoch())) this.held.set(record.key, record);
+        if (end === "kept" && wasReplicaHere(record.key, epoch, this.epoch()))
+          this.held.set(record.key, record);
     });
   }
 
@@ -85,7 +99,9 @@ export class LoggingNode implements LogOwner {
   async requireSafe(disk: Disk, incarnationNumber = this.keptIncarnation): Promise<FoundLog> {
     const found = await readLog(disk, createLogFormat(), undefined, keptKeys);
     must(found.status === "whole", `a crash would leave it ${found.status}`);
-    const hasIncarnation = this.incarnationStates.slice(incarnationNumber).some((incarnationState) => isDeepStrictEqual(incarnationState, found.life));
+    const hasIncarnation = this.incarnationStates
+      .slice(incarnationNumber)
+      .some((incarnationState) => isDeepStrictEqual(incarnationState, found.life));
     must(hasIncarnation, `a crash would leave an outdated life: ${JSON.stringify(found.life)}`);
     for (const record of this.held.values()) {
       const left = found.records.get(record.key);

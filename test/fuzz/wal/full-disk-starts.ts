@@ -46,7 +46,11 @@ export function checkCrampedStarts(pick: RandomInt, clock: Clock): Promise<strin
   return runStories("a node with a journal", 1, async (trail) => {
     const policy = oneOf(pick, ["abd", "quorum"]);
     const torn = createLogFormat().record(recordOf("torn", 1));
-    let [kept, value, incarnation]: [Uint8Array, number | undefined, number] = [new Uint8Array(0), undefined, 0];
+    let [kept, value, incarnation]: [Uint8Array, number | undefined, number] = [
+      new Uint8Array(0),
+      undefined,
+      0,
+    ];
     for (let start = 0; start < STARTS; start++) {
       const condition = start === 0 ? "roomy" : oneOf(pick, CONDITIONS);
       const left = oneOf(pick, [torn, new Uint8Array(30)]).subarray(0, start && pick(2) * pick(torn.length));
@@ -61,7 +65,10 @@ export function checkCrampedStarts(pick: RandomInt, clock: Clock): Promise<strin
       if (cache === undefined) continue;
       try {
         const onDisk = (await readLog(new FakeDisk(disk.safe), createLogFormat())).life?.incarnation;
-        must(onDisk === ++incarnation && incarnationOf(cache) === incarnation, `life ${incarnation} was on the disk as ${onDisk}`);
+        must(
+          onDisk === ++incarnation && incarnationOf(cache) === incarnation,
+          `life ${incarnation} was on the disk as ${onDisk}`,
+        );
         value = await use(cache, condition, value);
       } finally {
         await cache.stop();

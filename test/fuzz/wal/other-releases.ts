@@ -61,7 +61,8 @@ async function readVersions(pick: RandomInt, trail: string[]): Promise<void> {
     const format = createLogFormat();
     const incarnationState =
       version === 1 ? { ...plain, membership: null } : version < 7 ? plain : { ...plain, policyState: "1" };
-    const head = version === 1 ? format.life(incarnationState) : inVersion(format.life(incarnationState), version);
+    const head =
+      version === 1 ? format.life(incarnationState) : inVersion(format.life(incarnationState), version);
     const { value, error } = await endOf(
       readLog(new FakeDisk(Buffer.concat([head, format.record(record)])), format),
     );

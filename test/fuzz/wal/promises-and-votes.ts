@@ -1,5 +1,5 @@
 /**
- * A node with a journal tells of a promise only when its next incarnation would know of it, and needs a sync for that about once a second.
+ * A node with a journal reports a promise only when its next incarnation would know of it, and needs a sync for that about once a second.
  * It notes each vote once and within a second, takes no copy for one, and keeps any number of votes through a rewrite.
  */
 import { createControlledClock } from "@phyxius/clock";

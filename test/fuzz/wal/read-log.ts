@@ -10,7 +10,16 @@ import { signOf } from "../../../src/storage/wal/vote-log.ts";
 import { type CacheRecord, isNewer } from "../../../src/base/record.ts";
 import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { FakeDisk } from "../harness/fake-disk.ts";
-import { epochOf, firstIncarnationState, inEpoch, keptKeys, KEYS, recordOf, textOf, wasReplicaHere } from "./entries.ts";
+import {
+  epochOf,
+  firstIncarnationState,
+  inEpoch,
+  keptKeys,
+  KEYS,
+  recordOf,
+  textOf,
+  wasReplicaHere,
+} from "./entries.ts";
 import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -41,7 +50,8 @@ export function checkReadJournals(pick: RandomInt): Promise<string | null> {
     requireContent(found, journal);
     const isCounted = found.droppedBytes <= tail.length && found.droppedBytes > 0 === tail.length > 0;
     must(isCounted, `${found.droppedBytes} bytes were dropped, and its end had ${tail.length}`);
-    const isReported = status === "whole" ? found.problem === null : found.problem?.includes(` ${whole.length} `);
+    const isReported =
+      status === "whole" ? found.problem === null : found.problem?.includes(` ${whole.length} `);
     must(isReported === true, `the problem after byte ${whole.length} was given as ${found.problem}`);
     await failToRead(pick, bytes, pick(2) === 0 ? pick(bytes.length) : bytes.length - 1, status, read);
     const headless = await read(
@@ -54,7 +64,12 @@ export function checkReadJournals(pick: RandomInt): Promise<string | null> {
 function drawJournal(pick: RandomInt, trail: string[]): Journal {
   const format = createLogFormat();
   const incarnationState = firstIncarnationState();
-  const journal: Journal = { entries: [format.life(incarnationState)], incarnationState, records: new Map(), votes: new Set() };
+  const journal: Journal = {
+    entries: [format.life(incarnationState)],
+    incarnationState,
+    records: new Map(),
+    votes: new Set(),
+  };
   const { entries, records, votes } = journal;
   const written: CacheRecord[] = [];
   for (let left = pick(ENTRIES_MAX); left > 0; left--) {
@@ -73,7 +88,11 @@ function drawJournal(pick: RandomInt, trail: string[]): Journal {
     const [from, voted] = [epochOf(journal.incarnationState), written.filter(() => way > 3 && pick(2) === 0)];
     const to = from + (way === 4 ? 0 : pick(3));
     trail.push(`epoch ${to} with votes for [${voted.map(textOf).join()}]`);
-    journal.incarnationState = { ...inEpoch(journal.incarnationState, to), forgotten: pick(3), promised: 3 + pick(3) };
+    journal.incarnationState = {
+      ...inEpoch(journal.incarnationState, to),
+      forgotten: pick(3),
+      promised: 3 + pick(3),
+    };
     entries.push(format.life({ ...journal.incarnationState, votes: voted.map(signOf) }));
     for (const key of KEYS.filter((each) => !wasReplicaHere(each, from, to))) {
       records.delete(key);

@@ -113,7 +113,7 @@ async function recover({ trail, clock, disk, node }: Story): Promise<void> {
   must(disk.jobs.length === 0 && clock.getPendingTimerCount() === 0, "it did not come to rest");
 }
 
-/** It is rewritten when it exceeds its slack and twice its size, and then tells of all votes. */
+/** It is rewritten when it exceeds its slack and twice its size, and then reports all votes. */
 async function grow({ trail, disk, node, log, slackBytes }: Story): Promise<void> {
   trail.push("two rewrites");
   const key = KEYS.find(node.mayHold) as string;

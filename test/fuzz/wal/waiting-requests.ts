@@ -154,7 +154,7 @@ function askToStore(story: Story): Call {
   return { name: `${way} ${records.map(textOf).join()}`, needs, answers, right };
 }
 
-/** What the node knows of incarnations and members is on the disk before it tells of that. */
+/** What the node knows of incarnations and members is on the disk before it reports that. */
 function askOfIncarnation(story: Story): Call {
   const { pick, kit, node } = story;
   const [{ epoch }, { length }] = [kit.membership, node.writes];

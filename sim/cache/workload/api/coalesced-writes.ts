@@ -5,7 +5,7 @@ import { endOf, type ApiCall, API_NAMESPACE, FOREVER_MS, isFailure, must } from 
 /** Less than most writes take, so this caller gives up while the others wait. */
 const HURRIED_MS = 1;
 
-/** What is there in the end, one of them has written, and not one who was told that nothing had happened. */
+/** The final value is that of one of the writes, and not of one that definitely failed. */
 export async function writeTogether({ cache, id, clock, number, isCalm, left }: ApiCall): Promise<void> {
   // Outside of all namespaces, where a write has nothing to look up first.
   const key = `${API_NAMESPACE} written together by ${id}`;

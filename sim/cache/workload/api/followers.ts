@@ -3,7 +3,7 @@ import { ms } from "@phyxius/clock";
 import { type ApiCall, API_NAMESPACE, failKnown, FOREVER_MS, must } from "./api-call.ts";
 
 const KEYS = ["a", "b", "c", "d"];
-/** Most changes are told within that time. */
+/** Most changes are reported within that time. */
 const NOTIFICATION_MS = 30;
 
 /** Some end it when they hear the first change, though more may have come with it. The others do so later. */

@@ -8,7 +8,7 @@ import { askHolders } from "./peer-programs.ts";
 
 const KEYS = ["a", "b", "c", "d"];
 const LOOK_MS = 10;
-/** Where nothing is wrong, whoever has more to tell does so within that time. */
+/** Where nothing is wrong, a node sends its next notification within that time. */
 const QUIET_MS = 500;
 /** These repeat a write under a new version: `paxos` when it was outbid, `raft` at a new leader. */
 const REPEATING = ["paxos", "raft"];
@@ -18,7 +18,7 @@ function mayRepeatWrites(policy: string | null): boolean {
   return policy === null || REPEATING.includes(policy) || !policyNames.includes(policy);
 }
 
-/** Each node that holds a key tells of what happens to it, unless it says that everything may have changed. */
+/** Each node that holds a key reports what happens to it, unless it says that everything may have changed. */
 export async function listen(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, left } = apiCall;
   const namespace = `${API_NAMESPACE} told to ${id}`;

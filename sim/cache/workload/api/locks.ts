@@ -34,7 +34,7 @@ const ENDLESS_MS = 1000;
 /** Of its time, a lock lasts at least so much without a renewal: clocks may run fast. */
 const CERTAIN = 0.75;
 
-/** What one client tells of a lock, so that `exclusive-locks` can judge it. Times are by the clock of its machine. */
+/** What one client reports a lock, so that `exclusive-locks` can judge it. Times are by the clock of its machine. */
 export interface Held {
   readonly token: number;
   readonly heldMs: number;

@@ -7,7 +7,7 @@ import { type ApiCall, FOREVER_MS, must } from "./api-call.ts";
 const ROUNDS = 5;
 const MADE_MS = 100;
 const LOOK_MS = 10;
-/** For so long it is served only if its owners say again that nothing has changed. */
+/** For so long it is served only if its replicas say again that nothing has changed. */
 const KEPT_MS = 1.5 * NEAR_STALE_MS;
 
 /** Nobody changes the value, and nothing goes wrong. The key is in no namespace, since those are asked whether they were cleared. */

@@ -16,7 +16,7 @@ export interface Heard {
 
 export interface OutsideCopies {
   read(key: string, options: OperationOptions): Promise<string | null>;
-  /** Whether every node tells of changes. Nobody asks them to before this is called. */
+  /** Whether every node reports changes. Nobody asks them to before this is called. */
   isFollowing(): Promise<boolean>;
   hear(namespace: string): Heard;
   /** When the program has heard of any change last, by the monotonic clock. */

@@ -15,7 +15,7 @@ function isCutOff(cache: Cache): boolean {
   return replicationFactor > 1 && others.every(({ id }) => nodes.get(id)?.isSuspected === true);
 }
 
-/** Nobody waits for owners that are known to be gone, so the source is asked at once. */
+/** Nobody waits for replicas that are known to be gone, so the source is asked at once. */
 export async function loadWhenCutOff({ cache, clock, id, number, left }: ApiCall): Promise<void> {
   if (!isCutOff(cache)) return;
   let isAsked = false;

@@ -1,4 +1,4 @@
-/** What the programs on the nodes do for each other: repeat a text, tell what their node holds, and change a key. */
+/** What the programs on the nodes do for each other: repeat a text, report what their node holds, and change a key. */
 import { type Clock, ms } from "@phyxius/clock";
 import { type Cache, DEFAULT_LIMITS, type Namespace, UnavailableError } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/base/key-names.ts";

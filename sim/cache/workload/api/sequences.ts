@@ -49,7 +49,7 @@ function after(names: readonly string[], name: string, error: unknown): Error {
   });
 }
 
-/** What a read has told of the key. Some do not tell everything. */
+/** What a read has reported of the key. Some reads report only a part. */
 interface Seen {
   readonly value?: number | undefined;
   readonly remainingMs?: number | undefined;

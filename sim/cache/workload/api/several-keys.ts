@@ -76,7 +76,7 @@ export async function overtake(apiCall: ApiCall): Promise<void> {
 const OUTSIDE = `${API_NAMESPACE} counted outside by `;
 
 /**
- * Counts and lists keys that nobody changes. Every listing is complete. If all owners of each key hold it before and after that,
+ * Counts and lists keys that nobody changes. Every listing is complete. If all replicas of each key hold it before and after that,
  * in the same incarnation, every count is exact, whoever is silent meanwhile.
  *
  * A node that is cut off cannot know whether a namespace was cleared, so it answers for none. Those keys that are in none it
@@ -160,7 +160,7 @@ async function listedIn({ cache, left }: ApiCall, namespace?: string): Promise<r
     const deadlineMs = Math.min(LIST_MS, left().deadlineMs);
     const page: ListOptions = { namespace, from, count: namespace === undefined ? 20 : 4, deadlineMs };
     const { keys, next }: KeyPage = await cache.listKeys(page);
-    // Each node tells so many at most, though not all tell the same.
+    // Each node reports so many at most, though not all report the same.
     const most = (page.count ?? 0) * cache.members().members.length;
     must(keys.length <= most, `a page of ${page.count} keys has ${keys.length}`);
     listed.push(...keys);

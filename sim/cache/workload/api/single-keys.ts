@@ -172,7 +172,7 @@ export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Pr
     from = next;
   }
   must(isFound, `"${listed}" was stored, and is on no page of the keys`);
-  // Which owner counts a key may not have heard of it yet, but only one of them may count it.
+  // Which replica counts a key may not have heard of it yet, but only one of them may count it.
   const alone = `${API_NAMESPACE} with ${key}`;
   await cache.namespace(alone).set("value", id, FOREVER_MS, left());
   const count = await repeated(left, (limit) => cache.countKeys({ namespace: alone, ...limit }));

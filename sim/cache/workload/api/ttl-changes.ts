@@ -106,7 +106,11 @@ const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
     const lifetimeMs = way % 2 === 0 ? DAY_MS : Number.POSITIVE_INFINITY;
     const ttlMs = (value: string): number => Number(value);
     const tags = [`life of ${key}`];
-    const loaded = await lookUpOrLoad(way, part, key, () => String(lifetimeMs), { ttlMs, tags, ...options() });
+    const loaded = await lookUpOrLoad(way, part, key, () => String(lifetimeMs), {
+      ttlMs,
+      tags,
+      ...options(),
+    });
     return loaded.status === "loaded" && loaded.isStored ? lifetimeMs : null;
   },
 
@@ -128,7 +132,7 @@ const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
     return DEFAULT_TTL_MS;
   },
 
-  /** A touch never shortens a life. */
+  /** A touch never shortens a time to live. */
   async function endless({ part, key, options }) {
     await part.set(key, 1, Number.POSITIVE_INFINITY, options());
     await part.touch(key, HOUR_MS, options());
@@ -140,7 +144,7 @@ const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
     return written.get(key)?.status === "stored" ? DAY_MS : null;
   },
 
-  /** A change is told how much time is left, without that in which the value is stale. */
+  /** A change is given how much time is left, without that in which the value is stale. */
   async function remainingOf(ttlCase) {
     if (!(await isLoaded(ttlCase))) return null;
     const { part, key, options } = ttlCase;
@@ -152,7 +156,14 @@ const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
 
 export async function lives({ cache, clock, id, number, left }: ApiCall): Promise<void> {
   const key = `life ${id}`;
-  const ttlCase: TtlCase = { cache, clock, part: cache.namespace(API_NAMESPACE), key, options: left, way: number };
+  const ttlCase: TtlCase = {
+    cache,
+    clock,
+    part: cache.namespace(API_NAMESPACE),
+    key,
+    options: left,
+    way: number,
+  };
   const ttlMs = await choiceOf(CHANGES, { id })(ttlCase);
   if (ttlMs === null) return;
   if (ttlMs <= SHORT_MS) {

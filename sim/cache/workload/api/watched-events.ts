@@ -1,4 +1,4 @@
-/** What a program hears that watches the events of a key. Its node tells of each operation once, and as it has ended. */
+/** What a program hears that watches the events of a key. Its node reports each operation once, and as it has ended. */
 import { isDeepStrictEqual } from "node:util";
 import {
   type AuditEntry,
@@ -66,7 +66,7 @@ export async function watch({ cache, id, left }: ApiCall): Promise<void> {
     await endOf(cache.read(`${key} or another one`, left()));
     must(heard.length === 0, `a program that watches one key heard of another one: ${textOf(heard)}`);
     for (const { name, begins, run } of steps) {
-      // If no time is left, the cache is not asked, and has nothing to tell.
+      // If no time is left, the cache is not asked, and emits no event.
       left();
       const before = heard.length;
       const { value, error } = await endOf(run());
@@ -86,7 +86,10 @@ export async function watch({ cache, id, left }: ApiCall): Promise<void> {
         reported.length === expected.length &&
         expected.every((fields, place) => says(reported[place] as CacheEvent, fields));
       must(isRight, `a node told of ${textOf(reported)}, and not of ${textOf(expected)}`);
-      must(reported[0]?.operation === reported[1]?.operation, `an operation has two names in ${textOf(reported)}`);
+      must(
+        reported[0]?.operation === reported[1]?.operation,
+        `an operation has two names in ${textOf(reported)}`,
+      );
     }
     const errors = heard.filter(({ type }) => type.includes(".error"));
     must(isDeepStrictEqual(failures, errors), `of ${textOf(errors)}, a program heard ${textOf(failures)}`);
@@ -104,7 +107,7 @@ function says(event: CacheEvent, fields: Fields): boolean {
   return Object.entries(fields).every(([name, value]) => isDeepStrictEqual(reported[name], value));
 }
 
-/** The log has the latest of what was told. And whoever asks for a part of it gets that, and nothing else. */
+/** The log has the latest events, and a filter selects exactly those that match. */
 function lookIntoLog(cache: Cache, heard: readonly CacheEvent[]): void {
   const { key, operation } = heard.at(-1) as CacheEvent & { readonly key: string };
   const all = cache.getAuditLog();
