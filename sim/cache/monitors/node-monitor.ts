@@ -12,9 +12,9 @@ import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machin
 import { NEAR_STALE_MS, refusesLonger } from "../adapter/cache-settings.ts";
 import { notingAuthors } from "./authors.ts";
 import { type Backing, createBacking } from "./backing.ts";
-import { passedTooEarly } from "./barrier-watch.ts";
-import { ask, enterView, noteConfirmed, viewOf } from "./cluster-view.ts";
-import { caughtUpUndecided, createVoteWatch, decidedTwice } from "./decisions.ts";
+import { passedTooEarly, exemptsItself, noteBarrier } from "./barrier-watch.ts";
+import { ask, enterView, noteConfirmed, viewOf, type ClusterView, type SeenNode } from "./cluster-view.ts";
+import { caughtUpUndecided, createVoteWatch, decidedTwice, votesUninformed } from "./decisions.ts";
 import { removedTooEarly } from "./early-removal.ts";
 import { failedByItself } from "./failed-process.ts";
 import { keepingPromises } from "./kept-promises.ts";
@@ -24,7 +24,6 @@ import { placementOf } from "./placement-watch.ts";
 import { readyTooEarly } from "./readiness.ts";
 import { createRhythmWatch } from "./periods.ts";
 import { recordHooks } from "./record-hooks.ts";
-import { requestHooks } from "./request-hooks.ts";
 import { createRefusalWatch } from "./refusals.ts";
 import { beginsAnother } from "./second-cluster.ts";
 import { type Change, createWriteOrder, type Times } from "./write-order.ts";
@@ -32,6 +31,12 @@ import { forgottenWatch } from "./forgotten-watch.ts";
 import { copiesOutdated } from "./outdated-copy.ts";
 import { outlivedLease } from "./outlived-lease.ts";
 import { reportsOtherMembers } from "./reported-members.ts";
+import { createAnswerWatch } from "./answered-requests.ts";
+import { createBallotWatch } from "./ballot-watch.ts";
+import { createGivenVoteWatch } from "./given-votes.ts";
+import { ignoredTooEarly } from "./ignored-requests.ts";
+import { oversized } from "./message-sizes.ts";
+import { sparedTheNearest } from "./nearest-replicas.ts";
 
 const MILLION = 1_000_000;
 const CHANGES: { readonly [Type in CacheEvent["type"]]?: Change } = {
@@ -201,5 +206,33 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
         look(record.key);
       },
     },
+  };
+}
+
+/** The hooks of a monitor that follow what a node is asked, and whom it asks. */
+function requestHooks(
+  view: ClusterView,
+  self: SeenNode,
+  plan: Plan,
+  report: (contradiction: string | null) => void,
+): Pick<Witness, "heard" | "answers" | "ignored" | "spared" | "asksInVain"> {
+  const { id } = self;
+  const answered = createAnswerWatch(id);
+  const lookAtBallot = createBallotWatch();
+  const votes = createGivenVoteWatch(self);
+  return {
+    heard(peer, request, epoch) {
+      votes.heard(peer, request, epoch);
+      report(oversized(peer, request, plan));
+      answered.heard(peer, request);
+      noteBarrier(view, self, peer, request);
+      report(lookAtBallot(peer, request) ?? votesUninformed(self) ?? exemptsItself(view, peer, request));
+    },
+    answers(peer, reply) {
+      report(answered.answers(peer, reply) ?? votes.answers(peer, reply) ?? oversized(id, reply, plan));
+    },
+    ignored: (peer, request) => report(ignoredTooEarly(view, self, peer, request)),
+    spared: (asked, others) => report(sparedTheNearest(self, asked, others)),
+    asksInVain: (peer, type) => report(`${id} sent a "${type}" to ${peer}, and nobody waited for the answer`),
   };
 }

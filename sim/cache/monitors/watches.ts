@@ -1,6 +1,10 @@
 /** Gathers everything that watches one incarnation of a cache node from outside. */
 import { type Cache, type CacheOptions, type Disk, edgeOf, type Policy } from "../../../src/index.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
+import { type SystemNote, contradictionNote } from "../../engine/contract/system-note.ts";
+import { PRESENT } from "../../engine/world/machines/release.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { createAuditTail } from "./audit-tail.ts";
 import { gaugesOf, leftoversOf, usageOf } from "../adapter/cache-accounts.ts";
 import type { Contents } from "../adapter/cache-node.ts";
@@ -9,9 +13,8 @@ import { createFigures } from "./statistics.ts";
 import type { Holdings } from "./holdings.ts";
 import { openFolder } from "../adapter/wal-folder.ts";
 import { watchJournal } from "./wal-size.ts";
-import { watchSafeJournal } from "./synced-wal.ts";
+import { watchSafeJournal, type SafeJournal } from "./synced-wal.ts";
 import { createChangeWatch } from "./change-watch.ts";
-import { followed } from "./followed-policy.ts";
 import { createTrailWatch } from "./operation-events.ts";
 import { createBasicMonitor } from "./basic-monitor.ts";
 import { createNodeMonitor, type MonitorOptions } from "./node-monitor.ts";
@@ -19,12 +22,19 @@ import { watchFailovers } from "./failovers.ts";
 import { type FullStarts, watchFullStarts } from "./full-starts.ts";
 import { watchKeptIncarnations } from "./kept-incarnations.ts";
 import { createEvictionWatch } from "./evictions.ts";
-import type { SystemNote } from "../../engine/contract/system-note.ts";
-import { PRESENT } from "../../engine/world/machines/release.ts";
 import { evicts, keepingOf, refuses } from "../adapter/cache-settings.ts";
 import { isRegular } from "../adapter/uses.ts";
 import { checkedIn, mistakeIn, stateIn } from "../adapter/cache-states.ts";
 import { isJoining, JOURNAL_ENTRIES_MAX, type Incarnation, LOG_SLACK_BYTES } from "../adapter/incarnation.ts";
+import { countingHolders } from "./acknowledged.ts";
+import { askingAgain } from "./repeated-questions.ts";
+import { keepingOrder } from "./primary-watch.ts";
+import { bringingUp } from "./quorum-watch.ts";
+import { heedingRoom } from "./room-watch.ts";
+import { promisingSafely } from "./safe-promises.ts";
+import { checkingAnswers } from "./reported-answers.ts";
+import { namingIncarnations } from "./reported-incarnations.ts";
+import { checkingSources } from "./reported-sources.ts";
 
 type Witness = ReturnType<typeof createNodeMonitor>;
 type Hooks = NonNullable<CacheOptions["hooks"]>;
@@ -248,4 +258,30 @@ function noteOf(event: Parameters<Watches["onEvent"]>[0], contradiction: string 
     survived: mistakeIn(event),
     contradiction,
   };
+}
+
+/**
+ * The same policy. If it promises anything at all, this reports nodes that report something untrue, or do not do what they have said
+ * to each other.
+ *
+ * @param safe what the node's disk has; null without a journal
+ */
+function followed(
+  policy: Policy,
+  machine: Pick<MachineEnv, "id" | "incarnation" | "journal">,
+  plan: Plan,
+  safe: Pick<SafeJournal, "life"> | null,
+): Policy {
+  if (policy.promises.length === 0) return policy;
+  const report = (contradiction: string): void => machine.journal(contradictionNote(contradiction));
+  const counting = countingHolders(namingIncarnations(policy, report), machine, plan, report);
+  const checking = askingAgain(
+    checkingSources(checkingAnswers(counting, report), plan, report),
+    plan,
+    report,
+  );
+  if (policy.name === "paxos" && safe !== null) return promisingSafely(checking, safe, report);
+  if (policy.name === "abd") return heedingRoom(checking, report);
+  if (policy.name === "quorum") return heedingRoom(bringingUp(checking, report), report);
+  return policy.name === "async-primary" ? keepingOrder(checking, plan, report) : checking;
 }
