@@ -4,12 +4,6 @@ import { adviceFor, type SlowRun } from "../campaign/search/watchdog.ts";
 import { count, counted, rate, span } from "../campaign/report/text/units.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 
-/** For somebody who sees it for the first time. */
-export function shortProgressText(progress: CampaignProgress): string {
-  const { seedsDone, seedsTotal } = progress;
-  return `${count(seedsDone)} of ${count(seedsTotal)} runs${leftText(progress)}`;
-}
-
 function leftText({ seedsDone, seedsTotal, elapsedMs }: CampaignProgress): string {
   const leftMs = ((seedsTotal - seedsDone) * elapsedMs) / seedsDone;
   return Number.isFinite(leftMs) ? `, ${span(leftMs)} left` : "";

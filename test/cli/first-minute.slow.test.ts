@@ -23,29 +23,30 @@ function project(): string {
 }
 
 describe("a campaign of everything", () => {
-  test("is told on one screen, and its first command opens the run that it tells of", async () => {
+  test("fits on one screen, and its command opens the run of its counterexample", async () => {
     const cwd = project();
     const { code, stdout } = await cli(["run", "--seeds", "1..6"], { cwd, env: { COLUMNS: "100" } });
     expect(code).toBe(0);
     const lines = stdout.trimEnd().split("\n");
     expect(lines.length).toBeLessThanOrEqual(45);
-    expect(lines[0]).toMatch(/^A cache runs on 3 machines, in virtual time/);
-    expect(stdout).toMatch(/\nUnder naive, .*\n {2}stormy, seed \d: The network splits, and heals\.\n/);
-    expect(stdout).toMatch(/\nUnder abd, nothing went wrong in 6 runs with the same faults\n/);
+    expect(lines[0]).toBe("seeds 1..6");
+    expect(stdout).toMatch(/\nOne counterexample .*--open[^]*\n {2}operation +machine +ms +what +result\n/);
+    expect(stdout).toMatch(/^stormy +abd +6 .* clean$/m);
     expect(lines.at(-1)).toMatch(/^OK: no unexpected violation; 12 runs/);
     // What was expected leaves no files.
     expect(readdirSync(cwd).sort()).toEqual(["scenarios", "xdg-open"]);
 
-    const [, command = ""] = /npx cache-sim (replay .* --open)$/m.exec(stdout) ?? [];
+    const [, command = ""] = /npx cache-sim (replay .*)$/m.exec(stdout) ?? [];
+    const words = [...command.split(" "), "--open"];
     const env = { PATH: `${cwd}:${process.env["PATH"]}`, DISPLAY: ":9" };
-    const opened = await cli(command.split(" "), { cwd, env });
+    const opened = await cli(words, { cwd, env });
     expect(opened.code).toBe(0);
     if (process.platform !== "linux") return;
     expect(linesOf(opened.stdout).at(-1)).toMatch(/^reports\/stormy-naive-\d\.html opens in your browser$/);
     const file = readFileSync(join(cwd, "opened"), "utf8").trim();
     expect(readFileSync(file, "utf8")).toMatch(/^<!doctype html>/);
     // Without a screen it says what to open.
-    const without = await cli(command.split(" "), { cwd, env: { ...env, DISPLAY: "", WAYLAND_DISPLAY: "" } });
+    const without = await cli(words, { cwd, env: { ...env, DISPLAY: "", WAYLAND_DISPLAY: "" } });
     expect(linesOf(without.stdout).at(-1)).toMatch(/^open reports\/stormy-naive-\d\.html in a browser$/);
   });
 
@@ -63,7 +64,8 @@ describe("a campaign of everything", () => {
     const cwd = project();
     const { code, stdout } = await cli(["run", "--seeds", "1..3", "--policy", "naive", "--strict"], { cwd });
     expect(code).toBe(1);
-    expect(stdout).toMatch(/^.*\n[^]*under one policy:\n.*\n\n\d UNEXPECTED problems\n/);
+    expect(stdout).toMatch(/^seeds 1\.\.3\n\n\d UNEXPECTED problems\n/);
+    expect(stdout).toMatch(/\n {2}npx cache-sim shrink \S+ --policy naive --seed \d --invariant \S+\n/);
     expect(linesOf(stdout).at(-1)).toMatch(/^FAILED: \d unexpected problems/);
     expect(readdirSync(join(cwd, "reports"))).not.toHaveLength(0);
   });

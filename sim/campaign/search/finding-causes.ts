@@ -78,7 +78,7 @@ export function causeOf(finding: Finding, principalOf: Principal): string {
 }
 
 /** Whether the invariant must hold whatever the policy promises. */
-export function holdsWhateverThePolicy(invariant: string): boolean {
+function holdsWhateverThePolicy(invariant: string): boolean {
   return isInvariantFile(invariant) || OWED_BY_ALL.has(invariant);
 }
 

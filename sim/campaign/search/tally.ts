@@ -68,8 +68,6 @@ export interface JobTally {
   readonly warnings?: readonly ProblemKind<string>[] | undefined;
   /** Of services, from the runs with the built-in checks. */
   readonly tested?: Tested | undefined;
-  /** How long the system takes to start, if its plans were moved for that. */
-  readonly startupMs?: number | undefined;
   /** Only if the job asks for it. */
   readonly code?: readonly FileCoverage[] | undefined;
 }
@@ -170,7 +168,6 @@ export function tallyOutcome(
     }),
     ...(warnings.length > 0 && { warnings: warnings.sort(byIdentity) }),
     ...(record.tested !== undefined && { tested: record.tested }),
-    ...(plan.startupMs !== undefined && { startupMs: plan.startupMs }),
   };
 }
 
@@ -217,7 +214,6 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
   const untested = mergeProblems(a.untested ?? [], b.untested ?? []);
   const warnings = mergeProblems(a.warnings ?? [], b.warnings ?? []);
   const tested = mergeTested(a.tested, b.tested);
-  const startupMs = a.startupMs ?? b.startupMs;
   return {
     seedCount: a.seedCount + b.seedCount,
     violatingSeedCount: a.violatingSeedCount + b.violatingSeedCount,
@@ -237,7 +233,6 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
     ...(untested.length > 0 && { untested }),
     ...(warnings.length > 0 && { warnings }),
     ...(tested !== undefined && { tested }),
-    ...(startupMs !== undefined && { startupMs }),
     ...((a.code ?? b.code) !== undefined && { code: mergeCoverage([...(a.code ?? []), ...(b.code ?? [])]) }),
   };
 }

@@ -125,16 +125,14 @@ export function loadRegressions(
 }
 
 /**
- * Replays regressions and prints those with an unexpected result.
+ * Replays regressions, and prints their number and those with an unexpected result.
  *
- * @param isShort prints nothing if all results are as expected
  * @returns the regressions with an unexpected result
  */
 export async function runRegressions(
   context: CliContext,
   regressions: readonly LoadedPlan[],
   options: ReplayOptions,
-  isShort: boolean,
 ): Promise<readonly KeptPlan[]> {
   if (regressions.length === 0) return [];
   const { process } = context;
@@ -143,10 +141,10 @@ export async function runRegressions(
     return { file, name: basename(file, ".json"), command: keptPlanCommand({ file }), result };
   });
   const wrong = rows.filter(({ result }) => !result.isAsExpected);
-  if (!isShort || wrong.length > 0) {
-    const page = pageFor(process.stdout, process.env);
-    printLines(process.stdout, renderRegressions(rows, regressions.length, page));
-  }
+  printLines(
+    process.stdout,
+    renderRegressions(rows, regressions.length, pageFor(process.stdout, process.env)),
+  );
   return wrong.map(({ file, result }) => ({ from: "regressions", file, summary: result.summary }));
 }
 

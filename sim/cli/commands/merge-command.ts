@@ -1,11 +1,9 @@
 import { dirname } from "node:path";
 import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { renderKeptPlans } from "../../campaign/report/campaign/kept-plans.ts";
-import { renderLongReport } from "../../campaign/report/campaign/long-report.ts";
-import { findingCommand } from "../../campaign/report/campaign/cases.ts";
+import { renderCampaign } from "../../campaign/report/campaign/terminal.ts";
 import { isFailure, missingText } from "../../campaign/report/campaign/verdict.ts";
 import { compareWith } from "../../campaign/search/document/baseline.ts";
-import type { Finding } from "../../campaign/search/findings.ts";
 import { mergeDocuments } from "../../campaign/search/document/merge-documents.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -17,7 +15,7 @@ import { writeOutputs } from "./write-outputs.ts";
 export interface MergeFlags {
   readonly output?: readonly ReportOutput[];
   readonly baseline?: string;
-  /** Print the long report. */
+  /** Print every row, and more details. */
   readonly full: boolean;
 }
 
@@ -29,11 +27,8 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
   const comparison = compareWith(document, flags.baseline === undefined ? null : documentIn(flags.baseline));
   const page = pageFor(stdout, env);
   const { rows, timings, campaign } = document;
-  const fileOf = new Map(rows.map(({ scenario, file }) => [scenario, file]));
-  const commandOf = (finding: Finding): string =>
-    findingCommand(finding, fileOf.get(finding.scenario) ?? finding.scenario);
   printLines(stdout, renderKeptPlans(document.keptPlans, page));
-  printLines(stdout, renderLongReport({ document, comparison, commandOf, isFull: flags.full }, page));
+  printLines(stdout, renderCampaign({ document, comparison, isFull: flags.full }, page));
   const report = {
     seeds: campaign.seeds,
     isComplete: document.isComplete,

@@ -7,7 +7,7 @@ import type { KeptPlan } from "../../campaign/search/document/document.ts";
 import { type CliContext, printLines } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
-import { progressText, shortProgressText, slowRunText } from "../progress.ts";
+import { progressText, slowRunText } from "../progress.ts";
 import { createStatusLine } from "../status-line.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { type CorpusFailure, type LoadedPlan, runCorpus, runRegressions } from "./kept-plans.ts";
@@ -21,8 +21,6 @@ export interface CampaignParts {
   /** The identities of the failures of the baseline. */
   readonly known: ReadonlySet<string>;
   readonly executor: WorkerPool;
-  /** Omits what went well. */
-  readonly isShort: boolean;
   /** The lines for a complete row that has failed. */
   readonly failureOf: (row: CampaignRow) => readonly string[];
   /** Saves the results so far, in case the process is killed. */
@@ -48,15 +46,14 @@ export async function printedCampaign(
   parts: CampaignParts,
 ): Promise<Ran> {
   const { process, takeOver } = context;
-  const { jobs, slice, regressions, known, executor, isShort, failureOf, keep } = parts;
+  const { jobs, slice, regressions, known, executor, failureOf, keep } = parts;
   const { seeds, corpus } = flags;
   const progress = createStatusLine(process.stderr, "when slow");
-  const textOf = isShort ? shortProgressText : progressText;
   const interrupt = catchInterrupt(process, takeOver);
   const replay = { workers: executor, limitMs: flags.runLimit, signal: interrupt.signal };
   let rowsDone = 0;
   try {
-    const wrong = await runRegressions(context, regressions, replay, isShort);
+    const wrong = await runRegressions(context, regressions, replay);
     const failing = corpus === undefined ? [] : await runCorpus(context, corpus, replay, flags.strict);
     const report =
       slice === null
@@ -72,7 +69,7 @@ export async function printedCampaign(
             runLimitMs: flags.runLimit,
             executor,
             signal: interrupt.signal,
-            onProgress: (now) => progress.show(textOf(now)),
+            onProgress: (now) => progress.show(progressText(now)),
             onSlowRun(slow) {
               progress.clear();
               printLines(process.stderr, [slowRunText(slow)]);

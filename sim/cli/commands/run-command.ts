@@ -18,7 +18,7 @@ export interface RunFlags extends JobFlags {
   /** Write the plans of expected violations as well; so does `html`. */
   readonly plans: boolean;
   readonly html: boolean;
-  /** Print the long report. */
+  /** Print every row, and more details. */
   readonly full: boolean;
   readonly output?: readonly ReportOutput[];
   readonly shard?: Shard;

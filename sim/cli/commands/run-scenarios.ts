@@ -1,9 +1,12 @@
 import { basename } from "node:path";
+import { findingCommand } from "../../campaign/report/campaign/cases.ts";
+import { renderCampaign } from "../../campaign/report/campaign/terminal.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
 import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { isFailure } from "../../campaign/report/campaign/verdict.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
-import { expectedViolations } from "../../campaign/search/findings.ts";
-import { seedsOfShard } from "../../engine/registry/job.ts";
+import { expectedViolations, rowFindings } from "../../campaign/search/findings.ts";
+import { type SeedRange, seedsOfShard } from "../../engine/registry/job.ts";
 import { compareWith, knownIn } from "../../campaign/search/document/baseline.ts";
 import {
   type CampaignDocument,
@@ -13,7 +16,6 @@ import {
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { RANDOM_SEEDS } from "../parse/parse-seeds.ts";
-import { earlyFailure, shortText, tableText } from "./campaign-text.ts";
 import { documentIn } from "./document-file.ts";
 import { prepareCampaign, requireFolder } from "./prepare-campaign.ts";
 import { printedCampaign, type Ran } from "./printed-campaign.ts";
@@ -38,14 +40,12 @@ export async function runScenarios(
   const slice = flags.shard === undefined ? flags.seeds : seedsOfShard(flags.seeds, flags.shard);
   const page = pageFor(stdout, process.env);
   const isExpected = expectedViolations(registry, flags.strict);
-  const told = { jobs, registry, flags, slice, invariantFiles, words: process.argv.slice(2) };
-  const text = (words.length === 0 && !flags.full ? shortText : tableText)(told, page);
   if (flags.shard !== undefined && process.argv.some((word) => RANDOM_SEEDS.test(word))) {
     printLines(stderr, [
       "every machine draws other seeds with random:N, so `merge` cannot join them; TEXT:N draws the same everywhere",
     ]);
   }
-  printLines(stdout, text.intro);
+  printLines(stdout, [page.style.faint(seedsText(flags, slice))]);
   const regressions = await regressionsFor(jobs, flags, words, process.cwd());
 
   const documentOfCampaign = ({ report, wrong, corpus }: Omit<Ran, "exitCode">): CampaignDocument =>
@@ -77,8 +77,12 @@ export async function runScenarios(
     regressions,
     known: knownIn(baseline),
     executor,
-    isShort: text.isShort,
-    failureOf: (row) => earlyFailure(told, row),
+    failureOf(row) {
+      const failure = rowFindings(row, isExpected).find((finding) => !finding.isExpected);
+      if (failure === undefined) return [];
+      const file = jobs.find(({ scenario }) => scenario.name === row.scenario)?.file ?? row.scenario;
+      return [`${visible(failure.name)} failed: ${findingCommand(failure, file, invariantFiles)}`];
+    },
     keep: (soFar) => checkpoints.write(soFar),
   });
 
@@ -93,7 +97,7 @@ export async function runScenarios(
     checkpoints.write(ran);
     await checkpoints.end();
   }
-  printLines(stdout, text.result({ document, comparison, plans }));
+  printLines(stdout, renderCampaign({ document, comparison, invariantFiles, isFull: flags.full }, page));
   const saved = await saveFindings(context, plans, flags);
   printLines(stdout, [
     "",
@@ -105,4 +109,12 @@ export async function runScenarios(
   if (ran.exitCode !== null) return ran.exitCode;
   if (isFailure(document, comparison)) return EXIT.violation;
   return isWritten ? EXIT.ok : EXIT.usage;
+}
+
+/** Printed first, so that a campaign of random seeds can be repeated even if it is interrupted. */
+function seedsText({ shard, seeds }: RunFlags, slice: SeedRange | null): string {
+  const textOf = ({ first, last }: SeedRange): string =>
+    first === last ? `seed ${first}` : `seeds ${first}..${last}`;
+  if (shard === undefined) return textOf(seeds);
+  return `shard ${shard.index}/${shard.count} of ${textOf(seeds)}: ${slice === null ? "no seed" : textOf(slice)}`;
 }

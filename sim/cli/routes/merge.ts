@@ -36,7 +36,12 @@ export const merge = buildCommand<MergeFlags, string[], CliContext>({
         placeholder: "FILE.json",
         optional: true,
       },
-      full: { kind: "boolean", brief: "Print the long report", default: false, withNegated: false },
+      full: {
+        kind: "boolean",
+        brief: "Print every row, and more details",
+        default: false,
+        withNegated: false,
+      },
     },
     positional: {
       kind: "array",

@@ -25,13 +25,15 @@ export const runHelp: HelpText = {
 
   cache-sim run          runs your folder scenarios/, or if there is none all
                          scenarios of cache-sim, which takes several minutes on
-                         two idle cores; prints a short summary
+                         two idle cores
   cache-sim run '*'      runs both
   --system FILE          tests your system: in your scenarios, or if there are
                          none in those tagged general (dense, for programs)
-  cache-sim run NAME...  prints the violations, then a row for each policy
-  --full                 adds a replay command for each expected violation, the
-                         legend, recovery times and coverage
+  cache-sim run NAME...  runs these scenarios
+
+It prints the findings, then a table: of more than eight scenarios, the totals of
+each policy. --full prints every row, a replay command for each expected
+violation, the legend, recovery times and coverage.
 
 The command writes the plans of failed seeds to the reports folder. --plans adds
 those of expected violations, and --html an HTML report for each plan.
@@ -225,7 +227,7 @@ export const run = buildCommand<GivenRunFlags, string[], CliContext>({
       },
       full: {
         kind: "boolean",
-        brief: "Print the long report",
+        brief: "Print every row, and more details",
         default: false,
         withNegated: false,
       },

@@ -72,11 +72,7 @@ export function promisesFor(
 }
 
 /** What a policy promises in every run. */
-export function promisesAlways(
-  systems: readonly System[],
-  policy: string,
-  replication: number,
-): readonly string[] {
+function promisesAlways(systems: readonly System[], policy: string, replication: number): readonly string[] {
   const card = findSubject(systems, policy)?.card;
   if (card === undefined) return [];
   return promisesOf(card, parsePolicy(policy, card.parameters)?.parameters ?? {}, replication);

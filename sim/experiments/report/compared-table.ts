@@ -4,7 +4,7 @@ import type { Operation } from "../../engine/contract/history.ts";
 import { subjectName, subjectTitle } from "../../engine/contract/subject.ts";
 import type { Job } from "../../engine/registry/job.ts";
 import { time } from "../../engine/text/time-text.ts";
-import { toldOperation } from "../../campaign/report/campaign/short/told-operation.ts";
+import { operationWords } from "./operation-words.ts";
 import { alignedLines, type Cell } from "../../campaign/report/text/columns.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { count, counted } from "../../campaign/report/text/units.ts";
@@ -88,14 +88,14 @@ function textOf(difference: Difference): string[] {
   if ("summary" in difference) return [difference.summary];
   const { kind, before, now } = difference;
   const operation = (before ?? now) as Operation;
-  const [deed] = toldOperation(operation);
+  const [deed] = operationWords(operation);
   const show = kind === "times" ? endOf : answerOf;
   return [`${deed}, at ${time(operation.callUs)}`, `before: ${show(before)}; now: ${show(now)}`];
 }
 
 function answerOf(operation: Operation | null): string {
   if (operation === null) return "nobody asks";
-  const [, answer] = toldOperation(operation);
+  const [, answer] = operationWords(operation);
   return operation.error === null ? answer : `${answer} (${operation.error})`;
 }
 

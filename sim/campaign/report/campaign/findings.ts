@@ -4,6 +4,8 @@ import { type FindingGroup, groupFindings } from "../../search/finding-groups.ts
 import type { Finding } from "../../search/findings.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { KeptPlan } from "../../search/document/document.ts";
+import type { Operation } from "../../../engine/contract/history.ts";
+import { operationLines } from "../run/certificate.ts";
 import { renderDivergence } from "../run/divergence.ts";
 import type { Page } from "../text/page.ts";
 import { count, counted, rate, span } from "../text/units.ts";
@@ -16,65 +18,70 @@ const INDENT = "  ";
 
 type ReplayCommand = (finding: Finding) => string;
 
-/**
- * The distinct problems of a campaign. Each ends with the command that shows it again. What was expected is said in
- * short, after what was not.
- *
- * @param replayCommand the command for a finding
- */
+/** The distinct problems of a campaign: the unexpected ones in full, each with the command that replays it, then the others. */
 export function renderFindings(
   findings: readonly Finding[],
   replayCommand: ReplayCommand,
   page: Page,
+  isFull = true,
 ): string[] {
   const { style, width } = page;
   const expected = groupFindings(findings.filter(({ isExpected }) => isExpected));
-  const unexpected = groupFindings(findings.filter(({ isExpected }) => !isExpected));
+  const failures = renderFailures(
+    groupFindings(findings.filter(({ isExpected }) => !isExpected)),
+    replayCommand,
+    page,
+  );
+  if (expected.length === 0) return failures;
+  const command = (finding: Finding): string => INDENT + style.command(replayCommand(finding));
+  const shortest = shortestOf(expected.map(({ finding }) => finding));
   return [
-    ...renderFailures(unexpected, replayCommand, page),
-    ...expectedTitle(expected, page),
-    ...expected.flatMap((group) => [
-      style.notable(visible(groupTitle(group))) + style.faint(visible(`  ${groupSeeds(group)}`)),
-      INDENT + visibleAtMost(group.finding.summary, width - INDENT.length),
-      INDENT + style.command(replayCommand(group.finding)),
-    ]),
-  ];
-}
-
-/** The same, with a line for each that was expected and the command for the first of them only. */
-export function renderFindingsInShort(
-  findings: readonly Finding[],
-  replayCommand: ReplayCommand,
-  page: Page,
-): string[] {
-  const { style, width } = page;
-  const expected = groupFindings(findings.filter(({ isExpected }) => isExpected));
-  const unexpected = groupFindings(findings.filter(({ isExpected }) => !isExpected));
-  const [first] = expected;
-  return [
-    ...renderFailures(unexpected, replayCommand, page),
-    ...expectedTitle(expected, page),
-    ...expected.map((group) => {
-      const title = visible(groupTitle(group));
-      const room = Math.max(0, width - title.length);
-      return style.notable(title) + style.faint(visibleAtMost(`  ${groupSeeds(group)}`, room));
+    ...failures,
+    "",
+    style.strong(`${counted(expected.length, "expected violation")}: the policy does not promise these`),
+    "",
+    ...expected.flatMap((group) => {
+      const [title, seeds] = [visible(groupTitle(group)), `  ${groupSeeds(group)}`];
+      if (!isFull)
+        return style.notable(title) + style.faint(visibleAtMost(seeds, Math.max(0, width - title.length)));
+      const summary = INDENT + visibleAtMost(group.finding.summary, width - INDENT.length);
+      return [style.notable(title) + style.faint(visible(seeds)), summary, command(group.finding)];
     }),
-    ...(first === undefined
+    ...(isFull
       ? []
       : [
-          `The first of them (--full has a command for each):`,
-          INDENT + style.command(replayCommand(first.finding)),
+          "",
+          ...wrap(
+            "One counterexample (--full has a command for each; --open shows the run in a browser):",
+            width,
+          ),
+          ...indented(counterexampleOf(shortest, { ...page, width: width - INDENT.length }), INDENT),
+          command(shortest),
         ]),
   ];
 }
 
-function expectedTitle({ length }: readonly FindingGroup[], { style }: Page): string[] {
-  if (length === 0) return [];
-  return [
-    "",
-    style.strong(`${counted(length, "expected violation")}: the policy does not promise these`),
-    "",
-  ];
+const OPERATIONS_MAX = 4;
+
+/** The operations that are worth showing: a few, on keys. */
+function operationsOf({ violation }: Finding): readonly Operation[] {
+  const { operations = [] } = violation ?? {};
+  return operations.length <= OPERATIONS_MAX && operations.every(({ kind }) => kind !== "call")
+    ? operations
+    : [];
+}
+
+/** Two operations that contradict each other say more than one. */
+function shortestOf(findings: readonly Finding[]): Finding {
+  const size = (finding: Finding): number => {
+    const { length } = operationsOf(finding);
+    return length > 1 ? length : Infinity;
+  };
+  return findings.reduce((a, b) => (size(b) < size(a) ? b : a));
+}
+
+function counterexampleOf(finding: Finding, page: Page): string[] {
+  return [...wrap(visible(finding.summary), page.width), ...operationLines(operationsOf(finding), page)];
 }
 
 /** What was not expected, in full. */

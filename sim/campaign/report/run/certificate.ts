@@ -50,7 +50,7 @@ export function failuresFirst(
 }
 
 /** Operations in time order: who, where, when, what, and how it ended. */
-function operationLines(operations: readonly Operation[], { style }: Page): string[] {
+export function operationLines(operations: readonly Operation[], { style }: Page): string[] {
   if (operations.length === 0) return [];
   const inOrder = [...operations].sort((a, b) => a.callUs - b.callUs || a.returnUs - b.returnUs);
   const shown = inOrder.slice(0, OPERATIONS_SHOWN_MAX);

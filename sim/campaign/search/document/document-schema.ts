@@ -136,7 +136,6 @@ const tally = z.strictObject({
     )
     .optional()
     .describe("Of services: what the runs with the built-in checks have tested."),
-  startupMs: z.number().optional().describe("How long the system takes to start, if plans waited for that."),
   code: z
     .array(
       z.strictObject({

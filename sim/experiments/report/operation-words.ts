@@ -1,12 +1,12 @@
-import type { Operation } from "../../../../engine/contract/history.ts";
-import { requestText, resultText, valueText } from "../../run/certificate.ts";
-import { exactSpan } from "../../text/units.ts";
-import { visible, visibleAtMost } from "../../text/visible.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import { requestText, resultText, valueText } from "../../campaign/report/run/certificate.ts";
+import { exactSpan } from "../../campaign/report/text/units.ts";
+import { visible, visibleAtMost } from "../../campaign/report/text/visible.ts";
 
 const KEY_LENGTH_MAX = 40;
 
 /** Describes an operation without abbreviations: "c3 writes c3:12 to k1 through n3", and "acknowledged". */
-export function toldOperation(operation: Operation): readonly [deed: string, answer: string] {
+export function operationWords(operation: Operation): readonly [deed: string, answer: string] {
   const { client, machine } = operation;
   // After all faults, every key is read through every machine.
   const who = client === `audit-${machine}` ? "the final check" : visible(client);

@@ -1,0 +1,132 @@
+/** The report of a campaign in a terminal, without its last lines. */
+import { countSeeds } from "../../../engine/registry/job.ts";
+import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
+import { type CampaignDocument, documentFindings } from "../../search/document/document.ts";
+import { type Finding, untestedReasons } from "../../search/findings.ts";
+import type { CampaignRow } from "../../search/ledger.ts";
+import { emptyTally, mergeTallies } from "../../search/tally.ts";
+import { commandLine, releaseFlags, strategyFlag, subjectFlags } from "../text/command-line.ts";
+import type { Page } from "../text/page.ts";
+import { count, counted } from "../text/units.ts";
+import { renderAimedSteps } from "./aimed-steps.ts";
+import { findingCommand } from "./cases.ts";
+import { renderComparison } from "./comparison.ts";
+import { renderCoverage } from "./coverage.ts";
+import { renderExpectations } from "./expectations.ts";
+import { renderFindings } from "./findings.ts";
+import { renderRecoveries } from "./recovery.ts";
+import { campaignLegend, createCampaignTable } from "./table.ts";
+import { renderWarnings } from "./warnings.ts";
+
+export interface TerminalOptions {
+  readonly document: CampaignDocument;
+  readonly comparison: BaselineComparison;
+  /** Those that the command line named. */
+  readonly invariantFiles?: readonly string[];
+  /** Adds every row, a command for each expected violation, the legend, recovery times and coverage. */
+  readonly isFull: boolean;
+}
+
+/** With more scenarios, the table has a row for each policy. */
+const SCENARIOS_MAX = 8;
+
+/** The findings with their replay commands, then the table. */
+export function renderCampaign(
+  { document, comparison, invariantFiles, isFull }: TerminalOptions,
+  page: Page,
+): string[] {
+  const { rows, campaign, isComplete } = document;
+  const findings = documentFindings(document);
+  const fileOf = ({ scenario }: Finding): string =>
+    rows.find((row) => row.scenario === scenario)?.file ?? scenario;
+  const commandOf = (finding: Finding): string => findingCommand(finding, fileOf(finding), invariantFiles);
+  const details = (): string[] => [
+    "",
+    ...campaignLegend(!isComplete, page),
+    ...renderRecoveries(rows, page),
+    ...renderCoverage(rows, campaign.seeds, page),
+  ];
+  const failure = groupCompared(comparison).news.find(({ finding }) => finding.kind === "violation")?.finding;
+  return [
+    ...renderFindings(findings, commandOf, page, isFull),
+    "",
+    ...tableOf(document, findings, isFull, page),
+    ...(isFull ? details() : []),
+    ...renderAimedSteps(rows, isFull, page),
+    ...renderWarnings(rows, page),
+    ...renderExpectations(rows, campaign.shard === null, page),
+    ...renderComparison(comparison, page),
+    ...(failure === undefined
+      ? []
+      : [
+          "",
+          "To shrink the first failure:",
+          `  ${page.style.command(shrinkCommand(failure, fileOf(failure)))}`,
+        ]),
+  ];
+}
+
+function tableOf(
+  { rows, campaign, timings }: CampaignDocument,
+  findings: readonly Finding[],
+  isFull: boolean,
+  page: Page,
+): string[] {
+  const isSummed = !isFull && new Set(rows.map(({ scenario }) => scenario)).size > SCENARIOS_MAX;
+  const timed = rows.map((row, index) => ({ row, busyMs: timings.busyMs[index] ?? 0 }));
+  const shown = isSummed ? byPolicy(timed) : timed;
+  const shape = {
+    scenarios: shown.map(({ row }) => row.scenario),
+    policies: shown.map(({ row }) => row.policy),
+    seedCount: isSummed
+      ? Math.max(...shown.map(({ row }) => row.tally.seedCount))
+      : countSeeds(campaign.seeds),
+  };
+  const table = createCampaignTable(shape, page, !isFull);
+  const untested = rows.filter(({ tally }) => untestedReasons(tally).length > 0).length;
+  const more = `--full has all ${count(rows.length)} rows${untested === 0 ? "" : `, of which ${count(untested)} tested nothing`}`;
+  return [
+    ...table.header(),
+    ...shown.flatMap(({ row, busyMs }) => {
+      const own = findings.filter(
+        ({ scenario, policy }) => policy === row.policy && (isSummed || scenario === row.scenario),
+      );
+      return table.row(row, { busyMs }, own);
+    }),
+    ...(isSummed ? [page.style.faint(more)] : []),
+  ];
+}
+
+interface TimedRow {
+  readonly row: CampaignRow;
+  readonly busyMs: number;
+}
+
+function byPolicy(timed: readonly TimedRow[]): TimedRow[] {
+  return [...new Set(timed.map(({ row }) => row.policy))].map((policy) => {
+    const own = timed.filter(({ row }) => row.policy === policy);
+    // Scenarios have different bounds, and some are quiet by design.
+    const tally = own
+      .map(({ row }) => ({ ...row.tally, gates: [] }))
+      .reduce<CampaignRow["tally"]>(mergeTallies, emptyTally);
+    const row = {
+      ...(own[0] as TimedRow).row,
+      scenario: counted(own.length, "scenario"),
+      tally: { ...tally, operations: { ...tally.operations, quietRuns: 0 } },
+      isComplete: own.every((each) => each.row.isComplete),
+    };
+    return { row, busyMs: own.reduce((sum, { busyMs }) => sum + busyMs, 0) };
+  });
+}
+
+function shrinkCommand(finding: Finding, file: string): string {
+  const { seed, name, strategy, releases } = finding;
+  const flags = [
+    ...subjectFlags(finding),
+    "--seed",
+    String(seed),
+    ...strategyFlag(strategy),
+    ...releaseFlags(releases),
+  ];
+  return commandLine(["npx", "cache-sim", "shrink", file, ...flags, "--invariant", name]);
+}

@@ -1,0 +1,101 @@
+import { expect, test } from "vitest";
+import { renderCampaign } from "../../../../sim/campaign/report/campaign/terminal.ts";
+import { plainStyle } from "../../../../sim/campaign/report/text/style.ts";
+import { compareWith } from "../../../../sim/campaign/search/document/baseline.ts";
+import type { CampaignDocument, DocumentRow } from "../../../../sim/campaign/search/document/document.ts";
+import { emptyTally, type ProblemKind } from "../../../../sim/campaign/search/tally.ts";
+import type { Operation } from "../../../../sim/engine/contract/history.ts";
+import type { Violation } from "../../../../sim/engine/contract/invariant.ts";
+
+function operation(id: string, kind: "get" | "set", value: string | null, callUs: number): Operation {
+  const times = { callUs, returnUs: callUs + 1000, deadlineUs: callUs + 9000 };
+  return {
+    id,
+    client: "c1",
+    machine: "n1",
+    kind,
+    key: "k",
+    value,
+    ttlMs: null,
+    ...times,
+    result: "ok",
+    error: null,
+  };
+}
+
+function problem(name: string, operations: readonly Operation[], seed = 3): ProblemKind<Violation> {
+  const example = { invariant: name, key: "k", summary: `${name} broke.`, operations, notes: [] };
+  return { name, seedCount: 4, seed, example };
+}
+
+function row(
+  policy: string,
+  violations: readonly ProblemKind<Violation>[],
+  scenario = "stormy",
+): DocumentRow {
+  return {
+    scenario,
+    policy,
+    replication: 3,
+    isComplete: true,
+    file: `${scenario}.yaml`,
+    mustHold: policy === "naive" ? [] : ["linearizable"],
+    reachable: [],
+    tally: { ...emptyTally, seedCount: 20, violatingSeedCount: violations.length > 0 ? 4 : 0, violations },
+  };
+}
+
+const lostWrite = [operation("c1#1", "set", "v", 1_000_000), operation("c1#2", "get", null, 9_000_000)];
+const lost = problem("acknowledged-writes-survive", lostWrite);
+
+function report(rows: readonly DocumentRow[], isFull = false): string {
+  const document: CampaignDocument = {
+    kind: "cache-sim campaign",
+    version: 1,
+    campaign: { identity: "", seeds: { first: 1, last: 20 }, isStrict: false, shard: null },
+    isComplete: true,
+    stoppedBy: null,
+    regressions: { replayed: 0, wrong: [] },
+    keptPlans: [],
+    rows,
+    timings: { workers: 1, elapsedMs: 1, busyMs: [] },
+  };
+  const options = { document, comparison: compareWith(document, null), isFull };
+  return renderCampaign(options, { width: 120, style: plainStyle }).join("\n");
+}
+
+test("a report begins with what was not expected, and ends with the command that shrinks it", () => {
+  const text = report([row("naive", [lost]), row("abd", [problem("linearizable", lostWrite, 9)])]);
+  expect(text).toMatch(/^\n1 UNEXPECTED problem\n\nstormy, abd: linearizable {2}4 of 20 seeds, first 9\n/);
+  expect(text).toMatch(
+    /\n {2}npx cache-sim shrink stormy.yaml --policy abd --seed 9 --invariant linearizable$/,
+  );
+});
+
+test("of the expected violations, it shows the shortest counterexample, and with --full a command for each", () => {
+  const rows = [row("naive", [problem("audit-complete", [], 1), lost])];
+  expect(report(rows)).toMatch(
+    /survive broke\.\n.*\n {2}c1#1 .*\n {2}c1#2 .*\n {2}npx cache-sim replay .* --seed 3\n/,
+  );
+  expect(report(rows).match(/cache-sim replay/g)).toHaveLength(1);
+  expect(report(rows, true).match(/cache-sim replay/g)).toHaveLength(2);
+});
+
+test("many scenarios are summed up for each policy, unless --full asks for every row", () => {
+  const skipped = { name: "skipped", seedCount: 20, seed: 1, example: "All were skipped" };
+  const idle = row("abd", [], "idle");
+  const rows = [
+    ...Array.from({ length: 8 }, (_, at) => [
+      row("naive", [lost], `s${at}`),
+      row("abd", [], `s${at}`),
+    ]).flat(),
+    { ...idle, tally: { ...idle.tally, untested: [skipped] } },
+  ];
+  const text = report(rows);
+  expect(text).toMatch(/^8 scenarios +naive +160 .* expected +acknowledged-writes-survive 32$/m);
+  expect(text).toMatch(
+    /^9 scenarios +abd +180 .* clean\n--full has all 17 rows, of which 1 tested nothing$/m,
+  );
+  expect(report(rows, true).match(/^(?:s\d|idle) +(?:naive|abd) +20 /gm)).toHaveLength(17);
+  expect(report(rows.slice(0, -1))).toMatch(/^s7 +abd +20 /m);
+});
