@@ -11,11 +11,11 @@ const LOOK_MS = 10;
 /** Where nothing is wrong, a node sends its next notification within that time. */
 const QUIET_MS = 500;
 /** These repeat a write under a new version: `paxos` when it was outbid, `raft` at a new leader. */
-const REPEATING = ["paxos", "raft"];
+const REPEATING: ReadonlySet<string> = new Set(["paxos", "raft"]);
 
 /** A user's policy may repeat writes too, and on real processes the policy is not known. */
 function mayRepeatWrites(policy: string | null): boolean {
-  return policy === null || REPEATING.includes(policy) || !policyNames.includes(policy);
+  return policy === null || REPEATING.has(policy) || !policyNames.includes(policy);
 }
 
 /** Each node that holds a key reports what happens to it, unless it says that everything may have changed. */
