@@ -107,7 +107,7 @@ function expectNoSecrets(texts: Readonly<Record<string, string>>, ...folders: st
       .map(({ parentPath, name }) => [name, textOf(join(parentPath, name))] as const),
   );
   for (const [name, text] of [...Object.entries(texts), ...files]) {
-    expect.soft(text.match(PLANTED)?.slice(0, 2) ?? [], name).toEqual([]);
+    expect.soft((text.match(PLANTED) ?? []).slice(0, 2), name).toEqual([]);
     if (name.endsWith(".json")) JSON.parse(text);
   }
 }
