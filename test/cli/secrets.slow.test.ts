@@ -21,7 +21,9 @@ const { once } = require("node:events");
 const { SECRET_KEY_BASE, DB_PASSWORD_PROD, STRIPE_KEY, LICENCE, DATABASE_URL, PGPASSWORD } = process.env;
 const apiKey = process.env.MAPS ?? "";
 const signingSecret = "planted1source";
-const minted = (kind) => ["plan", "ted2", kind].join("");
+// Each run has tokens of its own.
+const own = require("node:crypto").randomBytes(4).toString("hex");
+const minted = (kind) => ["plan", "ted2", kind, own].join("");
 
 async function redis(...words) {
   const socket = connect(6379, "kv");
@@ -133,7 +135,10 @@ test("no command prints or writes a secret, and plans and traces replay as befor
   }
 
   const one = [join(cwd, "one.yaml"), ...system];
-  const outputs = outputFormats.flatMap((format) => ["--output", `${format}=${out(`report.${format}`)}`]);
+  // With lcov, which has only the names of files and functions, every run would decode its calls.
+  const outputs = outputFormats
+    .filter((format) => format !== "lcov")
+    .flatMap((format) => ["--output", `${format}=${out(`report.${format}`)}`]);
   const campaign = [
     "--seeds",
     "1..21",
