@@ -20,7 +20,7 @@ import { describeCacheEvent } from "./adapter/cache-words.ts";
 import { membersAtLast } from "../engine/contract/members.ts";
 import type { Plan } from "../engine/contract/plan.ts";
 import { SubjectFileError } from "../engine/contract/subject-file.ts";
-import { policyName } from "../engine/contract/policy-text.ts";
+import { subjectBaseName } from "../engine/contract/subject-text.ts";
 import type { System } from "../engine/contract/system.ts";
 import { PART } from "./adapter/many-operations.ts";
 import { amongReleases, type Starts, startsOf, type StartsOn } from "./adapter/other-release.ts";
@@ -117,7 +117,7 @@ export function createCacheSystem(
 }
 
 function policyOf(plan: Pick<Plan, "policy">, choice: readonly Policy[]): Policy {
-  const wanted = policyName(plan.policy);
+  const wanted = subjectBaseName(plan.policy);
   const policy = choice.find(({ name }) => name === wanted);
   if (policy === undefined) {
     const names = choice.map(({ name }) => name).join(", ");

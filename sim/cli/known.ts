@@ -1,7 +1,7 @@
 import { isSubjectFile } from "../engine/contract/subject-file.ts";
 import { type KnownNames, withoutOwn } from "../engine/plan/load/load-names.ts";
-import { isSamePolicy, presentPolicies } from "../engine/contract/policy-names.ts";
-import { policyName, policyProblem } from "../engine/contract/policy-text.ts";
+import { isSameSubject, presentSubjects } from "../engine/contract/subject-names.ts";
+import { subjectBaseName, subjectProblem } from "../engine/contract/subject-text.ts";
 import { readScenario } from "../engine/plan/load/load-file.ts";
 import { didYouMean, oneOf } from "../engine/text/suggest.ts";
 import { visible } from "../campaign/report/text/visible.ts";
@@ -15,10 +15,10 @@ export const registry: Registry = { systems, invariants, loaders };
 
 export const policies = systems.flatMap((system) => system.policies);
 
-const policyNames = presentPolicies(policies).map(({ name }) => name);
+const policyNames = presentSubjects(policies).map(({ name }) => name);
 
 /** The shipped policies that give guarantees. A search for bugs of the cache needs all of them. */
-export const soundPolicies: readonly string[] = presentPolicies(policies)
+export const soundPolicies: readonly string[] = presentSubjects(policies)
   .filter(({ promises }) => promises.length > 0)
   .map(({ name }) => name);
 
@@ -30,7 +30,9 @@ export const knownNames: KnownNames = namesOf(registry);
  * loaded: see `requireNames`.
  */
 export function namesWith(policies: readonly string[]): KnownNames {
-  return policies.some((policy) => isSubjectFile(policyName(policy))) ? withoutOwn(knownNames) : knownNames;
+  return policies.some((policy) => isSubjectFile(subjectBaseName(policy)))
+    ? withoutOwn(knownNames)
+    : knownNames;
 }
 
 /**
@@ -43,7 +45,7 @@ export function requireNames(jobs: readonly (Job & { readonly file: string })[],
     .filter(({ scenario }) => scenario.isShipped !== true)
     .flatMap(({ file, scenario, policy }) => {
       const mayBeUnchecked = [policy, ...(scenario.policies ?? [])].some((each) =>
-        isSubjectFile(policyName(each)),
+        isSubjectFile(subjectBaseName(each)),
       );
       return mayBeUnchecked ? problemLines(readScenario(file, namesFor(loaded, policy))) : [];
     });
@@ -57,10 +59,10 @@ export function requireNames(jobs: readonly (Job & { readonly file: string })[],
  * @param replication of the scenario, where it is known
  */
 export function policyProblems(place: string, policy: string, replication: number | null = null): string[] {
-  const problem = policyProblem(policy, policies, replication);
+  const problem = subjectProblem(policy, policies, replication);
   if (problem !== null) return [visible(`${place}: ${problem}`)];
-  const name = policyName(policy);
-  if (isSubjectFile(name) || policyNames.some((known) => isSamePolicy(known, name))) return [];
+  const name = subjectBaseName(policy);
+  if (isSubjectFile(name) || policyNames.some((known) => isSameSubject(known, name))) return [];
   const meant = didYouMean(name, policyNames);
   return [visible(`${place}: expected ${oneOf("policies", policyNames)}, got "${name}"${meant}`)];
 }

@@ -1,7 +1,7 @@
 import { relative, resolve, sep } from "node:path";
 import process from "node:process";
 import type { Plan } from "../engine/contract/plan.ts";
-import { policyName } from "../engine/contract/policy-text.ts";
+import { subjectBaseName } from "../engine/contract/subject-text.ts";
 import { InvariantFileError, isInvariantFile } from "../engine/contract/invariant-file.ts";
 import { isSubjectFile, SubjectFileError, systemFileOf } from "../engine/contract/subject-file.ts";
 import { ReleaseError, type Releases } from "../engine/contract/release.ts";
@@ -162,7 +162,7 @@ export function whatOf({ system }: Plan): "policy" | "system" {
 
 /** A policy as plans and commands name it: a file by its path from the current folder, anything else as it is. */
 export function policyPath(policy: string, cwd: string): string {
-  const name = policyName(policy);
+  const name = subjectBaseName(policy);
   if (!isSubjectFile(name)) return policy;
   return pathFrom(name, cwd) + policy.slice(name.length);
 }

@@ -1,7 +1,7 @@
 import { createControlledClock } from "@phyxius/clock";
 import { createJournal } from "@phyxius/journal";
 import { afterEach, describe, expect, test } from "vitest";
-import { presentPolicies } from "../../sim/engine/contract/policy-names.ts";
+import { presentSubjects } from "../../sim/engine/contract/subject-names.ts";
 import {
   type AuditEntry,
   type Cache,
@@ -28,7 +28,7 @@ function single(options: Partial<CacheOptions> = {}) {
   return { clock, cache };
 }
 
-describe.each(presentPolicies(policies))("a single node with policy $name", (policy) => {
+describe.each(presentSubjects(policies))("a single node with policy $name", (policy) => {
   test("stores, finds, replaces, deletes and expires", async () => {
     const { clock } = single({ policy });
     await cache.set("user:123", { name: "John" }, 60_000);

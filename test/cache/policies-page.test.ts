@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { createControlledClock } from "@phyxius/clock";
-import { presentPolicies } from "../../sim/engine/contract/policy-names.ts";
+import { presentSubjects } from "../../sim/engine/contract/subject-names.ts";
 import {
   createCache,
   createInMemoryNetwork,
@@ -12,7 +12,7 @@ import {
 
 /** docs/cache/policies.md says what the code does. */
 
-const policies = presentPolicies(all);
+const policies = presentSubjects(all);
 const page = readFileSync(new URL("../../docs/cache/policies.md", import.meta.url), "utf8");
 
 /** The rows of the table whose first column is called so, by their first cell. */

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { createControlledClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
-import { presentPolicies } from "../../sim/engine/contract/policy-names.ts";
+import { presentSubjects } from "../../sim/engine/contract/subject-names.ts";
 import {
   type Cache,
   createCache,
@@ -88,7 +88,7 @@ async function costsOf(policy: Policy): Promise<string[]> {
 
 test("operations cost on a calm network what the page says", async () => {
   const page = readFileSync(new URL("../../docs/cache/policies.md", import.meta.url), "utf8");
-  const policies = presentPolicies(all);
+  const policies = presentSubjects(all);
   const costs = await Promise.all(policies.map(costsOf));
   const rows = Object.keys(OPERATIONS).map((name, row) => [
     name.includes("`") ? name : `\`${name}\``,

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import { presentPolicies } from "../../sim/engine/contract/policy-names.ts";
+import { presentSubjects } from "../../sim/engine/contract/subject-names.ts";
 import { readScenario } from "../../sim/engine/plan/load/load-file.ts";
 import type { Scenario } from "../../sim/engine/plan/scenario/scenario.ts";
 import { systems } from "../../sim/cache/index.ts";
@@ -33,7 +33,7 @@ export interface Pair {
   readonly policy: string;
 }
 
-const policyNames = presentPolicies(systems.flatMap(({ policies }) => policies)).map(({ name }) => name);
+const policyNames = presentSubjects(systems.flatMap(({ policies }) => policies)).map(({ name }) => name);
 
 const pairsUnder = (count: number): readonly Pair[] =>
   scenarioNames.flatMap((scenario, at) =>

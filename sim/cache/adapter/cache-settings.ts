@@ -12,7 +12,7 @@ import type { PolicyParameters } from "../../../src/base/policy-parameters.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import { HEDGE } from "../../../src/replication/quorum/hedging.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { parsePolicy } from "../../engine/contract/policy-text.ts";
+import { parseSubject } from "../../engine/contract/subject-text.ts";
 import type { SmallWorld } from "../../engine/contract/system.ts";
 
 /** The parts of `Timing` that a plan may set. The deadline belongs to each operation. */
@@ -301,7 +301,7 @@ export function parametersOf(
   { thresholds = {}, policy, cluster: { replication } }: Pick<Plan, "thresholds" | "policy" | "cluster">,
   parameters: Policy["parameters"] = [],
 ): PolicyParameters {
-  const named = parsePolicy(policy, parameters)?.parameters ?? {};
+  const named = parseSubject(policy, parameters)?.parameters ?? {};
   const { read } = thresholds;
   const hasOwnQuorums = named["read"] !== undefined || named["write"] !== undefined;
   const readers = read === undefined || hasOwnQuorums ? undefined : Math.min(read, replication);

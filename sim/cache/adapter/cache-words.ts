@@ -1,5 +1,5 @@
 import type { Message } from "../../../src/base/messages.ts";
-import type { Told } from "../../engine/contract/system.ts";
+import type { SystemEvent } from "../../engine/contract/system.ts";
 
 /**
  * Describes the actions of the cache in plain words, for the explanation of a failure. Unknown messages of
@@ -12,7 +12,7 @@ type Data = Readonly<Record<string, unknown>>;
  * The rest of a sentence that begins with "n2 receives from n1" or "n2". Null for events that explain
  * nothing.
  */
-export function describeCacheEvent(event: Told): string | null {
+export function describeCacheEvent(event: SystemEvent): string | null {
   const data: Data = typeof event.data === "object" && event.data !== null ? (event.data as Data) : {};
   if (data["garbage"] !== undefined) return "a message that is too damaged to read";
   const known: Readonly<Record<string, Words>> = event.kind === "message" ? MESSAGES : EVENTS;

@@ -3,7 +3,7 @@ import { FRAME, FrameParser } from "../../../src/cluster/frames.ts";
 import type { FurtherOptions } from "../../../src/command/start-node.ts";
 import { messageTypeOf, policyNamed } from "../../../src/index.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { policyName } from "../../engine/contract/policy-text.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { ProgramInside } from "../../engine/contract/programs.ts";
 import { needsFuzzEntry } from "../workload/api/fuzz-entry.ts";
 import { FRAME_BYTES_MAX } from "./cache-frames.ts";
@@ -25,7 +25,7 @@ export interface InsideSettings {
 
 export function insideOf(plan: Plan, machine: string): InsideSettings {
   const { detours = {}, clockDriftPpm = 0, cluster, faults, policy } = plan;
-  const guarantees = policyNamed(policyName(policy));
+  const guarantees = policyNamed(subjectBaseName(policy));
   const { health, sizes, limits, eviction, parameters } = settingsOf(plan, guarantees);
   const isRelative = cluster.ttlMode === "relative" && guarantees?.ttlModes?.includes("relative") === true;
   const hasNear = guarantees !== undefined && usesNearCopies(plan, guarantees);
@@ -65,5 +65,5 @@ export const cacheInside: ProgramInside = {
       return types;
     };
   },
-  processes: ({ policy }) => policyNamed(policyName(policy))?.background ?? [],
+  processes: ({ policy }) => policyNamed(subjectBaseName(policy))?.background ?? [],
 };

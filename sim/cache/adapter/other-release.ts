@@ -2,7 +2,7 @@
 import * as present from "../../../src/index.ts";
 import { type Cache, CacheError, type CacheOptions, type Policy } from "../../../src/index.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
-import { isSamePolicy } from "../../engine/contract/policy-names.ts";
+import { isSameSubject } from "../../engine/contract/subject-names.ts";
 import { ReleaseError } from "../../engine/contract/release.ts";
 import type { LoadedRelease } from "../../engine/contract/system.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
@@ -63,7 +63,7 @@ export function startsOf({ path, module }: LoadedRelease, policy: Policy): Start
   if (OwnError !== CacheError) recognizeErrors(module);
 
   const { name } = policy;
-  const own = isSubjectFile(name) ? policy : policies.find((each) => isSamePolicy(each.name, name));
+  const own = isSubjectFile(name) ? policy : policies.find((each) => isSameSubject(each.name, name));
   if (own === undefined) throw new ReleaseError(`${path}: this release has no policy "${name}"`);
   const starts: Starts = {
     createCache: (options) => createCache({ ...options, policy: own }),

@@ -4,7 +4,7 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { policyNamed, policyNames } from "../../../src/policies/index.ts";
 import { membersAtFirst } from "../../engine/contract/members.ts";
-import { policyName } from "../../engine/contract/policy-text.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
 import { builtModule } from "../../engine/files/package-files.ts";
 import { cacheInside, insideOf } from "./inside.ts";
@@ -17,7 +17,7 @@ const CHANGING: ReadonlySet<string> = new Set(["paxos", "raft"]);
 
 /** The operations that clients can do over Redis. */
 function ofRedis(policy: string): readonly string[] {
-  return CHANGING.has(policyName(policy))
+  return CHANGING.has(subjectBaseName(policy))
     ? ["get", "set", "delete", "touch", "compareAndSet"]
     : ["get", "set"];
 }
@@ -26,7 +26,7 @@ export const cachePrograms: Programs = {
   inside: cacheInside,
   usualPolicy: "paxos",
   problem({ policy, cluster }) {
-    const name = policyName(policy);
+    const name = subjectBaseName(policy);
     if (!SERVED.includes(name)) return `the server has no policy "${name}": it has ${SERVED.join(", ")}`;
     return cluster.release === undefined ? null : "only the present release has a server for this";
   },

@@ -2,7 +2,7 @@
 import type { Policy } from "../../../src/index.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { promisedUntil } from "../../engine/contract/conditional-promises.ts";
-import { parsePolicy, promisesOf } from "../../engine/contract/policy-text.ts";
+import { parseSubject, promisesOf } from "../../engine/contract/subject-text.ts";
 import { steadyLoss } from "../../engine/run/loss-budget.ts";
 import { evicts } from "./cache-settings.ts";
 import { isApiOperation } from "../workload/api-names.ts";
@@ -55,7 +55,7 @@ export function findsAll(plan: Plan, guarantees: Policy): boolean {
 export function isRegular({ policy, cluster }: Plan, guarantees: Policy): boolean {
   return promisesOf(
     guarantees,
-    parsePolicy(policy, guarantees.parameters)?.parameters ?? {},
+    parseSubject(policy, guarantees.parameters)?.parameters ?? {},
     cluster.replication,
   ).includes("regular");
 }

@@ -1,4 +1,4 @@
-import type { HealthNote, HealthLife } from "../../engine/contract/health-ledger.ts";
+import type { HealthNote, IncarnationHealth } from "../../engine/contract/health-ledger.ts";
 import type { Invariant, Violation } from "../../engine/contract/invariant.ts";
 import { movesMachines } from "../../engine/contract/members.ts";
 import { time } from "../../engine/text/time-text.ts";
@@ -43,7 +43,11 @@ export const healthFollowsHistory: Invariant = {
   },
 };
 
-function checkIncarnation(incarnation: HealthLife, thresholds: Thresholds, mayForget: boolean): Violation[] {
+function checkIncarnation(
+  incarnation: IncarnationHealth,
+  thresholds: Thresholds,
+  mayForget: boolean,
+): Violation[] {
   const byPeer = new Map<string, HealthNote[]>();
   for (const note of incarnation.notes) {
     const notes = byPeer.get(note.peer);
@@ -56,7 +60,7 @@ function checkIncarnation(incarnation: HealthLife, thresholds: Thresholds, mayFo
 }
 
 function checkPeer(
-  incarnation: HealthLife,
+  incarnation: IncarnationHealth,
   peer: string,
   notes: readonly HealthNote[],
   thresholds: Thresholds,
@@ -103,7 +107,7 @@ function next(
 const SHOWN_MAX = 6;
 
 function describe(
-  { machine, incarnation }: HealthLife,
+  { machine, incarnation }: IncarnationHealth,
   peer: string,
   notes: readonly HealthNote[],
   { status, meanMs }: Opinion,

@@ -6,7 +6,7 @@
 import type { Operation } from "../../engine/contract/history.ts";
 import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { policyName } from "../../engine/contract/policy-text.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import { evicts, refuses } from "../adapter/cache-settings.ts";
 
 /** Leaves out the reads that found nothing, where nodes evict. */
@@ -44,7 +44,7 @@ function without(
 
 /** Under `quorum`, nobody may know whether a value was stored while some replicas are full and others are not. */
 function refusalsIn({ policy }: Plan): (operation: Operation) => boolean {
-  const errors = policyName(policy) === "quorum" ? ["store-full", "indeterminate"] : ["store-full"];
+  const errors = subjectBaseName(policy) === "quorum" ? ["store-full", "indeterminate"] : ["store-full"];
   return ({ kind, error, deadlineUs, returnUs }) =>
     (kind === "set" || kind === "compareAndSet") &&
     error !== null &&

@@ -1,5 +1,5 @@
 import type { Invariant } from "../../engine/contract/invariant.ts";
-import type { PolicyCard, PolicyParameter, SystemHooks } from "../../engine/contract/system.ts";
+import type { SubjectGuarantees, SubjectParameter, SystemHooks } from "../../engine/contract/system.ts";
 import type { AnyFaultKind } from "../../engine/world/faults/index.ts";
 import type { Page } from "./text/page.ts";
 import { visible } from "./text/visible.ts";
@@ -13,7 +13,7 @@ export interface ListedScenario {
 
 export interface Listing {
   readonly scenarios: readonly ListedScenario[];
-  readonly policies: readonly PolicyCard[];
+  readonly policies: readonly SubjectGuarantees[];
   readonly faults: readonly AnyFaultKind[];
   readonly invariants: readonly Invariant[];
   readonly hooks: readonly SystemHooks[];
@@ -77,7 +77,7 @@ function names(title: string, list: readonly string[], { width, style }: Page): 
 
 function promisesText(
   promises: readonly string[],
-  promisesUntil: NonNullable<PolicyCard["promisesUntil"]>,
+  promisesUntil: NonNullable<SubjectGuarantees["promisesUntil"]>,
   invariants: readonly Invariant[],
 ): string {
   const conditional = Object.entries(promisesUntil).map(
@@ -90,7 +90,7 @@ function promisesText(
 }
 
 /** How to set the parameters, and what each means. */
-function parametersText(policy: string, parameters: readonly PolicyParameter[]): string {
+function parametersText(policy: string, parameters: readonly SubjectParameter[]): string {
   if (parameters.length === 0) return "";
   const example = parameters.map(({ name, min }) => `${name}=${min}`).join(",");
   const meanings = parameters.map(({ name, summary }) => `${name}: ${summary}`).join("; ");

@@ -1,5 +1,5 @@
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
-import { policyIdentity } from "../../engine/contract/policy-names.ts";
+import { subjectIdentity } from "../../engine/contract/subject-names.ts";
 import type { Finding } from "./findings.ts";
 
 /**
@@ -57,7 +57,7 @@ export function principalsAmong(findings: readonly Finding[]): Principal {
 /** Equal for findings with the same cause. */
 export function causeOf(finding: Finding, principalOf: Principal): string {
   const { kind, name, shape, scenario } = finding;
-  const policy = policyIdentity(finding.policy);
+  const policy = subjectIdentity(finding.policy);
   switch (kind) {
     case "violation": {
       const promise = principalOf(finding);
@@ -83,5 +83,5 @@ function holdsWhateverThePolicy(invariant: string): boolean {
 }
 
 function nameIn(policy: string, name: string): string {
-  return JSON.stringify([policyIdentity(policy), name]);
+  return JSON.stringify([subjectIdentity(policy), name]);
 }

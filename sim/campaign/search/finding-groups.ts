@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
-import { policyIdentity } from "../../engine/contract/policy-names.ts";
+import { subjectIdentity } from "../../engine/contract/subject-names.ts";
 import { causeOf, principalsAmong } from "./finding-causes.ts";
 import type { Finding } from "./findings.ts";
 import { comparableShape } from "../../engine/shrink/signature.ts";
@@ -58,7 +58,7 @@ export function groupFingerprints(findings: readonly Finding[]): FindingGroup[] 
 /** Equal for findings with the same fingerprint. Nondeterminism and missed bounds have none. */
 function fingerprintIdentity({ kind, policy, name, shape, scenario }: Fingerprinted): string {
   const isOfScenario = kind === "nondeterminism" || kind === "bound";
-  return JSON.stringify([kind, policyIdentity(policy), name, shape, ...(isOfScenario ? [scenario] : [])]);
+  return JSON.stringify([kind, subjectIdentity(policy), name, shape, ...(isOfScenario ? [scenario] : [])]);
 }
 
 /**

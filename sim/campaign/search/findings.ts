@@ -97,7 +97,7 @@ export function reasonOf(
 }
 
 function lossText({ systems }: Registry, plan: Plan): string {
-  const { lossMax = 1 } = findSubject(systems, plan.policy)?.card.faultBudget ?? {};
+  const { lossMax = 1 } = findSubject(systems, plan.policy)?.guarantees.faultBudget ?? {};
   const percent = (share: number): string => `${Number((share * 100).toPrecision(3))} %`;
   return `the policy promises this where at most ${percent(lossMax)} of messages are lost for good, and here it is ${percent(steadyLoss(plan))}`;
 }

@@ -1,4 +1,4 @@
-import { parsePolicy } from "../../engine/contract/policy-text.ts";
+import { parseSubject } from "../../engine/contract/subject-text.ts";
 import type { FoundSubject } from "../../engine/registry/registry.ts";
 import type { Job } from "../../engine/registry/job.ts";
 
@@ -8,9 +8,9 @@ import type { Job } from "../../engine/registry/job.ts";
  */
 export function reachableIn(
   { scenario, policy }: Pick<Job, "scenario" | "policy">,
-  { system, card }: FoundSubject,
+  { system, guarantees }: FoundSubject,
 ): string[] {
-  const parameters = parsePolicy(policy)?.parameters ?? {};
+  const parameters = parseSubject(policy)?.parameters ?? {};
   const { detours = {}, probes = {}, crashpoints = {}, needs = {} } = system.hooks ?? {};
   const isShortOfRoom = scenario.thresholds?.["shortPercent"] !== undefined;
   const isOffered = (need: string | undefined): boolean => {
@@ -22,7 +22,7 @@ export function reachableIn(
   };
   const named = (kind: string, names: readonly string[]): string[] =>
     names
-      .filter((name) => (card.reach?.includes(name) ?? true) && isOffered(needs[name]))
+      .filter((name) => (guarantees.reach?.includes(name) ?? true) && isOffered(needs[name]))
       .map((name) => `${kind}/${name}`);
   const ambushes = scenario.faults.filter(({ kind }) => kind === "crash-point");
   return [

@@ -1,5 +1,5 @@
 import { readScenarioFile } from "../../engine/files/scenario-file.ts";
-import { isSamePolicy } from "../../engine/contract/policy-names.ts";
+import { isSameSubject } from "../../engine/contract/subject-names.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
 import type { Job } from "../../engine/registry/job.ts";
@@ -55,7 +55,7 @@ export function campaignJobs(
       );
     }
     const isFirst = (policy: string, index: number): boolean =>
-      wanted.findIndex((other) => isSamePolicy(other, policy)) === index;
+      wanted.findIndex((other) => isSameSubject(other, policy)) === index;
     return wanted.filter(isFirst).map((policy) => ({ scenario, policy, file }));
   });
   if (problems.length > 0) throw new UsageError(problems);

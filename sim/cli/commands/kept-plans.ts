@@ -11,7 +11,7 @@ import { reasonOf } from "../../campaign/search/findings.ts";
 import { type KeptRunOptions, runKeptPlans } from "../../campaign/search/kept-runs.ts";
 import { corpusStore, regressionStore, STRICT_NAME } from "../../campaign/search/plan-store.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { policyName } from "../../engine/contract/policy-text.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import { isSubjectFile, systemFileOf } from "../../engine/contract/subject-file.ts";
 import { makeFolder } from "../../engine/files/write-file.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
@@ -102,7 +102,7 @@ export async function regressionsFor(
 
 /** The user's file that a policy comes from. Null for a policy of the cache. */
 function fileOf(policy: string): string | null {
-  const name = policyName(policy);
+  const name = subjectBaseName(policy);
   return isSubjectFile(name) ? resolve(systemFileOf(name)) : null;
 }
 

@@ -1,7 +1,7 @@
 import { firstSentence, type ListedScenario, renderListing } from "../../campaign/report/listing.ts";
 import { readScenarioFile } from "../../engine/files/scenario-file.ts";
 import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenario.ts";
-import { presentPolicies } from "../../engine/contract/policy-names.ts";
+import { presentSubjects } from "../../engine/contract/subject-names.ts";
 import { faultKinds } from "../../engine/world/faults/index.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -36,7 +36,7 @@ async function list({ process }: CliContext, flags: ListFlags): Promise<ExitCode
     });
   const listing = {
     scenarios,
-    policies: presentPolicies(registry.systems.flatMap((system) => system.policies)),
+    policies: presentSubjects(registry.systems.flatMap((system) => system.policies)),
     faults: faultKinds,
     invariants: registry.invariants,
     hooks: registry.systems.flatMap((system) => system.hooks ?? []),

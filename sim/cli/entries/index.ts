@@ -7,9 +7,20 @@ export type {
   HistoryVerdict,
 } from "../../engine/check/check-history.ts";
 export type { CheckedRecording } from "../../engine/check/check-recording.ts";
-export type { TransactionFinding, TransactionReport } from "../../engine/check/transactions/transaction-report.ts";
-export { type Dialect, type HistoryFormat, historyFormats } from "../../engine/check/formats/history-format.ts";
-export type { Data, RecordedHistory, RecordedOperation } from "../../engine/check/formats/recorded-history.ts";
+export type {
+  TransactionFinding,
+  TransactionReport,
+} from "../../engine/check/transactions/transaction-report.ts";
+export {
+  type Dialect,
+  type HistoryFormat,
+  historyFormats,
+} from "../../engine/check/formats/history-format.ts";
+export type {
+  Data,
+  RecordedHistory,
+  RecordedOperation,
+} from "../../engine/check/formats/recorded-history.ts";
 export { type HistoryWriter, historyWriters } from "../../engine/check/formats/write-history.ts";
 export { invariantByName, invariants } from "../../cache/invariants/index.ts";
 export type { Figure } from "../../engine/check/measures/figure.ts";
@@ -57,7 +68,17 @@ export type { Outcome, RunStatistics } from "../../engine/run/outcome.ts";
 export { type AnyPlan as Plan, anyPlanSchema as planSchema } from "../../engine/contract/former-plan.ts";
 export type { RunOptions, StateOf } from "../../engine/run/run.ts";
 export type { Scenario, ScenarioInput } from "../../engine/plan/scenario/scenario.ts";
-export type { PolicyCard, Snapshot, SystemNode, Tell, Told } from "../../engine/contract/system.ts";
+export type {
+  DescribeEvent,
+  Snapshot,
+  SubjectGuarantees,
+  SystemEvent,
+  SystemNode,
+  // Their former names.
+  DescribeEvent as Tell,
+  SubjectGuarantees as PolicyCard,
+  SystemEvent as Told,
+} from "../../engine/contract/system.ts";
 export type { GivenSystem as System } from "../../engine/registry/given-system.ts";
 export type {
   CacheAnswer as OperationAnswer,

@@ -33,4 +33,11 @@ export type {
   SocketReader,
   SocketsPort,
 } from "../../engine/world/sockets/port.ts";
-export type { Perform, ProcessLife, Programs, ProgramStart } from "../../engine/contract/programs.ts";
+export type {
+  Perform,
+  ProcessIncarnation,
+  Programs,
+  ProgramStart,
+  // Its former name.
+  ProcessIncarnation as ProcessLife,
+} from "../../engine/contract/programs.ts";

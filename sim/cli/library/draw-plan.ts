@@ -5,7 +5,7 @@ import type { Invariant } from "../../engine/contract/invariant.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import { type AnyPlan as Plan, withFormerNames } from "../../engine/contract/former-plan.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
-import { policyName, policyProblem } from "../../engine/contract/policy-text.ts";
+import { subjectBaseName, subjectProblem } from "../../engine/contract/subject-text.ts";
 import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
 import type { System } from "../../engine/contract/system.ts";
 import type { ReleasePaths } from "../../engine/contract/release.ts";
@@ -103,9 +103,9 @@ function seedGiven(given: unknown): number {
 /** The policies in a file are only known when the plan runs. */
 function requirePolicy(policy: string, system: System, replication: number): void {
   if (typeof policy !== "string") throw new RangeError(`policy: expected its name, got ${shown(policy)}`);
-  const name = policyName(policy);
+  const name = subjectBaseName(policy);
   if (isSubjectFile(name) && system.withPolicy !== undefined) return;
-  const problem = policyProblem(policy, system.policies, replication);
+  const problem = subjectProblem(policy, system.policies, replication);
   if (problem !== null) throw new RangeError(`policy: ${problem}`);
   if (findSubject([system], policy) !== undefined) return;
   const { policies } = namesOf({ systems: [system], invariants: [] });

@@ -114,7 +114,7 @@ export function checkRead(
 export const NOTHING_READ = "nothing was read, so that nothing can be wrong.";
 export const NOTHING_SUCCEEDED = "no operation succeeded, so that nothing was checked";
 
-/** What is told of a history that was checked, at once or in parts. */
+/** The report of a history that was checked, at once or in parts. */
 export function toChecked(
   { report, model, notes, reading }: Settled,
   { clientCount, keys }: Pick<Reading, "clientCount" | "keys">,

@@ -56,7 +56,7 @@ export async function checkRecording(
   try {
     const chunks = textChunks(bytes, spill === null ? HISTORY_BYTES_MAX : Number.POSITIVE_INFINITY);
     const begun = await openHistory(chunks, options.format);
-    // Whoever brings a model of their own knows what the operations do.
+    // The author of a custom model knows what the operations do.
     const isOwn = options.model !== undefined && !models.includes(options.model);
     const { kind, opened } = isOwn
       ? ({ kind: "objects", opened: begun } as const)
@@ -121,8 +121,8 @@ function asExpected(checked: CheckedHistory, options: CheckRecordingOptions): Ch
   const notes = [...checked.notes, ...unusedOptionNotes(options, used)];
   // A system that was down all the time is linearizable, and has not passed a test.
   if (report.okCount === 0 && !report.hasAnswers) {
-    const told = notes.map((note) => (note === NOTHING_READ ? `${NOTHING_SUCCEEDED}.` : note));
-    return { ...checked, report: { ...report, verdict: "unknown" }, notes: told };
+    const reworded = notes.map((note) => (note === NOTHING_READ ? `${NOTHING_SUCCEEDED}.` : note));
+    return { ...checked, report: { ...report, verdict: "unknown" }, notes: reworded };
   }
   const isSame =
     typeof expect === "object" && forbidsCycle(expect, { anomaly: "G-single-item", order: "realtime" });

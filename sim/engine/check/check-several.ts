@@ -123,10 +123,10 @@ function withOwnGuarantee(found: Found, { expect }: CheckRecordingOptions): Foun
 
 function levelOf({ expect = strictSerializable }: CheckRecordingOptions): IsolationLevel {
   if (typeof expect === "object") return expect;
-  const owners = expect === "totals" ? "banks" : "sets, counters and queues";
+  const workloads = expect === "totals" ? "banks" : "sets, counters and queues";
   throw new HistoryProblem(
     1,
-    `--expect ${expect} is for ${owners}: name an isolation level for these operations`,
+    `--expect ${expect} is for ${workloads}: name an isolation level for these operations`,
   );
 }
 

@@ -55,7 +55,7 @@ function hinderedBy(fault: Plan["faults"][number]): readonly string[] | null {
   return machines.length === 0 ? null : machines;
 }
 
-/** Whether an operation met no disturbance, or only of owners that the policy can do without. */
+/** Whether an operation met no disturbance, or only of replicas that the subject can do without. */
 export function isServed(
   { key, machine, callUs, returnUs, deadlineUs }: Operation,
   disturbances: readonly Disturbance[],
@@ -68,13 +68,13 @@ export function isServed(
     if (machines === null || machines.includes(machine)) return false;
     for (const each of machines) hindered.add(each);
   }
-  // A server may need other keys as well, and a key has other owners before a change of members.
+  // A server may need other keys as well, and a key has other replicas before a change of members.
   const needed = plan.protocol === undefined && plan.changes === undefined ? owners(key) : null;
-  const lost = needed?.filter((owner) => hindered.has(owner)).length ?? hindered.size;
+  const lost = needed?.filter((replica) => hindered.has(replica)).length ?? hindered.size;
   return lost <= (deadlineUs - callUs < 1000 * failoverMs ? 0 : ownersLost);
 }
 
-/** Where machines come and go, a removed one crashes first. A policy that can spare no owner has to recover from that. */
+/** Where machines come and go, a removed one crashes first. A subject that can spare no replica has to recover from that. */
 function meetsLostMember(plan: Plan, callUs: number, returnUs: number): boolean {
   const { changes = [], phases } = plan;
   return (

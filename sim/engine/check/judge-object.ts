@@ -47,7 +47,7 @@ export function judgeObject(operations: readonly RecordedOperation[], judging: J
   const isAnswered = ({ result }: RecordedOperation): boolean => result === "ok";
   const silentCount =
     operations.filter(isAnswered).length - prepared.filter(({ recorded }) => isAnswered(recorded)).length;
-  const hasAnswers = prepared.some(({ call }) => isTelling(call, judging.model));
+  const hasAnswers = prepared.some(({ call }) => isInformative(call, judging.model));
   const zones = checkZones(prepared, judging);
   const isByZones = zones !== undefined;
   const { steps, finding } = isByZones
@@ -58,7 +58,7 @@ export function judgeObject(operations: readonly RecordedOperation[], judging: J
   return { isByZones, steps, silentCount, hasAnswers, finding: { ...finding, notes } };
 }
 
-function isTelling(call: Call, model: Model): boolean {
+function isInformative(call: Call, model: Model): boolean {
   const { queries = [] } = model;
   if (queries.length === 0) return call.isAnswered && call.f !== "enqueue";
   return call.isAnswered && (queries.includes(call.f) || model.found?.(call) !== undefined);

@@ -11,7 +11,7 @@ export interface Reading {
   readonly keys: "fields" | "pairs" | "none";
   /** What says which operation came first. */
   readonly order: Order;
-  /** What is there in the beginning, as the model tells it. */
+  /** The initial state, as the model describes it. */
   readonly initial: string;
   /** Events that were left out since no client did anything: those of the nemesis. */
   readonly nemesisEventCount: number;

@@ -1,4 +1,4 @@
-/** Tells when a run proves nothing: invariants hold trivially if no operation did any work. */
+/** Detects a run that proves nothing: invariants hold trivially if no operation did any work. */
 import { type Operation, REFUSED } from "../contract/history.ts";
 import type { RunRecord } from "../contract/invariant.ts";
 import type { Blocked } from "../contract/tested.ts";

@@ -37,11 +37,11 @@ export interface GaugePeak extends Gauge {
   readonly atUs: number;
 }
 
-/** What one life of a machine reported. */
-export interface LifeAccount {
+/** What one incarnation of a machine reported. */
+export interface IncarnationAccount {
   readonly machine: string;
   readonly incarnation: number;
-  /** The counters when the life ended. */
+  /** The counters when the incarnation ended. */
   readonly tallies: readonly Tally[];
   /** By type of journal entry: how many things the entries reported. */
   readonly told: ReadonlyMap<string, number>;
@@ -58,13 +58,13 @@ export interface Accounts {
   note(machine: string, incarnation: number, note: SystemNote): void;
   /** Reads the levels of a machine. */
   look(machine: string, incarnation: number, node: Accountable, atUs: number): void;
-  /** Reads the counters of a life that ends, or that is up when the run ends. */
+  /** Reads the counters of an incarnation that ends, or that is up when the run ends. */
   close(machine: string, incarnation: number, node: Accountable, atUs: number): void;
   /** In the order in which they were first seen. */
-  lives(): readonly LifeAccount[];
+  incarnations(): readonly IncarnationAccount[];
 }
 
-interface Life {
+interface Incarnation {
   readonly machine: string;
   readonly incarnation: number;
   tallies: readonly Tally[];
@@ -76,23 +76,23 @@ interface Life {
 type Peak = { -readonly [Field in keyof GaugePeak]: GaugePeak[Field] };
 
 export function createAccounts(): Accounts {
-  const lives: Life[] = [];
-  /** The last life of each machine. */
-  const latest = new Map<string, Life>();
+  const incarnations: Incarnation[] = [];
+  /** The last incarnation of each machine. */
+  const latest = new Map<string, Incarnation>();
 
-  function lifeOf(machine: string, incarnation: number): Life {
+  function incarnationOf(machine: string, incarnation: number): Incarnation {
     const last = latest.get(machine);
     if (last?.incarnation === incarnation) return last;
-    const life = { machine, incarnation, tallies: [], told: new Map(), peaks: [] };
-    lives.push(life);
-    latest.set(machine, life);
-    return life;
+    const account = { machine, incarnation, tallies: [], told: new Map(), peaks: [] };
+    incarnations.push(account);
+    latest.set(machine, account);
+    return account;
   }
 
   function look(machine: string, incarnation: number, node: Accountable, atUs: number): void {
     const gauges = node.gauges?.();
     if (gauges === undefined) return;
-    const { peaks } = lifeOf(machine, incarnation);
+    const { peaks } = incarnationOf(machine, incarnation);
     for (const { name, level, max } of gauges) {
       const peak = peaks.find((other) => other.name === name);
       if (peak === undefined) peaks.push({ name, level, max, atUs });
@@ -107,15 +107,15 @@ export function createAccounts(): Accounts {
 
   return {
     note(machine, incarnation, { type, amount = 1 }) {
-      const { told } = lifeOf(machine, incarnation);
+      const { told } = incarnationOf(machine, incarnation);
       told.set(type, (told.get(type) ?? 0) + amount);
     },
     look,
     close(machine, incarnation, node, atUs) {
       look(machine, incarnation, node, atUs);
       const tallies = node.tallies?.();
-      if (tallies !== undefined) lifeOf(machine, incarnation).tallies = tallies;
+      if (tallies !== undefined) incarnationOf(machine, incarnation).tallies = tallies;
     },
-    lives: () => lives,
+    incarnations: () => incarnations,
   };
 }

@@ -25,8 +25,8 @@ export interface OddOperation {
   readonly isEndedFirst: boolean;
 }
 
-/** The audit journal of one life of a machine. */
-export interface AuditedLife {
+/** The audit journal of one incarnation of a machine. */
+export interface IncarnationAudit {
   readonly machine: string;
   readonly incarnation: number;
   /** In the order in which they became odd. */
@@ -36,12 +36,12 @@ export interface AuditedLife {
 export interface AuditLedger {
   note(event: AuditEvent): void;
   /** In the order of their first entries. */
-  lives(): readonly AuditedLife[];
+  incarnations(): readonly IncarnationAudit[];
 }
 
 type Entries = { -readonly [K in keyof OddOperation]: OddOperation[K] };
 
-interface Life {
+interface Incarnation {
   readonly machine: string;
   readonly incarnation: number;
   /** By operation; null if it is complete. */
@@ -49,29 +49,29 @@ interface Life {
 }
 
 export function createAuditLedger(): AuditLedger {
-  const lives: Life[] = [];
-  /** For each machine, the life that wrote last. It is found without building a name for it. */
-  const latest = new Map<string, Life>();
+  const incarnations: Incarnation[] = [];
+  /** For each machine, the incarnation that wrote last. It is found without building a name for it. */
+  const latest = new Map<string, Incarnation>();
 
-  function lifeOf(machine: string, incarnation: number): Life {
+  function incarnationOf(machine: string, incarnation: number): Incarnation {
     const last = latest.get(machine);
     if (last?.incarnation === incarnation) return last;
-    let life = lives.find((each) => each.machine === machine && each.incarnation === incarnation);
-    if (life === undefined) {
-      life = { machine, incarnation, entries: new Map() };
-      lives.push(life);
+    let audit = incarnations.find((each) => each.machine === machine && each.incarnation === incarnation);
+    if (audit === undefined) {
+      audit = { machine, incarnation, entries: new Map() };
+      incarnations.push(audit);
     }
-    latest.set(machine, life);
-    return life;
+    latest.set(machine, audit);
+    return audit;
   }
 
   return {
     note(event) {
-      const { entries } = lifeOf(event.machine, event.incarnation);
+      const { entries } = incarnationOf(event.machine, event.incarnation);
       entries.set(event.operation, next(entries.get(event.operation), event));
     },
-    lives: () =>
-      lives.map(({ machine, incarnation, entries }) => ({
+    incarnations: () =>
+      incarnations.map(({ machine, incarnation, entries }) => ({
         machine,
         incarnation,
         odd: [...entries.values()].filter((each) => each !== null),

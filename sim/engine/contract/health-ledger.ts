@@ -5,39 +5,39 @@ export interface HealthNote extends CheckedPeer {
   readonly atUs: number;
 }
 
-/** The records of one life of a machine. */
-export interface HealthLife {
+/** The records of one incarnation of a machine. */
+export interface IncarnationHealth {
   readonly machine: string;
   readonly incarnation: number;
   readonly notes: readonly HealthNote[];
 }
 
-interface Life extends HealthLife {
+interface Incarnation extends IncarnationHealth {
   readonly notes: HealthNote[];
 }
 
 export interface HealthLedger {
   note(machine: string, incarnation: number, atUs: number, notes: readonly CheckedPeer[]): void;
   /** In the order of their first records. */
-  lives(): readonly HealthLife[];
+  incarnations(): readonly IncarnationHealth[];
 }
 
 export function createHealthLedger(): HealthLedger {
-  const lives: Life[] = [];
-  /** The last life of each machine. Earlier ones cannot record anything any more. */
-  const latest = new Map<string, Life>();
+  const incarnations: Incarnation[] = [];
+  /** The last incarnation of each machine. Earlier ones cannot record anything any more. */
+  const latest = new Map<string, Incarnation>();
   return {
     note(machine, incarnation, atUs, notes) {
-      let life = latest.get(machine);
-      if (life?.incarnation !== incarnation) {
-        life = { machine, incarnation, notes: [] };
-        lives.push(life);
-        latest.set(machine, life);
+      let health = latest.get(machine);
+      if (health?.incarnation !== incarnation) {
+        health = { machine, incarnation, notes: [] };
+        incarnations.push(health);
+        latest.set(machine, health);
       }
       for (const { peer, latencyMs, status, meanMs } of notes) {
-        life.notes.push({ peer, latencyMs, status, meanMs, atUs });
+        health.notes.push({ peer, latencyMs, status, meanMs, atUs });
       }
     },
-    lives: () => lives,
+    incarnations: () => incarnations,
   };
 }

@@ -50,7 +50,7 @@ export interface Host {
   boot(machine: MachineEnv): SystemNode;
   /** Sends SIGTERM to a program. Returns false if the machine runs none. */
   terminate(machine: string): boolean;
-  /** Called when a life of a machine has ended, for whatever reason. */
+  /** Called when an incarnation of a machine has ended, for whatever reason. */
   crashed(machine: string): void;
   /** Returns what a client uses to call a machine, or null if clients cannot send to that machine now. */
   through(machine: string): SystemNode | null;

@@ -21,7 +21,7 @@ export class InvariantFileError extends Error {
 export interface OwnInvariant {
   /** One line for `cache-sim list`. */
   readonly summary: string;
-  /** Whether a violation is a failure whatever the policy promises. True by default. */
+  /** Whether a violation is a failure whatever the subject promises. True by default. */
   readonly isUnconditional?: boolean;
   /** True if cutting a run short can never cause a violation. */
   readonly isPrefixClosed?: boolean;

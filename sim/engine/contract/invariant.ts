@@ -1,8 +1,8 @@
 import type { TimeSpan } from "../kernel/time-span.ts";
-import type { Gauge, LifeAccount } from "./accounts.ts";
-import type { AuditedLife } from "./audit-ledger.ts";
+import type { Gauge, IncarnationAccount } from "./accounts.ts";
+import type { IncarnationAudit } from "./audit-ledger.ts";
 import type { Call } from "./call.ts";
-import type { HealthLife } from "./health-ledger.ts";
+import type { IncarnationHealth } from "./health-ledger.ts";
 import type { History, Operation } from "./history.ts";
 import type { KnownMembers } from "./members.ts";
 import type { Plan } from "./plan.ts";
@@ -29,7 +29,7 @@ export interface MachineEnd {
   readonly replicas: readonly ReplicaEntry[];
   /** The lowest levels shortly before: see `SystemNode.leftovers`. Left out if the system reports none. */
   readonly leftovers?: readonly Gauge[] | undefined;
-  /** Left out if the machine does not tell. */
+  /** Left out if the machine does not report it. */
   readonly members?: KnownMembers | undefined;
 }
 
@@ -41,7 +41,7 @@ export interface SettledMachine {
   readonly leftovers?: readonly Gauge[] | undefined;
 }
 
-/** One call of a client's loader, until it ended or the machine's life did. */
+/** One call of a client's loader, until it ended or the machine's incarnation did. */
 export interface Load {
   /** The operation that the loader belongs to. */
   readonly operation: string;
@@ -52,7 +52,7 @@ export interface Load {
   readonly untilUs: number;
 }
 
-/** A program that ended, and that nobody had told to. */
+/** A program that exited without being asked to. */
 export interface ProgramEnding {
   readonly machine: string;
   readonly atUs: number;
@@ -83,7 +83,7 @@ export interface FinalDatabase {
   readonly query: (request: unknown) => unknown;
 }
 
-/** A probe that ended promises of the policy: see `endedPromises`. */
+/** A probe that ended promises of the subject: see `endedPromises`. */
 export interface Excuse {
   readonly probe: string;
   readonly atUs: number;
@@ -108,7 +108,7 @@ export interface RoundTrips {
   readonly again?: number | undefined;
   /** What a get may need besides, if it has to complete the write of somebody else. Default: 0. */
   readonly help?: number | undefined;
-  /** How many owners a get asks at most. Default: all of them. */
+  /** How many replicas a get asks at most. Default: all of them. */
   readonly asked?: number | undefined;
 }
 
@@ -127,23 +127,23 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly expiryAllowanceUs?: number;
   /** The calls of loaders, in the order in which they began. */
   readonly loads: readonly Load[];
-  readonly audit: readonly AuditedLife[];
+  readonly audit: readonly IncarnationAudit[];
   /** What machines recorded about each other's health. Left out if the system records nothing. */
-  readonly health?: readonly HealthLife[];
+  readonly health?: readonly IncarnationHealth[];
   /** What machines counted, and how full they were. */
-  readonly accounts: readonly LifeAccount[];
+  readonly accounts: readonly IncarnationAccount[];
   /** When each incarnation that crashed did so, by `machine@incarnation`. */
   readonly crashedAtUs: ReadonlyMap<string, number>;
   readonly machines: readonly MachineEnd[];
   /** Left out if nobody looked. */
   readonly settled?: readonly SettledMachine[];
-  /** The machines that must store `key`, or null if the policy has no fixed owners. */
+  /** The machines that must store `key`, or null if the subject has no fixed replicas. */
   readonly owners: (key: string) => readonly string[] | null;
   /** How many of them may be out of reach while operations on the other machines still succeed. Default: 0. */
   readonly ownersLost?: number | undefined;
-  /** Operations with a shorter deadline may fail while a lost owner is replaced, as by an election. Default: 0. */
+  /** Operations with a shorter deadline may fail while a lost replica is replaced, as by an election. Default: 0. */
   readonly failoverMs?: number | undefined;
-  /** Left out if the policy does not say. */
+  /** Left out if the subject does not say. */
   readonly roundTrips?: RoundTrips | undefined;
   readonly rejections: readonly Rejection[];
   /** Only for services with `recordsCalls`. */
@@ -185,7 +185,7 @@ export interface RunRecord extends Partial<ProgramReports> {
    * nobody has counted them.
    */
   readonly sentWhenSettled?: ReadonlyMap<string | null, number> | undefined;
-  /** What ended promises of the policy in this run, and when. Left out if nobody knows. */
+  /** What ended promises of the subject in this run, and when. Left out if nobody knows. */
   readonly excuses?: readonly Excuse[];
   readonly endUs: number;
 }
@@ -201,7 +201,7 @@ export interface Violation {
   /** Further facts a reader needs, one sentence each. */
   readonly notes: readonly string[];
   /**
-   * What ended the policy's promise in this run: a probe that fired (see `endedPromises`), or
+   * What ended the subject's promise in this run: a probe that fired (see `endedPromises`), or
    * `LOSSY_NETWORK` or `REAL_TIME`.
    */
   readonly endedBy?: string;
@@ -211,11 +211,11 @@ export interface Invariant {
   readonly name: string;
   /** One line for `cache-sim list`. */
   readonly summary: string;
-  /** True if a violation is a failure whatever the policy promises. */
+  /** True if a violation is a failure whatever the subject promises. */
   readonly isUnconditional?: boolean;
-  /** True if a policy can promise it only while clocks are as accurate as the plan says. */
+  /** True if a subject can promise it only while clocks are as accurate as the plan says. */
   readonly dependsOnClocks?: boolean;
-  /** True if a policy can promise it only while the network delivers enough of the repeated messages. */
+  /** True if a subject can promise it only while the network delivers enough of the repeated messages. */
   readonly dependsOnDelivery?: boolean;
   /**
    * True if cutting a run short can never cause a violation, because the invariant requires nothing of the

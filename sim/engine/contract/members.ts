@@ -12,7 +12,7 @@ export interface MembersChange {
   readonly withinMs?: number | undefined;
 }
 
-/** Whom a machine takes for the members of the cluster. */
+/** A machine's view of the cluster's membership. */
 export interface KnownMembers {
   /** Higher after each change. */
   readonly epoch: number;
@@ -78,7 +78,7 @@ export function changeOf({ add, drain, remove }: Moves): MembersChange {
   return { add: add ?? [], drain: drain ?? [], remove: remove ?? [] };
 }
 
-/** What the machine knows that has heard of the latest change, or null if none tells. */
+/** The view of the machine that knows the latest change, or null if no machine reports one. */
 export function latestMembers(
   machines: readonly { readonly members?: KnownMembers | undefined }[],
 ): KnownMembers | null {

@@ -1,9 +1,9 @@
 /**
- * What a system tells `cache-sim orders`, so that it can see when two orders have led to the same state. Without it, a machine is
+ * What a system reports to `cache-sim orders`, so that it can see when two orders have led to the same state. Without it, a machine is
  * taken to remember everything that has happened to it, in its order.
  */
 
-/** What decides how a machine goes on. Only a machine that loses all of it in a crash may tell it. */
+/** What decides how a machine goes on. Only a machine that loses all of it in a crash may report it. */
 export interface Memory {
   /** What decides its answers to the requests of others. */
   readonly kept: string;
@@ -20,7 +20,7 @@ export interface Exchange {
   readonly request: number;
 }
 
-/** What the harness wants of a life besides the usual. */
+/** What the harness wants of an incarnation besides the usual. */
 export interface BootOptions {
   /** The node is to have `recall`, if it can. */
   readonly recalls?: boolean;

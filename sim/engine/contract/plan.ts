@@ -134,8 +134,8 @@ export const planSchema = z.strictObject({
      */
     ttlMode: z.enum(["absolute", "relative"]).optional(),
     /**
-     * What the monotonic clock of each machine's first life shows at the start. The clocks of later lives
-     * begin at 0. Without this field, a machine has one monotonic clock for all lives, which begins at 0.
+     * What the monotonic clock of each machine's first incarnation shows at the start. The clocks of later incarnations
+     * begin at 0. Without this field, a machine has one monotonic clock for all incarnations, which begins at 0.
      */
     uptimesMs: z.record(name, millis).optional(),
     /**
@@ -236,7 +236,7 @@ export function clusterOf({ cluster }: Pick<Plan, "cluster">): FaultyCluster {
   return { machines: cluster.machines, durability: cluster.durability ?? "memory" };
 }
 
-/** The faults that happen at any rate. Others look for an occasion that the system can survive. */
+/** The faults that happen at any rate. Others wait for a moment at which the system can survive them. */
 export function certainFaults({
   faults,
   forgettingMax,

@@ -14,7 +14,7 @@ export interface AssertionSink {
   fact(name: string, value: unknown, callee: Callee): void;
 }
 
-/** Who reported something, and when. */
+/** The machine that reported something, and when. */
 export interface ReportOrigin {
   readonly machine: string;
   /** 1 at first, and one more after each restart. */

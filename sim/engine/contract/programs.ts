@@ -1,17 +1,17 @@
 import type { Plan, PlanOperation } from "./plan.ts";
 import type { OperationAnswer, OperationRequest } from "./workload.ts";
 
-/** One life of a machine whose program is a process of this computer. */
-export interface ProcessLife {
+/** One incarnation of a machine whose program is a process of this computer. */
+export interface ProcessIncarnation {
   readonly machine: string;
-  /** 1 for the first life, and one more after each restart. */
+  /** 1 for the first incarnation, and one more after each restart. */
   readonly incarnation: number;
-  /** The machine's own folder. Its files survive the life, unless a fault destroys the disk. */
+  /** The machine's own folder. Its files survive the incarnation, unless a fault destroys the disk. */
   readonly folder: string;
-  /** Aborted at the end of the life. Clients then close their connections. */
+  /** Aborted at the end of the incarnation. Clients then close their connections. */
   readonly signal: AbortSignal;
   /**
-   * A free port of 127.0.0.1 for the program to listen on. The same name means the same port in all lives.
+   * A free port of 127.0.0.1 for the program to listen on. The same name means the same port in all incarnations.
    *
    * @param name such as "clients"
    */
@@ -78,7 +78,7 @@ export interface Programs {
   readonly groups?: Readonly<Record<string, readonly string[]>>;
   /** The machine whose program does the operations of all clients. Default: each machine has clients of its own. */
   readonly clientMachine?: string;
-  /** The policy to run if nobody names one. */
+  /** The subject to run if nobody names one. */
   readonly usualPolicy?: string;
   /** Why the programs cannot run the plan at all, in one sentence. Null if they can. */
   problem?(plan: Plan): string | null;
@@ -91,11 +91,11 @@ export interface Programs {
   adapt?(operation: PlanOperation, plan: Plan): PlanOperation | null;
   /** The plan with which the simulator comes closest to the programs. Default: the same. */
   simulated?(plan: Plan): Plan;
-  start(life: ProcessLife, plan: Plan): ProgramStart | Promise<ProgramStart>;
+  start(incarnation: ProcessIncarnation, plan: Plan): ProgramStart | Promise<ProgramStart>;
   /** Whether a deployment ends the programs with SIGTERM first. Default: it kills them. */
   readonly isTerminated?: boolean;
   /** Whether the program answers clients. Time begins when all do. */
-  isReady(life: ProcessLife): Promise<boolean>;
-  /** Creates the clients of one life. The function never rejects. */
-  clients(life: ProcessLife, plan: Plan): Promise<Perform>;
+  isReady(incarnation: ProcessIncarnation): Promise<boolean>;
+  /** Creates the clients of one incarnation. The function never rejects. */
+  clients(incarnation: ProcessIncarnation, plan: Plan): Promise<Perform>;
 }

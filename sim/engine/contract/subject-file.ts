@@ -1,23 +1,23 @@
 /**
- * A policy of the user: a module whose path is the name of the policy. The module is loaded before a run and
+ * A policy or system of the user: a module whose path is the name of the subject. The module is loaded before a run and
  * by every worker. A relative path starts from the folder in which the command was started.
  */
 
-/** Whether the name of a policy is a path. */
-export function isSubjectFile(policy: string): boolean {
-  return /[/\\]/.test(policy) || /\.[cm]?[jt]s(?:#[^/\\]*)?$/.test(policy);
+/** Whether the name of a subject is a path. */
+export function isSubjectFile(subject: string): boolean {
+  return /[/\\]/.test(subject) || /\.[cm]?[jt]s(?:#[^/\\]*)?$/.test(subject);
 }
 
 /**
- * The path of a policy that is a file. For a variant of a system, `FILE#VARIANT`, this is the part before the
+ * The path of a subject that is a file. For a variant of a system, `FILE#VARIANT`, this is the part before the
  * `#`.
  */
-export function systemFileOf(policy: string): string {
-  return policy.replace(/#[^#/\\]*$/, "");
+export function systemFileOf(subject: string): string {
+  return subject.replace(/#[^#/\\]*$/, "");
 }
 
 /**
- * A policy file that cannot be used. The message is one line with the file, the line if known, and what to
+ * A subject's file that cannot be used. The message is one line with the file, the line if known, and what to
  * do.
  */
 export class SubjectFileError extends Error {

@@ -12,15 +12,15 @@ export interface Subject {
 const VARIANT = /#([^#/\\]+)$/;
 
 /** The name for reports: "abd", "careful", "my-policy.ts". */
-export function subjectName(policy: string): string {
-  if (!isSubjectFile(policy)) return policy;
-  return VARIANT.exec(policy)?.[1] ?? policy.slice(policy.search(/[^/\\]*$/));
+export function subjectName(subject: string): string {
+  if (!isSubjectFile(subject)) return subject;
+  return VARIANT.exec(subject)?.[1] ?? subject.slice(subject.search(/[^/\\]*$/));
 }
 
 /** The heading for a list of these: policy, variant or file. */
-export function subjectTitle(policies: readonly string[]): string {
-  if (policies.length === 0 || !policies.every(isSubjectFile)) return "policy";
-  return policies.every((policy) => VARIANT.test(policy)) ? "variant" : "file";
+export function subjectTitle(subjects: readonly string[]): string {
+  if (subjects.length === 0 || !subjects.every(isSubjectFile)) return "policy";
+  return subjects.every((subject) => VARIANT.test(subject)) ? "variant" : "file";
 }
 
 /**

@@ -23,7 +23,7 @@ export interface Snapshot {
   describe(): unknown;
 }
 
-/** What the system runs on a machine during one life. */
+/** What the system runs on a machine during one incarnation. */
 export interface SystemNode {
   /**
    * Performs an operation of a client. It never rejects: an unexpected error gives the result
@@ -41,7 +41,7 @@ export interface SystemNode {
    */
   leave?(): Promise<void> | null;
   /**
-   * Whom this machine takes for the members, or null if it does not know yet. Operators only give up if the system has this:
+   * This machine's view of the membership, or null if it does not know yet. Operators only give up if the system has this:
    * otherwise nobody can tell what became of the change.
    */
   members?(): KnownMembers | null;
@@ -54,7 +54,7 @@ export interface SystemNode {
   snapshot?(): Snapshot | null;
   /** What decides how it goes on, if `boot` was asked for that. It must change nothing. */
   recall?(): Memory;
-  /** What this life has counted so far. It is called when the life or the run ends, and must change nothing. */
+  /** What this incarnation has counted so far. It is called when the incarnation or the run ends, and must change nothing. */
   tallies?(): readonly Tally[];
   /**
    * The level of everything that has a bound. It is called often, also during an event, so it must be fast
@@ -67,11 +67,11 @@ export interface SystemNode {
    */
   leftovers?(): readonly Gauge[];
   /**
-   * Frees what would outlive this life in the process of the simulator. It is called when the life or the run ends. The node does
+   * Frees what would outlive this incarnation in the process of the simulator. It is called when the incarnation or the run ends. The node does
    * nothing more then, but may still be asked what it holds.
    */
   cutOff?(): void;
-  /** Whether this machine has again all that it had confirmed in former lives. See `System.tellsRecovery`. */
+  /** Whether this machine has again all that it had confirmed in former incarnations. See `System.tellsRecovery`. */
   hasRecovered?(): boolean;
   /** The background processes that a fault can make fail, each once. */
   processes?(): readonly string[];
@@ -79,8 +79,8 @@ export interface SystemNode {
   kill?(process: string): void;
 }
 
-/** A parameter of a policy: a whole number. */
-export interface PolicyParameter {
+/** A parameter of a subject: a whole number. */
+export interface SubjectParameter {
   readonly name: string;
   /** One line, for lists and errors. */
   readonly summary: string;
@@ -91,42 +91,42 @@ export interface PolicyParameter {
   readonly usualFor: (replication: number) => number;
 }
 
-/** Values of a policy's parameters, by name. */
-export type PolicyParameters = Readonly<Record<string, number>>;
+/** Values of a subject's parameters, by name. */
+export type SubjectParameters = Readonly<Record<string, number>>;
 
-/** What lists and verdicts need to know about a policy: its description and its promises. */
-export interface PolicyCard {
+/** What lists and verdicts need to know about a subject: its description and its promises. */
+export interface SubjectGuarantees {
   readonly name: string;
   readonly summary: string;
-  /** The invariants that the policy promises. A violation of any other one is a measurement, not a failure. */
+  /** The invariants that the subject promises. A violation of any other one is a measurement, not a failure. */
   readonly promises: readonly string[];
-  /** By probe: what the policy also promises in every run in which that probe does not fire. */
+  /** By probe: what the subject also promises in every run in which that probe does not fire. */
   readonly promisesUntil?: Readonly<Partial<Record<string, readonly string[]>>>;
-  /** The faults that the policy tolerates. Beyond them its promises no longer hold. */
+  /** The faults that the subject tolerates. Beyond them its promises no longer hold. */
   readonly faultBudget?: {
     /**
      * Which share of all messages the network may lose without ending the promises that depend on delivery.
      * Without it, any.
      */
     readonly lossMax?: number;
-    /** Operations with a shorter deadline may fail while a lost owner is replaced, as by an election. Default: 0. */
+    /** Operations with a shorter deadline may fail while a lost replica is replaced, as by an election. Default: 0. */
     readonly failoverMs?: number;
     /**
-     * How many owners of a key may be out of reach while operations on the other machines still succeed. Default: 0.
+     * How many replicas of a key may be out of reach while operations on the other machines still succeed. Default: 0.
      */
-    readonly ownersLost?: (replication: number, parameters?: PolicyParameters) => number;
+    readonly ownersLost?: (replication: number, parameters?: SubjectParameters) => number;
   };
   /** How many round trips each operation needs at most while nothing is wrong. Default: unknown. */
   readonly roundTrips?: RoundTrips | undefined;
-  readonly parameters?: readonly PolicyParameter[];
+  readonly parameters?: readonly SubjectParameter[];
   /** Which clocks may decide that a value has expired. Default: only wall clocks (`absolute`). */
   readonly ttlModes?: readonly ("absolute" | "relative")[];
   /**
-   * The hook points and kinds of messages that can occur under the policy. Default: all those of the system.
+   * The hook points and kinds of messages that can occur under the subject. Default: all those of the system.
    */
   readonly reach?: readonly string[];
   /** The promises with other parameters than the default ones, if they differ. */
-  readonly promisesOf?: (parameters: PolicyParameters, replication: number) => readonly string[];
+  readonly promisesOf?: (parameters: SubjectParameters, replication: number) => readonly string[];
 }
 
 /**
@@ -143,7 +143,7 @@ export interface SystemHooks {
   readonly detours: HookPoints;
   readonly probes: HookPoints;
   readonly crashpoints: HookPoints;
-  /** What some of them require: `changes` or `ttl` in the scenario, or a parameter of the policy above 0. */
+  /** What some of them require: `changes` or `ttl` in the scenario, or a parameter of the subject above 0. */
   readonly needs?: Readonly<Partial<Record<string, string>>>;
 }
 
@@ -158,7 +158,7 @@ export interface SmallWorld {
 }
 
 /** Something in a trace whose format only the system knows. */
-export interface Told {
+export interface SystemEvent {
   /** A frame as `describeFrame` returns it, or a journal entry. */
   readonly kind: "message" | "journal";
   readonly data: unknown;
@@ -169,7 +169,7 @@ export interface Told {
  * machine or "receives". Examples: "the request to store k1", "answers from its own memory". Returns null for
  * events that explain nothing.
  */
-export type Tell = (told: Told) => string | null;
+export type DescribeEvent = (event: SystemEvent) => string | null;
 
 /** Another release of the system than the present one. */
 export interface LoadedRelease {
@@ -204,7 +204,7 @@ export function stepNamesOf(systems: readonly Pick<System, "messages" | "hooks" 
 /** A system under test. One file binds one system to the harness. */
 export interface System {
   readonly name: string;
-  readonly policies: readonly PolicyCard[];
+  readonly policies: readonly SubjectGuarantees[];
   /** What its user should know about how it was loaded, such as files that were skipped. One line each. */
   readonly notes?: readonly string[];
   /** Called after two runs of one plan have differed. Names the cause if it lies outside of the code under test, as in a real server. */
@@ -232,8 +232,8 @@ export interface System {
    */
   prepare?(plan: Plan): Promise<void> | void;
   /** When a first start without faults is over, for plans with the rule `await-startup`. It may run a plan of its own. */
-  readonly startupMs?: ((policy: string, isAborted?: () => boolean) => Promise<number>) | undefined;
-  /** Starts one life of a machine. Called at the start of the run and after each restart. */
+  readonly startupMs?: ((subject: string, isAborted?: () => boolean) => Promise<number>) | undefined;
+  /** Starts one incarnation of a machine. Called at the start of the run and after each restart. */
   boot(machine: MachineEnv, plan: Plan, options?: BootOptions): SystemNode;
   /**
    * Connects a machine to its peers, for plans with `transport: "connections"`. Without this function
@@ -264,8 +264,8 @@ export interface System {
    * its promises with all of them. Scenarios with `worlds: small` draw them.
    */
   readonly smallWorld?: SmallWorld;
-  /** The parameters that the policy has in this plan. Default: those that `plan.policy` names. */
-  parametersOf?(plan: Plan): PolicyParameters;
+  /** The parameters that the subject has in this plan. Default: those that `plan.policy` names. */
+  parametersOf?(plan: Plan): SubjectParameters;
   /**
    * Whether all machines have `hasRecovered`. Then faults that wait for a step happen as often as the system can
    * survive. Otherwise the scenario's budget keeps them apart for as long as they may last.
@@ -283,7 +283,7 @@ export interface System {
   /** Protocols that a plan's `protocol` may select, by name, each with a sentence that explains it. */
   readonly protocols?: Readonly<Record<string, string>>;
   /** Describes the system's events. Without it, explanations show their data. */
-  readonly tell?: Tell;
+  readonly tell?: DescribeEvent;
   owners(key: string, plan: Plan): readonly string[] | null;
   /**
    * Returns the same system with a policy of the user added, named by the file's path. Left out if the system
@@ -298,8 +298,8 @@ export interface System {
    * `machine.release`. Left out if the system supports no releases.
    *
    * @param builds by name
-   * @param policy the policy that all of them must have
+   * @param subject which all of them must have
    * @throws ReleaseError
    */
-  withReleases?: (builds: ReadonlyMap<string, LoadedRelease>, policy: string) => System;
+  withReleases?: (builds: ReadonlyMap<string, LoadedRelease>, subject: string) => System;
 }

@@ -7,7 +7,7 @@ import { keysAt } from "../plan/load/load-schema.ts";
 import { type AnyPlan, presentPlan, withFormerNames } from "../contract/former-plan.ts";
 import { type Plan, planSchema } from "../contract/plan.ts";
 import { isSubjectFile } from "../contract/subject-file.ts";
-import { policyName } from "../contract/policy-text.ts";
+import { subjectBaseName } from "../contract/subject-text.ts";
 import { suggest } from "../text/suggest.ts";
 import type { System } from "../contract/system.ts";
 import { findSubject, namesOf } from "./registry.ts";
@@ -33,13 +33,13 @@ export function planGiven(given: AnyPlan | Loaded<AnyPlan>): Plan {
 }
 
 /**
- * Refuses a plan with an unknown name of a policy, a machine or a setting.
+ * Refuses a plan with an unknown name of a subject, a machine or a setting.
  *
  * @throws RangeError with a line for each problem
  */
 export function requireKnownNames(plan: Plan, system: System): void {
   refuse(checkPlan(plan, knownOf(plan, system)).filter(({ isVoid }) => isVoid));
-  if (system.withPolicy === undefined || !isSubjectFile(policyName(plan.policy))) return;
+  if (system.withPolicy === undefined || !isSubjectFile(subjectBaseName(plan.policy))) return;
   if (findSubject([system], plan.policy) !== undefined) return;
   throw new RangeError(`plan policy: ${plan.policy} is no policy of the system ${system.name}`);
 }
@@ -81,12 +81,12 @@ const SHAPES: ReadonlySet<string> = new Set(["invalid_type", "invalid_value", "i
 const NOT_RUN: ReadonlySet<string> = new Set(["format", "version", "scenario", "swarm", "regression"]);
 
 /**
- * The names that the plan may use. If the system takes no policy files, only it knows its policies, so they
+ * The names that the plan may use. If the system takes no policy files, only it knows its subjects, so they
  * are not checked.
  */
 function knownOf(plan: Plan, system: System): KnownNames {
   const others = { systems: [plan.system], invariants: plan.invariants };
-  if (system.withPolicy === undefined) return { ...others, policies: [policyName(plan.policy)] };
+  if (system.withPolicy === undefined) return { ...others, policies: [subjectBaseName(plan.policy)] };
   // A plan that was drawn without the system's hook points has no crashes at them.
   const names = namesOf({ systems: [system], invariants: [] });
   return { ...names, ...others, crashpoints: [...(names.crashpoints ?? []), "none"] };

@@ -1,6 +1,6 @@
 import type { Scenario } from "../plan/scenario/scenario.ts";
 
-/** A row of a campaign: a scenario under a policy. It runs with every seed of the campaign. */
+/** A row of a campaign: a scenario under a subject. It runs with every seed of the campaign. */
 export interface Job {
   readonly scenario: Scenario;
   readonly policy: string;

@@ -27,7 +27,7 @@ export async function loadReleases(
   return loaded;
 }
 
-/** Returns the system with the releases that its machines run under a policy. Throws `ReleaseError`. */
+/** Returns the system with the releases that its machines run under a subject. Throws `ReleaseError`. */
 export function withLoaded(
   system: System,
   loaded: LoadedReleases | undefined,

@@ -6,7 +6,7 @@ import type { System } from "../contract/system.ts";
 import type { FaultSpec } from "../plan/scenario/scenario-faults.ts";
 import type { Scenario } from "../plan/scenario/scenario.ts";
 
-/** How long a program has to end when it is told to. */
+/** How long a program has to end after SIGTERM. */
 const GRACE_MS = 2000;
 
 /**

@@ -5,7 +5,7 @@ import { type Loaded, shown } from "../plan/load/load-problem.ts";
 import type { AnyPlan } from "../contract/former-plan.ts";
 import type { Plan } from "../contract/plan.ts";
 import { isSubjectFile, systemFileOf } from "../contract/subject-file.ts";
-import { policyName } from "../contract/policy-text.ts";
+import { subjectBaseName } from "../contract/subject-text.ts";
 import type { System } from "../contract/system.ts";
 import { takeTurn } from "../run/turn.ts";
 import { type GivenSystem, systemGiven } from "./given-system.ts";
@@ -44,19 +44,19 @@ export async function readyPlan(
     throw new RangeError(`invariants: expected a list of them, got ${shown(wanted)}`);
   const files = wanted.filter((each): each is string => typeof each === "string" && isInvariantFile(each));
   const isOwn = typeof system === "object" && !(among.systems as readonly GivenSystem[]).includes(system);
-  const policies = isOwn || !isSubjectFile(policyName(plan.policy)) ? [] : [plan.policy];
+  const subjects = isOwn || !isSubjectFile(subjectBaseName(plan.policy)) ? [] : [plan.policy];
   const { releases } = plan;
   // Loaders take turns of their own.
-  const ofLoaders = policies.filter((policy) =>
-    among.loaders?.some((loader) => loader.accepts(systemFileOf(policyName(policy)))),
+  const ofLoaders = subjects.filter((subject) =>
+    among.loaders?.some((loader) => loader.accepts(systemFileOf(subjectBaseName(subject)))),
   );
   const withServices = await withSubjectFiles(among, ofLoaders);
   // Runs take turns, because no file may be read during a run.
   const registry =
-    files.length + policies.length > 0 || releases !== undefined
+    files.length + subjects.length > 0 || releases !== undefined
       ? await takeTurn(async () =>
           withReleases(
-            await withInvariantFiles(await withSubjectFiles(withServices, policies), files),
+            await withInvariantFiles(await withSubjectFiles(withServices, subjects), files),
             releases,
           ),
         )

@@ -5,11 +5,11 @@ import type { Invariant } from "../contract/invariant.ts";
 import type { KnownNames } from "../plan/load/load-names.ts";
 import type { Plan } from "../contract/plan.ts";
 import { isInvariantFile } from "../contract/invariant-file.ts";
-import { presentPolicies } from "../contract/policy-names.ts";
+import { presentSubjects } from "../contract/subject-names.ts";
 import type { RunOptions } from "../run/run.ts";
 import { didYouMean, oneOf } from "../text/suggest.ts";
-import { parsePolicy, policyName, policyProblem, promisesOf } from "../contract/policy-text.ts";
-import { type PolicyCard, stepNamesOf, type System } from "../contract/system.ts";
+import { parseSubject, subjectBaseName, subjectProblem, promisesOf } from "../contract/subject-text.ts";
+import { type SubjectGuarantees, stepNamesOf, type System } from "../contract/system.ts";
 import { ANY_STEP } from "../world/faults/when.ts";
 import { STEP_VERBS } from "../world/moments.ts";
 import { adaptedScenario } from "./adapted-scenario.ts";
@@ -44,38 +44,38 @@ export async function loadRegistry(module: URL | string): Promise<Registry> {
   return { systems: loaded.systems, invariants: loaded.invariants ?? [], loaders: loaded.loaders };
 }
 
-/** A policy and the system that has it. */
+/** A subject and the system that has it. */
 export interface FoundSubject {
   readonly system: System;
-  readonly card: PolicyCard;
+  readonly guarantees: SubjectGuarantees;
 }
 
-/** @param policy its name, also with parameters */
-export function findSubject(systems: readonly System[], policy: string): FoundSubject | undefined {
-  const name = parsePolicy(policy)?.name;
+/** @param subject its name, also with parameters */
+export function findSubject(systems: readonly System[], subject: string): FoundSubject | undefined {
+  const name = parseSubject(subject)?.name;
   for (const system of systems) {
-    const card = system.policies.find((candidate) => candidate.name === name);
-    if (card !== undefined) return { system, card };
+    const guarantees = system.policies.find((candidate) => candidate.name === name);
+    if (guarantees !== undefined) return { system, guarantees };
   }
   return undefined;
 }
 
-/** Everything that a policy promises with this number of owners of each key, in all runs or only in some. */
+/** Everything that a subject promises with this number of replicas of each key, in all runs or only in some. */
 export function promisesFor(
   systems: readonly System[],
-  policy: string,
+  subject: string,
   replication: number,
 ): readonly string[] {
-  const card = findSubject(systems, policy)?.card;
-  if (card === undefined) return [];
-  return [...promisesAlways(systems, policy, replication), ...promisedUntil(card)];
+  const guarantees = findSubject(systems, subject)?.guarantees;
+  if (guarantees === undefined) return [];
+  return [...promisesAlways(systems, subject, replication), ...promisedUntil(guarantees)];
 }
 
-/** What a policy promises in every run. */
-function promisesAlways(systems: readonly System[], policy: string, replication: number): readonly string[] {
-  const card = findSubject(systems, policy)?.card;
-  if (card === undefined) return [];
-  return promisesOf(card, parsePolicy(policy, card.parameters)?.parameters ?? {}, replication);
+/** What a subject promises in every run. */
+function promisesAlways(systems: readonly System[], subject: string, replication: number): readonly string[] {
+  const guarantees = findSubject(systems, subject)?.guarantees;
+  if (guarantees === undefined) return [];
+  return promisesOf(guarantees, parseSubject(subject, guarantees.parameters)?.parameters ?? {}, replication);
 }
 
 /** Draws the plan of one seed of a job. */
@@ -87,10 +87,10 @@ export function planOf(
   const found = findSubject(registry.systems, policy);
   if (found === undefined) {
     const { policies } = namesOf(registry);
-    const expected = `expected ${oneOf("policies", policies)}${didYouMean(policyName(policy), policies)}`;
+    const expected = `expected ${oneOf("policies", policies)}${didYouMean(subjectBaseName(policy), policies)}`;
     throw new RangeError(`no policy is called "${policy}": ${expected}`);
   }
-  const problem = policyProblem(policy, [found.card], scenario.cluster.replication);
+  const problem = subjectProblem(policy, [found.guarantees], scenario.cluster.replication);
   if (problem !== null) throw new RangeError(`${policy}: ${problem}`);
   const adapted = adaptedScenario(scenario, found.system);
   const plan = drawPlan(placedScenario(adapted, found.system), {
@@ -150,9 +150,9 @@ export function invariantsOf({ invariants }: Registry, system: System): readonly
   return [...system.invariants, ...invariants.filter(({ name }) => isInvariantFile(name))];
 }
 
-/** The names that a user's scenario may use with a policy. Of the invariants, these are those of its system. */
-export function namesFor(registry: Registry, policy: string): KnownNames {
-  const { system } = findSubject(registry.systems, policy) ?? {};
+/** The names that a user's scenario may use with a subject. Of the invariants, these are those of its system. */
+export function namesFor(registry: Registry, subject: string): KnownNames {
+  const { system } = findSubject(registry.systems, subject) ?? {};
   const invariants = system === undefined ? registry.invariants : invariantsOf(registry, system);
   const { steps: _, ...withoutSteps } = namesOf(registry);
   return {
@@ -164,12 +164,12 @@ export function namesFor(registry: Registry, policy: string): KnownNames {
 
 /** The names that files may use. */
 export function namesOf({ systems, invariants }: Registry): KnownNames {
-  const cards = systems.flatMap((system) => system.policies);
-  const policies = presentPolicies(cards).map(({ name }) => name);
+  const guarantees = systems.flatMap((system) => system.policies);
+  const subjects = presentSubjects(guarantees).map(({ name }) => name);
   return {
     systems: systems.map(({ name }) => name),
-    policies,
-    cards,
+    policies: subjects,
+    cards: guarantees,
     invariants: invariants.map(({ name }) => name),
     crashpoints: systems.flatMap(({ hooks }) => Object.keys(hooks?.crashpoints ?? {})),
     detours: systems.flatMap(({ hooks }) => Object.keys(hooks?.detours ?? {})),
@@ -180,6 +180,6 @@ export function namesOf({ systems, invariants }: Registry): KnownNames {
     thresholds: systems.flatMap(({ thresholds = {} }) => Object.keys(thresholds)),
     workloads: new Map(systems.map(({ name, workload }) => [name, workload])),
     protocols: systems.flatMap(({ protocols = {} }) => Object.keys(protocols)),
-    expectationProblem: (text, scenario) => expectationProblem(text, scenario, policies),
+    expectationProblem: (text, scenario) => expectationProblem(text, scenario, subjects),
   };
 }

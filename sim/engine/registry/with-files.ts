@@ -9,7 +9,7 @@ import { InvariantFileError, invariantOf, isInvariantFile } from "../contract/in
 import { subjectName } from "../contract/subject.ts";
 import { isSubjectFile, SubjectFileError, systemFileOf } from "../contract/subject-file.ts";
 import { didYouMean, oneOf } from "../text/suggest.ts";
-import { policyName } from "../contract/policy-text.ts";
+import { subjectBaseName } from "../contract/subject-text.ts";
 import type { Releases } from "../contract/release.ts";
 import type { System } from "../contract/system.ts";
 import type { Job } from "./job.ts";
@@ -18,57 +18,57 @@ import { loadReleases } from "./loaded-releases.ts";
 import { findSubject, type Registry } from "./registry.ts";
 
 /**
- * Adds those of the policies that are files.
+ * Adds those of the subjects that are files.
  *
  * @throws SubjectFileError if one cannot be loaded, or promises an unknown invariant
  */
-export async function withSubjectFiles(registry: Registry, policies: readonly string[]): Promise<Registry> {
+export async function withSubjectFiles(registry: Registry, subjects: readonly string[]): Promise<Registry> {
   let { systems } = registry;
-  for (const policy of policies.map(policyName)) {
-    if (!isSubjectFile(policy) || findSubject(systems, policy) !== undefined) continue;
-    const file = systemFileOf(policy);
+  for (const subject of subjects.map(subjectBaseName)) {
+    if (!isSubjectFile(subject) || findSubject(systems, subject) !== undefined) continue;
+    const file = systemFileOf(subject);
     const known = systems.find(({ name }) => name === file);
-    if (known !== undefined) requireVariant(known, policy);
+    if (known !== undefined) requireVariant(known, subject);
     const loaded = await fromLoader(registry, file);
     if (loaded !== null) {
-      systems = withSystem(systems, policy, loaded);
+      systems = withSystem(systems, subject, loaded);
       continue;
     }
     const module = await loadSubjectModule(file);
     systems = isSystemModule(module)
-      ? withSystem(systems, policy, systemIn(file, module))
-      : withPolicy(registry, systems, policy, module);
+      ? withSystem(systems, subject, systemIn(file, module))
+      : withPolicy(registry, systems, subject, module);
   }
   return systems === registry.systems ? registry : { ...registry, systems };
 }
 
-function withSystem(systems: readonly System[], policy: string, own: System): readonly System[] {
-  requireVariant(own, policy);
+function withSystem(systems: readonly System[], subject: string, own: System): readonly System[] {
+  requireVariant(own, subject);
   return [...systems, own];
 }
 
 function withPolicy(
   registry: Registry,
   systems: readonly System[],
-  policy: string,
+  subject: string,
   module: object,
 ): readonly System[] {
-  const file = systemFileOf(policy);
-  if (file !== policy) {
+  const file = systemFileOf(subject);
+  if (file !== subject) {
     const advice = "leave out the # and what follows";
-    throw new SubjectFileError(`${policy}: ${file} is a policy, which has no variants: ${advice}`);
+    throw new SubjectFileError(`${subject}: ${file} is a policy, which has no variants: ${advice}`);
   }
   const taker = systems.find((system) => system.withPolicy !== undefined);
   if (taker?.withPolicy === undefined) {
-    throw new SubjectFileError(`${policy}: none of the systems takes policies from files`);
+    throw new SubjectFileError(`${subject}: none of the systems takes policies from files`);
   }
-  const extended = taker.withPolicy(policy, module);
-  requireKnownPromises(registry, extended, policy);
+  const extended = taker.withPolicy(subject, module);
+  requireKnownPromises(registry, extended, subject);
   return systems.map((system) => (system === taker ? extended : system));
 }
 
 /**
- * The policies of a system's file, one for each variant. Null if the file contains no system.
+ * The subjects of a system's file, one for each variant. Null if the file contains no system.
  *
  * @throws SubjectFileError if the file cannot be loaded or its system cannot be used
  */
@@ -106,18 +106,18 @@ async function fromLoader({ loaders = [] }: Registry, file: string): Promise<Sys
 }
 
 function toSubjectFileError(error: unknown): unknown {
-  const isTold = error instanceof SystemFileError || error instanceof InvariantFileError;
-  return isTold ? new SubjectFileError(error.message) : error;
+  const isFileError = error instanceof SystemFileError || error instanceof InvariantFileError;
+  return isFileError ? new SubjectFileError(error.message) : error;
 }
 
-function requireVariant({ name, policies }: System, policy: string): void {
-  const names = policies.map((card) => card.name);
-  if (names.includes(policy)) return;
-  if (names.includes(name)) throw new SubjectFileError(`${policy}: it has no variants: give ${name}`);
+function requireVariant({ name, policies }: System, subject: string): void {
+  const names = policies.map((guarantees) => guarantees.name);
+  if (names.includes(subject)) return;
+  if (names.includes(name)) throw new SubjectFileError(`${subject}: it has no variants: give ${name}`);
   const variants = names.map(subjectName);
-  const given = subjectName(policy);
+  const given = subjectName(subject);
   const problem =
-    policy === name
+    subject === name
       ? `it has variants: choose one of ${variants.join(", ")}`
       : `expected ${oneOf("variants", variants)}, got "${given}"${didYouMean(given, variants)}`;
   throw new SubjectFileError(`${name}: ${problem}`);
@@ -171,19 +171,21 @@ async function loadInvariantModule(file: string): Promise<object> {
   }
 }
 
-function requireKnownPromises({ invariants }: Registry, { policies, hooks }: System, policy: string): void {
-  const card = policies.find(({ name }) => name === policy);
-  if (card === undefined) return;
+function requireKnownPromises({ invariants }: Registry, { policies, hooks }: System, subject: string): void {
+  const guarantees = policies.find(({ name }) => name === subject);
+  if (guarantees === undefined) return;
   const names = invariants.map(({ name }) => name);
   const probes = Object.keys(hooks?.probes ?? {});
-  const unknown = [...card.promises, ...promisedUntil(card)].find((name) => !names.includes(name));
+  const unknown = [...guarantees.promises, ...promisedUntil(guarantees)].find(
+    (name) => !names.includes(name),
+  );
   if (unknown !== undefined) {
     const expected = `expected ${oneOf("invariants", names)}, got "${unknown}"${didYouMean(unknown, names)}`;
-    throw new SubjectFileError(`${policy}: policy.promises: ${expected}`);
+    throw new SubjectFileError(`${subject}: policy.promises: ${expected}`);
   }
-  const probe = Object.keys(card.promisesUntil ?? {}).find((name) => !probes.includes(name));
+  const probe = Object.keys(guarantees.promisesUntil ?? {}).find((name) => !probes.includes(name));
   if (probe !== undefined) {
     const expected = `expected ${oneOf("probes", probes)}, got "${probe}"${didYouMean(probe, probes)}`;
-    throw new SubjectFileError(`${policy}: policy.promisesUntil: ${expected}`);
+    throw new SubjectFileError(`${subject}: policy.promisesUntil: ${expected}`);
   }
 }

@@ -3,7 +3,7 @@ import type { Machine } from "../world/machines/machine.ts";
 import { excusesOf } from "../contract/conditional-promises.ts";
 import type { RunRecord } from "../contract/invariant.ts";
 import { latestMembers, withMembers } from "../contract/members.ts";
-import { parsePolicy } from "../contract/policy-text.ts";
+import { parseSubject } from "../contract/subject-text.ts";
 import type { Behaviour } from "./behaviour/behaviour.ts";
 import type { RunStatistics } from "./outcome.ts";
 import type { QuietPhases } from "./phases.ts";
@@ -14,7 +14,7 @@ export function collectRecord(
   simulation: Simulation,
   { settled, leftovers, sentBefore }: QuietPhases,
 ): RunRecord {
-  const { plan, system, host, card, kernel, world, nodes, clients, meter } = simulation;
+  const { plan, system, host, guarantees, kernel, world, nodes, clients, meter } = simulation;
   const { audit, health, accounts, crashedAtUs, rejections, contradictions } = simulation.observed;
   const machines = kernel.inspect(() => plan.cluster.machines.map((id) => endOf(world.machine(id))));
   const made = withMembers(plan, latestMembers(machines));
@@ -26,19 +26,19 @@ export function collectRecord(
     standalone: system.workload.standalone,
     ...(meter !== null && { expiryAllowanceUs: meter.allowanceUs(history, crashedAtUs.size) }),
     loads: clients.loads(),
-    audit: audit.lives(),
-    health: health.lives(),
-    accounts: accounts.lives(),
+    audit: audit.incarnations(),
+    health: health.incarnations(),
+    accounts: accounts.incarnations(),
     crashedAtUs,
     machines,
     settled,
     owners: (key) => system.owners(key, made),
-    ownersLost: card?.faultBudget?.ownersLost?.(
+    ownersLost: guarantees?.faultBudget?.ownersLost?.(
       plan.cluster.replication,
-      system.parametersOf?.(plan) ?? parsePolicy(plan.policy, card.parameters)?.parameters,
+      system.parametersOf?.(plan) ?? parseSubject(plan.policy, guarantees.parameters)?.parameters,
     ),
-    failoverMs: card?.faultBudget?.failoverMs,
-    roundTrips: card?.roundTrips,
+    failoverMs: guarantees?.faultBudget?.failoverMs,
+    roundTrips: guarantees?.roundTrips,
     rejections,
     contradictions,
     ...(host?.calls !== undefined && { calls: host.calls() }),
@@ -54,7 +54,7 @@ export function collectRecord(
     },
     longJourneys: world.network.longJourneys,
     ...(sentBefore !== null && { sentWhenSettled: increase(sentBefore, world.network.kinds) }),
-    excuses: excusesOf(card, world.hooks.reached),
+    excuses: excusesOf(guarantees, world.hooks.reached),
     endUs: kernel.nowUs,
   };
 

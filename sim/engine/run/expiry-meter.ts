@@ -21,13 +21,13 @@ export interface ExpiryMeter {
 }
 
 interface Sent {
-  readonly life: number;
+  readonly incarnation: number;
   readonly atUs: number;
 }
 
-/** What one life of a machine knows about the clock of a peer. */
+/** What one incarnation of a machine knows about the clock of a peer. */
 interface Known {
-  readonly life: number;
+  readonly incarnation: number;
   /** The transmission time of the message, until it was handled. */
   readonly transitUs: number;
   readonly atUs: number;
@@ -62,7 +62,7 @@ export function createExpiryMeter(
         send(to, frame) {
           const clock = known.get(to);
           if (clock !== undefined) worstUs = Math.max(worstUs, lossUs(clock));
-          sent.set(frame, { life: env.incarnation, atUs: kernel.nowUs });
+          sent.set(frame, { incarnation: env.incarnation, atUs: kernel.nowUs });
           env.network.send(to, frame);
         },
         onFrame(receive) {
@@ -82,22 +82,24 @@ export function createExpiryMeter(
       for (const { kind, key } of history) {
         if (kind === "touch") touches.set(key, (touches.get(key) ?? 0) + 1);
       }
-      // Each life of an owner receives a version once, from another owner through the machine that read or
+      // Each incarnation of a replica receives a version once, from another replica through the machine that read or
       // wrote it. The last move goes to a reader. A touch creates a version that inherits the losses of the
       // one before.
-      const owners = changes.length === 0 ? cluster.replication : cluster.machines.length;
-      const copies = owners + crashCount + Math.max(0, ...touches.values());
+      const replicaCount = changes.length === 0 ? cluster.replication : cluster.machines.length;
+      const copies = replicaCount + crashCount + Math.max(0, ...touches.values());
       const moves = 2 * copies + 1;
       const perMoveUs = worstUs + driftTwice * ttlUsMax + ROUNDING_US;
       return Math.ceil((1 - slowest) * ttlUsMax + ROUNDING_US + moves * perMoveUs);
     },
   };
 
-  function note(known: Map<string, Known>, from: string, { life, atUs }: Sent): void {
+  function note(known: Map<string, Known>, from: string, { incarnation, atUs }: Sent): void {
     const before = known.get(from);
-    const now: Known = { life, transitUs: kernel.nowUs - atUs, atUs: kernel.nowUs };
+    const now: Known = { incarnation, transitUs: kernel.nowUs - atUs, atUs: kernel.nowUs };
     const isBetter =
-      before === undefined || life > before.life || (life === before.life && lossUs(now) < lossUs(before));
+      before === undefined ||
+      incarnation > before.incarnation ||
+      (incarnation === before.incarnation && lossUs(now) < lossUs(before));
     if (isBetter) known.set(from, now);
   }
 }

@@ -11,9 +11,9 @@ export interface FaultGate {
 
 const ALWAYS: FaultGate = { take: () => true };
 
-/** A machine that a fault has struck. */
-interface Struck {
-  /** The life that ended. 0 if nobody knows whether one did. */
+/** A machine that a fault has hit. */
+interface LastFault {
+  /** The incarnation that ended. 0 if nobody knows whether one did. */
   readonly incarnation: number;
   readonly forgets: boolean;
 }
@@ -33,18 +33,18 @@ export function createFaultGate(
   const { forgettingMax } = plan;
   if (forgettingMax === undefined || tellsRecovery !== true) return ALWAYS;
   const cluster = clusterOf(plan);
-  const struck = new Map<string, Struck>();
+  const lastFaults = new Map<string, LastFault>();
   /** The end of a fault that may crash machines at any time until then. */
   let reservedUntilMs = Number.NEGATIVE_INFINITY;
 
   const isDown = (machine: string): boolean => {
     const { isUp, incarnation } = world.machine(machine);
-    return !isUp || struck.get(machine)?.incarnation === incarnation;
+    return !isUp || lastFaults.get(machine)?.incarnation === incarnation;
   };
 
   /** Also a machine that has never crashed, while it starts: the others cannot tell the difference. */
   function lacks(machine: string): boolean {
-    const last = struck.get(machine);
+    const last = lastFaults.get(machine);
     if (isDown(machine)) return last?.forgets !== false;
     return last?.forgets !== false && nodeOf(machine)?.hasRecovered?.() !== true;
   }
@@ -64,7 +64,7 @@ export function createFaultGate(
       for (const machine of machines) {
         const incarnation = kind.isOneCrash === true ? world.machine(machine).incarnation : 0;
         // A machine that had not caught up yet still lacks that data, even if it keeps its disk.
-        struck.set(machine, { incarnation, forgets: forgotten.includes(machine) || lacks(machine) });
+        lastFaults.set(machine, { incarnation, forgets: forgotten.includes(machine) || lacks(machine) });
       }
       return true;
     },

@@ -2,25 +2,25 @@
 import { endedPromises, promiseEndUs } from "../contract/conditional-promises.ts";
 import type { Operation } from "../contract/history.ts";
 import type { Invariant, RunRecord, Violation } from "../contract/invariant.ts";
-import type { PolicyCard } from "../contract/system.ts";
+import type { SubjectGuarantees } from "../contract/system.ts";
 import { asRecorded } from "./as-recorded.ts";
 import { isBeyondLossBudget, LOSSY_NETWORK } from "./loss-budget.ts";
 
 export function judge(
   record: RunRecord,
   invariants: readonly Invariant[],
-  card: PolicyCard | undefined,
+  guarantees: SubjectGuarantees | undefined,
 ): readonly Violation[] {
   const { plan, history, excuses = [] } = record;
-  const endedByOf = endedPromises(card, new Set(excuses.map(({ probe }) => probe)));
-  const isLossy = isBeyondLossBudget(plan, card);
+  const endedByOf = endedPromises(guarantees, new Set(excuses.map(({ probe }) => probe)));
+  const isLossy = isBeyondLossBudget(plan, guarantees);
   return invariants.flatMap((invariant): readonly Violation[] => {
     const violations = asRecorded(invariant.check(record), history);
     const isUndelivered = isLossy && invariant.dependsOnDelivery === true;
     const endedBy = isUndelivered ? LOSSY_NETWORK : endedByOf(invariant.name);
     if (endedBy === undefined || violations.length === 0) return violations;
-    if (card !== undefined && !isUndelivered && invariant.isPrefixClosed === true) {
-      const before = recordUntil(record, promiseEndUs(card, excuses, invariant.name));
+    if (guarantees !== undefined && !isUndelivered && invariant.isPrefixClosed === true) {
+      const before = recordUntil(record, promiseEndUs(guarantees, excuses, invariant.name));
       const broken = asRecorded(invariant.check(before), history);
       if (broken.length > 0) return broken;
     }

@@ -1,7 +1,7 @@
 import type { Plan } from "../contract/plan.ts";
-import type { PolicyCard } from "../contract/system.ts";
+import type { SubjectGuarantees } from "../contract/system.ts";
 
-/** What ends promises that depend on delivery, if the network loses more messages than the policy tolerates. */
+/** What ends promises that depend on delivery, if the network loses more messages than the subject tolerates. */
 export const LOSSY_NETWORK = "lossy-network";
 
 /** The share of messages that the worst link loses or damages without any fault. */
@@ -13,8 +13,11 @@ export function steadyLoss({ network }: Pick<Plan, "network">): number {
   return loss + corrupt - loss * corrupt;
 }
 
-/** Whether the network loses more messages than the policy tolerates. */
-export function isBeyondLossBudget(plan: Pick<Plan, "network">, card: PolicyCard | undefined): boolean {
-  const { lossMax = 1 } = card?.faultBudget ?? {};
+/** Whether the network loses more messages than the subject tolerates. */
+export function isBeyondLossBudget(
+  plan: Pick<Plan, "network">,
+  guarantees: SubjectGuarantees | undefined,
+): boolean {
+  const { lossMax = 1 } = guarantees?.faultBudget ?? {};
   return steadyLoss(plan) > lossMax;
 }

@@ -14,7 +14,7 @@ const RETRY_MS = 250;
 
 /** What the operator needs from the machines. */
 export interface OperatedMachines {
-  /** Whom to ask on a machine, or null while the machine is down. */
+  /** The node of a machine, or null while the machine is down. */
   node(machine: string): Pick<SystemNode, "administer" | "members"> | null;
   enter(machine: string, work: () => void): void;
 }

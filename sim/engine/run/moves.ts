@@ -15,19 +15,19 @@ export interface Mover extends Pick<SystemNode, "administer"> {
  * removed are lost at once, with their disks, and the cluster has to find out.
  */
 export function createMover(world: BuiltWorld, nodeOf: (machine: string) => SystemNode | undefined): Mover {
-  /** The lives that were told to leave. */
-  const told = new Map<string, number>();
+  /** The incarnations that were asked to leave. */
+  const askedToLeave = new Map<string, number>();
 
   /** @returns whether it does that */
   function leave(machine: string, onLeft: () => void): boolean {
     const { incarnation } = world.machine(machine);
-    if (told.get(machine) === incarnation) return true;
+    if (askedToLeave.get(machine) === incarnation) return true;
     let isLeaving = false;
     world.machine(machine).enter(() => {
       const leaving = nodeOf(machine)?.leave?.() ?? null;
       if (leaving === null) return;
       isLeaving = true;
-      told.set(machine, incarnation);
+      askedToLeave.set(machine, incarnation);
       void leaving.then(() => {
         if (world.machine(machine).incarnation === incarnation) onLeft();
       });

@@ -33,7 +33,7 @@ export interface RunStatistics {
   /** Totals over all machines. Zeros if machines store nothing on disk. */
   readonly disk: Readonly<DiskStatistics>;
   readonly crashCount: number;
-  /** How many actions of lives that were over have been dropped. */
+  /** How many actions of incarnations that were over have been dropped. */
   readonly ghostCount: number;
 }
 

@@ -62,8 +62,8 @@ async function runToEnd({ plan, system, kernel, clients }: Simulation): Promise<
 /** Schedules the faults, the operations of clients, and the changes of members. */
 function schedulePlan({ plan, system, kernel, world, nodes, mover, clients, observed }: Simulation): void {
   const nowMs = (): number => kernel.nowUs / 1000;
-  const occasions = createFaultGate(plan, system, world, (machine) => nodes.get(machine), nowMs);
-  scheduleFaults(plan, kernel, world, observed.behaviour, occasions);
+  const gate = createFaultGate(plan, system, world, (machine) => nodes.get(machine), nowMs);
+  scheduleFaults(plan, kernel, world, observed.behaviour, gate);
   clients.start();
   startOperator(
     kernel,
@@ -87,19 +87,19 @@ async function runAndLook(
   await lookAt(plan.phases.healMs, new LeakSamples());
   // Reads may repair what they find. So what background work has done is seen before the last ones begin.
   const { settleMs } = plan.phases;
-  const looks = new LeakSamples();
-  for (const beforeMs of LEAK_SAMPLES_MS) if (beforeMs > 0) await lookAt(settleMs - beforeMs, looks);
+  const samples = new LeakSamples();
+  for (const beforeMs of LEAK_SAMPLES_MS) if (beforeMs > 0) await lookAt(settleMs - beforeMs, samples);
   // The first of them begins at `settleMs`, and may write at once.
   await kernel.run(Math.max(kernel.nowUs, Math.round(settleMs * 1000) - 1));
   const replicas = kernel.inspect(() =>
     plan.cluster.machines.map((machine) => nodes.get(machine)?.replicas()),
   );
-  await lookAt(settleMs, looks);
+  await lookAt(settleMs, samples);
   const settled = kernel.inspect(() =>
     plan.cluster.machines.map((machine, index) => ({
       machine,
       replicas: replicas[index] ?? null,
-      leftovers: looks.of(machine),
+      leftovers: samples.of(machine),
     })),
   );
   const sentBefore = new Map(world.network.kinds);

@@ -28,20 +28,20 @@ export interface RunFingerprint {
 }
 
 /** One piece of output of a machine. */
-export interface Sighting {
+export interface MachineOutput {
   readonly machine: string;
   readonly kind: string;
   readonly data: unknown;
 }
 
-/** @param onSight called with every piece of output, which takes more time than the fingerprint */
-export function createFingerprinter(onSight?: (sighting: Sighting) => void): Fingerprinter {
+/** @param onOutput called with every piece of output, which takes more time than the fingerprint */
+export function createFingerprinter(onOutput?: (output: MachineOutput) => void): Fingerprinter {
   let seen = 0;
   return {
     watch(env) {
       const note = (kind: string, hash: number, show: () => unknown): void => {
         seen = mixInt(mixInt(seen, mixString(env.incarnation, env.id)), mixString(hash, kind));
-        onSight?.({ machine: env.id, kind, data: show() });
+        onOutput?.({ machine: env.id, kind, data: show() });
       };
       const noteBytes = (kind: string, bytes: Uint8Array, to: string | null): void =>
         note(kind, mixString(hashOf(bytes), to ?? ""), () => ({

@@ -138,7 +138,7 @@ async function runAlone(simulation: Simulation, options: RunOptions): Promise<Ou
   return {
     plan,
     record: secrets && record.endings ? { ...record, endings: secrets.hideIn(record.endings) } : record,
-    violations: withoutSecrets(judge(judged, options.invariants, simulation.card), secrets),
+    violations: withoutSecrets(judge(judged, options.invariants, simulation.guarantees), secrets),
     statistics: collectStatistics(simulation, record),
     behaviour: collectBehaviour(simulation),
     ...(coverage !== undefined && { coverage }),

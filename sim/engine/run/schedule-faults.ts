@@ -16,10 +16,10 @@ export function scheduleFaults(
   kernel: Kernel,
   world: BuiltWorld,
   behaviour: BehaviourRecorder,
-  occasions: FaultGate,
+  gate: FaultGate,
 ): void {
   for (const fault of faults)
-    if (fault.kind !== "aimed") scheduleFault(fault, kernel, world, behaviour, occasions);
+    if (fault.kind !== "aimed") scheduleFault(fault, kernel, world, behaviour, gate);
 }
 
 function scheduleFault(
@@ -27,7 +27,7 @@ function scheduleFault(
   kernel: Kernel,
   world: BuiltWorld,
   behaviour: BehaviourRecorder,
-  occasions: FaultGate,
+  gate: FaultGate,
 ): void {
   const definition = faultKind(fault.kind);
   if (definition === undefined) throw new RangeError(`no fault is called "${fault.kind}"`);
@@ -57,7 +57,7 @@ function scheduleFault(
     if (step === null) throw new RangeError(`${label} waits for no step, or for several`);
     kernel.trace("fault.wait", null, fault);
     world.moments.wait(fault, step, () => {
-      if (!occasions.take(fault)) return false;
+      if (!gate.take(fault)) return false;
       const { nowUs } = kernel;
       kernel.schedule(nowUs, NEXT, WORLD_LANE, begin, start);
       kernel.schedule(
@@ -79,7 +79,7 @@ function scheduleFault(
   }
   let isLeftOut = false;
   kernel.schedule(startUs, begin.hash, WORLD_LANE, begin, () => {
-    isLeftOut = !occasions.take(fault);
+    isLeftOut = !gate.take(fault);
     if (!isLeftOut) start();
   });
   for (const [index, { atMs, what, run: step }] of (definition.steps?.(fault) ?? []).entries()) {

@@ -13,9 +13,9 @@ import { createHealthLedger, type HealthLedger } from "../contract/health-ledger
 import type { Host } from "../contract/host.ts";
 import type { Rejection } from "../contract/invariant.ts";
 import { hasRule, type Plan } from "../contract/plan.ts";
-import { policyName } from "../contract/policy-text.ts";
+import { subjectBaseName } from "../contract/subject-text.ts";
 import type { Hit } from "../contract/program-steps.ts";
-import type { PolicyCard, System, SystemNode } from "../contract/system.ts";
+import type { SubjectGuarantees, System, SystemNode } from "../contract/system.ts";
 import { stateName, type SystemNote } from "../contract/system-note.ts";
 import { otherChoices } from "./other-choices.ts";
 import { type BehaviourRecorder, createBehaviour } from "./behaviour/behaviour.ts";
@@ -52,7 +52,7 @@ export interface Simulation extends PlanKernel {
   readonly plan: Plan;
   readonly system: System;
   readonly host: Host | undefined;
-  readonly card: PolicyCard | undefined;
+  readonly guarantees: SubjectGuarantees | undefined;
   readonly world: BuiltWorld;
   /** The nodes of the machines that are up. */
   readonly nodes: ReadonlyMap<string, SystemNode>;
@@ -79,8 +79,9 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
   const observed = createObservations(host);
   const { audit, health, accounts, crashedAtUs, rejections, contradictions, behaviour } = observed;
 
-  const card = system.policies.find(({ name }) => name === policyName(plan.policy));
-  const isRelative = plan.cluster.ttlMode === "relative" && card?.ttlModes?.includes("relative") === true;
+  const guarantees = system.policies.find(({ name }) => name === subjectBaseName(plan.policy));
+  const isRelative =
+    plan.cluster.ttlMode === "relative" && guarantees?.ttlModes?.includes("relative") === true;
   const meter = isRelative ? createExpiryMeter(kernel, plan) : null;
   const world = createWorld(
     kernel,
@@ -164,7 +165,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
     plan,
     system,
     host,
-    card,
+    guarantees,
     kernel,
     tripwire,
     planChooser,

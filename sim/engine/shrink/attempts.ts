@@ -181,7 +181,7 @@ function hasItsMachines({ machines }: System, { cluster }: Plan): boolean {
   return machines === undefined || cluster.machines.length > machines.services.length;
 }
 
-/** A run in which the promise has ended no longer shows that the policy breaks it. */
+/** A run in which the promise has ended no longer shows that the subject breaks it. */
 export function isExcusedUnlike(found: Violation, original: Violation): boolean {
   return found.endedBy !== undefined && original.endedBy === undefined;
 }

@@ -115,7 +115,7 @@ export async function shrink(
   }
 
   const fingerprint = fingerprintOf(plan.policy, violation, outcome.record.history);
-  const tell = ({ plan: current, counts }: Attempts): void =>
+  const reportProgress = ({ plan: current, counts }: Attempts): void =>
     options.onProgress?.({ plan: current, counts: { ...counts }, elapsedMs: elapsed() });
   const attempts = createAttempts(outcome, {
     registry,
@@ -127,7 +127,7 @@ export async function shrink(
       if (signal?.aborted === true) return "interrupted";
       return timeMsMax !== undefined && elapsed() > timeMsMax ? "time" : null;
     },
-    onKept: tell,
+    onKept: reportProgress,
   });
   let ended: Shrunk["ended"] = "minimal";
   try {

@@ -1,10 +1,10 @@
 import type { History, Operation } from "../contract/history.ts";
 import type { Violation } from "../contract/invariant.ts";
-import { policyIdentity } from "../contract/policy-names.ts";
+import { subjectIdentity } from "../contract/subject-names.ts";
 
 /**
  * How a run failed, without names and times. A smaller plan must have the same fingerprint to count as the
- * same failure: the same broken invariant, the same policy, and the same kinds of operations and results in
+ * same failure: the same broken invariant, the same subject, and the same kinds of operations and results in
  * the certificate.
  */
 export interface Fingerprint {
@@ -21,16 +21,20 @@ export interface Fingerprint {
  * @param history the history of the run, which shows who wrote the values that the certificate's reads
  *   returned
  */
-export function fingerprintOf(policy: string, violation: Violation, history: History): Fingerprint {
+export function fingerprintOf(subject: string, violation: Violation, history: History): Fingerprint {
   const { invariant, operations, summary } = violation;
-  if (operations.length === 0) return { invariant, policy, shape: [namelessText(summary)] };
+  if (operations.length === 0) return { invariant, policy: subject, shape: [namelessText(summary)] };
   const read = new Set(operations.flatMap((operation) => valueRead(operation) ?? []));
   const writes = new Map<string, Operation>();
   for (const write of history) {
     const { kind, value } = write;
     if (kind !== "get" && value !== null && read.has(value)) writes.set(value, write);
   }
-  return { invariant, policy, shape: [...new Set(operations.map((each) => shapeOf(each, writes)))].sort() };
+  return {
+    invariant,
+    policy: subject,
+    shape: [...new Set(operations.map((each) => shapeOf(each, writes)))].sort(),
+  };
 }
 
 export function isSameFingerprint(a: Fingerprint, b: Fingerprint): boolean {
@@ -45,12 +49,12 @@ export function comparableShape(shape: readonly string[] | null): readonly strin
   return shape?.map((part) => part.replaceAll(/# s\b/g, "# m")) ?? null;
 }
 
-/** Equal for equal fingerprints, whichever name of the policy they use. */
+/** Equal for equal fingerprints, whichever name of the subject they use. */
 function fingerprintIdentity(fingerprint: Fingerprint): string {
   const { policy, shape } = fingerprint;
   return fingerprintText({
     ...fingerprint,
-    policy: policyIdentity(policy),
+    policy: subjectIdentity(policy),
     shape: comparableShape(shape) ?? [],
   });
 }

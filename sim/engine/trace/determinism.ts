@@ -127,15 +127,15 @@ async function locate(
       "a timer or an arrival that leaves no event";
     return located(step, what);
   }
-  const sighting = await findAnew((sightings) => {
-    const { sink, fingerprinter } = sightingRecorder(sightings);
+  const output = await findAnew((outputs) => {
+    const { sink, fingerprinter } = outputRecorder(outputs);
     return runToItsEnd(plan, options, sink, fingerprinter);
   });
-  if (sighting === null) return null;
+  if (output === null) return null;
   const what =
     "the same events at the same times, but machines sent or wrote something else: they differ from sighting " +
-    `#${sighting.commonCount} on`;
-  return located(sighting, what);
+    `#${output.commonCount} on`;
+  return located(output, what);
 }
 
 /** The same, if neither run has been recorded yet. */
@@ -161,7 +161,7 @@ function stepSink(plan: Plan, recording: WindowRecording): TraceSink {
 }
 
 /** Records what machines send and write as if it were events. */
-function sightingRecorder(recording: WindowRecording): { sink: TraceSink; fingerprinter: Fingerprinter } {
+function outputRecorder(recording: WindowRecording): { sink: TraceSink; fingerprinter: Fingerprinter } {
   let now = { timeUs: 0, activity: "" };
   const fingerprinter = createFingerprinter(({ machine, kind, data }) => {
     recording.event({ index: recording.eventCount, ...now, machine, kind, cause: -1, data });

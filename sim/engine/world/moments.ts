@@ -35,7 +35,7 @@ interface Waiting {
   timesLeft: number;
 }
 
-/** Tells whoever waits for a step that it has just happened. */
+/** Notifies the faults that wait for a step that it has just happened. */
 export class Moments {
   /** Hears of all steps of programs. Null if no fault needs them. */
   listener: StepListener | null = null;

@@ -30,12 +30,12 @@ export interface World {
   readonly hooks: HookBoard;
   readonly sockets: WorldSockets;
   disk(machine: string): SimulatedDisk;
-  /** Ends the machine's current life. Does nothing if the machine is down. */
+  /** Ends the machine's current incarnation. Does nothing if the machine is down. */
   crash(machine: string, options?: CrashOptions): void;
   /** Sends SIGTERM to the program of a machine. Returns false if the machine runs none. */
   terminate(machine: string): boolean;
   /**
-   * Starts the next life. Does nothing if the machine is up.
+   * Starts the next incarnation. Does nothing if the machine is up.
    *
    * @param release what it runs from now on; by default what it ran before
    */
@@ -70,8 +70,8 @@ export interface WorldOptions {
   /** See `FileTree.isStrict`. */
   readonly hasStrictSyncs?: boolean | undefined;
   /**
-   * What the monotonic clock of each machine shows at the start, in milliseconds. The clocks of later lives
-   * then begin at 0. By default a machine has one monotonic clock for all lives, which begins at 0.
+   * What the monotonic clock of each machine shows at the start, in milliseconds. The clocks of later incarnations
+   * then begin at 0. By default a machine has one monotonic clock for all incarnations, which begins at 0.
    */
   readonly uptimesMs?: Readonly<Record<string, number>> | undefined;
   /** From this time, the clocks of all machines stand still for a millisecond. */

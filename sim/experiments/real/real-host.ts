@@ -6,7 +6,7 @@ import { performance } from "node:perf_hooks";
 import type { Host } from "../../engine/contract/host.ts";
 import { membersAtFirst, type MembersChange } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { policyName } from "../../engine/contract/policy-text.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
 import type { System, SystemNode } from "../../engine/contract/system.ts";
 import { createSupervisor } from "../../services/machine-file/supervisor.ts";
@@ -30,7 +30,7 @@ const NO_TRIPWIRE: Tripwire = { leaks: [], engage() {}, release() {} };
 /** Returns the same system with processes in place of simulated programs. */
 export function inProcesses(system: System, programs: Programs): System {
   const probesOf = ({ policy }: Plan): string[] => {
-    const card = system.policies.find(({ name }) => name === policyName(policy));
+    const card = system.policies.find(({ name }) => name === subjectBaseName(policy));
     return Object.keys(card?.promisesUntil ?? {});
   };
   // The host waits for the processes itself.

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { backgroundCause, type Cause } from "../../engine/kernel/cause.ts";
 import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
-import type { Perform, ProcessLife, Programs, ProgramStart } from "../../engine/contract/programs.ts";
+import type { Perform, ProcessIncarnation, Programs, ProgramStart } from "../../engine/contract/programs.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { StepVerb } from "../../engine/world/moments.ts";
@@ -259,7 +259,7 @@ export class RealMachine {
   }
 
   /** Clients go to other machines until the program answers, as after a refused connection. */
-  private async letClientsIn(life: ProcessLife, isWanted: () => boolean): Promise<void> {
+  private async letClientsIn(life: ProcessIncarnation, isWanted: () => boolean): Promise<void> {
     const { programs, plan } = this.options;
     while (isWanted() && !(await programs.isReady(life))) await sleep(LOOK_MS);
     if (!isWanted()) return;
@@ -282,7 +282,7 @@ export class RealMachine {
     this.act(cause, () => env.journal({ type: stream, operation: null, edge: null, data: { text } }));
   }
 
-  private lifeOf({ id, incarnation }: MachineEnv, folder: string): ProcessLife {
+  private lifeOf({ id, incarnation }: MachineEnv, folder: string): ProcessIncarnation {
     const doors = this.doors as Doors;
     return {
       machine: id,

@@ -4,7 +4,7 @@ import { type ObservedHit, observedHits } from "../../engine/check/measures/stal
 import { isAnswered, workloadOperations } from "../../engine/check/measures/workload-operations.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
-import { parsePolicy } from "../../engine/contract/policy-text.ts";
+import { parseSubject } from "../../engine/contract/subject-text.ts";
 import { run } from "../../engine/run/run.ts";
 import { findSubject, planOf, type Registry } from "../../engine/registry/registry.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
@@ -84,12 +84,13 @@ interface Judged {
 
 /** @throws RangeError if no system has the policy */
 function judgedBy({ scenario, policy }: Pick<CellTask, "scenario" | "policy">, registry: Registry): Judged {
-  const { system, card } = findSubject(registry.systems, policy) ?? {};
-  if (system === undefined || card === undefined) throw new RangeError(`no policy is called "${policy}"`);
+  const { system, guarantees } = findSubject(registry.systems, policy) ?? {};
+  if (system === undefined || guarantees === undefined)
+    throw new RangeError(`no policy is called "${policy}"`);
   const known = system.invariants ?? registry.invariants;
   const checked = known.filter((invariant) => scenario.invariants?.includes(invariant.name) ?? true);
-  const { parameters = {} } = parsePolicy(policy, card.parameters) ?? {};
-  const promises = promisedBy(card, parameters, scenario.cluster.replication, checked);
+  const { parameters = {} } = parseSubject(policy, guarantees.parameters) ?? {};
+  const promises = promisedBy(guarantees, parameters, scenario.cluster.replication, checked);
   return { system, checked, promises };
 }
 

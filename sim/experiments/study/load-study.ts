@@ -5,7 +5,7 @@ import { findingsOf } from "../../engine/plan/load/load-issues.ts";
 import {
   checkName,
   checkNames,
-  checkPolicyName,
+  checkSubjectName,
   type KnownNames,
   problem,
 } from "../../engine/plan/load/load-names.ts";
@@ -18,8 +18,8 @@ import {
 } from "../../engine/plan/load/load-problem.ts";
 import { type FileKind, readText } from "../../engine/plan/load/load-text.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
-import { isSamePolicy } from "../../engine/contract/policy-names.ts";
-import { policyName, policyProblem } from "../../engine/contract/policy-text.ts";
+import { isSameSubject } from "../../engine/contract/subject-names.ts";
+import { subjectBaseName, subjectProblem } from "../../engine/contract/subject-text.ts";
 import { composeConditions } from "./compose-conditions.ts";
 import {
   type Candidate,
@@ -71,7 +71,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
     namesOf(input.settings).map((setting) => ({ name: candidateName(policy, setting), policy, setting })),
   );
   const baseline = candidates.find(({ name, policy }) =>
-    [name, policy].some((each) => isSamePolicy(each, input.baseline ?? name)),
+    [name, policy].some((each) => isSameSubject(each, input.baseline ?? name)),
   );
   const bounds = boundsOf(input, conditions);
   const isSaid = Object.hasOwn(source.value as object, "measures");
@@ -120,10 +120,10 @@ function checkPolicies(
   replication: number,
 ): ContentProblem[] {
   const check = (path: Path, policy: string): ContentProblem[] => {
-    const wrong = policyProblem(policy, known.cards ?? [], replication);
+    const wrong = subjectProblem(policy, known.cards ?? [], replication);
     if (wrong !== null) return [problem(path, wrong)];
-    const name = policyName(policy);
-    return isSubjectFile(name) ? [] : checkPolicyName(path, name, known.policies);
+    const name = subjectBaseName(policy);
+    return isSubjectFile(name) ? [] : checkSubjectName(path, name, known.policies);
   };
   const found = checkNames(["policies"], listed, check);
   for (const policy of Object.keys(grid)) {

@@ -1,6 +1,6 @@
 import type { Invariant } from "../../engine/contract/invariant.ts";
-import { promisesOf } from "../../engine/contract/policy-text.ts";
-import type { PolicyCard, PolicyParameters } from "../../engine/contract/system.ts";
+import { promisesOf } from "../../engine/contract/subject-text.ts";
+import type { SubjectGuarantees, SubjectParameters } from "../../engine/contract/system.ts";
 
 /** A promise of a policy for the runs of a scenario. */
 export interface Promised {
@@ -16,8 +16,8 @@ export interface Promised {
  * @param replication the number of owners of each key
  */
 export function promisedBy(
-  card: PolicyCard,
-  parameters: PolicyParameters,
+  card: SubjectGuarantees,
+  parameters: SubjectParameters,
   replication: number,
   checked: readonly Invariant[],
 ): Promised[] {

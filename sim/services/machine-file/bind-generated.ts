@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
-import { policyName } from "../../engine/contract/policy-text.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { plainClientSide } from "../../engine/run/plain-client-side.ts";
 import {
@@ -49,7 +49,7 @@ export async function bindGenerated(
       ? new SystemFileError(`${file}: system.operations: ${error.message}`)
       : error;
   }
-  const variantOf = (policy: string): string => policyName(policy).slice(file.length + 1);
+  const variantOf = (policy: string): string => subjectBaseName(policy).slice(file.length + 1);
   const generated: Deployment["generated"] = (instance, plan, memory) => {
     let perform: ReturnType<GeneratedWorkload["start"]> | undefined;
     return (call, declared) => {

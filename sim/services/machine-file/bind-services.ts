@@ -5,7 +5,7 @@ import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { assertionsHold } from "../../engine/check/invariants/assertions-hold.ts";
 import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
 import type { Assertion, Fact } from "../../engine/contract/program-reports.ts";
-import type { System, Told } from "../../engine/contract/system.ts";
+import type { System, SystemEvent } from "../../engine/contract/system.ts";
 import { describePacket } from "../nodejs/datagrams/packet.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
 import { ProgramError } from "../nodejs/program/program-error.ts";
@@ -195,7 +195,7 @@ interface Noted {
 }
 
 /** What programs print and report, and how they end. */
-function tell({ kind, data }: Told): string | null {
+function tell({ kind, data }: SystemEvent): string | null {
   if (kind !== "journal") return null;
   const { type, text = "", code, signal } = data as Noted;
   if (type === "fact") return `reports ${(data as Fact).name} ${JSON.stringify((data as Fact).value)}`;

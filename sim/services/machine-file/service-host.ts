@@ -4,7 +4,7 @@ import type { CallSink } from "../../engine/contract/call.ts";
 import type { Extras, Host } from "../../engine/contract/host.ts";
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import type { BackendContents } from "../../engine/contract/invariant.ts";
-import { policyName } from "../../engine/contract/policy-text.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import { CLIENTS, needsSteps } from "../../engine/contract/program-steps.ts";
 import type { SystemNode } from "../../engine/contract/system.ts";
 import { OUTPUT_FOLDER, OUTPUT_VARIABLE } from "../nodejs/assertions/antithesis.ts";
@@ -64,7 +64,7 @@ export function createServiceHost(
 ): Host {
   requireMachines(deployment, plan);
   const { file, machines, programs, clients: clientProgram, backends, audit, variants } = deployment;
-  const variantName = policyName(plan.policy).slice(file.length + 1);
+  const variantName = subjectBaseName(plan.policy).slice(file.length + 1);
   const variant = variants[variantName];
   const antithesis = hasRule(plan, "antithesis-output") && { [OUTPUT_VARIABLE]: OUTPUT_FOLDER };
   const byName = new Map(machines.map((machine) => [machine.name, machine]));

@@ -3,7 +3,7 @@ import process from "node:process";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
-import { policyName } from "../../engine/contract/policy-text.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
 import { builtModule } from "../../engine/files/package-files.ts";
 import type { InstalledServer } from "../backends/installed/installed-server.ts";
@@ -43,7 +43,7 @@ export function createServicePrograms(
       const isBackend = program === null && machine !== CLIENTS;
       const snapshot = backends.get(machine)?.snapshot;
       const { args = [], env = {} } = settings;
-      const variant = variants[policyName(policy).slice(file.length + 1)];
+      const variant = variants[subjectBaseName(policy).slice(file.length + 1)];
       const { NODE_OPTIONS, ...variables }: Environment = {
         HOSTNAME: machine,
         ...env,

@@ -1,5 +1,5 @@
 /** Times the first start of a system whose operations are written by hand. Only they know its ports and protocols, so it calls them. */
-import { policyName } from "../../engine/contract/policy-text.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
@@ -26,7 +26,7 @@ export function createStartupTimer(
 ): NonNullable<System["startupMs"]> {
   const known = new Map<string, number>();
   return async (policy, isAborted) => {
-    const variant = policyName(policy).slice(deployment.file.length + 1);
+    const variant = subjectBaseName(policy).slice(deployment.file.length + 1);
     let readyMs = known.get(variant);
     if (readyMs !== undefined) return readyMs;
     readyMs = 0;

@@ -13,7 +13,7 @@ function summariesOf(...levels: readonly number[]): readonly string[] {
     const gauges = (): Gauge[] => [{ name: "records", level, max: 10 }];
     accounts.look("n1", 1, { gauges }, index * 1000);
   });
-  return bounds.check(record([], { accounts: accounts.lives() })).map(({ summary }) => summary);
+  return bounds.check(record([], { accounts: accounts.incarnations() })).map(({ summary }) => summary);
 }
 
 test("what is full is not too full", () => {

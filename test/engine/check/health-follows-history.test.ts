@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { healthFollowsHistory } from "../../../sim/cache/invariants/health-follows-history.ts";
-import type { HealthLife } from "../../../sim/engine/contract/health-ledger.ts";
+import type { IncarnationHealth } from "../../../sim/engine/contract/health-ledger.ts";
 import { history, record } from "./history-builder.ts";
 
 /** What n1 noted of n2: latency (or - for no answer), what it counts as then, and the mean. */
@@ -10,7 +10,7 @@ function summaries(...noted: readonly Noted[]): readonly string[] {
   return summariesOf([life(noted)]);
 }
 
-function life(noted: readonly Noted[], peer = "n2", incarnation = 1): HealthLife {
+function life(noted: readonly Noted[], peer = "n2", incarnation = 1): IncarnationHealth {
   const notes = noted.map(([latency, status, meanMs], index) => {
     return {
       peer,
@@ -23,7 +23,7 @@ function life(noted: readonly Noted[], peer = "n2", incarnation = 1): HealthLife
   return { machine: "n1", incarnation, notes };
 }
 
-function summariesOf(health: readonly HealthLife[]): readonly string[] {
+function summariesOf(health: readonly IncarnationHealth[]): readonly string[] {
   return healthFollowsHistory.check({ ...record(history()), health }).map(({ summary }) => summary);
 }
 

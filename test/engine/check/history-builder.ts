@@ -130,7 +130,7 @@ export function record(operations: History, parts: RecordParts = {}): RunRecord 
     },
     history: operations,
     loads: parts.loads ?? [],
-    audit: ledger.lives(),
+    audit: ledger.incarnations(),
     accounts: parts.accounts ?? [],
     crashedAtUs: new Map(Object.entries(parts.crashes ?? {}).map(([life, ms]) => [life, ms * 1000])),
     machines: parts.machines ?? [],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { statisticsAddUp } from "../../../sim/engine/check/invariants/statistics-add-up.ts";
-import type { LifeAccount, Tally } from "../../../sim/engine/contract/accounts.ts";
+import type { IncarnationAccount, Tally } from "../../../sim/engine/contract/accounts.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { cachePlan } from "../../support/cache-plan.ts";
@@ -14,10 +14,10 @@ function life(tallies: readonly Tally[], told: Readonly<Record<string, number>> 
     tallies,
     told: new Map(Object.entries(told)),
     peaks: [],
-  } satisfies LifeAccount;
+  } satisfies IncarnationAccount;
 }
 
-function summaries(accounts: readonly LifeAccount[], ...lines: readonly string[]): readonly string[] {
+function summaries(accounts: readonly IncarnationAccount[], ...lines: readonly string[]): readonly string[] {
   return statisticsAddUp.check(record(history(...lines), { accounts })).map(({ summary }) => summary);
 }
 

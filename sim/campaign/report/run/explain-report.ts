@@ -1,4 +1,4 @@
-import type { Tell } from "../../../engine/contract/system.ts";
+import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureOdds } from "../../explain/no-return.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
 import { renderCallStory } from "../calls/render-calls.ts";
@@ -24,7 +24,7 @@ const BAR_WIDTH = 40;
 export function renderExplanation(
   explanation: FailureExplanation,
   whyExpected: string | null,
-  tell: Tell,
+  tell: DescribeEvent,
   page: Page,
 ): string[] {
   const { violation, callStory } = explanation;
@@ -52,7 +52,11 @@ export function explainProgressText(runsDone: number): string {
   return `explaining: ${counted(runsDone, "run")} with choices redrawn or a part left out`;
 }
 
-function storyLines({ story, plan }: FailureExplanation, tell: Tell, { style, width }: Page): string[] {
+function storyLines(
+  { story, plan }: FailureExplanation,
+  tell: DescribeEvent,
+  { style, width }: Page,
+): string[] {
   const { steps, leftOut } = tellStory(story, plan, tell);
   const numberWidth = String(steps.length).length;
   const timeWidth = Math.max(0, ...steps.map(({ step }) => instant(step.timeUs).length));
@@ -69,7 +73,7 @@ function storyLines({ story, plan }: FailureExplanation, tell: Tell, { style, wi
     : [...lines, style.faint(`${counted(leftOut, "less important step")} left out`)];
 }
 
-function noReturnLines(explanation: FailureExplanation, tell: Tell, page: Page): string[] {
+function noReturnLines(explanation: FailureExplanation, tell: DescribeEvent, page: Page): string[] {
   const { odds, jump } = explanation.noReturn;
   const { style, width } = page;
   const decision = wrap(visible(tellDecision(explanation, tell)), width);

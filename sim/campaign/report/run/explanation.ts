@@ -1,4 +1,4 @@
-import type { Tell } from "../../../engine/contract/system.ts";
+import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
 import type { CallStory } from "../../explain/calls/call-story.ts";
 import { lineText } from "../calls/call-text.ts";
@@ -52,7 +52,7 @@ function callSteps(story: CallStory): Explanation["story"] {
 }
 
 /** @param tell how the system under test words its own messages and journal entries */
-export function explanationOf(explained: FailureExplanation, tell: Tell): Explanation {
+export function explanationOf(explained: FailureExplanation, tell: DescribeEvent): Explanation {
   const { plan, violation, noReturn, jumpEvent, parts } = explained;
   const { steps, leftOut } = tellStory(explained.story, plan, tell);
   const placesOf = (part: FailureExplanation["parts"][number]["part"]): number[] =>

@@ -1,7 +1,7 @@
 import type { Call } from "../../../engine/contract/call.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
 import type { Plan } from "../../../engine/contract/plan.ts";
-import type { Tell } from "../../../engine/contract/system.ts";
+import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureOdds, Jump } from "../../explain/no-return.ts";
 import type { StoryStep } from "../../explain/causal-past.ts";
 import type { TakenChoice } from "../../explain/taken-choices.ts";
@@ -20,7 +20,7 @@ export function tellDecision(
     plan,
     callStory,
   }: Pick<FailureExplanation, "noReturn" | "jumpEvent" | "plan" | "callStory">,
-  tell: Tell,
+  tell: DescribeEvent,
 ): string {
   const { odds, jump } = noReturn;
   if (jump !== null)
@@ -35,7 +35,7 @@ export function tellDecision(
     : "No single choice decides it: whatever is drawn, the odds stay about the same.";
 }
 
-function atEvent(event: StoryStep | null, plan: Plan, tell: Tell): string {
+function atEvent(event: StoryStep | null, plan: Plan, tell: DescribeEvent): string {
   if (event === null) return "";
   const step = tellStep(event, plan, tell);
   return `, #${event.event}${step === null ? "" : `: ${step}`}`;

@@ -1,5 +1,5 @@
 import type { Plan } from "../../../engine/contract/plan.ts";
-import type { Tell } from "../../../engine/contract/system.ts";
+import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { StoryStep } from "../../explain/causal-past.ts";
 import { requestText } from "./certificate.ts";
 import { eventText } from "./event-text.ts";
@@ -22,7 +22,7 @@ export interface ToldStory {
 }
 
 /** Describes in words what led to a failure, in as many steps as people read. */
-export function tellStory(story: readonly StoryStep[], plan: Plan, tell: Tell): ToldStory {
+export function tellStory(story: readonly StoryStep[], plan: Plan, tell: DescribeEvent): ToldStory {
   const requests = requestsOf(plan, story);
   const told = withoutRepeats(
     story.flatMap((step) => {
@@ -35,7 +35,7 @@ export function tellStory(story: readonly StoryStep[], plan: Plan, tell: Tell): 
 }
 
 /** One step in plain words. Null if it explains nothing. */
-export function tellStep(step: StoryStep, plan: Plan, tell: Tell): string | null {
+export function tellStep(step: StoryStep, plan: Plan, tell: DescribeEvent): string | null {
   if (step.kind !== "net.send") return stepText(step, requestsOf(plan, [step]), tell);
   const { to, message } = dataOf(step);
   const words = tell({ kind: "message", data: message });
@@ -92,7 +92,7 @@ function requestsOf({ operations }: Plan, story: readonly StoryStep[]): Requests
 }
 
 /** A step in plain words. Null if it explains nothing. */
-function stepText(step: StoryStep, requests: Requests, tell: Tell): string | null {
+function stepText(step: StoryStep, requests: Requests, tell: DescribeEvent): string | null {
   const { kind, machine, activity } = step;
   const data = dataOf(step);
   const who = machine === null ? "" : `${machine} `;

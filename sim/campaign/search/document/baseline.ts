@@ -1,4 +1,4 @@
-import { policyIdentity } from "../../../engine/contract/policy-names.ts";
+import { subjectIdentity } from "../../../engine/contract/subject-names.ts";
 import {
   type FindingGroup,
   findingIdentity,
@@ -64,7 +64,7 @@ export function knownIn(baseline: CampaignDocument | null): ReadonlySet<string> 
 }
 
 function jobName({ scenario, policy }: Pick<Finding, "scenario" | "policy">): string {
-  return JSON.stringify([scenario, policyIdentity(policy)]);
+  return JSON.stringify([scenario, subjectIdentity(policy)]);
 }
 
 /** The result of a comparison, with one entry for each defect. */

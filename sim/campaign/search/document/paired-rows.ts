@@ -1,4 +1,4 @@
-import { policyIdentity } from "../../../engine/contract/policy-names.ts";
+import { subjectIdentity } from "../../../engine/contract/subject-names.ts";
 import type { CampaignDocument, DocumentRow } from "./document.ts";
 
 /** A row of a report, and that of an earlier one with the same scenario, policy and replication. */
@@ -22,5 +22,5 @@ export function pairRows(
 }
 
 function rowName({ scenario, policy, replication }: DocumentRow): string {
-  return JSON.stringify([scenario, policyIdentity(policy), replication]);
+  return JSON.stringify([scenario, subjectIdentity(policy), replication]);
 }

@@ -23,7 +23,7 @@ const OTHER_VALUE_NAMES: ReadonlySet<string> = new Set(
   ),
 );
 
-/** What is read, and what tells nobody which object is meant or when. */
+/** What is read, and what identifies neither an object nor a time. */
 const PLAIN_NAMES: ReadonlySet<string> = new Set([
   ...OTHER_KEY_NAMES,
   ...OTHER_TIME_NAMES,

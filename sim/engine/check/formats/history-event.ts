@@ -72,7 +72,7 @@ export function eventOf(fields: EventFields, line: number): HistoryEvent | typeo
   // Elle needs no name for transactions, since there is nothing else.
   const called = name ?? (transactionOf(value) === null ? null : "txn");
   if (typeof called !== "string") throw new HistoryProblem(line, "no :f, the name of what was called");
-  // What nobody did, and no client does, is told of a nemesis.
+  // An event without a process, whose function no client calls, comes from a nemesis.
   if (process === null && type === "info" && !isKnownOperation(called) && !isTransaction(value)) return ASIDE;
 
   const otherName = otherValueName(fields);
@@ -138,7 +138,7 @@ function processOf(value: Data): string | null {
 }
 
 /**
- * Jepsen has one, by this name; tests that were made after it have several, such as nemesis-1. Whoever is called so and
+ * Jepsen has one, by this name; tests that were made after it have several, such as nemesis-1. A process that is called so and
  * does what clients do is one of them.
  */
 function isNemesis(process: string, called: Data): boolean {

@@ -10,7 +10,7 @@ interface Moment {
 
 /**
  * The calls and returns of a history, one after the other, as Jepsen writes them down: processes are numbers, and do
- * one thing at a time. Whoever calls while its last operation may still take effect goes on as a new process; so what
+ * one thing at a time. A client that calls while its last operation may still take effect goes on as a new process; so what
  * was concurrent stays concurrent, and what was not does not become it.
  */
 export function* lineUpEvents({ operations }: RecordedHistory): Generator<HistoryEvent> {

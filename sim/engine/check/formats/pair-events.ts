@@ -157,7 +157,7 @@ export function createPairing(
 }
 
 /**
- * Whoever has a name and only remarks things (`info`), without ever calling anything, is no client: tests give their
+ * A named process that only logs remarks (`info`), without ever calling anything, is no client: tests give their
  * nemesis such names. One that calls as well has lost a call, which must not go unnoticed.
  */
 function createBystanders() {

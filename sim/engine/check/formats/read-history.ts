@@ -63,7 +63,7 @@ export async function readOpened(
   }
 }
 
-/** Whoever names a format may have named the wrong one. */
+/** The user may have named the wrong format. */
 function withLikelyFormat(
   error: unknown,
   format: HistoryFormat | undefined,

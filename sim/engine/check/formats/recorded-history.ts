@@ -18,7 +18,7 @@ export interface UnreadValue {
 export interface RecordedOperation {
   /** The line of the file on which it was called, from 1. */
   readonly line: number;
-  /** Who called it; one at a time. */
+  /** The client that called it. It has one call at a time. */
   readonly process: string;
   /** What was called, as "read" or "cas". */
   readonly f: string;

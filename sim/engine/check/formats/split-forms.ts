@@ -19,15 +19,15 @@ export async function* splitForms(
 }
 
 /** The codes of characters that matter within a map; everything else is passed over at once. */
-const TELLING = Uint8Array.from({ length: 128 }, (_, code) =>
+const SIGNIFICANT = Uint8Array.from({ length: 128 }, (_, code) =>
   Number('"\\;{}()[]\n'.includes(String.fromCharCode(code))),
 );
 
-function nextTelling(text: string, from: number): number {
+function nextSignificant(text: string, from: number): number {
   let at = from;
   while (at < text.length) {
     const code = text.charCodeAt(at);
-    if (code < 128 && TELLING[code] === 1) return at;
+    if (code < 128 && SIGNIFICANT[code] === 1) return at;
     at++;
   }
   return at;
@@ -49,7 +49,7 @@ function createScan(example: string, lengthMax: number) {
     let from = 0;
     for (let at = 0; at < chunk.length; at++) {
       if (depth > 0 && inside === "plain" && !isEscaped) {
-        at = nextTelling(chunk, at);
+        at = nextSignificant(chunk, at);
       }
       const character = chunk.charAt(at);
       if (character === "\n") line++;

@@ -1,5 +1,5 @@
 import { CLIENT_PATIENCE_MS } from "../../run/clients.ts";
-import type { AuditedLife, OddOperation } from "../../contract/audit-ledger.ts";
+import type { IncarnationAudit, OddOperation } from "../../contract/audit-ledger.ts";
 import type { Invariant, RunRecord, Violation } from "../../contract/invariant.ts";
 import { time } from "../../text/time-text.ts";
 import { counted } from "../wording.ts";
@@ -13,12 +13,12 @@ export interface AuditCompleteOptions {
 const SHOWN_MAX = 3;
 
 /**
- * Each life of a machine has, in its journal, exactly one start and, later, exactly one end for each operation.
- * A missing end is excused when that life ended in a crash, or when the run ended before the start + the plan's
+ * Each incarnation of a machine has, in its journal, exactly one start and, later, exactly one end for each operation.
+ * A missing end is excused when that incarnation ended in a crash, or when the run ended before the start + the plan's
  * deadline + the allowance. Nothing excuses a second start, a second end, or an end without a start before it.
  *
- * One violation for each life and kind of failure, with the first few operations in its notes; in the order of
- * the lives' first entries. There is no certificate: a system numbers its operations as it likes.
+ * One violation for each incarnation and kind of failure, with the first few operations in its notes; in the order of
+ * the incarnations' first entries. There is no certificate: a system numbers its operations as it likes.
  */
 export function createAuditComplete({
   allowanceMs = CLIENT_PATIENCE_MS,
@@ -29,24 +29,24 @@ export function createAuditComplete({
     summary: "In each machine's audit log, every operation has exactly one start and exactly one end.",
     check(run) {
       const closedByUs = run.endUs - Math.round((run.plan.deadlineMs + allowanceMs) * 1000);
-      return run.audit.flatMap((life) => checkLife(life, run, closedByUs));
+      return run.audit.flatMap((audit) => checkIncarnation(audit, run, closedByUs));
     },
   };
 }
 
 export const auditComplete: Invariant = createAuditComplete();
 
-function checkLife(life: AuditedLife, run: RunRecord, closedByUs: number): Violation[] {
-  const isCrashed = run.crashedAtUs.has(`${life.machine}@${life.incarnation}`);
+function checkIncarnation(audit: IncarnationAudit, run: RunRecord, closedByUs: number): Violation[] {
+  const isCrashed = run.crashedAtUs.has(`${audit.machine}@${audit.incarnation}`);
   const failures = new Map<string, OddOperation[]>();
-  for (const odd of life.odd) {
+  for (const odd of audit.odd) {
     const failure = failureOf(odd);
     if (failure === NEVER_ENDED && (isCrashed || odd.first.atUs > closedByUs)) continue;
     const group = failures.get(failure) ?? [];
     group.push(odd);
     failures.set(failure, group);
   }
-  return [...failures].map(([failure, group]) => describe(life, failure, group));
+  return [...failures].map(([failure, group]) => describe(audit, failure, group));
 }
 
 const NEVER_ENDED = "started but never ended";
@@ -59,7 +59,7 @@ function failureOf({ starts, ends, isEndedFirst }: OddOperation): string {
 }
 
 function describe(
-  { machine, incarnation }: AuditedLife,
+  { machine, incarnation }: IncarnationAudit,
   failure: string,
   group: readonly OddOperation[],
 ): Violation {

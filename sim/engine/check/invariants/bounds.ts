@@ -5,7 +5,7 @@ import { time } from "../../text/time-text.ts";
  * Nothing grows beyond its bound: neither what a machine stores nor what it keeps for its own use. Each machine that
  * says how full it is (`Gauge`) is asked whenever it ends an operation, when it crashes, and when the run ends.
  *
- * One violation for each life and bound, with the highest level that was seen.
+ * One violation for each incarnation and bound, with the highest level that was seen.
  */
 export const bounds: Invariant = {
   name: "bounds",

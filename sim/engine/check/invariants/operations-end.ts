@@ -156,8 +156,8 @@ function isExcused(
 /** When each machine crashed, in ascending order. */
 function crashTimes(run: RunRecord): Map<string, number[]> {
   const times = new Map<string, number[]>();
-  for (const [life, us] of run.crashedAtUs) {
-    const machine = life.slice(0, life.lastIndexOf("@"));
+  for (const [incarnationId, us] of run.crashedAtUs) {
+    const machine = incarnationId.slice(0, incarnationId.lastIndexOf("@"));
     const list = times.get(machine) ?? [];
     list.push(us);
     times.set(machine, list);

@@ -8,7 +8,7 @@ import { listed, placed, quoted } from "../wording.ts";
 /**
  * When the run ends, the machines that are up agree on every key.
  *
- * If the policy says which machines own a key, then all its owners that are up hold equal records; an owner
+ * If the policy says which machines own a key, then all its replicas that are up hold equal records; a replica
  * without a record differs from one with a record, be it a tombstone. If no machine owns a key (`owners` gives
  * null), then all machines that hold a record of it hold equal ones. Equal means equal fingerprints.
  *
@@ -57,7 +57,7 @@ interface Moment {
   readonly holders: readonly Holder[];
   readonly atUs: number;
   readonly when: string;
-  /** A key that was written to later may not have reached all of its owners. */
+  /** A key that was written to later may not have reached all of its replicas. */
   readonly writtenUntilMs: number;
 }
 
@@ -80,15 +80,15 @@ function differencesIn(
   let history: ReadonlyMap<string, readonly Operation[]> | null = null;
   for (const key of [...held.keys()].sort()) {
     const copies = held.get(key) as ReadonlyMap<string, ReplicaEntry>;
-    const owners = run.owners(key);
-    if (agree(statesOf(copies, holders, owners))) continue;
+    const replicas = run.owners(key);
+    if (agree(statesOf(copies, holders, replicas))) continue;
     history ??= byKey(run.history);
     const operations = history.get(key) ?? [];
     // A key that no operation names may have been written by any call.
     const writers = operations.length > 0 ? operations : run.history.filter(({ kind }) => kind === "call");
     if (writers.some((operation) => mayWriteAfter(writtenUntilUs, operation))) continue;
     const sets = operations.filter(({ kind }) => kind === "set");
-    const states = statesOf(withoutExpired(copies, operations, atUs + allowanceUs), holders, owners);
+    const states = statesOf(withoutExpired(copies, operations, atUs + allowanceUs), holders, replicas);
     if (!agree(states)) violations.push(describe(key, states, sets, when));
   }
   return violations;
@@ -113,9 +113,9 @@ interface State {
 function statesOf(
   copies: ReadonlyMap<string, ReplicaEntry>,
   up: readonly Holder[],
-  owners: readonly string[] | null,
+  replicas: readonly string[] | null,
 ): State[] {
-  const counts = owners === null ? copies : new Set(owners);
+  const counts = replicas === null ? copies : new Set(replicas);
   return up
     .filter(({ machine }) => counts.has(machine))
     .map(({ machine }) => ({ machine, entry: copies.get(machine) }));

@@ -5,8 +5,8 @@ import { effectEndUs, expiresFromUs, expiryAllowanceUs } from "../operation-time
 import { listed, placed, quoted } from "../wording.ts";
 
 /**
- * When the run ends, each key is on as many machines as it should be: on all its owners that are up or, if the policy
- * has no fixed owners, on as many of the machines that are up as the plan's replication says. What they hold is the
+ * When the run ends, each key is on as many machines as it should be: on all its replicas that are up or, if the policy
+ * has no fixed replicas, on as many of the machines that are up as the plan's replication says. What they hold is the
  * business of `replicas-converge`.
  *
  * Only keys that certainly have a value: some acknowledged set that no delete and no expiry may have followed. A set
@@ -26,9 +26,9 @@ export const replicationFactor: Invariant = {
       const write = certainWrite(operations, run.endUs, allowanceUs);
       if (write === null) continue;
       const holding = holders.get(key) ?? new Set();
-      const owners = run.owners(key)?.filter((owner) => up.includes(owner)) ?? null;
-      const wanted = owners?.length ?? Math.min(run.plan.cluster.replication, up.length);
-      const present = (owners ?? up).filter((machine) => holding.has(machine));
+      const replicas = run.owners(key)?.filter((replica) => up.includes(replica)) ?? null;
+      const wanted = replicas?.length ?? Math.min(run.plan.cluster.replication, up.length);
+      const present = (replicas ?? up).filter((machine) => holding.has(machine));
       if (present.length < wanted) violations.push(describe(key, write, present, wanted));
     }
     return violations;

@@ -4,7 +4,7 @@ import type { Plan } from "../../contract/plan.ts";
 import { listed, quoted } from "../wording.ts";
 
 /**
- * Fixed owners of a key are in as many zones as possible: the loss of one zone must not be the loss of a key. That is so at any
+ * Fixed replicas of a key are in as many zones as possible: the loss of one zone must not be the loss of a key. That is so at any
  * time, whatever has happened and whatever the key holds.
  */
 export const spreadOverZones: Invariant = {
@@ -16,13 +16,13 @@ export const spreadOverZones: Invariant = {
     if (run.plan.cluster.zones === undefined) return [];
     const plan = withMembers(run.plan, latestMembers(run.machines));
     return [...new Set(run.history.map(({ key }) => key))].flatMap((key) => {
-      const owners = run.owners(key);
-      if (owners === null || isSpread(owners, plan)) return [];
+      const replicas = run.owners(key);
+      if (replicas === null || isSpread(replicas, plan)) return [];
       return [
         {
           invariant: "spread-over-zones",
           key,
-          summary: `${quoted(key)} is on ${listed(owners)}, which are in fewer zones than possible`,
+          summary: `${quoted(key)} is on ${listed(replicas)}, which are in fewer zones than possible`,
           operations: [],
           notes: ["If one of these zones is lost, more copies than necessary are lost with it."],
         },
@@ -32,11 +32,11 @@ export const spreadOverZones: Invariant = {
 };
 
 /** Zones may have no members. */
-function isSpread(owners: readonly string[], plan: Plan): boolean {
+function isSpread(replicas: readonly string[], plan: Plan): boolean {
   const members = membersAtLast(plan);
   const all = Object.values(plan.cluster.zones ?? {}).filter((zone) =>
     zone.some((machine) => members.includes(machine)),
   );
-  const used = all.filter((zone) => zone.some((machine) => owners.includes(machine)));
-  return used.length >= Math.min(all.length, owners.length);
+  const used = all.filter((zone) => zone.some((machine) => replicas.includes(machine)));
+  return used.length >= Math.min(all.length, replicas.length);
 }

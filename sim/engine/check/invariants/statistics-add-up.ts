@@ -1,4 +1,4 @@
-import type { LifeAccount, Tally } from "../../contract/accounts.ts";
+import type { IncarnationAccount, Tally } from "../../contract/accounts.ts";
 import type { Operation } from "../../contract/history.ts";
 import type { Invariant, RunRecord, Violation } from "../../contract/invariant.ts";
 import { isAnswered } from "../answered.ts";
@@ -6,24 +6,24 @@ import { counted, listed } from "../wording.ts";
 
 /**
  * What a machine counts of its own doing is what it did, by two accounts:
- * 1. *its journal*: in each life, a tally is what the entries tell of that it names;
- * 2. *its clients*: over all lives of a machine, a tally is the number of operations that it answered so. Operations
+ * 1. *its journal*: in each incarnation, a tally is the sum of the entries that it names;
+ * 2. *its clients*: over all incarnations of a machine, a tally is the number of operations that it answered so. Operations
  *    that it may have done without anybody hearing of it (the client gave up, the machine crashed, the run ended) may
  *    be counted or not.
  *
- * A life is looked at when it ends, in a crash or with the run. Systems name their own tallies; see `Tally`.
+ * An incarnation is looked at when it ends, in a crash or with the run. Systems name their own tallies; see `Tally`.
  *
- * One violation for each tally that is wrong: by life, then by machine. There is no certificate: a count says how many
+ * One violation for each tally that is wrong: by incarnation, then by machine. There is no certificate: a count says how many
  * are missing, not which.
  */
 export const statisticsAddUp: Invariant = {
   name: "statistics-add-up",
   looksInside: true,
   summary: "Each machine's statistics match its audit log and the responses that its clients got.",
-  check: (run) => [...run.accounts.flatMap(checkLife), ...checkClients(run)],
+  check: (run) => [...run.accounts.flatMap(checkIncarnation), ...checkClients(run)],
 };
 
-function checkLife({ machine, incarnation, tallies, told }: LifeAccount): Violation[] {
+function checkIncarnation({ machine, incarnation, tallies, told }: IncarnationAccount): Violation[] {
   return tallies.flatMap(({ name, count, entries }) => {
     if (entries === undefined) return [];
     const journalled = entries.reduce((sum, type) => sum + (told.get(type) ?? 0), 0);

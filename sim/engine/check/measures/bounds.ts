@@ -67,7 +67,7 @@ export function parseBound(text: string, ending?: Ending): Bound | { readonly pr
 }
 
 /**
- * What is wrong with the limit of a share; null when nothing is. Whoever writes `stale-hits < 5` means a count or a
+ * What is wrong with the limit of a share; null when nothing is. A user who writes `stale-hits < 5` means a count or a
  * percentage, and would get a bound that nothing exceeds. `parseBound` accepts it, so that saved results still load.
  */
 export function shareProblem({ text, measure, operator, limit }: Bound): string | null {

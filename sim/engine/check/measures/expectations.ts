@@ -1,6 +1,6 @@
 import { isSubjectFile } from "../../contract/subject-file.ts";
-import { isSamePolicy } from "../../contract/policy-names.ts";
-import { policyName } from "../../contract/policy-text.ts";
+import { isSameSubject } from "../../contract/subject-names.ts";
+import { subjectBaseName } from "../../contract/subject-text.ts";
 import type { Scenario } from "../../plan/scenario/scenario.ts";
 import { type Bound, parseBound, shareProblem } from "./bounds.ts";
 import { measureByName } from "./index.ts";
@@ -18,14 +18,14 @@ export type Measured = Pick<Scenario, "faults" | "policies" | "workload" | "cpu"
 export function expectationProblem(
   text: string,
   scenario: Measured,
-  policies: readonly string[],
+  subjects: readonly string[],
 ): string | null {
-  const own = scenario.policies?.flatMap((policy) => [policyName(policy), policy]);
+  const own = scenario.policies?.flatMap((subject) => [subjectBaseName(subject), subject]);
   const bound = parseBound(text);
   const within = ("problem" in bound ? null : bound.within) ?? "";
   const isOwnFile = own === undefined && isSubjectFile(within);
-  const isKnown = (own ?? policies).some((name) => isSamePolicy(name, within));
-  const names = isOwnFile || isKnown ? [within] : [...new Set(own ?? policies)];
+  const isKnown = (own ?? subjects).some((name) => isSameSubject(name, within));
+  const names = isOwnFile || isKnown ? [within] : [...new Set(own ?? subjects)];
   const named = parseBound(text, { word: "for", what: "policies", names });
   if ("problem" in named) return named.problem;
   const why = whyUnmeasurable(named.measure, scenario);
@@ -52,13 +52,13 @@ export interface Expectation {
  */
 export function expectationsFor(
   { expect }: Pick<Scenario, "expect">,
-  policy: string,
+  subject: string,
 ): readonly Expectation[] {
   return expect
     .map(expectationOf)
     .filter(
       ({ bound: { within } }) =>
-        within === null || isSamePolicy(within, policy) || isSamePolicy(within, policyName(policy)),
+        within === null || isSameSubject(within, subject) || isSameSubject(within, subjectBaseName(subject)),
     );
 }
 
@@ -71,7 +71,7 @@ export function expectationOf(text: string): Expectation {
   return { bound, measure };
 }
 
-/** Kinds of faults that end a machine's life. */
+/** Kinds of faults that end a machine's incarnation. */
 const CRASHES: ReadonlySet<string> = new Set([
   "crash",
   "crash-at",

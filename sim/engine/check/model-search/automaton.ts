@@ -47,7 +47,7 @@ export function createAutomaton<State>(
     const known = stateNumbers.get(identity);
     if (known !== undefined) return known;
     stateNumbers.set(identity, states.length);
-    // A state is about as large as what it is told apart by, with a pointer in place of each few characters.
+    // A state is about as large as its identity, with a pointer in place of each few characters.
     bytes += ENTRY_BYTES + 2 * OBJECT_BYTES + stringBytes(identity.length) + 4 * identity.length;
     return states.push(state) - 1;
   }

@@ -1,10 +1,10 @@
 import { callOf, canonicalText } from "./call.ts";
 import { defineModel, type Model } from "./model.ts";
 
-/** Who holds it, as text; null while nobody does. */
+/** The holder, as text, or null while the lock is free. */
 type State = string | null;
 
-/** Whoever gives no name is nobody in particular. */
+/** A call without a name is anonymous. */
 export const lock: Model = defineModel<State>({
   name: "lock",
   summary: "Held by one at a time; acquire and release may name the holder, who alone can release.",

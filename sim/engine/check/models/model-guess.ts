@@ -55,7 +55,7 @@ export function createModelGuess(): ModelGuess {
       if (noted.push(operation) === NOTED_MAX) sift();
     },
     choose({ model, initial } = {}) {
-      // Whoever brings a model of their own may know what a transaction does.
+      // A custom model may define what a transaction does.
       const isOwn = model !== undefined && !models.includes(model);
       if (transactionLine !== null && !isOwn) throw transactionProblem(transactionLine);
       if (model !== undefined) return model;

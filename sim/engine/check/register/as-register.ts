@@ -13,7 +13,7 @@ import type { RegisterOperation } from "./register-operation.ts";
  * - A *touch* that found nothing is a read of nothing. One that may have touched lets values live longer: see
  *   `touches.ts`. That some value was there is judged by `touches-of-nothing.ts`.
  * - A *getOrLoad* that found something is a read. If its own loader's value was stored, it is a set of that, at some
- *   moment of its interval; if nobody knows whether it was, a set that may never have happened. Whoever shares the load
+ *   moment of its interval; if nobody knows whether it was, a set that may never have happened. A client that shares the load
  *   of somebody else reads that value, and nothing at all if it was not stored.
  *
  * A *call* concerns no register.

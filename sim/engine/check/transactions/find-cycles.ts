@@ -12,7 +12,7 @@ const SINGLE = 2;
 const STEPS_MAX = 20_000_000;
 
 /**
- * The cycles of a component that tell the most: of all kinds the worst, and with the order of clients or of time only
+ * The most informative cycles of a component: of all kinds the worst, and with the order of clients or of time only
  * those that are worse than what there is without.
  */
 export function findCycles(component: Component): Cycle[] {

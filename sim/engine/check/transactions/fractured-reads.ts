@@ -19,7 +19,7 @@ interface Demand {
 }
 
 /**
- * Finds a transaction that saw one write of another and missed a second one, which read atomicity forbids. Whoever reads
+ * Finds a transaction that saw one write of another and missed a second one, which read atomicity forbids. A transaction that reads
  * from a transaction must find its other writes, or later ones. That orders the writers, and the order must have no cycle
  * (Biswas and Enea, "On the Complexity of Checking Transactional Consistency", 2019).
  *

@@ -52,7 +52,7 @@ export function judgeTransactions(
   linkTimes(graph, log, evidence.isCommitted);
 
   const { components, of } = splitComponents(graph);
-  const cycles = telling(components.flatMap(findCycles), direct.counts);
+  const cycles = informativeCycles(components.flatMap(findCycles), direct.counts);
   const isBroken = (level: Pick<Cycle, "anomaly" | "order">): boolean =>
     isolationLevels.some(
       (each) =>
@@ -135,7 +135,7 @@ function isRuledOut(
 const CYCLES_KEPT_MAX = 20;
 
 /** The first few cycles that need no order, and each other one that rules out a level which those before it leave. */
-function telling(cycles: readonly Cycle[], direct: Counts): Cycle[] {
+function informativeCycles(cycles: readonly Cycle[], direct: Counts): Cycle[] {
   const kept: Cycle[] = [];
   for (const order of ORDERS) {
     for (const cycle of cycles.filter((each) => each.order === order)) {

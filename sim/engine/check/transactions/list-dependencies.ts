@@ -27,7 +27,7 @@ export function linkLists(
   const { kinds, keys, owners } = log;
   /** For each place of a list, the transaction whose append is there or follows next. */
   const nextOwners = listOrders.map((order, key) => linkAppends(key, order?.writers ?? new Int32Array()));
-  /** Who read the whole list of a key, and who appended what nobody saw. */
+  /** The transactions that read the whole list of a key, and those whose appends no read returned. */
   const lastReaders: (Column | undefined)[] = listOrders.map(() => undefined);
   const isSeen = new Uint8Array(kinds.length);
   for (const order of listOrders) for (const part of order?.writers ?? []) if (part >= 0) isSeen[part] = 1;

@@ -26,7 +26,7 @@ export interface RegisterStore {
   readonly hasRead: (each: number, version: number) => boolean;
   /** A version that it has read, but that is not there; -1 for none. */
   readonly absentVersion: (each: number) => number;
-  /** Who has read and will write a key that it writes, too; -1 for nobody. */
+  /** Another transaction that has read and will write a key that this one writes, or -1. */
   readonly holderFor: (each: number) => number;
   /** A version that it replaces and somebody else has to read first, and who; null for none. */
   readonly missedVersion: (each: number) => { readonly version: number; readonly reader: number } | null;

@@ -22,9 +22,9 @@ export function showTransactions(
     const parts: number[] = [];
     for (let part = at(log.partsFrom, transaction); part < at(log.partsFrom, transaction + 1); part++)
       parts.push(part);
-    const telling =
+    const relevant =
       parts.length <= PARTS_SHOWN_MAX ? parts : parts.filter((part) => keys.has(at(log.keys, part)));
-    const shown = telling.slice(0, PARTS_SHOWN_MAX);
+    const shown = relevant.slice(0, PARTS_SHOWN_MAX);
     const did = shown.map((part) => {
       const verb = VERBS[at(log.kinds, part)];
       if (verb === undefined) return `read ${shownPart(log, part, ELEMENTS_SHOWN_MAX)}`;

@@ -5,7 +5,7 @@ export const NOBODY = -1;
 /** More than one transaction may have written it, so that who reads it says nothing. */
 export const SEVERAL = -2;
 
-/** Who wrote a value. */
+/** Finds the write of a value. */
 export interface Writers {
   /** The part that wrote a value to a key; `NOBODY` or `SEVERAL`. */
   find(key: number, value: number): number;

@@ -4,7 +4,7 @@ import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 /** A message at its place in the log of a key. */
 export interface Message {
   readonly key: string;
-  /** Null when its sender was not told. */
+  /** Null if the send was not acknowledged with one. */
   readonly offset: number | null;
   readonly value: Data;
 }

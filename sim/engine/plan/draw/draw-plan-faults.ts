@@ -18,7 +18,7 @@ export interface FaultDraws {
   readonly swarm: Swarm | null;
   readonly crashpoints: readonly string[];
   readonly steps: StepNames;
-  /** Faults that wait for a step look for an occasion themselves: see `forgettingMax` of a plan. */
+  /** Faults that wait for a step choose a moment within the budget themselves: see `forgettingMax` of a plan. */
   readonly isGuarded: boolean;
 }
 
@@ -49,7 +49,7 @@ export function drawFaults(
  * Removes the faults that exceed the scenario's budget.
  *
  * @param faults in the order of their starts
- * @param isGuarded whether faults that wait for a step find an occasion within the budget themselves
+ * @param isGuarded whether faults that wait for a step find a moment within the budget themselves
  */
 export function withinLimits(faults: readonly Fault[], scenario: Scenario, isGuarded: boolean): Fault[] {
   const isFree = (fault: Fault): boolean =>
@@ -95,8 +95,8 @@ function drawSpec(
     const releases = Object.keys(scenario.releases ?? {});
     const setting = { machines: cluster.machines, places, targets, crashpoints, catchUpMs, clockSkewMs };
     const turn = (seed >>> 0) * spec.count.max + i;
-    const occasion = { turn, releases, clockDriftPpm, draw: weakened, startMs, endMs, ...setting };
-    const fault = kind.draw(spec, occasion) as Fault;
+    const context = { turn, releases, clockDriftPpm, draw: weakened, startMs, endMs, ...setting };
+    const fault = kind.draw(spec, context) as Fault;
     if (awaited === null) return fault;
     // A partition cuts off the machines on its left, whose message is then the last one.
     const hit = "left" in fault ? fault.left : kind.machines(fault);

@@ -18,7 +18,7 @@ const FEW_SHARE = 0.15;
 const ALONE_SHARE = 0.2;
 /** So many times as often as the scenario says. */
 const WEIGHT_FACTOR_MAX = 6;
-/** Milliseconds. A slow network has answers of former lives under way, and messages that arrive long after others. */
+/** Milliseconds. A slow network has answers of former incarnations under way, and messages that arrive long after others. */
 const MEDIAN_RANGE = { min: 1, max: 15 };
 const TAIL_FACTOR_MAX = 20;
 const SLOWEST_MS = 50;
@@ -51,7 +51,7 @@ const USUAL_WEIGHT = 4;
  * Returns the scenario with a world of this seed: limits and periods of the system, copies of each key, and how
  * many keys there are. What the scenario itself sets stays.
  *
- * @param suits whether the policy can have so many copies; if not, machines and copies stay as well
+ * @param suits whether the subject can have so many copies; if not, machines and copies stay as well
  *
  * FoundationDB does the same with its configuration and its knobs (Zhou et al., SIGMOD 2021).
  */

@@ -13,7 +13,7 @@ import { drawSwarm } from "./draw-plan-swarm.ts";
 import { smallWorldOf } from "./draw-plan-world.ts";
 import { lastingMembers, membersAtFirst, membersAtLast, movesMachines } from "../../contract/members.ts";
 import { CLIENTS_MAX, type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../contract/plan.ts";
-import { suitsOwners } from "../../contract/policy-text.ts";
+import { suitsReplication } from "../../contract/subject-text.ts";
 import { drawStrategy, GUIDED } from "../strategy.ts";
 import { partsOf } from "../vary/varied-seed.ts";
 import { drawVaried } from "../vary/vary-plan.ts";
@@ -53,8 +53,8 @@ export type DrawnSystem = Pick<
 
 /**
  * Draws an exact plan from a scenario. This is pure: the same scenario and seed give the same plan for every
- * policy, and, apart from operations, hook points, monitors, steps of the protocol and loss of synced data, for every system. Only a small world keeps
- * its machines if the parameters of the policy do not suit those that were drawn.
+ * subject, and, apart from operations, hook points, monitors, steps of the protocol and loss of synced data, for every system. Only a small world keeps
+ * its machines if the parameters of the subject do not suit those that were drawn.
  *
  * Each decision has its own label (the n-th operation of a client, the i-th partition). So adding a client,
  * an operation or a kind of fault leaves all other decisions unchanged. Only the fault budget connects faults
@@ -81,7 +81,7 @@ function drawByStrategy(scenario: Scenario, choice: PlanChoice): Plan {
 function worldOf(given: Scenario, { seed, system, policy }: PlanChoice): Scenario {
   if (given.worlds !== "small") return given;
   const { replication: usual } = given.cluster;
-  const suits = (drawn: number): boolean => suitsOwners(policy, system.policies ?? [], { usual, drawn });
+  const suits = (drawn: number): boolean => suitsReplication(policy, system.policies ?? [], { usual, drawn });
   return smallWorldOf(given, system.smallWorld, createDraw(seed).at("world"), suits);
 }
 
@@ -184,8 +184,8 @@ function hasAllMonitors({ monitors, worlds }: Scenario, seed: number, draw: Draw
 }
 
 /**
- * The final reads of many keys may store again what they have found. After them, machines have this time to tell each
- * other. So they have in small worlds, where each tells little at a time.
+ * The final reads of many keys may store again what they have found. After them, machines have this time to update each
+ * other. So they have in small worlds, where each sends little at a time.
  */
 const QUIET_MS = 4000;
 const MANY_KEYS = 50;

@@ -1,11 +1,11 @@
 import { type ContentProblem, type Path, shown } from "./load-problem.ts";
 import { isInvariantFile } from "../../contract/invariant-file.ts";
 import { isSubjectFile } from "../../contract/subject-file.ts";
-import { isSamePolicy } from "../../contract/policy-names.ts";
-import { policyName, policyProblem } from "../../contract/policy-text.ts";
+import { isSameSubject } from "../../contract/subject-names.ts";
+import { subjectBaseName, subjectProblem } from "../../contract/subject-text.ts";
 import { didYouMean, oneOf } from "../../text/suggest.ts";
 import type { Scenario } from "../scenario/scenario.ts";
-import type { PolicyCard } from "../../contract/system.ts";
+import type { SubjectGuarantees } from "../../contract/system.ts";
 import type { Workload } from "../../contract/workload.ts";
 import type { StepNames } from "../../world/faults/when.ts";
 
@@ -16,8 +16,8 @@ import type { StepNames } from "../../world/faults/when.ts";
 export interface KnownNames {
   readonly systems: readonly string[];
   readonly policies: readonly string[];
-  /** The policies with parameters. */
-  readonly cards?: readonly PolicyCard[];
+  /** The subjects with parameters. */
+  readonly cards?: readonly SubjectGuarantees[];
   readonly invariants: readonly string[];
   /** Whether `invariants` has all of the system under test. If not, names are not checked. Default: see `withoutOwn`. */
   readonly hasAllInvariants?: boolean;
@@ -59,26 +59,26 @@ export function checkName(
 }
 
 /**
- * Checks a policy, which is a known name or the path of a module. Its parameters must fit the number of
+ * Checks a subject, which is a known name or the path of a module. Its parameters must fit the number of
  * replicas.
  */
-export function checkPolicy(
+export function checkSubject(
   path: Path,
-  policy: string,
+  subject: string,
   known: Pick<KnownNames, "policies" | "cards">,
   replication: number,
 ): ContentProblem[] {
-  const name = policyName(policy);
+  const name = subjectBaseName(subject);
   if (isSubjectFile(name)) return [];
-  const message = policyProblem(policy, known.cards ?? [], replication);
+  const message = subjectProblem(subject, known.cards ?? [], replication);
   return message === null
-    ? checkPolicyName(path, name, known.policies)
+    ? checkSubjectName(path, name, known.policies)
     : [{ ...problem(path, message), isVoid: true }];
 }
 
-/** Like `checkName`. A policy may also be given by its former name. */
-export function checkPolicyName(path: Path, name: string, known: readonly string[]): ContentProblem[] {
-  return known.some((each) => isSamePolicy(each, name)) ? [] : checkName(path, "policies", name, known);
+/** Like `checkName`. A subject may also be given by its former name. */
+export function checkSubjectName(path: Path, name: string, known: readonly string[]): ContentProblem[] {
+  return known.some((each) => isSameSubject(each, name)) ? [] : checkName(path, "policies", name, known);
 }
 
 /** Checks an invariant, which is a known name or the path of a module. */

@@ -7,7 +7,7 @@ import {
   checkInvariant,
   checkName,
   checkNames,
-  checkPolicy,
+  checkSubject,
   type KnownNames,
   problem,
   withoutOwn,
@@ -24,7 +24,7 @@ import { checkTtlMode } from "./load-ttl-check.ts";
 import { checkWhen } from "./load-when-check.ts";
 import { membersAtFirst } from "../../contract/members.ts";
 import { isSubjectFile, systemFileOf } from "../../contract/subject-file.ts";
-import { policyName } from "../../contract/policy-text.ts";
+import { subjectBaseName } from "../../contract/subject-text.ts";
 import { certainFaults, clusterOf, type Plan } from "../../contract/plan.ts";
 
 /**
@@ -34,7 +34,7 @@ import { certainFaults, clusterOf, type Plan } from "../../contract/plan.ts";
 export function checkPlan(plan: Plan, known: KnownNames): ContentProblem[] {
   return [
     ...checkSystem(plan, known),
-    ...checkPolicy(["policy"], plan.policy, known, plan.cluster.replication),
+    ...checkSubject(["policy"], plan.policy, known, plan.cluster.replication),
     ...checkCluster(plan),
     ...checkTtlMode(plan.cluster),
     ...checkTransport(plan),
@@ -64,7 +64,7 @@ export function checkPlan(plan: Plan, known: KnownNames): ContentProblem[] {
 /** What the file of a system contains is checked when it is loaded. */
 function checkSystem({ system, policy }: Plan, { systems }: KnownNames): ContentProblem[] {
   if (!isSubjectFile(system)) return checkName(["system"], "systems", system, systems);
-  const file = systemFileOf(policyName(policy));
+  const file = systemFileOf(subjectBaseName(policy));
   if (file === system) return [];
   return [
     problem(["policy"], `expected ${system} or a variant of it (${system}#NAME), got ${shown(policy)}`),

@@ -94,11 +94,11 @@ function checkFormat(value: unknown): ContentProblem | null {
 
 /** Says how to draw the plan again, if its text has enough information. */
 function fromSeed(value: unknown): string {
-  const [scenario, policy, seed] = ["scenario", "policy", "seed"].map((field) => {
+  const [scenario, subject, seed] = ["scenario", "policy", "seed"].map((field) => {
     const part = valueAt(value, [field]);
     return typeof part === "string" || typeof part === "number" ? String(part) : "";
   }) as [string, string, string];
-  const isPlain = [scenario, policy, seed].every((part) => /^[\w.-]{1,64}$/.test(part));
+  const isPlain = [scenario, subject, seed].every((part) => /^[\w.-]{1,64}$/.test(part));
   if (!isPlain) return " from its scenario and seed";
-  return ` with \`cache-sim replay scenarios/${scenario}.yaml --policy ${policy} --seed ${seed}\``;
+  return ` with \`cache-sim replay scenarios/${scenario}.yaml --policy ${subject} --seed ${seed}\``;
 }

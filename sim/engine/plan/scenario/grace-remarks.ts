@@ -34,7 +34,7 @@ export function graceRemarks({ name, faults, cluster, budget, worlds }: Scenario
   });
 }
 
-/** A fault that waits for a step has its own length, and may find its own occasion within the budget. */
+/** A fault that waits for a step has its own length, and may find its own moment within the budget. */
 function isForgetfulWithGrace(spec: FaultSpec): spec is GracefulRestart {
   const { kind, count, when, grace, disk } = spec as FaultSpec & { grace?: number; disk?: string };
   return (

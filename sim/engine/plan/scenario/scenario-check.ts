@@ -8,7 +8,7 @@ import {
   checkDistinct,
   checkInvariant,
   checkNames,
-  checkPolicy,
+  checkSubject,
   type KnownNames,
   problem,
   withoutOwn,
@@ -30,15 +30,15 @@ import type { FaultSpec } from "./scenario-faults.ts";
 import { MIX_NAMES, MODEL_DEADLINE_MS, OPERATIONS_MAX } from "./scenario-workload.ts";
 import { minorityOf, promisedDriftPpm, type Scenario } from "./scenario.ts";
 import { isSubjectFile } from "../../contract/subject-file.ts";
-import { policyName } from "../../contract/policy-text.ts";
+import { subjectBaseName } from "../../contract/subject-text.ts";
 
 /**
  * Finds problems in a scenario whose fields are valid on their own: limits that depend on other fields,
  * unknown names, and faults that could never happen.
  */
 export function checkScenario(scenario: Scenario, given: Omit<KnownNames, "systems">): ContentProblem[] {
-  const isLoaded = (policy: string): boolean =>
-    !isSubjectFile(policyName(policy)) || given.policies.includes(policy);
+  const isLoaded = (subject: string): boolean =>
+    !isSubjectFile(subjectBaseName(subject)) || given.policies.includes(subject);
   const known = (scenario.policies ?? []).every(isLoaded) ? given : withoutOwn(given);
   return [
     ...checkCluster(scenario),
@@ -66,7 +66,7 @@ export function checkScenario(scenario: Scenario, given: Omit<KnownNames, "syste
       known.hasAllInvariants === false ? [] : checkInvariant(path, name, known.invariants),
     ),
     ...checkNames(["policies"], scenario.policies ?? [], (path, name) =>
-      checkPolicy(path, name, known, scenario.cluster.replication),
+      checkSubject(path, name, known, scenario.cluster.replication),
     ),
     ...checkNames(["expect"], scenario.expect, (path, text) => {
       const message = known.expectationProblem?.(text, scenario) ?? null;
@@ -214,7 +214,7 @@ function keysMax({ keys, trace, clients, operations }: Scenario["workload"]): nu
 }
 
 function checkBudget({ budget, cluster, invariants }: Scenario): ContentProblem[] {
-  // Whoever names the invariants can leave out those that need somebody who remembers.
+  // A scenario that names its invariants can leave out those that need a surviving copy.
   const forgettingMax = invariants === undefined ? minorityOf(cluster.replication) : cluster.replication;
   if (budget.forgetting <= forgettingMax) return [];
   const message =
@@ -268,8 +268,8 @@ function checkFault(scenario: Scenario, spec: FaultSpec, index: number): Content
   if (spec.count.max === 0 || problems.length > 0) return found;
   // What a kind destroys is only known for a single fault, so this draws one.
   const targets = machinesAt(places, spec.among);
-  const occasion = { ...setting, targets, crashpoints: [], draw: createDraw(0), startMs: 0, endMs: 1 };
-  const sample = kind.draw(spec, occasion);
+  const context = { ...setting, targets, crashpoints: [], draw: createDraw(0), startMs: 0, endMs: 1 };
+  const sample = kind.draw(spec, context);
   const forgetting = kind.forgets(sample, cluster).length;
   if (kind.needsConnections === true && cluster.transport !== "connections") {
     at("kind", `${spec.kind} needs machines that talk over connections (cluster.transport: connections)`);

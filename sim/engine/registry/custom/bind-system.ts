@@ -8,9 +8,9 @@ import type { Invariant } from "../../contract/invariant.ts";
 import { invariantOf } from "../../contract/invariant-file.ts";
 import type { Plan } from "../../contract/plan.ts";
 import { membersAtFirst } from "../../contract/members.ts";
-import { policyName } from "../../contract/policy-text.ts";
+import { subjectBaseName } from "../../contract/subject-text.ts";
 import { didYouMean, oneOf } from "../../text/suggest.ts";
-import type { PolicyCard, System, Told } from "../../contract/system.ts";
+import type { SubjectGuarantees, System, SystemEvent } from "../../contract/system.ts";
 import { levelOf, levelsOf } from "./own-isolation.ts";
 import { startNode } from "./own-node.ts";
 import { createOwnWorkload } from "./own-workload.ts";
@@ -19,8 +19,8 @@ import { modelOf, ownSystemOf } from "./own-system-shape.ts";
 import { type OwnSystem, SystemFileError } from "./own-system.ts";
 
 /**
- * Returns the system of a module, named by the path of the file. Its variants are the policies
- * `FILE#VARIANT`. A system without variants has one policy, named by the path.
+ * Returns the system of a module, named by the path of the file. Its variants are the subjects
+ * `FILE#VARIANT`. A system without variants has one subject, named by the path.
  *
  * @param builtIn further invariants, unless the system has its own of the same name
  * @throws SystemFileError for a module whose system cannot be used
@@ -48,7 +48,7 @@ function bind(
   ];
   return {
     name: file,
-    policies: cardsOf(file, own, invariants, levels),
+    policies: guaranteesOf(file, own, invariants, levels),
     hooks: { detours: {}, probes: {}, crashpoints: {}, ...own.hooks },
     workload: createOwnWorkload(file, levels.length === 0 ? own : { ...own, isKeyed: false }),
     invariants,
@@ -67,14 +67,14 @@ function bind(
     }),
     ...(own.tellsRecovery === true && { tellsRecovery: true }),
     survives: (loss) => own.survives?.includes(loss) === true,
-    tell,
+    tell: describeEvent,
     rulesOf: () => ["waiting-clients"],
     owners: () => null,
   };
 }
 
 function setupOf(file: string, plan: Plan) {
-  const name = policyName(plan.policy);
+  const name = subjectBaseName(plan.policy);
   return {
     machines: membersAtFirst(plan),
     replication: plan.cluster.replication,
@@ -107,12 +107,12 @@ function invariantsOf(file: string, own: OwnSystem, levels: readonly IsolationLe
   return [...usual, ...further];
 }
 
-function cardsOf(
+function guaranteesOf(
   file: string,
   own: OwnSystem,
   invariants: readonly Invariant[],
   levels: readonly IsolationLevel[],
-): PolicyCard[] {
+): SubjectGuarantees[] {
   const all = invariants.map(({ name }) => name);
   if (own.variants === undefined) return [{ name: file, summary: own.summary, promises: all }];
   const isOfOthers = (name: string, level: IsolationLevel | undefined): boolean =>
@@ -142,7 +142,7 @@ function describeFrame({ describeFrame: describe }: OwnSystem, frame: Uint8Array
   }
 }
 
-function tell({ kind, data }: Told): string | null {
+function describeEvent({ kind, data }: SystemEvent): string | null {
   if (kind === "journal" || typeof data !== "object" || data === null) return null;
   const type = typeOf(data);
   return type === null ? "a message" : `a message "${type}"`;

@@ -4,7 +4,7 @@ import { readAnswer } from "./own-answer.ts";
 import { type OwnNode, type OwnSetup, type OwnSystem, SystemFileError } from "./own-system.ts";
 
 /**
- * Starts one life of a machine that runs a user's system.
+ * Starts one incarnation of a machine that runs a user's system.
  *
  * @throws SystemFileError if `start` returns no node
  */

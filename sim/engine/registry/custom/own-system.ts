@@ -63,7 +63,7 @@ export interface OwnSystem {
   readonly survives?: readonly DataLoss[];
   /** Describes a frame for people who read a trace. By default a trace shows its JSON, or its first bytes. */
   readonly describeFrame?: (frame: Uint8Array) => unknown;
-  /** Starts one life of a machine. A crash loses all variables, but not the disk. */
+  /** Starts one incarnation of a machine. A crash loses all variables, but not the disk. */
   start(machine: MachineEnv, setup: OwnSetup): OwnNode;
 }
 
@@ -105,13 +105,13 @@ export interface OwnSetup {
   readonly variant: string;
 }
 
-/** One life of one machine. */
+/** One incarnation of one machine. */
 export interface OwnNode {
   /** Performs an operation of a client. An error that it throws is a violation. */
   perform(call: OwnCall): Promise<OwnAnswer>;
   /** Returns the present state as JSON data, for the page of a run. It must change nothing. */
   snapshot?(): unknown;
-  /** Whether this machine has again all that it had confirmed in former lives. */
+  /** Whether this machine has again all that it had confirmed in former incarnations. */
   hasRecovered?(): boolean;
 }
 

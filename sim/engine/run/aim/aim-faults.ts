@@ -6,7 +6,7 @@ import { type AimedFault, isNamed } from "../../world/faults/aimed.ts";
 import { stepOf } from "../../world/faults/when.ts";
 import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
-import { type Injection, possibleEffects, strike } from "./effects.ts";
+import { type Injection, possibleEffects, inject } from "./effects.ts";
 import { createTargetMatcher, type StepKind } from "./target-matcher.ts";
 
 /** A name may contain a value that nobody has recognized, and a program may print anything. Neither may displace all other steps. */
@@ -58,23 +58,23 @@ export function aimFaults(simulation: Simulation): void {
   };
 }
 
-function carryOut(simulation: Simulation, fault: AimedFault, blow: Injection): void {
+function carryOut(simulation: Simulation, fault: AimedFault, injection: Injection): void {
   const { kernel, observed } = simulation;
-  const { start, stop } = strike(simulation, fault.effect, blow);
+  const { start, stop } = inject(simulation, fault.effect, injection);
   const cause = backgroundCause(`fault/aimed/${fault.effect}/${fault.target}`);
-  const told = { ...fault, machine: blow.machine };
+  const traced = { ...fault, machine: injection.machine };
   kernel.schedule(kernel.nowUs, NEXT, WORLD_LANE, cause, () => {
-    kernel.trace("fault.start", null, told);
+    kernel.trace("fault.start", null, traced);
     observed.behaviour.faultStarted(fault.kind);
     start?.();
   });
   kernel.schedule(
-    fault.effect === "lose" ? kernel.nowUs : blow.untilUs,
+    fault.effect === "lose" ? kernel.nowUs : injection.untilUs,
     cause.hash,
     WORLD_LANE,
     cause,
     () => {
-      kernel.trace("fault.stop", null, told);
+      kernel.trace("fault.stop", null, traced);
       observed.behaviour.faultStopped(fault.kind);
       stop?.();
     },

@@ -26,12 +26,12 @@ export function possibleEffects(isService: boolean, message: Outgoing | undefine
 }
 
 /** Called in the middle of the step, before its message leaves. */
-export function strike(
+export function inject(
   { world, clients, system }: Simulation,
   effect: Effect,
-  blow: Injection,
+  injection: Injection,
 ): FaultActions {
-  const { machine, message, untilUs } = blow;
+  const { machine, message, untilUs } = injection;
   switch (effect) {
     case "lose":
       message?.lose();
@@ -52,14 +52,17 @@ export function strike(
     case "stall": {
       if (effect === "stall") message?.holdUntil(untilUs);
       const { processor } = world.machine(machine);
-      return { start: () => processor.impose(blow, { isPaused: true }), stop: () => processor.lift(blow) };
+      return {
+        start: () => processor.impose(injection, { isPaused: true }),
+        stop: () => processor.lift(injection),
+      };
     }
     case "isolate": {
       const matches = (...ends: string[]): boolean =>
         ends.includes(machine) && !ends.includes(system.machines?.clients ?? "");
       return {
-        start: () => world.network.impose(blow, { matches, isBlocked: true }),
-        stop: () => world.network.lift(blow),
+        start: () => world.network.impose(injection, { matches, isBlocked: true }),
+        stop: () => world.network.lift(injection),
       };
     }
   }

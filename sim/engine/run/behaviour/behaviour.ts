@@ -28,8 +28,8 @@ export interface BehaviourRecorder {
 /** What the abstract state contains of one machine. */
 interface MachineState {
   isUp: boolean;
-  /** 1 for its first life, 2 for all later ones. */
-  life: number;
+  /** 1 for its first incarnation, 2 for all later ones. */
+  incarnation: number;
   /** By peer: its status. */
   readonly health: Map<string, string>;
   /** By the system's own name for something that has states. */
@@ -42,7 +42,7 @@ const TRANSITIONS_MAX = 4096;
 const FEATURES_MAX = 1000;
 
 /**
- * Follows the abstract state of a cluster. For each machine it contains whether it is up, in its first life
+ * Follows the abstract state of a cluster. For each machine it contains whether it is up, in its first incarnation
  * or a later one, how many peers have which status, and the states that the system reports. It also contains
  * the active faults. It has no machine names, so two runs that differ only in the roles of machines are
  * alike. A transition consists of a state, the type of the journal entry that was written in it, and the next
@@ -72,14 +72,14 @@ export function createBehaviour(): BehaviourRecorder {
   function stateOf(machine: string): MachineState {
     let state = machines.get(machine);
     if (state === undefined) {
-      state = { isUp: false, life: 0, health: new Map(), aspects: new Map(), hash: 0 };
+      state = { isUp: false, incarnation: 0, health: new Map(), aspects: new Map(), hash: 0 };
       machines.set(machine, state);
     }
     return state;
   }
 
   function rehash(state: MachineState): void {
-    let hash = mixInt(state.isUp ? 1 : 2, state.life);
+    let hash = mixInt(state.isUp ? 1 : 2, state.incarnation);
     let peers = 0;
     for (const status of state.health.values()) peers = (peers + finalize(word(status))) >>> 0;
     for (const [aspect, value] of state.aspects)

@@ -1,7 +1,7 @@
 import type { Kernel } from "../../kernel/kernel.ts";
 
 /**
- * The clock of a machine's hardware. It runs on through all lives of the machine, as a crash often ends only
+ * The clock of a machine's hardware. It runs on through all incarnations of the machine, as a crash often ends only
  * a process. It counts whole microseconds on two tracks:
  *
  * - The monotonic track runs at its own rate and never goes back.

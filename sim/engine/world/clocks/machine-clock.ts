@@ -17,17 +17,17 @@ export const WALL_START_MS = 1_767_225_600_000;
 /** How long clocks stand still, if a plan asks for that. */
 const STILL_US = 1000;
 
-/** One life of a machine, as its clock sees it. */
+/** One incarnation of a machine, as its clock sees it. */
 export interface ClockOwner {
   readonly lane: number;
   readonly isAlive: boolean;
   readonly hardware: HardwareClock;
-  /** Where this life's monotonic time begins on the track of the hardware clock. */
+  /** Where this incarnation's monotonic time begins on the track of the hardware clock. */
   readonly monoStartUs: number;
   readonly processor: Processor;
   /** Reports an error that the system's code threw outside of any promise. */
   reportError(error: unknown): void;
-  /** Counts an action of a life that is over. */
+  /** Counts an action of an incarnation that is over. */
   countGhost(): void;
 }
 
@@ -61,7 +61,7 @@ class MachineTimer extends RingLink {
 }
 
 /**
- * The time and the timers of one life of a machine. Timers are kernel events in the machine's lane, so a
+ * The time and the timers of one incarnation of a machine. Timers are kernel events in the machine's lane, so a
  * crash drops all of them. Both tracks show fractions of a millisecond, so an expiry that is a microsecond
  * early can be detected.
  *
@@ -113,7 +113,7 @@ export function createMachineTimers(
   }
 
   function arm(timer: MachineTimer): void {
-    // A life that is over has no timers, so whatever it waits for never comes.
+    // An incarnation that is over has no timers, so whatever it waits for never comes.
     if (!owner.isAlive) {
       owner.countGhost();
       return;
@@ -178,7 +178,7 @@ export function createMachineTimers(
 }
 
 /**
- * The clock of one life of a machine. As with the system clock, an interval keeps its cadence, and a tick is
+ * The clock of one incarnation of a machine. As with the system clock, an interval keeps its cadence, and a tick is
  * skipped while the callback of the one before is unfinished.
  */
 export function createMachineClock(timers: MachineTimers, owner: ClockOwner): Clock {

@@ -1,13 +1,13 @@
 import type { FileTree } from "./file-tree.ts";
 
 /**
- * The disk of a machine, as one life uses it. It has one file of bytes, and a tree of files for programs that
+ * The disk of a machine, as one incarnation uses it. It has one file of bytes, and a tree of files for programs that
  * need more.
  */
 export interface DiskPort {
   /** The number of this disk, from 1. After a fault destroys a disk, the machine gets a new, empty one. */
   readonly number: number;
-  /** How often the machine had lost its unsynced data when this life began. */
+  /** How often the machine had lost its unsynced data when this incarnation began. */
   readonly powerLossCount?: number;
   /** Reads up to `bytesMax` bytes from `offset` on, and fewer only at the end of the file. */
   read(offset: number, bytesMax: number): Promise<Uint8Array>;
@@ -15,7 +15,7 @@ export interface DiskPort {
   append(bytes: Uint8Array): Promise<void>;
   /** Resolves when everything that was appended before survives a crash. */
   sync(): Promise<void>;
-  /** A sync for which the caller blocks. The caller lets the time pass. After a `power-cut`, its life is over. */
+  /** A sync for which the caller blocks. The caller lets the time pass. After a `power-cut`, its incarnation is over. */
   syncNow(): BlockingSync;
   /** Replaces the whole file. A crash leaves either the old one or the new one. */
   replace(parts: Iterable<Uint8Array>): Promise<void>;

@@ -56,10 +56,10 @@ export interface DiskHost {
   noteSync?(): void;
 }
 
-/** What a disk needs to know about the life of the machine that uses it. */
+/** What a disk needs to know about the incarnation of the machine that uses it. */
 export interface DiskUser {
   readonly isAlive: boolean;
-  /** Counts an action of a life that is over. */
+  /** Counts an action of an incarnation that is over. */
   countGhost(): void;
 }
 
@@ -159,7 +159,7 @@ export class SimulatedDisk {
     this.powerSite = site(`${label}/power`);
   }
 
-  /** The disk as one life of the machine may use it. */
+  /** The disk as one incarnation of the machine may use it. */
   port(user: DiskUser): DiskPort {
     const whileAlive = <T>(ask: () => Promise<T>): Promise<T> => {
       if (user.isAlive) return ask();
@@ -349,7 +349,7 @@ export class SimulatedDisk {
     const call: Call = { cause, ordinal: cause.nextOrdinal(DISK_PLACES + this.host.lane) };
     return new Promise((resolve, reject) => {
       let isAsking = true;
-      const tell = (settle: () => void): void => {
+      const complete = (settle: () => void): void => {
         if (isAsking) settle();
         else this.host.enter(settle);
       };
@@ -358,8 +358,8 @@ export class SimulatedDisk {
         else {
           carryOut(
             call,
-            (value) => tell(() => resolve(value)),
-            (error) => tell(() => reject(error)),
+            (value) => complete(() => resolve(value)),
+            (error) => complete(() => reject(error)),
           );
         }
       };

@@ -109,7 +109,7 @@ export const aimed = {
   },
   machines: () => [],
   forgets: () => [],
-  // Whom it hits is known only at the step, so `sim/engine/run/aim` carries it out.
+  // Its target is known only at the step, so `sim/engine/run/aim` carries it out.
   start() {},
   stop() {},
 } satisfies FaultKind<AimedSpec, AimedFault>;

@@ -41,12 +41,12 @@ export const clockDrift = machineFault({
     }
     return checkSkewBudget("clock-drift", setting);
   },
-  draw(spec, occasion) {
-    const { draw, startMs, endMs, clockSkewMs, clockDriftPpm = PPM_MAX } = occasion;
+  draw(spec, context) {
+    const { draw, startMs, endMs, clockSkewMs, clockDriftPpm = PPM_MAX } = context;
     const mostInBand = (Math.max(0, clockSkewMs - ROUNDING_MS) * 1_000_000) / Math.max(1, endMs - startMs);
     const { min, max } = upTo(Math.min(mostInBand, clockDriftPpm), spec.ppm);
     return {
-      ppm: drawSigned(Math.floor(draw.between("ppm", min, max) * 10) / 10, spec.direction, DRIFT, occasion),
+      ppm: drawSigned(Math.floor(draw.between("ppm", min, max) * 10) / 10, spec.direction, DRIFT, context),
     };
   },
   ...clockEffect<MachineFault & { ppm: number }>(({ machine, ppm }) => ({ machine, ppm, staysWrong: false })),

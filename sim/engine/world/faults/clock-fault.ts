@@ -1,6 +1,6 @@
 import type { Range } from "../quantities/quantity-text.ts";
 import type { World } from "../world.ts";
-import type { ClockFault, FieldProblem, Occasion, Setting } from "./fault-kind.ts";
+import type { ClockFault, FieldProblem, FaultContext, Setting } from "./fault-kind.ts";
 import type { MachineFault } from "./machine-fault.ts";
 
 /** The parts that all faults of clocks share, given what each does to a clock. */
@@ -38,7 +38,7 @@ export function drawSigned(
   amount: number,
   direction: string,
   [plus, minus]: Direction,
-  { draw }: Occasion,
+  { draw }: FaultContext,
 ): number {
   const isMinus = direction === minus || (direction !== plus && draw.uniform("direction") >= 0.5);
   return isMinus && amount > 0 ? -amount : amount;

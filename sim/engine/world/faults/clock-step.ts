@@ -57,11 +57,11 @@ export const clockOffset = machineFault({
   },
   usualShare: { min: 1, max: 1 },
   checkSpec: (spec, setting) => checkStep("clock-offset", spec, setting),
-  draw(spec, occasion) {
-    const { draw } = occasion;
-    const { min, max } = sizeOf(spec, occasion);
+  draw(spec, context) {
+    const { draw } = context;
+    const { min, max } = sizeOf(spec, context);
     return {
-      offsetMs: drawSigned(wholeMicros(draw.between("by", min, max)), spec.direction, OFFSET, occasion),
+      offsetMs: drawSigned(wholeMicros(draw.between("by", min, max)), spec.direction, OFFSET, context),
     };
   },
   ...clockEffect<MachineFault & { offsetMs: number }>(({ machine, offsetMs }) => ({
@@ -106,11 +106,11 @@ export const clockJump = machineFault({
     isCorrected: z.boolean(),
   },
   checkSpec: (spec, setting) => (isNewTime(spec, setting) ? [] : checkStep("clock-jump", spec, setting)),
-  draw(spec, occasion) {
-    const { draw } = occasion;
-    const { min, max } = jumpSizeOf(spec, occasion);
+  draw(spec, context) {
+    const { draw } = context;
+    const { min, max } = jumpSizeOf(spec, context);
     return {
-      jumpMs: drawSigned(wholeMicros(draw.between("by", min, max)), spec.direction, JUMP, occasion),
+      jumpMs: drawSigned(wholeMicros(draw.between("by", min, max)), spec.direction, JUMP, context),
       isCorrected: spec.corrected,
     };
   },

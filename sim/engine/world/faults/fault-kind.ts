@@ -47,7 +47,7 @@ export interface Setting {
 }
 
 /** What is known when one occurrence of a fault is drawn. */
-export interface Occasion extends FaultWindow, Setting {
+export interface FaultContext extends FaultWindow, Setting {
   /** The machines to choose from, for kinds that affect a single machine. Never empty. */
   readonly targets: readonly string[];
   /** The names of the crash points in the system's code. */
@@ -116,7 +116,7 @@ export interface FaultKind<Spec, Fault extends FaultWindow> {
   checkFault?(fault: Fault): readonly FieldProblem[];
   /** The fault makes no sense with fewer machines. */
   readonly machinesMin: number;
-  draw(spec: Spec, occasion: Occasion): Fault;
+  draw(spec: Spec, context: FaultContext): Fault;
   /** The machines that the fault names. Plans with unknown ones are refused. */
   machines(fault: Fault): readonly string[];
   /** The machines that the others can do without meanwhile. Default: all that the fault names. */

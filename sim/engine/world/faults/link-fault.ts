@@ -7,7 +7,7 @@ import {
   type FaultWindow,
   faultWindow,
   type KindWith,
-  type Occasion,
+  type FaultContext,
   type ValuesOf,
 } from "./fault-kind.ts";
 import {
@@ -24,7 +24,7 @@ interface Definition<Spec, Own> extends Pick<
   "summary" | "needsConnections" | "checkSpec" | "stop"
 > {
   /** Draws the values of `fields`. */
-  readonly draw: (spec: Spec, occasion: Occasion) => Own;
+  readonly draw: (spec: Spec, context: FaultContext) => Own;
   /** @param matches whether the fault affects a link */
   readonly start: (world: World, fault: FaultWindow & Own, matches: LinkCondition["matches"]) => void;
 }
@@ -55,11 +55,11 @@ export function linkFault<
       const problems = definition.checkSpec?.(spec, setting) ?? [];
       return problems.length > 0 ? problems : checkLinks(spec, setting.places);
     },
-    draw: (spec: ValuesOf<Shape> & LinksSpec, occasion) => ({
+    draw: (spec: ValuesOf<Shape> & LinksSpec, context) => ({
       kind,
-      startMs: occasion.startMs,
-      endMs: occasion.endMs,
-      ...draw(spec, occasion),
+      startMs: context.startMs,
+      endMs: context.endMs,
+      ...draw(spec, context),
       ...linksOf(spec),
     }),
     machines: () => [],

@@ -5,7 +5,7 @@ import {
   faultWindow,
   type KindWith,
   machineName,
-  type Occasion,
+  type FaultContext,
   type ValuesOf,
 } from "./fault-kind.ts";
 
@@ -19,7 +19,7 @@ type Definition<Spec, Own> = Omit<
 > &
   Partial<Pick<FaultKind<Spec, MachineFault & Own>, "forgets">> & {
     /** Draws the values of `fields`. */
-    readonly draw?: (spec: Spec, occasion: Occasion) => Own;
+    readonly draw?: (spec: Spec, context: FaultContext) => Own;
   };
 
 /**
@@ -48,12 +48,12 @@ export function machineFault<
       machine: machineName,
       ...(fields as Fields),
     }),
-    draw: (spec: ValuesOf<Shape>, occasion) => ({
+    draw: (spec: ValuesOf<Shape>, context) => ({
       kind,
-      startMs: occasion.startMs,
-      endMs: occasion.endMs,
-      machine: occasion.draw.pick("machine", occasion.targets),
-      ...draw?.(spec, occasion),
+      startMs: context.startMs,
+      endMs: context.endMs,
+      machine: context.draw.pick("machine", context.targets),
+      ...draw?.(spec, context),
     }),
     machines: ({ machine }: MachineFault) => [machine],
   };

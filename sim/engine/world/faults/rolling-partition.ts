@@ -9,7 +9,7 @@ const PERIODS_MAX = 1000;
 const faultSchema = z.strictObject({
   kind: z.literal("rolling-partition"),
   ...faultWindow,
-  /** Who is cut off, in turn: the first again after the last. */
+  /** The machines that are cut off, round-robin. */
   machines: z.array(machineName).min(1).max(1000),
   /** A machine that reaches all others throughout. */
   bridge: machineName.optional(),

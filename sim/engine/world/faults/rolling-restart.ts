@@ -128,10 +128,10 @@ export const rollingRestart = {
   steps(fault) {
     const { graceMs } = fault;
     const stop = (world: World, machine: string): void => world.crash(machine, fault);
-    /** The lives that got SIGTERM. */
-    const told = new Map<string, number>();
+    /** The incarnations that got SIGTERM. */
+    const signalled = new Map<string, number>();
     const stopIfStillThere = (world: World, machine: string): void => {
-      if (told.get(machine) === world.machine(machine).incarnation) stop(world, machine);
+      if (signalled.get(machine) === world.machine(machine).incarnation) stop(world, machine);
     };
     return outagesOf(fault).flatMap(({ machine, startMs, endMs }): FaultStep[] => [
       {
@@ -139,7 +139,7 @@ export const rollingRestart = {
         what: `${graceMs === undefined ? "stops" : "tells the program to end on"} ${machine}`,
         run(world) {
           if (graceMs !== undefined && world.terminate(machine)) {
-            told.set(machine, world.machine(machine).incarnation);
+            signalled.set(machine, world.machine(machine).incarnation);
           } else stop(world, machine);
         },
       },

@@ -22,8 +22,8 @@ export class MachineStopped extends Error {
   override readonly name = "MachineStopped";
 }
 
-/** What hooks need to know about one life of a machine. */
-export interface HookedLife {
+/** What hooks need to know about one incarnation of a machine. */
+export interface HookedIncarnation {
   readonly id: string;
   readonly isAlive: boolean;
   crash(keepsDisk: boolean): void;
@@ -44,7 +44,7 @@ export interface HookBoard {
   /** The detours that were taken, and the crash points at which a machine crashed. */
   readonly taken: ReadonlySet<string>;
   readonly sprung: ReadonlySet<string>;
-  hooksOf(life: HookedLife): MachineHooks;
+  hooksOf(incarnation: HookedIncarnation): MachineHooks;
   /**
    * Makes the machine crash when it reaches the crash point for the n-th time from now, unless disarmed
    * before.
@@ -95,43 +95,43 @@ export function createHookBoard(
     hits,
     taken,
     sprung: sprungPoints,
-    hooksOf(life) {
+    hooksOf(incarnation) {
       const sites = new Map<string, Site>();
       const siteOf = (detour: string): Site => {
         let known = sites.get(detour);
-        if (known === undefined) sites.set(detour, (known = site(`detour/${life.id}/${detour}`)));
+        if (known === undefined) sites.set(detour, (known = site(`detour/${incarnation.id}/${detour}`)));
         return known;
       };
       return {
         maybe(detour) {
           const share = shares.size === 0 ? undefined : shares.get(detour);
-          if (share === undefined || kernel.nowUs >= untilUs || !life.isAlive) return false;
+          if (share === undefined || kernel.nowUs >= untilUs || !incarnation.isAlive) return false;
           const place = siteOf(detour);
           const { cause } = kernel;
           const ordinal = cause.nextOrdinal(DETOUR_PLACES + (place.hash & DETOUR_PLACE_MASK));
           const isTaken = kernel.chooser.quantile(place, cause, ordinal) >= 1 - share;
           if (isTaken) taken.add(detour);
-          if (isTaken && kernel.isTracing) kernel.trace("hook.detour", life.id, { detour });
+          if (isTaken && kernel.isTracing) kernel.trace("hook.detour", incarnation.id, { detour });
           return isTaken;
         },
         sometimes(probe) {
-          if (!life.isAlive) return;
+          if (!incarnation.isAlive) return;
           const before = hits.get(probe) ?? 0;
           if (before === 0) reached.set(probe, kernel.nowUs);
           hits.set(probe, before + 1);
-          moments.note(life.id, "reaches", probe);
+          moments.note(incarnation.id, "reaches", probe);
         },
         reaches(step) {
-          if (life.isAlive) moments.note(life.id, "reaches", step);
+          if (incarnation.isAlive) moments.note(incarnation.id, "reaches", step);
         },
         crashpoint(point) {
-          if (traps.size === 0 || !life.isAlive) return;
-          const sprung = sprungAt(life.id, point);
+          if (traps.size === 0 || !incarnation.isAlive) return;
+          const sprung = sprungAt(incarnation.id, point);
           if (sprung === null) return;
           sprungPoints.add(point);
-          kernel.trace("hook.crashpoint", life.id, { point });
-          life.crash(sprung.keepsDisk);
-          throw new MachineStopped(`${life.id} died at ${point}`);
+          kernel.trace("hook.crashpoint", incarnation.id, { point });
+          incarnation.crash(sprung.keepsDisk);
+          throw new MachineStopped(`${incarnation.id} died at ${point}`);
         },
       };
     },

@@ -1,4 +1,4 @@
-/** What one life of a machine gets from its world. */
+/** What one incarnation of a machine gets from its world. */
 import type { Clock } from "@phyxius/clock";
 import type { MachineHooks } from "./hooks.ts";
 import type { DiskPort } from "../disks/disk-port.ts";
@@ -11,7 +11,7 @@ export interface NetworkPort {
   readonly peers: readonly string[];
   send(to: string, frame: Uint8Array): void;
   onFrame(receive: (from: string, frame: Uint8Array) => void): void;
-  onReset(told: (peer: string) => void): void;
+  onReset(callback: (peer: string) => void): void;
 }
 
 /** An entry that a machine wrote to its own journal. */
@@ -26,10 +26,10 @@ export interface JournalNote {
   readonly [further: string]: unknown;
 }
 
-/** Everything that one life of a machine may use. None of it works after the end of that life. */
+/** Everything that one incarnation of a machine may use. None of it works after the end of that incarnation. */
 export interface MachineEnv {
   readonly id: string;
-  /** 1 for the first life, and one more after each restart. */
+  /** 1 for the first incarnation, and one more after each restart. */
   readonly incarnation: number;
   /** The release of the system that the machine runs: `present`, or the name of another one. */
   readonly release: string;
@@ -41,7 +41,7 @@ export interface MachineEnv {
   readonly network: NetworkPort;
   /** Connections, as the operating system offers them. Created when first used. */
   readonly sockets: SocketsPort;
-  /** The disk. Its content survives the life, unless a fault destroys it. Created when first used. */
+  /** The disk. Its content survives the incarnation, unless a fault destroys it. Created when first used. */
   readonly disk: DiskPort;
   /** Uniform in [0, 1), from the plan's seed. */
   random(): number;

@@ -1,7 +1,7 @@
 /**
- * A machine and its lives. A crash ends a life and drops its timers. A restart begins the next one, with a
- * higher incarnation number. Each life starts the system with the same options, like a program that is
- * started again, and nothing else tells it that there was an earlier one. Actions of a life that is over are
+ * A machine and its incarnations. A crash ends an incarnation and drops its timers. A restart begins the next one, with a
+ * higher incarnation number. Each incarnation starts the system with the same options, like a program that is
+ * started again, and nothing else tells it that there was an earlier one. Actions of an incarnation that is over are
  * dropped and counted.
  */
 import { backgroundCause } from "../../kernel/cause.ts";
@@ -23,14 +23,14 @@ import type { JournalNote, MachineEnv } from "./machine-env.ts";
 
 /** What machines need from the run. */
 export interface MachineObserver {
-  /** Starts the system in a new life. */
+  /** Starts the system in a new incarnation. */
   boot(env: MachineEnv): void;
   crashed(machine: string, incarnation: number): void;
   /** Sends SIGTERM to the program of a machine. Returns false if the machine runs none. */
   terminate?(machine: string): boolean;
   /** The background processes that the system runs on a machine now. */
   processes(machine: string): readonly string[];
-  /** All background processes of the system, on any machine and under any policy. */
+  /** All background processes of the system, on any machine and under any subject. */
   readonly allProcesses: readonly string[];
   /** Makes one of them fail. */
   kill(machine: string, process: string): void;
@@ -50,14 +50,14 @@ export interface CrashOptions {
 export interface Machine extends Endpoint {
   readonly incarnation: number;
   readonly bootedAtUs: number;
-  /** How many actions of lives that were over have been dropped. */
+  /** How many actions of incarnations that were over have been dropped. */
   readonly ghostCount: number;
   readonly processor: Processor;
   readonly hardware: HardwareClock;
   readonly disk: SimulatedDisk;
   /** @param release what the machine runs from now on; by default what it ran before */
   start(release?: string): void;
-  /** Ends the life of the machine. It always loses its memory. */
+  /** Ends the incarnation of the machine. It always loses its memory. */
   crash(options?: CrashOptions): void;
   /**
    * Ends the program, while the operating system runs on. The disk stays as it is. Connections are closed in
@@ -81,7 +81,7 @@ export interface Machine extends Endpoint {
   ownTimeUs(fromUs: number, untilUs: number): number;
 }
 
-interface Life extends ClockOwner {
+interface Incarnation extends ClockOwner {
   readonly id: string;
   isAlive: boolean;
   receive: ((from: string, frame: Uint8Array) => void) | null;
@@ -102,8 +102,8 @@ export interface MachineOptions {
   readonly observer: MachineObserver;
   readonly createDisk: (host: DiskHost) => SimulatedDisk;
   /**
-   * What the monotonic clock shows at the start of the run, if the clock of each later life begins at 0. Null
-   * if one clock runs through all lives.
+   * What the monotonic clock shows at the start of the run, if the clock of each later incarnation begins at 0. Null
+   * if one clock runs through all incarnations.
    */
   readonly uptimeUs: number | null;
   /** See `createMachineTimers`. */
@@ -132,7 +132,7 @@ class SimulatedMachine implements Machine {
   ghostCount = 0;
   readonly processor: Processor;
   readonly hardware: HardwareClock;
-  /** Whether each later life has a monotonic clock that begins at 0. */
+  /** Whether each later incarnation has a monotonic clock that begins at 0. */
   private readonly countsAnew: boolean;
   private readonly kernel: Kernel;
   private readonly cpu: CpuCosts | undefined;
@@ -148,7 +148,7 @@ class SimulatedMachine implements Machine {
   private readonly killSite: Site;
   private readonly createDisk: (host: DiskHost) => SimulatedDisk;
   private ownDisk: SimulatedDisk | null = null;
-  private life: Life | null = null;
+  private current: Incarnation | null = null;
   private release: string;
   private busyUntilUs = 0;
   /** When its program has calculated enough. Null while it does not. */
@@ -201,13 +201,13 @@ class SimulatedMachine implements Machine {
   }
 
   start(release = this.release): void {
-    if (this.life !== null) return;
+    if (this.current !== null) return;
     const { kernel, id, lane, observer } = this;
     this.release = release;
     this.isUp = true;
     this.isDark = false;
     this.incarnation++;
-    const life: Life = {
+    const current: Incarnation = {
       id,
       lane,
       isAlive: true,
@@ -222,8 +222,8 @@ class SimulatedMachine implements Machine {
         this.ghostCount++;
       },
     };
-    this.life = life;
-    const env = this.environment(life, this.incarnation);
+    this.current = current;
+    const env = this.environment(current, this.incarnation);
     const cause = backgroundCause(`${id}@${env.incarnation}/boot`);
     const boot = () => {
       this.bootedAtUs = kernel.nowUs;
@@ -242,7 +242,7 @@ class SimulatedMachine implements Machine {
   }
 
   crash({ keepsDisk = false, keepsKernel = false, isSilent = false }: CrashOptions = {}): void {
-    this.endLife("machine.crash", isSilent, () => {
+    this.endIncarnation("machine.crash", isSilent, () => {
       this.ownDisk?.crash(keepsDisk, keepsKernel);
       if (!isSilent) this.network().announceCrash(this);
       if (keepsKernel) this.usedSockets?.exit(this);
@@ -251,29 +251,29 @@ class SimulatedMachine implements Machine {
   }
 
   exit(): void {
-    this.endLife("machine.exit", false, () => {
+    this.endIncarnation("machine.exit", false, () => {
       this.network().announceCrash(this);
       this.usedSockets?.exit(this);
     });
   }
 
-  private endLife(event: string, isDark: boolean, tellOthers: () => void): void {
-    if (this.life === null) return;
+  private endIncarnation(event: string, isDark: boolean, notifyPeers: () => void): void {
+    if (this.current === null) return;
     const { kernel, id, lane, incarnation } = this;
-    this.life.isAlive = false;
-    this.life = null;
+    this.current.isAlive = false;
+    this.current = null;
     this.isUp = false;
     this.isDark = isDark;
     kernel.trace(event, id, { incarnation });
     kernel.cancelLane(lane);
     this.processor.clear();
     this.stopCalculating();
-    tellOthers();
+    notifyPeers();
     this.observer.crashed(id, incarnation);
   }
 
   killProcess(process: string | null): void {
-    if (this.life === null) return;
+    if (this.current === null) return;
     this.enter(() => {
       const { kernel, id, observer } = this;
       const names = observer.processes(id);
@@ -309,7 +309,7 @@ class SimulatedMachine implements Machine {
 
   private handleFrame(from: string, frame: Uint8Array): void {
     try {
-      this.life?.receive?.(from, frame);
+      this.current?.receive?.(from, frame);
     } catch (error) {
       this.reportError(error);
     }
@@ -317,7 +317,7 @@ class SimulatedMachine implements Machine {
 
   private handleReset(peer: string): void {
     try {
-      this.life?.reset?.(peer);
+      this.current?.reset?.(peer);
     } catch (error) {
       this.reportError(error);
     }
@@ -355,14 +355,14 @@ class SimulatedMachine implements Machine {
     this.processor.lift(this);
   }
 
-  private socketsOf(life: Life): SocketsPort {
+  private socketsOf(current: Incarnation): SocketsPort {
     this.usedSockets = this.sockets();
     return this.usedSockets.portOf({
       endpoint: this,
       enter: (work) =>
         this.enter(() => {
           try {
-            if (life.isAlive) work();
+            if (current.isAlive) work();
           } catch (error) {
             this.reportError(error);
           }
@@ -370,33 +370,33 @@ class SimulatedMachine implements Machine {
     });
   }
 
-  private environment(life: Life, incarnation: number): MachineEnv {
+  private environment(current: Incarnation, incarnation: number): MachineEnv {
     const { kernel, id, lane, peers, network, observer, randomSite, release } = this;
-    const diskPort = (): DiskPort => this.disk.port(life);
+    const diskPort = (): DiskPort => this.disk.port(current);
     let socketsPort: SocketsPort | null = null;
-    const sockets = (): SocketsPort => (socketsPort ??= this.socketsOf(life));
-    const timers = createMachineTimers(kernel, life, this.stillFromUs);
+    const sockets = (): SocketsPort => (socketsPort ??= this.socketsOf(current));
+    const timers = createMachineTimers(kernel, current, this.stillFromUs);
     const env: Omit<MachineEnv, "sockets" | "disk"> = {
       id,
       incarnation,
       release,
-      hooks: this.hooks.hooksOf(life),
-      clock: createMachineClock(timers, life),
+      hooks: this.hooks.hooksOf(current),
+      clock: createMachineClock(timers, current),
       trueUs: () => kernel.nowUs,
       timers,
       network: {
         self: id,
         peers,
         send: (to, frame) => {
-          if (this.cpu !== undefined && life.isAlive) this.processor.spend(frameCostUs(this.cpu, frame));
-          if (life.isAlive) network().send(this, to, frame);
+          if (this.cpu !== undefined && current.isAlive) this.processor.spend(frameCostUs(this.cpu, frame));
+          if (current.isAlive) network().send(this, to, frame);
           else this.ghostCount++;
         },
         onFrame(receive) {
-          life.receive = receive;
+          current.receive = receive;
         },
-        onReset(told) {
-          life.reset = told;
+        onReset(callback) {
+          current.reset = callback;
         },
       },
       random() {
@@ -405,7 +405,7 @@ class SimulatedMachine implements Machine {
       },
       keepBusy: (us) => this.keepBusy(kernel.nowUs + us),
       journal: (note) => {
-        if (life.isAlive) observer.journal(id, incarnation, note);
+        if (current.isAlive) observer.journal(id, incarnation, note);
         else this.ghostCount++;
       },
     };

@@ -109,7 +109,7 @@ export class Names {
   lookup(
     host: string,
     asker: Endpoint,
-    told: (problem: SocketProblem | null, addresses: readonly string[]) => void,
+    callback: (problem: SocketProblem | null, addresses: readonly string[]) => void,
   ): void {
     const { kernel } = this;
     const { cause, chooser } = kernel;
@@ -120,20 +120,20 @@ export class Names {
     const usualUs = LOOKUP_US.min + chooser.quantile(delay, cause, ordinal) * (LOOKUP_US.max - LOOKUP_US.min);
     const begunUs = kernel.nowUs;
 
-    const tell = (isFailing: boolean): void => {
+    const answer = (isFailing: boolean): void => {
       const addresses = isFailing ? [] : this.addressesOf(host);
       const problem = isFailing ? "EAI_AGAIN" : addresses.length === 0 ? "ENOTFOUND" : null;
       if (kernel.isTracing) kernel.trace("name.lookup", asker.id, { host, addresses, problem });
-      told(problem, addresses);
+      callback(problem, addresses);
     };
     const ask = (): void => {
       const isFailing = luck > 0 && luck >= 1 - this.failingShare();
       const isOver = kernel.nowUs - begunUs >= GIVE_UP_US;
-      if (isFailing && isOver) tell(true);
+      if (isFailing && isOver) answer(true);
       else if (isFailing) kernel.schedule(kernel.nowUs + ASK_AGAIN_US, 0, asker.lane, cause, ask);
       else {
         const takesUs = isPlain(host) ? 0 : Math.round(usualUs) + this.extraUs();
-        kernel.schedule(kernel.nowUs + takesUs, 0, asker.lane, cause, () => tell(false));
+        kernel.schedule(kernel.nowUs + takesUs, 0, asker.lane, cause, () => answer(false));
       }
     };
     ask();

@@ -6,14 +6,18 @@ export interface SocketsPort {
   /** The present address of the machine. */
   readonly address: string;
   /** Looks up the addresses of a host, which takes time. */
-  lookup(host: string, told: (problem: SocketProblem | null, addresses: readonly string[]) => void): void;
+  lookup(host: string, callback: (problem: SocketProblem | null, addresses: readonly string[]) => void): void;
   /** The name that belongs to an address, if any. Only simulated machines have it here. */
   nameOf?(address: string): string | null;
   /**
-   * @param told called with null when the other side has accepted, or with the reason why the connection
+   * @param callback called with null when the other side has accepted, or with the reason why the connection
    *   failed
    */
-  connect(to: SocketAddress, told: (problem: SocketProblem | null) => void, options?: ConnectOptions): Socket;
+  connect(
+    to: SocketAddress,
+    callback: (problem: SocketProblem | null) => void,
+    options?: ConnectOptions,
+  ): Socket;
   /** Whether the machine has a socket with this port. Only simulated machines say so here. */
   hasPort?(port: number): boolean;
   /**

@@ -7,10 +7,10 @@ import { Keepalive } from "./keepalive.ts";
 import type { KeepaliveSettings, Socket, SocketAddress, SocketProblem, SocketReader } from "./port.ts";
 import { RESEND_US, RESEND_US_MAX, type Wire } from "./wire.ts";
 
-/** What connections need to know about one life of a machine. */
+/** What connections need to know about one incarnation of a machine. */
 export interface SocketHost {
   readonly endpoint: Endpoint;
-  /** Runs code of the program as soon as the machine is free. Never runs it after the end of the life. */
+  /** Runs code of the program as soon as the machine is free. Never runs it after the end of the incarnation. */
   enter(work: () => void): void;
 }
 
@@ -94,7 +94,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
   write(bytes: Uint8Array): void {
     if (this.endedBy !== null || bytes.length === 0) return;
     if (!this.isKnown) {
-      this.tellProblem();
+      this.reportProblem();
       return;
     }
     this.waiting.push({ bytes, cause: this.options.wire.kernel.cause });
@@ -194,7 +194,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
   }
 
   /** A program that has paused reading is not notified of a problem. It learns of it when it writes. */
-  private tellProblem(): void {
+  private reportProblem(): void {
     const { problem } = this;
     if (problem === null || this.inbox.isReading) return;
     this.inbox.clear();
@@ -214,7 +214,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
     if (reader === null) return;
     switch (item.kind) {
       case "bytes":
-        this.tellRoom(item.bytes.length);
+        this.sendWindowUpdate(item.bytes.length);
         reader.bytes(item.bytes);
         return;
       case "end":
@@ -274,7 +274,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
    * Tells the other side that its bytes were read: at once if it has nothing to send, and otherwise with a
    * packet.
    */
-  private tellRoom(bytes: number, againUs = RESEND_US): void {
+  private sendWindowUpdate(bytes: number, againUs = RESEND_US): void {
     const { peer } = this;
     if (peer === null || !peer.isKnown) return;
     if (peer.waiting.length === 0) {
@@ -289,7 +289,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
     const lose = (): void => {
       const lane = host.endpoint.lane;
       kernel.schedule(kernel.nowUs + againUs, 0, lane, cause, () =>
-        this.tellRoom(bytes, Math.min(2 * againUs, RESEND_US_MAX)),
+        this.sendWindowUpdate(bytes, Math.min(2 * againUs, RESEND_US_MAX)),
       );
     };
     wire.send(link, { cause, ordinal, size: 0, arrive: () => peer.gainRoom(bytes), lose });

@@ -64,13 +64,13 @@ export class WorldSockets {
       get address() {
         return address();
       },
-      lookup: (name, told) =>
+      lookup: (name, callback) =>
         this.names.lookup(name, host.endpoint, (problem, addresses) => {
           if (problem === "ENOTFOUND") this.deadEnds.unknownHost(host.endpoint.id, name);
-          host.enter(() => told(problem, addresses));
+          host.enter(() => callback(problem, addresses));
         }),
       nameOf: (of) => this.names.nameOf(of),
-      connect: (to, told, options) => this.connect(host, to, told, options),
+      connect: (to, callback, options) => this.connect(host, to, callback, options),
       hasPort: (port) => this.portsOf(host.endpoint).has(port) || this.ports.hasListener(host.endpoint, port),
       listen: (at, accept) => {
         const result = this.ports.listen({ host, at, accept }, this.portsOf(host.endpoint));
@@ -123,7 +123,7 @@ export class WorldSockets {
   private connect(
     host: SocketHost,
     to: SocketAddress,
-    told: (problem: SocketProblem | null) => void,
+    callback: (problem: SocketProblem | null) => void,
     { from = {}, acceptsFirst = false }: ConnectOptions = {},
   ): SimulatedSocket {
     const { kernel } = this;
@@ -150,11 +150,11 @@ export class WorldSockets {
       if (kernel.isTracing) {
         kernel.trace("socket.connect", endpoint.id, { to: machine?.id ?? to.address, problem });
       }
-      const tell = (): void => host.enter(() => told(problem));
+      const notify = (): void => host.enter(() => callback(problem));
       if (problem !== null) client.vanish();
       else if (server !== null) this.join(client, server, isPrompt);
-      if (isPrompt) kernel.schedule(kernel.nowUs, 0, endpoint.lane, kernel.cause, tell);
-      else tell();
+      if (isPrompt) kernel.schedule(kernel.nowUs, 0, endpoint.lane, kernel.cause, notify);
+      else notify();
     };
 
     const knock = (): void => {

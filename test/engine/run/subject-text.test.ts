@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { loadScenario } from "../../../sim/engine/plan/load/load-scenario.ts";
-import { parsePolicy, policyProblem, promisesOf } from "../../../sim/engine/contract/policy-text.ts";
-import type { PolicyCard } from "../../../sim/engine/contract/system.ts";
+import { parseSubject, subjectProblem, promisesOf } from "../../../sim/engine/contract/subject-text.ts";
+import type { SubjectGuarantees } from "../../../sim/engine/contract/system.ts";
 import { policies } from "../../../src/index.ts";
 import { known } from "../plan/known-names.ts";
 
-const cards: readonly PolicyCard[] = policies;
+const cards: readonly SubjectGuarantees[] = policies;
 
 describe("a policy's text", () => {
   test.each([
@@ -22,7 +22,7 @@ describe("a policy's text", () => {
     ["quorum(read=1,read=2)", null],
     ["quorum(read=1", { name: "quorum(read=1", parameters: {} }],
   ])("%s", (text, parsed) => {
-    expect(parsePolicy(text)).toEqual(parsed);
+    expect(parseSubject(text)).toEqual(parsed);
   });
 
   test.each([
@@ -45,16 +45,16 @@ describe("a policy's text", () => {
       'expected a policy such as quorum(read=1,write=2), each parameter once, got "quorum(read)"',
     ],
   ])("%s has its parameters checked", (text, problem) => {
-    expect(policyProblem(text, cards, 3)).toBe(problem);
+    expect(subjectProblem(text, cards, 3)).toBe(problem);
   });
 
   test("ranges wait until the replication is known", () => {
-    expect(policyProblem("quorum(read=5)", cards, null)).toBeNull();
-    expect(policyProblem("quorum(read=5)", cards, 5)).toBeNull();
+    expect(subjectProblem("quorum(read=5)", cards, null)).toBeNull();
+    expect(subjectProblem("quorum(read=5)", cards, 5)).toBeNull();
   });
 
   test("says what is promised", () => {
-    const quorum = cards.find(({ name }) => name === "quorum") as PolicyCard;
+    const quorum = cards.find(({ name }) => name === "quorum") as SubjectGuarantees;
     expect(promisesOf(quorum, {}, 3)).toContain("regular");
     expect(promisesOf(quorum, { read: 1 }, 3)).not.toContain("regular");
     expect(promisesOf(quorum, { read: 1, write: 3 }, 3)).toContain("regular");
@@ -62,7 +62,7 @@ describe("a policy's text", () => {
   });
 
   test("usual parameters that are too small for some numbers of owners excuse nothing", () => {
-    const quorum = cards.find(({ name }) => name === "quorum") as PolicyCard;
+    const quorum = cards.find(({ name }) => name === "quorum") as SubjectGuarantees;
     const parameters = (quorum.parameters ?? []).map((each) => ({ ...each, usualFor: () => 1 }));
     expect(promisesOf({ ...quorum, parameters }, {}, 2)).toContain("regular");
   });

@@ -1,0 +1,103 @@
+import { didYouMean, oneOf } from "../text/suggest.ts";
+import type { SubjectGuarantees, SubjectParameters } from "./system.ts";
+
+/**
+ * A subject as the command line, scenarios and plans write it: its name, followed by the parameters that
+ * differ from their defaults, as in `quorum(read=1,write=1)`.
+ */
+export interface SubjectText {
+  readonly name: string;
+  readonly parameters: SubjectParameters;
+}
+
+const FORM = /^([^()]+)\(([^()]*)\)$/;
+const SETTING = /^\s*([A-Za-z][A-Za-z0-9]{0,63})\s*=\s*(\d{1,9}|[a-z][a-z-]{0,63})\s*$/;
+
+/**
+ * Returns null if the text in the parentheses cannot be parsed. A text without parentheses is a name.
+ *
+ * @param known the parameters of the subject. A word that is not among their `names` has the value -1.
+ */
+export function parseSubject(text: string, known: SubjectGuarantees["parameters"] = []): SubjectText | null {
+  const form = FORM.exec(text);
+  if (form === null) return { name: text, parameters: {} };
+  const settings = (form[2] as string).split(",").map((setting) => SETTING.exec(setting));
+  const parameters = new Map<string, number>();
+  for (const setting of settings) {
+    if (setting === null || parameters.has(setting[1] as string)) return null;
+    const [, name = "", value = ""] = setting;
+    const names = known.find((parameter) => parameter.name === name)?.names ?? [];
+    parameters.set(name, /^\d/.test(value) ? Number(value) : names.indexOf(value));
+  }
+  return { name: form[1] as string, parameters: Object.fromEntries(parameters) };
+}
+
+/** The name of a subject without its parameters, or the whole text if it cannot be parsed. */
+export function subjectBaseName(text: string): string {
+  return parseSubject(text)?.name ?? text;
+}
+
+/**
+ * Says what is wrong with the parameters of a subject, or returns null. It does not check the name.
+ *
+ * @param replication replicas of each key, or null if not known yet; ranges are then not checked
+ */
+export function subjectProblem(
+  text: string,
+  subjects: readonly SubjectGuarantees[],
+  replication: number | null,
+): string | null {
+  const parsed = parseSubject(text);
+  if (parsed === null) {
+    return `expected a policy such as quorum(read=1,write=2), each parameter once, got "${text}"`;
+  }
+  const guarantees = subjects.find(({ name }) => name === parsed.name);
+  if (guarantees === undefined) return null;
+  const known = guarantees.parameters ?? [];
+  const names = known.map(({ name }) => name);
+  for (const [name, value] of Object.entries(parseSubject(text, known)?.parameters ?? {})) {
+    const parameter = known.find((candidate) => candidate.name === name);
+    if (parameter === undefined) {
+      return `expected ${oneOf(`parameters of ${guarantees.name}`, names)}, got "${name}"${didYouMean(name, names)}`;
+    }
+    if (value < 0)
+      return `${name} (${parameter.summary}): expected ${parameter.names?.join(" or ") ?? "a whole number"}, got "${text}"`;
+    if (replication === null) continue;
+    const max = parameter.maxFor(replication);
+    if (value >= parameter.min && value <= max) continue;
+    const range = `a whole number from ${parameter.min} to ${max}`;
+    return `${name} (${parameter.summary}): expected ${range} with replication ${replication}, got ${value}`;
+  }
+  return null;
+}
+
+/**
+ * The promises of a subject with these parameters and this number of replicas of each key. Without parameters it must keep what it
+ * promises with any number of replicas: a usual value that is too small for some of them would excuse itself otherwise.
+ */
+export function promisesOf(
+  guarantees: SubjectGuarantees,
+  parameters: SubjectParameters,
+  replication: number,
+): readonly string[] {
+  if (guarantees.promisesOf === undefined || Object.keys(parameters).length === 0) return guarantees.promises;
+  const usual = (guarantees.parameters ?? []).map(({ name, usualFor }) => [name, usualFor(replication)] as const);
+  return guarantees.promisesOf({ ...Object.fromEntries(usual), ...parameters }, replication);
+}
+
+/**
+ * Whether a subject can run with another number of replicas of each key than its scenario has, and promises no less then. Its
+ * parameters were chosen for that scenario, and so were the promises by which its runs are judged.
+ */
+export function suitsReplication(
+  text: string,
+  subjects: readonly SubjectGuarantees[],
+  { usual, drawn }: { readonly usual: number; readonly drawn: number },
+): boolean {
+  const guarantees = subjects.find(({ name }) => name === subjectBaseName(text));
+  const parsed = parseSubject(text, guarantees?.parameters);
+  if (parsed === null || guarantees === undefined) return true;
+  if (subjectProblem(text, [guarantees], drawn) !== null) return false;
+  const promises = promisesOf(guarantees, parsed.parameters, drawn);
+  return promisesOf(guarantees, parsed.parameters, usual).every((promise) => promises.includes(promise));
+}
