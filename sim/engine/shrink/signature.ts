@@ -42,11 +42,13 @@ export function isSameFingerprint(a: Fingerprint, b: Fingerprint): boolean {
 }
 
 /**
- * The form in which shapes are compared. If a sentence stands in place of operations, earlier versions wrote
- * times of ten seconds or more in seconds, and files still contain such shapes.
+ * The form in which shapes are compared. A sentence may stand in place of operations, and files still contain
+ * those of earlier versions: they wrote times of ten seconds or more in seconds, and worded one message differently.
  */
 export function comparableShape(shape: readonly string[] | null): readonly string[] | null {
-  return shape?.map((part) => part.replaceAll(/# s\b/g, "# m")) ?? null;
+  const comparable = (part: string): string =>
+    part.replaceAll(/# s\b/g, "# m").replace(" ignored the request # ", " took no heed of request # ");
+  return shape?.map(comparable) ?? null;
 }
 
 /** Equal for equal fingerprints, whichever name of the subject they use. */

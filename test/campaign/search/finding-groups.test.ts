@@ -10,6 +10,7 @@ import type { Finding } from "../../../sim/campaign/search/findings.ts";
 import { groupCompared } from "../../../sim/campaign/search/document/baseline.ts";
 import { mergeTallies, tallyError } from "../../../sim/campaign/search/tally.ts";
 import { defined } from "../../support/defined.ts";
+import { namelessText } from "../../../sim/engine/shrink/signature.ts";
 
 function finding(parts: Partial<Finding>): Finding {
   return {
@@ -124,6 +125,14 @@ describe("what an earlier report knows", () => {
   test("is the same whether times are given in seconds, as earlier versions did, or in milliseconds", () => {
     const [earlier, now] = ["it began at # s", "it began at # m"].map((text) => finding({ shape: [text] }));
     expect(findingIdentity(earlier as Finding)).toBe(findingIdentity(now as Finding));
+  });
+
+  test("is the same for an ignored request in the words of earlier versions", () => {
+    const identityOf = (verb: string): string =>
+      findingIdentity(
+        finding({ shape: [namelessText(`N1 ${verb} 7 of n2 (get), which waits for an answer`)] }),
+      );
+    expect(identityOf("took no heed of request")).toBe(identityOf("ignored the request"));
   });
 });
 
