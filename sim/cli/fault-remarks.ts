@@ -3,7 +3,7 @@ import type { Job } from "../engine/registry/job.ts";
 import { findSubject, type Registry } from "../engine/registry/registry.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 
-/** A line for each fault that a scenario asks for and the budget leaves out, once for all policies. */
+/** A line for each fault that a scenario asks for and the budget leaves out, once for all subjects. */
 export function faultRemarks(
   { systems }: Registry,
   jobs: readonly Pick<Job, "scenario" | "policy">[],

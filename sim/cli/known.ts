@@ -58,7 +58,7 @@ export function requireNames(jobs: readonly (Job & { readonly file: string })[],
  * @param place where the name was given
  * @param replication of the scenario, where it is known
  */
-export function policyProblems(place: string, policy: string, replication: number | null = null): string[] {
+export function subjectProblems(place: string, policy: string, replication: number | null = null): string[] {
   const problem = subjectProblem(policy, policies, replication);
   if (problem !== null) return [visible(`${place}: ${problem}`)];
   const name = subjectBaseName(policy);

@@ -9,7 +9,7 @@ import { type Registry, invariantsOf, planOf, systemOf } from "../engine/registr
 import { type CliContext, printLines } from "./context.ts";
 import { adaptationRemarks } from "./adaptation-remarks.ts";
 import { faultRemarks } from "./fault-remarks.ts";
-import { knownNames, namesWith, policyProblems, requireNames } from "./known.ts";
+import { knownNames, namesWith, subjectProblems, requireNames } from "./known.ts";
 import { createRecordings } from "./recordings.ts";
 import { scenariosOf } from "../experiments/study/study.ts";
 import { isStudy, readStudy, scenarioUnder } from "./study-files.ts";
@@ -18,7 +18,7 @@ import { readScenarioFile } from "../engine/files/scenario-file.ts";
 import { shippedFile } from "../engine/files/shipped-files.ts";
 import { loadedOrThrow, UsageError } from "./usage-error.ts";
 import { isInvariantFile } from "../engine/contract/invariant-file.ts";
-import { registryFor, invariantPath, policyPath, whatOf } from "./user-subjects.ts";
+import { registryFor, invariantPath, subjectPath, whatOf } from "./user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases, withMovedReleases } from "./user-releases.ts";
 
 export interface SeedFlags {
@@ -36,13 +36,13 @@ export interface SeedFlags {
   readonly release?: GivenReleases;
 }
 
-/** A plan, and a harness that has its policy. */
+/** A plan, and a harness that has its subject. */
 export interface Replayable {
   readonly plan: Plan;
   readonly registry: Registry;
 }
 
-/** The plan that a scenario, a policy and a seed stand for. */
+/** The plan that a scenario, a subject and a seed stand for. */
 export async function drawFromFile(
   word: string,
   { policy, seed, strategy, invariant, under, release }: SeedFlags,
@@ -59,7 +59,7 @@ export async function drawFromFile(
     const missing = policy === undefined ? "--policy NAME" : "--seed NUMBER";
     throw new UsageError([`a scenario is run with one policy and one seed: add ${missing}`]);
   }
-  const problems = policyProblems("--policy", policy);
+  const problems = subjectProblems("--policy", policy);
   if (problems.length > 0) throw new UsageError(problems);
   const read = under === undefined ? scenarioIn(file, policy) : scenarioUnder(file, under);
   const recordings = createRecordings();
@@ -68,9 +68,9 @@ export async function drawFromFile(
   const [given = complete] = withGivenReleases([complete], release, cwd);
   printLines(process.stderr, releaseRemarks([given]));
   const scenario = strategy === undefined ? given : { ...given, strategy };
-  const unfit = policyProblems(`${file} with ${policy}`, policy, scenario.cluster.replication);
+  const unfit = subjectProblems(`${file} with ${policy}`, policy, scenario.cluster.replication);
   if (unfit.length > 0) throw new UsageError(unfit);
-  const path = policyPath(policy, cwd);
+  const path = subjectPath(policy, cwd);
   const invariantFiles = ownInvariants(invariant, cwd);
   const registry = await registryFor([path], {
     invariants: [...(scenario.invariants ?? []), ...invariantFiles],
@@ -82,8 +82,8 @@ export async function drawFromFile(
   return { plan: planOf(registry, job, seed), registry };
 }
 
-function scenarioIn(file: string, policy: string): Scenario {
-  const read = readScenarioFile(file, namesWith([policy]));
+function scenarioIn(file: string, subject: string): Scenario {
+  const read = readScenarioFile(file, namesWith([subject]));
   if (!read.ok && isStudy(file)) {
     const [only, ...others] = scenariosOf(readStudy(file)).values();
     if (only !== undefined && others.length === 0) return only;
@@ -92,7 +92,7 @@ function scenarioIn(file: string, policy: string): Scenario {
   return loadedOrThrow(read);
 }
 
-/** The plan to run again: from a plan file, or from a scenario with a policy and a seed. */
+/** The plan to run again: from a plan file, or from a scenario with a subject and a seed. */
 export async function loadReplayable(
   word: string,
   flags: SeedFlags,

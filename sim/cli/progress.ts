@@ -19,7 +19,7 @@ export function progressText(progress: CampaignProgress): string {
   );
 }
 
-/** Told while a run goes on that will be stopped before its end. */
+/** The warning about a run that is so slow that it will be stopped before its end. */
 export function slowRunText({ job: { scenario, policy }, neededMs, limitMs }: SlowRun): string {
   const machines = counted(scenario.cluster.machines.length, "machine");
   return visible(

@@ -20,11 +20,11 @@ import { registry } from "./known.ts";
 import { UsageError } from "./usage-error.ts";
 
 /**
- * The policies of a system's file: all of its variants, or those of these names.
+ * The subjects of a system's file: all of its variants, or those of these names.
  *
  * @throws UsageError when the file or a name cannot be used
  */
-export async function systemPolicies(
+export async function systemSubjects(
   system: string,
   variants: readonly string[],
   cwd: string,
@@ -41,8 +41,8 @@ export async function systemPolicies(
   }
   if (variants.length === 0) return all;
   return variants.map((variant) => {
-    const policy = `${file}#${variant}`;
-    if (all.includes(policy)) return policy;
+    const subject = `${file}#${variant}`;
+    if (all.includes(subject)) return subject;
     const names = all.map((each) => each.slice(file.length + 1)).filter((each) => each !== "");
     const expected =
       names.length === 0
@@ -76,7 +76,7 @@ interface OneSystem {
   readonly policy?: string | undefined;
 }
 
-/** The flags of a command on one run, with the one policy that `--system` and `--variant` mean. */
+/** The flags of a command on one run, with the one subject that `--system` and `--variant` mean. */
 export async function withSystem<Flags extends OneSystem>(flags: Flags, cwd: string): Promise<Flags> {
   const { system, variant, policy } = flags;
   const named = namedVariants({
@@ -85,7 +85,7 @@ export async function withSystem<Flags extends OneSystem>(flags: Flags, cwd: str
     policy: policy === undefined ? [] : [policy],
   });
   if (system === undefined) return flags;
-  const [first = "", ...others] = await systemPolicies(system, named, cwd);
+  const [first = "", ...others] = await systemSubjects(system, named, cwd);
   if (others.length === 0)
     return { ...flags, system: pathFrom(system, cwd), variant: undefined, policy: first };
   const names = [first, ...others].map((each) => each.slice(each.indexOf("#") + 1));
@@ -95,7 +95,7 @@ export async function withSystem<Flags extends OneSystem>(flags: Flags, cwd: str
 }
 
 export interface NamedBy {
-  /** What names the policies, if that is a file, and what they are: a system's file names its variants. */
+  /** What names the subjects, if that is a file, and what they are: a system's file names its variants. */
   readonly file?: string;
   readonly what?: "policy" | "system";
   readonly invariants?: readonly string[];
@@ -103,18 +103,18 @@ export interface NamedBy {
 }
 
 /**
- * The harness with those of the policies and invariants that are files, and with releases. Throws a UsageError for one
+ * The harness with those of the subjects and invariants that are files, and with releases. Throws a UsageError for one
  * that cannot be used.
  */
 export async function registryFor(
-  policies: readonly string[],
+  subjects: readonly string[],
   { file, what = "policy", invariants = [], releases = [] }: NamedBy = {},
 ): Promise<Registry> {
   return toUsageError(
     async () => {
-      let extended = await withInvariantFiles(await withSubjectFiles(registry, policies), invariants);
+      let extended = await withInvariantFiles(await withSubjectFiles(registry, subjects), invariants);
       for (const each of releases) extended = await withReleases(extended, each);
-      for (const policy of policies) requireReleases(extended, policy, releases);
+      for (const subject of subjects) requireReleases(extended, subject, releases);
       printNotes(extended);
       return extended;
     },
@@ -132,15 +132,15 @@ function printNotes({ systems }: Registry): void {
   }
 }
 
-/** Whether the system of a policy can use them is told before anything is run. */
+/** Checks that the subject's system can use the releases, before anything is run. */
 function requireReleases(
   { systems, releases: loaded }: Registry,
-  policy: string,
+  subject: string,
   releases: readonly (Releases | undefined)[],
 ): void {
-  const system = findSubject(systems, policy)?.system;
+  const system = findSubject(systems, subject)?.system;
   if (system === undefined) return;
-  for (const each of releases) withLoaded(system, loaded, { releases: each, policy });
+  for (const each of releases) withLoaded(system, loaded, { releases: each, policy: subject });
 }
 
 async function toUsageError<T>(work: () => Promise<T>, before = ""): Promise<T> {
@@ -155,16 +155,16 @@ async function toUsageError<T>(work: () => Promise<T>, before = ""): Promise<T> 
   }
 }
 
-/** What the policy of a plan is. */
+/** What the subject of a plan is. */
 export function whatOf({ system }: Plan): "policy" | "system" {
   return isSubjectFile(system) ? "system" : "policy";
 }
 
-/** A policy as plans and commands name it: a file by its path from the current folder, anything else as it is. */
-export function policyPath(policy: string, cwd: string): string {
-  const name = subjectBaseName(policy);
-  if (!isSubjectFile(name)) return policy;
-  return pathFrom(name, cwd) + policy.slice(name.length);
+/** A subject as plans and commands name it: a file by its path from the current folder, anything else as it is. */
+export function subjectPath(subject: string, cwd: string): string {
+  const name = subjectBaseName(subject);
+  if (!isSubjectFile(name)) return subject;
+  return pathFrom(name, cwd) + subject.slice(name.length);
 }
 
 /** The same for an invariant. */

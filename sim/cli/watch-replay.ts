@@ -13,7 +13,7 @@ const RESERVE = { share: 0.05, bytes: 16 * MIB };
 /** The part of the limit that short-lived objects use. */
 const YOUNG_BYTES = 48 * MIB;
 
-const TOLD_AFTER_MS = 10_000;
+const REPORT_AFTER_MS = 10_000;
 const LONG_MS = 60_000;
 
 /** Watches the time and memory of a run. */
@@ -28,15 +28,15 @@ export interface ReplayWatch {
 export function watchReplay(plan: Plan, say: (line: string) => void): ReplayWatch {
   const machines = counted(plan.cluster.machines.length, "machine");
   let startedMs: number | null = null;
-  let isTold = false;
+  let isReported = false;
   let problem: string | null = null;
   return {
     isFull(nowUs) {
       const share = nowUs / 1000 / plan.phases.endMs;
       startedMs ??= performance.now();
       const elapsedMs = performance.now() - startedMs;
-      if (!isTold && share > 0 && elapsedMs > TOLD_AFTER_MS) {
-        isTold = true;
+      if (!isReported && share > 0 && elapsedMs > REPORT_AFTER_MS) {
+        isReported = true;
         const neededMs = elapsedMs / share;
         if (neededMs > LONG_MS)
           say(`a run of these ${machines} takes about ${span(neededMs)}, and a replay runs it twice`);

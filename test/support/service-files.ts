@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll } from "vitest";
 import { loaders, systems } from "../../sim/cache/index.ts";
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import { policyPath } from "../../sim/cli/user-subjects.ts";
+import { subjectPath } from "../../sim/cli/user-subjects.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { optionsFor, planOf, type Registry } from "../../sim/engine/registry/registry.ts";
 import { withSubjectFiles } from "../../sim/engine/registry/with-files.ts";
@@ -28,7 +28,7 @@ export function createServiceFiles(): ServiceFiles {
   return {
     fileOf(name, text) {
       writeFileSync(join(folder, name), text);
-      return policyPath(relative(process.cwd(), join(folder, name)), process.cwd());
+      return subjectPath(relative(process.cwd(), join(folder, name)), process.cwd());
     },
     load: (policy) => withSubjectFiles({ systems, invariants, loaders }, [policy]),
   };

@@ -16,7 +16,7 @@ import {
   type FromInside,
   GO_ON,
   joinSimulator,
-  tellMessage,
+  sendMessage,
   type ToProgram,
 } from "../../experiments/real/program/link.ts";
 import { perform } from "./cache-operations.ts";
@@ -44,15 +44,15 @@ async function serve({ CACHE_SIM_LINK = "", CACHE_SIM_INSIDE = "" }: NodeJS.Proc
     else if (message.kind === "perform") {
       const { id, request } = message;
       void answerTo(request as CacheRequest, cache, settings, send).then((answer) =>
-        tellMessage(socket, { kind: "answer", id, answer }),
+        sendMessage(socket, { kind: "answer", id, answer }),
       );
     } else if (message.kind === "remove") {
       const { id, members } = message;
-      void remove(members, cache).then((problem) => tellMessage(socket, { kind: "changed", id, problem }));
+      void remove(members, cache).then((problem) => sendMessage(socket, { kind: "changed", id, problem }));
     }
   });
   const send: Send = (message) => {
-    tellMessage(socket, message);
+    sendMessage(socket, message);
     if (message.waits) readSync(GO_ON, Buffer.alloc(1));
   };
   await main(process, async (given, log, onProblem, { signal } = {}) => {

@@ -35,7 +35,7 @@ export function withAnswers({ behaviour, record }: Pick<Outcome, "behaviour" | "
   for (const assertion of record.assertions ?? []) answers.add(assertionFeature(assertion));
   for (const operation of record.history) {
     const { f, error } = operation;
-    // What a policy cannot do at all, it has said.
+    // What a subject cannot do at all, it has said.
     if (f === undefined || error === REFUSED) continue;
     answers.add(`asked/${f}`);
     if (hasSucceeded(operation)) answers.add(`answered/${f}`);

@@ -21,7 +21,7 @@ export interface CampaignOptions {
   readonly schedule?: Schedule | undefined;
   /** What these jobs have found before, with other seeds. The report and the progress include it. */
   readonly earlier?: Pick<CampaignReport, "rows" | "timings"> | undefined;
-  /** Any violation is a failure, whatever the policy promises. */
+  /** Any violation is a failure, whatever the subject promises. */
   readonly isStrict?: boolean | undefined;
   /**
    * Ends the campaign with this many failed seeds, counted job by job and seed by seed. If the jobs share the time, they
@@ -206,7 +206,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
       failures += results.failedSeeds.length;
       if (schedule !== null && failures >= (failuresMax ?? Infinity)) stopper.stop("failures");
     };
-    const workshop = {
+    const context = {
       jobs,
       seeds,
       queue,
@@ -219,9 +219,9 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
       known,
       batchMs,
     };
-    const slots = Array.from({ length: slotCount }, (_, slot) => runSlot(slot, workshop));
+    const slots = Array.from({ length: slotCount }, (_, slot) => runSlot(slot, context));
     await Promise.race([Promise.all(slots), stopper.isOverdue]);
-    if (ledger.cut !== null && stopper.reason === "failures") await finishAtCut(workshop);
+    if (ledger.cut !== null && stopper.reason === "failures") await finishAtCut(context);
   } finally {
     queue.close();
     clearTimeout(budget);
@@ -240,7 +240,7 @@ interface CampaignContext {
   readonly queue: Queue;
   readonly executor: Executor;
   readonly ledger: Ledger;
-  /** Adds to the ledger, and tells whoever wants to know. */
+  /** Adds to the ledger, and reports the progress. */
   readonly add: (jobIndex: number, results: SeedResults) => void;
   readonly watchdog: Watchdog;
   readonly stopper: Stopper;
@@ -250,11 +250,11 @@ interface CampaignContext {
 }
 
 /** Keeps one worker busy until no batches are left. */
-async function runSlot(slot: number, workshop: CampaignContext): Promise<void> {
-  const { queue, ledger, add, stopper } = workshop;
+async function runSlot(slot: number, context: CampaignContext): Promise<void> {
+  const { queue, ledger, add, stopper } = context;
   for (let batch = await queue.take(); batch !== undefined; batch = await queue.take()) {
     ledger.begin(batch.jobIndex);
-    const parts = await runOne(slot, batch, workshop);
+    const parts = await runOne(slot, batch, context);
     for (const part of parts) add(batch.jobIndex, part);
     queue.noteResults();
     if (ledger.cut !== null) stopper.stop("failures");
@@ -265,12 +265,8 @@ async function runSlot(slot: number, workshop: CampaignContext): Promise<void> {
  * Runs a batch as far as it gets in its time, and returns the rest to the queue. If the worker died, the seed
  * that it was running gets an error, and the other seeds go back to the queue.
  */
-async function runOne(
-  slot: number,
-  batch: Batch,
-  workshop: CampaignContext,
-): Promise<readonly SeedResults[]> {
-  const { jobs, seeds: campaign, queue, executor, watchdog, isStrict, known, batchMs } = workshop;
+async function runOne(slot: number, batch: Batch, context: CampaignContext): Promise<readonly SeedResults[]> {
+  const { jobs, seeds: campaign, queue, executor, watchdog, isStrict, known, batchMs } = context;
   const job = jobs[batch.jobIndex] as Job;
   const { first, last } = batch.seeds;
   const generations = queue.generationsOf(batch);
@@ -304,8 +300,8 @@ async function runOne(
  * Some batches went beyond the last seed of the campaign. This runs the missing seeds before it, and drops
  * the results after it.
  */
-async function finishAtCut(workshop: CampaignContext): Promise<void> {
-  const { ledger, executor, queue } = workshop;
+async function finishAtCut(context: CampaignContext): Promise<void> {
+  const { ledger, executor, queue } = context;
   const { cut } = ledger;
   if (cut === null) return;
   executor.control.resume();
@@ -313,7 +309,7 @@ async function finishAtCut(workshop: CampaignContext): Promise<void> {
   const again = missing === null ? [] : [{ jobIndex: cut.jobIndex, seeds: missing }];
   const rest = { ...queue, isClosed: false, putBack: (batches: readonly Batch[]) => again.push(...batches) };
   for (let batch = again.pop(); batch !== undefined; batch = again.pop()) {
-    const parts = await runOne(0, batch, { ...workshop, queue: rest });
+    const parts = await runOne(0, batch, { ...context, queue: rest });
     for (const part of parts) ledger.add(cut.jobIndex, part);
   }
 }

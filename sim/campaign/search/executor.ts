@@ -15,7 +15,7 @@ export interface BatchTask {
   readonly campaign: SeedRange;
   /** The number of the slot in which the batch runs, from 0. */
   readonly slot: number;
-  /** Any violation is a failure, whatever the policy promises. */
+  /** Any violation is a failure, whatever the subject promises. */
   readonly isStrict: boolean;
   /** The identities of the failures of a baseline. A seed that has only these has not failed. */
   readonly known?: ReadonlySet<string> | undefined;

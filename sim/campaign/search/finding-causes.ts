@@ -22,11 +22,11 @@ const IMPLIED: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Errors and assertions describe themselves, so different messages have different causes. */
-const TOLD_BY_MESSAGE = ["no-unhandled-rejection", "assertions-hold"];
+const IDENTIFIED_BY_MESSAGE = ["no-unhandled-rejection", "assertions-hold"];
 
-/** Invariants that no policy may break. An invariant in the user's own file may be one too. */
+/** Invariants that no subject may break. An invariant in the user's own file may be one too. */
 export const OWED_BY_ALL: ReadonlySet<string> = new Set([
-  ...TOLD_BY_MESSAGE,
+  ...IDENTIFIED_BY_MESSAGE,
   "health-follows-history",
   "near-copies",
   "outside-copies",
@@ -41,7 +41,7 @@ export const OWED_BY_ALL: ReadonlySet<string> = new Set([
   "excuses",
 ]);
 
-/** The strongest promise that was broken under the same policy and explains a weaker one. */
+/** The strongest promise that was broken under the same subject and explains a weaker one. */
 export type Principal = (finding: Finding) => string;
 
 export function principalsAmong(findings: readonly Finding[]): Principal {
@@ -57,31 +57,31 @@ export function principalsAmong(findings: readonly Finding[]): Principal {
 /** Equal for findings with the same cause. */
 export function causeOf(finding: Finding, principalOf: Principal): string {
   const { kind, name, shape, scenario } = finding;
-  const policy = subjectIdentity(finding.policy);
+  const subject = subjectIdentity(finding.policy);
   switch (kind) {
     case "violation": {
       const promise = principalOf(finding);
-      const told = TOLD_BY_MESSAGE.includes(promise) ? shape : null;
-      return JSON.stringify([kind, holdsWhateverThePolicy(promise) ? null : policy, promise, told]);
+      const message = IDENTIFIED_BY_MESSAGE.includes(promise) ? shape : null;
+      return JSON.stringify([kind, holdsForEverySubject(promise) ? null : subject, promise, message]);
     }
     case "error":
-      // The same message comes from the same code, whatever policy was running.
+      // The same message comes from the same code, whatever subject was running.
       return JSON.stringify([kind, null, name, shape]);
     case "nondeterminism":
-      return JSON.stringify([kind, policy]);
+      return JSON.stringify([kind, subject]);
     case "untested":
-      return JSON.stringify([kind, policy, name]);
+      return JSON.stringify([kind, subject, name]);
     case "bound":
       // Each scenario has expectations of its own.
-      return JSON.stringify([kind, policy, name, shape, scenario]);
+      return JSON.stringify([kind, subject, name, shape, scenario]);
   }
 }
 
-/** Whether the invariant must hold whatever the policy promises. */
-function holdsWhateverThePolicy(invariant: string): boolean {
+/** Whether the invariant must hold whatever the subject promises. */
+function holdsForEverySubject(invariant: string): boolean {
   return isInvariantFile(invariant) || OWED_BY_ALL.has(invariant);
 }
 
-function nameIn(policy: string, name: string): string {
-  return JSON.stringify([subjectIdentity(policy), name]);
+function nameIn(subject: string, name: string): string {
+  return JSON.stringify([subjectIdentity(subject), name]);
 }

@@ -13,7 +13,7 @@ export interface FindingGroup {
   readonly finding: Finding;
   readonly findings: readonly Finding[];
   /**
-   * The number of seeds in which the example's invariant was broken, in all scenarios and under all policies.
+   * The number of seeds in which the example's invariant was broken, in all scenarios and under all subjects.
    */
   readonly seedCount: number;
 }

@@ -18,7 +18,7 @@ import type { JobTally, ProblemKind } from "./tally.ts";
  * - `bound`: an expectation of the scenario was not met.
  * - `error`: a run could not be finished.
  * - `nondeterminism`: a run differed when it was repeated.
- * - `untested`: no run of a policy tested anything.
+ * - `untested`: no run of a subject tested anything.
  */
 export const FINDING_KINDS = ["violation", "bound", "error", "nondeterminism", "untested"] as const;
 
@@ -46,15 +46,15 @@ export interface Finding {
   readonly violation: Violation | null;
   /** The first event that differed when the run was repeated, if it is known. */
   readonly divergence: Divergence | null;
-  /** True for a measurement: the policy does not promise the invariant, or not in these runs. */
+  /** True for a measurement: the subject does not promise the invariant, or not in these runs. */
   readonly isExpected: boolean;
 }
 
 export type Verdict = "clean" | "expected" | "failed";
 
-/** Returns whether a policy may break an invariant without failing the campaign. */
+/** Returns whether a subject may break an invariant without failing the campaign. */
 export type IsExpected = (
-  policy: string,
+  subject: string,
   invariant: string,
   replication: number,
   hasPromiseEnded?: boolean,
@@ -65,9 +65,9 @@ export function expectedViolations({ systems, invariants }: Registry, isStrict: 
   const unconditional = new Set(
     invariants.filter(({ isUnconditional }) => isUnconditional).map(({ name }) => name),
   );
-  return (policy, invariant, replication, hasPromiseEnded = false) => {
+  return (subject, invariant, replication, hasPromiseEnded = false) => {
     if (hasPromiseEnded) return !isStrict;
-    const promises = promisesFor(systems, policy, replication);
+    const promises = promisesFor(systems, subject, replication);
     return !isStrict && !promises.includes(invariant) && !unconditional.has(invariant);
   };
 }
@@ -107,7 +107,7 @@ export function findingsOf(report: CampaignReport, isExpected: IsExpected): Find
   return [...untestedFindings(report.rows), ...report.rows.flatMap((row) => rowFindings(row, isExpected))];
 }
 
-/** Why no run of a row has tested its policy, the most frequent reason first. Empty if one has. */
+/** Why no run of a row has tested its subject, the most frequent reason first. Empty if one has. */
 export function untestedReasons({
   untested = [],
   errors,
@@ -121,7 +121,7 @@ export function untestedReasons({
 }
 
 /**
- * Fails a policy of which no run tested anything. A scenario may skip all operations under some policies: that fails only
+ * Fails a subject of which no run tested anything. A scenario may skip all operations under some subjects: that fails only
  * if the whole campaign is skipped.
  */
 export function untestedFindings(rows: readonly CampaignRow[]): Finding[] {
@@ -130,10 +130,10 @@ export function untestedFindings(rows: readonly CampaignRow[]): Finding[] {
     ran.filter(({ tally }) => untestedReasons(tally).length === 0).map(({ policy }) => policy),
   );
   // A scenario in which no write happened to be drawn does not make up for those in which all failed.
-  for (const policy of tested) {
-    const own = ran.filter((row) => row.policy === policy).map(({ tally }) => tally);
+  for (const subject of tested) {
+    const own = ran.filter((row) => row.policy === subject).map(({ tally }) => tally);
     const all = own.map((tally) => tally.tested).reduce(mergeTested);
-    if (own.flatMap(untestedReasons).some(({ name }) => isBlocked(name, all))) tested.delete(policy);
+    if (own.flatMap(untestedReasons).some(({ name }) => isBlocked(name, all))) tested.delete(subject);
   }
   const isAllSkipped =
     tested.size === 0 &&

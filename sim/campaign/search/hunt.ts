@@ -20,7 +20,7 @@ export interface HuntOptions {
 
 /** A campaign without a last seed. It runs in rounds, between which others can use this thread. */
 export interface Hunt {
-  /** Runs until its time is up, the signal comes, or a policy breaks something for the first time. */
+  /** Runs until its time is up, the signal comes, or a subject breaks something for the first time. */
   round(options: Omit<CampaignOptions, "jobs" | "seeds">): Promise<void>;
   /** Everything up to the latest checkpoint, or to the end of the latest round. */
   report(): CampaignReport;

@@ -104,7 +104,7 @@ export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: Ledge
       hasBegun: row !== undefined,
     };
   });
-  let rowsTold = 0;
+  let rowsReported = 0;
   let cut: CampaignEnd | null = null;
 
   const entryOf = (jobIndex: number): Entry => entries[jobIndex] as Entry;
@@ -153,7 +153,7 @@ export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: Ledge
         cut ??= findCut(failuresMax);
       }
       const end = cut?.jobIndex ?? entries.length;
-      while (rowsTold < end && isDone(entries[rowsTold])) onRow(...rowAt(rowsTold++));
+      while (rowsReported < end && isDone(entries[rowsReported])) onRow(...rowAt(rowsReported++));
     },
     tallyOf: (jobIndex) => entryOf(jobIndex).tally,
     rows: () => [...entries.keys()].filter((index) => entryOf(index).hasBegun).map(rowAt),

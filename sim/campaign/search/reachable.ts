@@ -4,7 +4,7 @@ import type { Job } from "../../engine/registry/job.ts";
 
 /**
  * Everything that can occur in the runs of a job, as the features of `Behaviour`, sorted: the faults of the
- * scenario, and the system's hook points and messages that can occur under the policy and in this scenario.
+ * scenario, and the system's hook points and messages that can occur under the subject and in this scenario.
  */
 export function reachableIn(
   { scenario, policy }: Pick<Job, "scenario" | "policy">,

@@ -63,7 +63,7 @@ const BATCH_MS = 2000;
 const BATCH_SHARE = 0.25;
 const BATCH_SEEDS_MAX = 100;
 const MS_PER_SEED_FIRST = 100;
-/** Its multiples spread evenly. So the first runs are of all scenarios, and not of the first few under each policy. */
+/** Its multiples spread evenly. So the first runs are of all scenarios, and not of the first few under each subject. */
 const GOLDEN_RATIO = 1.618_034;
 /** In so much time, each job shows much for the first time, which says nothing about it. */
 const FAMILIAR_AFTER_MS = 4000;

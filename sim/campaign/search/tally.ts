@@ -45,7 +45,7 @@ export interface JobTally {
   /** By kind of fault. */
   readonly recoveries: readonly RecoveryTally[];
   /**
-   * The expectations of the scenario for the policy, in its order. The field keeps the name that it has had
+   * The expectations of the scenario for the subject, in its order. The field keeps the name that it has had
    * in all reports.
    */
   readonly gates: readonly ExpectationTally[];
@@ -54,7 +54,7 @@ export interface JobTally {
    * counts. The example is that of the lowest seed.
    */
   readonly violations: readonly ProblemKind<Violation>[];
-  /** The same for runs in which the policy's promise had ended: see `endedPromises`. */
+  /** The same for runs in which the subject's promise had ended: see `endedPromises`. */
   readonly excused: readonly ProblemKind<Violation>[];
   /** Runs that could not be finished, by the kind of the error and its message without names and numbers. */
   readonly errors: readonly ProblemKind<string>[];
@@ -122,7 +122,7 @@ export const emptyTally: JobTally = {
 
 /**
  * @param isFailure returns whether a violation breaks a promise; only those get a fingerprint
- * @param expectations the bounds that the scenario has for the policy
+ * @param expectations the bounds that the scenario has for the subject
  */
 export function tallyOutcome(
   seed: number,

@@ -4,7 +4,7 @@ import type { Control } from "../../engine/threads/control.ts";
 import type { Job } from "../../engine/registry/job.ts";
 
 /**
- * Ends runs that take far too long. A policy that loops without waiting would otherwise block its thread
+ * Ends runs that take far too long. A subject that loops without waiting would otherwise block its thread
  * forever.
  */
 export interface Watchdog<Work = Job> {
@@ -42,7 +42,7 @@ interface Watched<Work> {
   /** The seed that was last seen running, and when it was first seen. */
   seed: number | null;
   sinceMs: number;
-  isToldSlow: boolean;
+  isReportedSlow: boolean;
   reason: TooLong | null;
 }
 
@@ -61,7 +61,7 @@ export function createWatchdog<Work = Job>(
     watch(slot, job) {
       const controller = new AbortController();
       const sinceMs = now();
-      watched.set(slot, { job, controller, seed: null, sinceMs, isToldSlow: false, reason: null });
+      watched.set(slot, { job, controller, seed: null, sinceMs, isReportedSlow: false, reason: null });
       return controller.signal;
     },
     look() {
@@ -84,8 +84,8 @@ export function createWatchdog<Work = Job>(
         }
         const neededMs = elapsedMs / share;
         const isSlow = share > 0 && elapsedMs > limitMs * EARLY && neededMs > limitMs * 2;
-        if (isSlow && !state.isToldSlow) slow.push({ job: state.job, neededMs, limitMs });
-        state.isToldSlow ||= isSlow;
+        if (isSlow && !state.isReportedSlow) slow.push({ job: state.job, neededMs, limitMs });
+        state.isReportedSlow ||= isSlow;
       }
       return slow;
     },

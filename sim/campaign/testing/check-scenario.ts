@@ -51,7 +51,7 @@ const KEEPING: readonly string[] = ["keep", "until-passed", "never"];
 /** Where the plans of warnings go. A test that passes leaves nothing to commit. */
 const WARNINGS = "node_modules/.cache/cache-sim-warnings";
 
-function policyOf({ policy, system, variant }: CheckScenarioOptions): string {
+function subjectOf({ policy, system, variant }: CheckScenarioOptions): string {
   if (system === undefined) {
     if (variant === undefined) return policy ?? "abd";
     throw new RangeError(`variant: ${shown(variant)} is one of a system: add system, the path of its file`);
@@ -80,10 +80,10 @@ export async function checkScenario(
     throw new RangeError(`failingPlans: expected ${alternatives(KEEPING)}, got ${shown(failingPlans)}`);
   }
   const { first, last } = seedsOf(options.seeds ?? SEEDS_USUAL);
-  const policy = policyOf(options);
-  const withSystem = await withSubjectFiles(among, [policy]);
-  const complete = await completeScenarioOf(scenario, withSystem, policy);
-  const job = { scenario: withReleasesGiven(complete, options.releases), policy };
+  const subject = subjectOf(options);
+  const withSystem = await withSubjectFiles(among, [subject]);
+  const complete = await completeScenarioOf(scenario, withSystem, subject);
+  const job = { scenario: withReleasesGiven(complete, options.releases), policy: subject };
   const registry = await withFilesOf(withSystem, job);
 
   const untested: (Untested | null)[] = [];

@@ -17,11 +17,11 @@ import { isShippedScenario, shippedFile, shippedFolder } from "../../engine/file
 export type ScenarioGiven = string | Scenario | ScenarioInput | Loaded<Scenario>;
 
 /**
- * @param policy if it is one of a user's system, the user's scenario may name the invariants of that system
+ * @param subject if it is one of a user's system, the user's scenario may name the invariants of that system
  * @throws RangeError with everything that is wrong with the scenario
  */
-export function scenarioOf(given: ScenarioGiven, registry: Registry, policy?: string): Scenario {
-  const known = policy === undefined ? namesOf(registry) : namesFor(registry, policy);
+export function scenarioOf(given: ScenarioGiven, registry: Registry, subject?: string): Scenario {
+  const known = subject === undefined ? namesOf(registry) : namesFor(registry, subject);
   if (typeof given === "string") {
     const file = scenarioFileOf(given);
     return valueOf(readScenarioFile(file, isShippedScenario(file) ? namesOf(registry) : known));
@@ -47,9 +47,9 @@ function isRead(scenario: Scenario | ScenarioInput): scenario is Scenario {
 export async function completeScenarioOf(
   scenario: ScenarioGiven,
   registry: Registry,
-  policy?: string,
+  subject?: string,
 ): Promise<Scenario> {
-  const found = scenarioOf(scenario, registry, policy);
+  const found = scenarioOf(scenario, registry, subject);
   if (typeof scenario !== "string") return found;
   try {
     return await createRecordingReader().complete(found, scenarioFileOf(scenario));

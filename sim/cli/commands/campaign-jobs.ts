@@ -3,9 +3,9 @@ import { isSameSubject } from "../../engine/contract/subject-names.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
 import type { Job } from "../../engine/registry/job.ts";
-import { namesWith, policyProblems } from "../known.ts";
+import { namesWith, subjectProblems } from "../known.ts";
 import { problemLines, UsageError } from "../usage-error.ts";
-import { policyPath } from "../user-subjects.ts";
+import { subjectPath } from "../user-subjects.ts";
 
 /** A job, and the file of its scenario, for the commands that reports print. */
 export interface FileJob extends Job {
@@ -13,27 +13,27 @@ export interface FileJob extends Job {
 }
 
 /** A baseline that breaks, and a sound policy that must not. */
-export const POLICIES_USUAL = ["naive", "abd"];
+export const USUAL_POLICIES = ["naive", "abd"];
 
 /**
- * Every scenario under every policy, in the order given. Throws a UsageError with everything that is wrong with
+ * Every scenario under every subject, in the order given. Throws a UsageError with everything that is wrong with
  * any of the files.
  *
- * @param policies those of the command line; when there are none, each scenario's own
+ * @param subjects those of the command line; when there are none, each scenario's own
  * @param tags of which a scenario needs one; none asks for none
- * @param usual the policies of a scenario that has none of its own
+ * @param usual the subjects of a scenario that has none of its own
  */
 export function campaignJobs(
   files: readonly string[],
-  policies: readonly string[],
+  subjects: readonly string[],
   cwd: string,
   tags: readonly string[] = [],
-  usual: readonly string[] = POLICIES_USUAL,
+  usual: readonly string[] = USUAL_POLICIES,
 ): FileJob[] {
-  const problems = policies.flatMap((policy) => policyProblems("--policy", policy));
+  const problems = subjects.flatMap((subject) => subjectProblems("--policy", subject));
   const fileByName = new Map<string, string>();
   const jobs = files.flatMap((file): FileJob[] => {
-    const loaded = readScenarioFile(file, namesWith(policies));
+    const loaded = readScenarioFile(file, namesWith(subjects));
     problems.push(...problemLines(loaded));
     if (!loaded.ok) return [];
     const scenario = loaded.value;
@@ -45,18 +45,18 @@ export function campaignJobs(
     }
     fileByName.set(scenario.name, file);
     const own = scenario.policies ?? usual;
-    if (policies.length === 0)
-      problems.push(...own.flatMap((policy) => policyProblems(`${file} policies`, policy)));
-    const wanted = (policies.length > 0 ? policies : own).map((policy) => policyPath(policy, cwd));
+    if (subjects.length === 0)
+      problems.push(...own.flatMap((subject) => subjectProblems(`${file} policies`, subject)));
+    const wanted = (subjects.length > 0 ? subjects : own).map((subject) => subjectPath(subject, cwd));
     if (problems.length === 0) {
       const { replication } = scenario.cluster;
       problems.push(
-        ...wanted.flatMap((policy) => policyProblems(`${file} with ${policy}`, policy, replication)),
+        ...wanted.flatMap((subject) => subjectProblems(`${file} with ${subject}`, subject, replication)),
       );
     }
-    const isFirst = (policy: string, index: number): boolean =>
-      wanted.findIndex((other) => isSameSubject(other, policy)) === index;
-    return wanted.filter(isFirst).map((policy) => ({ scenario, policy, file }));
+    const isFirst = (subject: string, index: number): boolean =>
+      wanted.findIndex((other) => isSameSubject(other, subject)) === index;
+    return wanted.filter(isFirst).map((subject) => ({ scenario, policy: subject, file }));
   });
   if (problems.length > 0) throw new UsageError(problems);
   return tagged(jobs, tags);

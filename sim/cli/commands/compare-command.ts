@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import { isFile, policyIn } from "../../experiments/compare/build.ts";
+import { isFile, subjectIn } from "../../experiments/compare/build.ts";
 import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
 import { type Builds, bothPlans } from "../../experiments/compare/both-plans.ts";
 import { compareAll, type CompareTask, tallyDifferences } from "../../experiments/compare/compare-all.ts";
@@ -61,7 +61,7 @@ async function compareBuilds(
   const { jobs: all, registry } = await prepareCampaign(context, selected, words);
   const builds = new Map(all.map((job) => [job, [before, presentBuild(job, path)] as const]));
   const buildsOf = (job: FileJob) => builds.get(job) as Builds;
-  const missing = await missingPolicies(all, before);
+  const missing = await missingSubjects(all, before);
   const problems = [...new Set([...missing.values()].flat())];
   if (problems.length > 0 && !isAll) throw new UsageError(problems);
   const jobs = all.filter(({ policy }) => !missing.has(policy));
@@ -114,19 +114,19 @@ async function compareBuilds(
   }
 }
 
-/** The policies that the earlier build does not have or cannot run, with what is wrong. */
-async function missingPolicies(
+/** The subjects that the earlier build does not have or cannot run, with what is wrong. */
+async function missingSubjects(
   jobs: readonly FileJob[],
   before: Release,
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   const missing = new Map<string, readonly string[]>();
-  for (const policy of new Set(jobs.map((job) => job.policy))) {
+  for (const subject of new Set(jobs.map((job) => job.policy))) {
     try {
-      if (isFile(before.path)) await registryFor([policyIn(before.path, policy)]);
-      else await registryFor([policy], { releases: [{ before }] });
+      if (isFile(before.path)) await registryFor([subjectIn(before.path, subject)]);
+      else await registryFor([subject], { releases: [{ before }] });
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      missing.set(policy, error.lines);
+      missing.set(subject, error.lines);
     }
   }
   return missing;

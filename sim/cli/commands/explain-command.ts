@@ -1,5 +1,5 @@
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
-import { tellCalls } from "../../campaign/report/calls/told-calls.ts";
+import { describeCalls } from "../../campaign/report/calls/described-calls.ts";
 import { knownSecrets } from "../../engine/text/secrets.ts";
 import { replayLine } from "../../campaign/report/text/command-line.ts";
 import { explainProgressText, renderExplanation } from "../../campaign/report/run/explain-report.ts";
@@ -17,7 +17,7 @@ import { requireInvariant } from "../require-invariant.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { withSystem } from "../user-subjects.ts";
-import { tellOf, writeExplainedPage } from "./explained-page.ts";
+import { describerOf, writeExplainedPage } from "./explained-page.ts";
 
 export interface ExplainFlags extends SeedFlags {
   readonly invariant?: string;
@@ -74,12 +74,12 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
       : { ...explanation, plan: { ...plan, operations: knownSecrets.hideIn(plan.operations) } };
   if (flags.json)
     stdout.write(
-      `${JSON.stringify({ ...shown, callStory: callStory && tellCalls(callStory) }, infinityAsText, 2)}\n`,
+      `${JSON.stringify({ ...shown, callStory: callStory && describeCalls(callStory) }, infinityAsText, 2)}\n`,
     );
   else {
     const why = reasonOf(registry, plan, false)(explanation.violation);
-    const tell = tellOf(optionsFor(registry, plan).system);
-    printLines(stdout, renderExplanation(shown, why, tell, pageFor(stdout, process.env)));
+    const describe = describerOf(optionsFor(registry, plan).system);
+    printLines(stdout, renderExplanation(shown, why, describe, pageFor(stdout, process.env)));
   }
   if (flags.html === undefined) return EXIT.ok;
   const command = replayLine(word, flags);

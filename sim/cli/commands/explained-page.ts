@@ -34,7 +34,7 @@ export async function writeExplainedPage(
     command,
     whyExpected: reasonOf(registry, plan, false),
     writer: { code: packageVersion(), node: nodeVersion },
-    explanation: explanationOf(explanation, tellOf(options.system)),
+    explanation: explanationOf(explanation, describerOf(options.system)),
     facts,
   });
   // Outside the try: an error in rendering is a defect, not a problem of the disk.
@@ -47,7 +47,7 @@ export async function writeExplainedPage(
 }
 
 /** Describes an event of the system in its own words, or as JSON. */
-export function tellOf({
+export function describerOf({
   tell,
 }: ReturnType<typeof optionsFor>["system"]): Parameters<typeof explanationOf>[1] {
   return tell ?? (({ data }) => JSON.stringify(data));

@@ -9,7 +9,7 @@ import { soundPolicies } from "../known.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";
-import { POLICIES_USUAL } from "./campaign-jobs.ts";
+import { USUAL_POLICIES } from "./campaign-jobs.ts";
 import { documentIn } from "./document-file.ts";
 import { type HuntLock, lockHunt } from "./hunt-lock.ts";
 import { requireFolder } from "./prepare-campaign.ts";
@@ -48,7 +48,7 @@ export function earlierHunt(folder: string, shard: Shard | null): CampaignDocume
 }
 
 /** What earlier releases hunted by default, the latest first. */
-const FORMER_POLICIES = [["abd", "quorum", "async-primary", "paxos"], POLICIES_USUAL];
+const FORMER_POLICIES = [["abd", "quorum", "async-primary", "paxos"], USUAL_POLICIES];
 
 /** The policies of a hunt that names none. One that an earlier release began keeps the default of that release. */
 export function usualPolicies(earlier: CampaignDocument | null): readonly string[] {

@@ -15,7 +15,7 @@ import { type CiFile, ciFiles } from "../ci/templates.ts";
 import { type CliContext, type CliProcess, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { UsageError } from "../usage-error.ts";
-import { pathFrom, policyPath } from "../user-subjects.ts";
+import { pathFrom, subjectPath } from "../user-subjects.ts";
 import { writeProblem } from "../write-problem.ts";
 import { prepareCampaign } from "./prepare-campaign.ts";
 
@@ -84,8 +84,8 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
     ]);
   });
   const { targets } = campaign;
-  const policies = new Set(targets.flatMap(({ jobs }) => jobs.map(({ system, policy }) => system ?? policy)));
-  const setup = await setupOf(cwd, [...policies].filter(isSubjectFile), Number.parseInt(versions.node, 10));
+  const subjects = new Set(targets.flatMap(({ jobs }) => jobs.map(({ system, policy }) => system ?? policy)));
+  const setup = await setupOf(cwd, [...subjects].filter(isSubjectFile), Number.parseInt(versions.node, 10));
   const hasCheckout = server === "github" || server === "gitlab";
   const root = hasCheckout ? repositoryRoot(cwd) : cwd;
   const files = ciFiles(server, campaign, setup).map(({ file, text }) => {
@@ -131,7 +131,7 @@ function namedBy({ system = [], variant = [], policy = [] }: InitCiFlags, cwd: s
   }
   return [
     ...[...new Set(system.map((file) => pathFrom(file, cwd)))].map((file) => ({ system: file, variant })),
-    ...[...new Set(policy.map((name) => policyPath(name, cwd)))].map((name) => ({ policy: [name] })),
+    ...[...new Set(policy.map((name) => subjectPath(name, cwd)))].map((name) => ({ policy: [name] })),
   ];
 }
 

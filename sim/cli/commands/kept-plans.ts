@@ -100,9 +100,9 @@ export async function regressionsFor(
   });
 }
 
-/** The user's file that a policy comes from. Null for a policy of the cache. */
-function fileOf(policy: string): string | null {
-  const name = subjectBaseName(policy);
+/** The user's file that a subject comes from. Null for a policy of the cache. */
+function fileOf(subject: string): string | null {
+  const name = subjectBaseName(subject);
   return isSubjectFile(name) ? resolve(systemFileOf(name)) : null;
 }
 

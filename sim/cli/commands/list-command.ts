@@ -9,7 +9,7 @@ import { knownNames } from "../known.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
 import { namedFiles } from "../scenario-files.ts";
 import { problemLines } from "../usage-error.ts";
-import { registryFor, policyPath } from "../user-subjects.ts";
+import { registryFor, subjectPath } from "../user-subjects.ts";
 
 export interface ListFlags {
   readonly policy?: readonly string[];
@@ -19,7 +19,7 @@ export interface ListFlags {
 /** Lists scenarios, policies, faults and invariants. Reports unreadable scenarios and lists the others. */
 async function list({ process }: CliContext, flags: ListFlags): Promise<ExitCode> {
   const registry = await registryFor(
-    (flags.policy ?? []).map((policy) => policyPath(policy, process.cwd())),
+    (flags.policy ?? []).map((policy) => subjectPath(policy, process.cwd())),
     { invariants: requireInvariantFiles(flags.invariant ?? [], process.cwd()) },
   );
   const problems: string[] = [];

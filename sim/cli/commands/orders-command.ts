@@ -15,10 +15,10 @@ import { visible } from "../../campaign/report/text/visible.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
-import { policyProblems } from "../known.ts";
+import { subjectProblems } from "../known.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
-import { policyPath, registryFor, withSystem } from "../user-subjects.ts";
+import { subjectPath, registryFor, withSystem } from "../user-subjects.ts";
 import { writeProblem } from "../write-problem.ts";
 
 export interface OrdersFlags {
@@ -129,16 +129,16 @@ async function subjectOf(
   cwd: string,
 ): Promise<{ readonly registry: Registry; readonly policy: string }> {
   const { policy: named = "abd" } = await withSystem(flags, cwd);
-  const problems = policyProblems("--policy", named, MACHINES);
+  const problems = subjectProblems("--policy", named, MACHINES);
   if (problems.length > 0) throw new UsageError(problems);
-  const policy = policyPath(named, cwd);
-  const registry = await registryFor([policy]);
-  if (findSubject(registry.systems, policy)?.system.host !== undefined) {
+  const subject = subjectPath(named, cwd);
+  const registry = await registryFor([subject]);
+  if (findSubject(registry.systems, subject)?.system.host !== undefined) {
     throw new UsageError([
-      visible(`${policy}: the order of messages can be chosen for systems, not for services`),
+      visible(`${subject}: the order of messages can be chosen for systems, not for services`),
     ]);
   }
-  return { registry, policy };
+  return { registry, policy: subject };
 }
 
 function foundLines({ violation, plan, reason }: Found, folder: string): string[] {

@@ -13,7 +13,7 @@ import { createRecordings } from "../recordings.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
 import { scenarioFiles } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
-import { namedVariants, registryFor, systemPolicies } from "../user-subjects.ts";
+import { namedVariants, registryFor, systemSubjects } from "../user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases } from "../user-releases.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
@@ -59,18 +59,18 @@ export async function prepareCampaign(
   const invariantFiles = requireInvariantFiles(flags.invariant ?? [], cwd);
   const { system } = flags;
   const named = namedVariants(flags);
-  const policies = system === undefined ? named : await systemPolicies(system, named, cwd);
+  const subjects = system === undefined ? named : await systemSubjects(system, named, cwd);
   const recordings = createRecordings();
   const reportsCode = flags.output?.some(({ format }) => format === "lcov") === true;
   const drawn: FileJob[] = [];
   const { strategy, release } = flags;
   const { tag: tags = [] } = flags;
   const isUsual = system !== undefined && words.length === 0 && tags.length === 0;
-  const sets = isUsual && usual.scenarios === undefined ? [await usualSet(policies)] : tags;
+  const sets = isUsual && usual.scenarios === undefined ? [await usualSet(subjects)] : tags;
   const files = scenarioFiles(words, cwd);
   const all = campaignJobs(
     words.length === 0 ? mayBeIn(sets, files) : files,
-    policies,
+    subjects,
     cwd,
     tags,
     usual.policies,
@@ -115,9 +115,9 @@ export async function prepareCampaign(
 }
 
 /** A run of programs is expensive, so each has to try much. */
-async function usualSet(policies: readonly string[]): Promise<string> {
-  const { systems } = await registryFor(policies);
-  const runsPrograms = findSubject(systems, policies[0] ?? "")?.system.machines !== undefined;
+async function usualSet(subjects: readonly string[]): Promise<string> {
+  const { systems } = await registryFor(subjects);
+  const runsPrograms = findSubject(systems, subjects[0] ?? "")?.system.machines !== undefined;
   return runsPrograms ? SCENARIO_SETS.dense : SCENARIO_SETS.general;
 }
 

@@ -13,7 +13,7 @@ import { createRecordings } from "../recordings.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
 import { scenarioFiles } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
-import { namedVariants, registryFor, systemPolicies } from "../user-subjects.ts";
+import { namedVariants, registryFor, systemSubjects } from "../user-subjects.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
 import { realWords, refuseWithReal } from "./real-flags.ts";
@@ -22,7 +22,7 @@ import type { GivenRunFlags } from "./run-command.ts";
 
 const SEEDS_USUAL: SeedRange = { first: 1, last: 1 };
 
-/** Runs scenarios with real processes: one seed under one policy, unless the user wants more. */
+/** Runs scenarios with real processes: one seed under one subject, unless the user wants more. */
 export async function runRealScenarios(
   context: CliContext,
   flags: GivenRunFlags,
@@ -51,8 +51,8 @@ export async function runRealScenarios(
   const cwd = context.process.cwd();
   const invariantFiles = requireInvariantFiles(flags.invariant ?? [], cwd);
   const named = namedVariants(flags);
-  const policies = flags.system === undefined ? named : await systemPolicies(flags.system, named, cwd);
-  const jobs = usualJobs(campaignJobs(scenarioFiles(words, cwd), policies, cwd, flags.tag), policies);
+  const subjects = flags.system === undefined ? named : await systemSubjects(flags.system, named, cwd);
+  const jobs = usualJobs(campaignJobs(scenarioFiles(words, cwd), subjects, cwd, flags.tag), subjects);
   const recordings = createRecordings();
   const plans: RealPlan[] = [];
   for (const job of jobs) {
@@ -96,15 +96,15 @@ function planned(
   };
 }
 
-/** Without policies, each scenario runs once: with the usual policy, or with the first of its own that processes have. */
-function usualJobs(jobs: readonly FileJob[], policies: readonly string[]): readonly FileJob[] {
-  if (policies.length > 0) return jobs;
+/** Without subjects, each scenario runs once: with the usual policy, or with the first of its own that processes have. */
+function usualJobs(jobs: readonly FileJob[], subjects: readonly string[]): readonly FileJob[] {
+  if (subjects.length > 0) return jobs;
   return [...new Map(jobs.map((job) => [job.file, job])).values()].map((job) => {
     const { scenario, file } = job;
     const possible = jobs.find((other) => other.file === file && isPossible(other));
     const usual = known.systems.find(({ programs }) => programs?.usualPolicy !== undefined)?.programs;
-    const policy = scenario.policies === undefined ? usual?.usualPolicy : possible?.policy;
-    return policy === undefined ? job : { ...job, policy };
+    const subject = scenario.policies === undefined ? usual?.usualPolicy : possible?.policy;
+    return subject === undefined ? job : { ...job, policy: subject };
   });
 }
 

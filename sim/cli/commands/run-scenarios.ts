@@ -24,7 +24,7 @@ import { regressionsFor } from "./kept-plans.ts";
 import { addToCorpus, findingPlans, saveFindings } from "./save-findings.ts";
 import { createCheckpoints, writeOutputs } from "./write-outputs.ts";
 
-/** Runs scenarios under policies with many seeds, and prints what broke. */
+/** Runs scenarios under subjects with many seeds, and prints what broke. */
 export async function runScenarios(
   context: CliContext,
   flags: RunFlags,

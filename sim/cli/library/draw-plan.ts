@@ -54,14 +54,14 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
     releases: true,
   });
   const { system = cacheSystem, invariants, releases } = given;
-  const policy = given.policy ?? usualPolicy(system);
+  const policy = given.policy ?? usualSubject(system);
   const seed = seedGiven(given.seed ?? 1);
   const drawn = withReleasesGiven(scenarioOf(scenario, registry), releases);
   const names = invariants?.map((invariant) => (typeof invariant === "string" ? invariant : invariant.name));
   const present = typeof system === "string" ? named(system) : systemGiven(system, registry.systems);
   const known = invariantsOf(registry, present).map(({ name }) => name);
   if (typeof system !== "string") {
-    requirePolicy(policy, present, drawn.cluster.replication);
+    requireSubject(policy, present, drawn.cluster.replication);
     for (const invariant of invariants ?? []) {
       const isOwn = typeof invariant !== "string" && typeof invariant.check === "function";
       if (!isOwn) requireInvariant(typeof invariant === "string" ? invariant : invariant.name, known);
@@ -88,7 +88,7 @@ function named(name: string): System {
   return { ...others, name };
 }
 
-function usualPolicy(system: GivenSystem | string): string {
+function usualSubject(system: GivenSystem | string): string {
   if (typeof system === "string" || system.policies.some(({ name }) => name === "abd")) return "abd";
   return system.policies[0]?.name ?? "abd";
 }
@@ -101,7 +101,7 @@ function seedGiven(given: unknown): number {
 }
 
 /** The policies in a file are only known when the plan runs. */
-function requirePolicy(policy: string, system: System, replication: number): void {
+function requireSubject(policy: string, system: System, replication: number): void {
   if (typeof policy !== "string") throw new RangeError(`policy: expected its name, got ${shown(policy)}`);
   const name = subjectBaseName(policy);
   if (isSubjectFile(name) && system.withPolicy !== undefined) return;

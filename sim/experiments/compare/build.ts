@@ -17,14 +17,14 @@ export function planWith(plan: Plan, build: Release): Plan {
   }
   return {
     ...plan,
-    policy: policyIn(path, policy),
+    policy: subjectIn(path, policy),
     ...(isSubjectFile(system) && { system: systemFileOf(path) }),
   };
 }
 
 /** The policy of a plan, as another file has it. The path of that file may name another variant. */
-export function policyIn(path: string, policy: string): string {
-  return systemFileOf(path) === path ? path + policy.slice(systemFileOf(policy).length) : path;
+export function subjectIn(path: string, subject: string): string {
+  return systemFileOf(path) === path ? path + subject.slice(systemFileOf(subject).length) : path;
 }
 
 /** Whether a build is the file of what is tested, and not the folder of a package. */

@@ -42,8 +42,8 @@ export class TooManyRows extends Error {}
  *
  * @throws TooManyRows
  */
-export function casesOf(registry: Registry, policy: string, count: number): readonly OrderCase[] {
-  const { first, kinds, drawn } = drawOperations(registry, policy);
+export function casesOf(registry: Registry, subject: string, count: number): readonly OrderCase[] {
+  const { first, kinds, drawn } = drawOperations(registry, subject);
   const clients = first.clients.map(({ id }) => id);
   const rows = kinds.length ** count * (MACHINES + 1);
   if (rows > ROWS_MAX)
@@ -74,7 +74,7 @@ export function casesOf(registry: Registry, policy: string, count: number): read
 }
 
 /** Draws plans until each client has asked for each kind of operation, and keeps the first of each. */
-function drawOperations(registry: Registry, policy: string) {
+function drawOperations(registry: Registry, subject: string) {
   const loaded = loadScenario(SCENARIO, "orders.yaml", namesOf(registry));
   if (!loaded.ok) throw new Error(loaded.problems.map(({ message }) => message).join("; "));
   const systems = registry.systems.map((each) => ({
@@ -82,13 +82,13 @@ function drawOperations(registry: Registry, policy: string) {
     workload: each.workload.evened?.() ?? each.workload,
   }));
   const planWith = (seed: number): Plan =>
-    planOf({ ...registry, systems }, { scenario: loaded.value, policy }, seed);
+    planOf({ ...registry, systems }, { scenario: loaded.value, policy: subject }, seed);
   const first = planWith(1);
   const drawn = new Map<string, PlanOperation>();
   const kinds = new Set<string>();
   for (let seed = 1; seed <= DRAWN || drawn.size < kinds.size * OPERATIONS_MAX; seed++) {
     if (seed > DRAWN_MAX)
-      throw new Error(`${policy}: some clients never ask for one of ${[...kinds].join(", ")}`);
+      throw new Error(`${subject}: some clients never ask for one of ${[...kinds].join(", ")}`);
     for (const operation of planWith(seed).operations.filter(({ atMs }) => atMs < first.phases.settleMs)) {
       const name = `${operation.client} ${operation.f}`;
       if (!drawn.has(name)) drawn.set(name, { ...operation, atMs: START_MS });

@@ -27,7 +27,7 @@ export interface Step {
   /** False if something else happened at its time, for example because a machine was busy. */
   readonly isMade: boolean;
   readonly sent: readonly Sent[];
-  /** What clients were told, by operation. */
+  /** The answers to clients, by operation. */
   readonly answers: ReadonlyMap<string, string>;
   /** Of the machine afterwards. Null if it does not tell, or is down. */
   readonly memory: Memory | null;

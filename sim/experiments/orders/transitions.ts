@@ -108,9 +108,9 @@ export function createTransitions(machines: readonly string[]): Transitions {
     const calls = [...before.calls, ...(input.kind === "call" ? [{ input, isOpen: true }] : [])].map(
       (each) => (answers.has(each.input.call ?? "") ? { ...each, isOpen: false } : each),
     );
-    const told = calls.map((each) => `${nameOf(each.input)} ${each.isOpen}`).join();
+    const callsText = calls.map((each) => `${nameOf(each.input)} ${each.isOpen}`).join();
     const kept = memoized(kepts, `${machine} ${memory.kept}`, () => ({ served: new Map() }));
-    const own = memoized(owns, `${machine} ${told} ${memory.own}`, () => ({ states: new Map() }));
+    const own = memoized(owns, `${machine} ${callsText} ${memory.own}`, () => ({ states: new Map() }));
     const fields = { machine, isDown: false, awaited: memory.awaited, calls, parts: { kept, own } };
     return memoized(own.states, kept, () => createState(fields));
   }

@@ -1,11 +1,11 @@
-/** Where a program asks the simulator for connections, tells what happens inside, and is asked to do something. */
+/** Where a program asks the simulator for connections, reports what happens inside, and receives requests. */
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
-import type { Doors, Inside } from "./proxies.ts";
+import type { Proxies, Inside } from "./proxies.ts";
 import {
   type FromInside,
   hearMessages,
-  tellMessage,
+  sendMessage,
   type ToProgram,
   type ToSimulator,
 } from "./program/link.ts";
@@ -24,16 +24,16 @@ export interface ControlSocket {
   remove(members: readonly string[]): Promise<string | null>;
   /** Makes a background process of the program fail. */
   fail(process: string): void;
-  /** Tells this and every later program that nothing may go wrong by chance any more. */
+  /** Ends random faults, in this and every later program. */
   calm(): void;
   close(): void;
 }
 
-/** @param told called with what happens inside the program */
+/** @param onMessage called with what happens inside the program */
 export async function createControlSocket(
-  doors: Doors,
+  proxies: Proxies,
   inside: Inside,
-  told: (message: FromInside) => void,
+  onMessage: (message: FromInside) => void,
 ): Promise<ControlSocket> {
   let present: Socket | null = null;
   let isStarted = false;
@@ -43,16 +43,16 @@ export async function createControlSocket(
   const performing = new Map<number, (answer: OperationAnswer) => void>();
   const removing = new Map<number, (problem: string | null) => void>();
 
-  function tell(message: ToProgram): void {
-    if (present !== null) tellMessage(present, message);
+  function send(message: ToProgram): void {
+    if (present !== null) sendMessage(present, message);
   }
 
   function take(socket: Socket, message: ToSimulator): void {
     switch (message.kind) {
       case "connect": {
         const { id, host, port } = message;
-        doors.connect({ address: host, port }, (problem, own) =>
-          tellMessage(socket, { kind: "reached", id, port: own, problem }),
+        proxies.connect({ address: host, port }, (problem, own) =>
+          sendMessage(socket, { kind: "reached", id, port: own, problem }),
         );
         return;
       }
@@ -60,14 +60,14 @@ export async function createControlSocket(
         const { id, host } = message;
         inside.act(() =>
           inside.sockets?.lookup(host, (problem, addresses) =>
-            tellMessage(socket, { kind: "found", id, addresses, problem }),
+            sendMessage(socket, { kind: "found", id, addresses, problem }),
           ),
         );
         return;
       }
       case "listen":
         ports.add(message.port);
-        inside.act(() => doors.admit(message.port, message.realPort));
+        inside.act(() => proxies.admit(message.port, message.realPort));
         return;
       case "started":
         isStarted = true;
@@ -82,7 +82,7 @@ export async function createControlSocket(
         return;
       case "hook":
       case "note":
-        inside.act(() => told(message));
+        inside.act(() => onMessage(message));
     }
   }
 
@@ -90,7 +90,7 @@ export async function createControlSocket(
     present = socket;
     isStarted = false;
     ports.clear();
-    if (isCalm) tell({ kind: "calm" });
+    if (isCalm) send({ kind: "calm" });
     socket.on("error", () => {});
     socket.on("close", () => {
       if (present !== socket) return;
@@ -122,7 +122,7 @@ export async function createControlSocket(
       const id = ++lastId;
       return new Promise((resolve) => {
         performing.set(id, resolve);
-        tell({ kind: "perform", id, request, machine });
+        send({ kind: "perform", id, request, machine });
       });
     },
     remove(members) {
@@ -130,13 +130,13 @@ export async function createControlSocket(
       const id = ++lastId;
       return new Promise((resolve) => {
         removing.set(id, resolve);
-        tell({ kind: "remove", id, members });
+        send({ kind: "remove", id, members });
       });
     },
-    fail: (process) => tell({ kind: "fail", process }),
+    fail: (process) => send({ kind: "fail", process }),
     calm() {
       isCalm = true;
-      tell({ kind: "calm" });
+      send({ kind: "calm" });
     },
     close() {
       server.close();

@@ -1,4 +1,4 @@
-/** What the simulator hears of a program: the messages on its connections, and what the program tells. */
+/** What the simulator observes of a program: the messages on its connections, and what the program reports. */
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
 import { MachineStopped } from "../../engine/world/machines/hooks.ts";

@@ -12,9 +12,9 @@ const HOST = "127.0.0.1";
 const MEETING_MS = 10_000;
 const CONNECTION = { allowHalfOpen: true, noDelay: true } as const;
 
-/** What the doors of a machine lead to. */
+/** The simulated machine behind the proxies. */
 export interface Inside {
-  /** The connections of the present life. Null while the machine is down. */
+  /** The connections of the present incarnation. Null while the machine is down. */
   readonly sockets: SocketsPort | null;
   /** Runs code in the name of that machine. */
   readonly act: Act;
@@ -30,23 +30,23 @@ export interface Inside {
 function reach(
   { sockets }: Inside,
   { address, port }: SocketAddress,
-  told: (problem: SocketProblem | null, simulated: Socket | null) => void,
+  callback: (problem: SocketProblem | null, simulated: Socket | null) => void,
 ): () => void {
   let present: Socket | null = null;
   let isOver = false;
   const attempt = ([first, ...others]: readonly string[], before: SocketProblem): void => {
     if (isOver) return;
     if (first === undefined || sockets === null) {
-      told(before, null);
+      callback(before, null);
       return;
     }
     const simulated = sockets.connect({ address: first, port }, (problem) => {
-      if (problem === null) told(null, simulated);
+      if (problem === null) callback(null, simulated);
       else attempt(others, problem);
     });
     present = simulated;
   };
-  if (sockets === null) told("ECONNRESET", null);
+  if (sockets === null) callback("ECONNRESET", null);
   else sockets.lookup(address, (problem, addresses) => attempt(addresses, problem ?? "ENOTFOUND"));
   return () => {
     isOver = true;
@@ -54,7 +54,7 @@ function reach(
   };
 }
 
-export interface Doors {
+export interface Proxies {
   /** The address of the machine's proxy. */
   readonly proxy: string;
   /** Opens a port that leads to one port of another machine. */
@@ -62,15 +62,15 @@ export interface Doors {
   /**
    * Connects to another machine, and opens a port at which the process can take over the connection.
    *
-   * @param told called with the reason why there is no connection, or with the port
+   * @param callback called with the reason why there is no connection, or with the port
    */
-  connect(to: SocketAddress, told: (problem: SocketProblem | null, port: number) => void): void;
+  connect(to: SocketAddress, callback: (problem: SocketProblem | null, port: number) => void): void;
   /** Accepts connections from other machines for a port, and passes them on to a port of the process. */
   admit(port: number, realPort: number): void;
   close(): void;
 }
 
-export async function createDoors(inside: Inside): Promise<Doors> {
+export async function createProxies(inside: Inside): Promise<Proxies> {
   const servers = new Set<Server>();
   const sockets = new Set<RealSocket>();
   const byPort = new Map<string, Promise<SocketAddress>>();
@@ -146,11 +146,11 @@ export async function createDoors(inside: Inside): Promise<Doors> {
       byPort.set(name, opened);
       return opened;
     },
-    connect(to, told) {
+    connect(to, callback) {
       inside.act(() => {
         reach(inside, to, (problem, simulated) => {
-          if (simulated === null) told(problem, 0);
-          else void meet(simulated).then((port) => told(null, port));
+          if (simulated === null) callback(problem, 0);
+          else void meet(simulated).then((port) => callback(null, port));
         });
       });
     },

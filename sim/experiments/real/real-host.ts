@@ -30,8 +30,8 @@ const NO_TRIPWIRE: Tripwire = { leaks: [], engage() {}, release() {} };
 /** Returns the same system with processes in place of simulated programs. */
 export function inProcesses(system: System, programs: Programs): System {
   const probesOf = ({ policy }: Plan): string[] => {
-    const card = system.policies.find(({ name }) => name === subjectBaseName(policy));
-    return Object.keys(card?.promisesUntil ?? {});
+    const guarantees = system.policies.find(({ name }) => name === subjectBaseName(policy));
+    return Object.keys(guarantees?.promisesUntil ?? {});
   };
   // The host waits for the processes itself.
   return { ...system, startupMs: undefined, host: (plan) => createRealHost(plan, programs, probesOf(plan)) };

@@ -1,4 +1,4 @@
-/** A machine whose lives are processes of this computer. */
+/** A machine whose incarnations are processes of this computer. */
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -8,7 +8,7 @@ import type { Perform, ProcessIncarnation, Programs, ProgramStart } from "../../
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { StepVerb } from "../../engine/world/moments.ts";
-import { createDoors, type Doors, type Inside } from "./proxies.ts";
+import { createProxies, type Proxies, type Inside } from "./proxies.ts";
 import { messageTapsOf, follow } from "./message-taps.ts";
 import { flipBit } from "./flip-bit.ts";
 import { openOwnDisk, type OwnDisk } from "./own-disk.ts";
@@ -46,7 +46,7 @@ export class RealMachine {
   private readonly options: RealMachineOptions;
   private readonly ports = new Map<string, Promise<number>>();
   private readonly lastLines: string[] = [];
-  private doors: Doors | null = null;
+  private proxies: Proxies | null = null;
   private link: ControlSocket | null = null;
   /** Only for machines whose disk a fault fills. */
   private disk: OwnDisk | null = null;
@@ -77,7 +77,7 @@ export class RealMachine {
     return join(this.folder, `disk-${this.diskNumber}`);
   }
 
-  /** Prepares the disk, and opens the ways to the other machines. Call it once, before the first life. */
+  /** Prepares the disk, and opens the ways to the other machines. Call it once, before the first incarnation. */
   async prepare(): Promise<void> {
     const sockets = () => this.env?.sockets ?? null;
     const { id, plan, programs, stepped, reaper } = this.options;
@@ -89,8 +89,8 @@ export class RealMachine {
       act: (work) => this.act(cause, work),
       listen: messageTapsOf(id, plan, programs, stepped),
     };
-    this.doors = await createDoors(inside);
-    this.link = await createControlSocket(this.doors, inside, (message) => this.hear(message));
+    this.proxies = await createProxies(inside);
+    this.link = await createControlSocket(this.proxies, inside, (message) => this.hear(message));
     await mkdir(this.folder, { recursive: true });
     const isFilled = plan.faults.some((fault) => fault.kind === "full-disk" && fault.machine === id);
     if (isFilled) this.disk = await openOwnDisk(this.folder, reaper);
@@ -208,7 +208,7 @@ export class RealMachine {
     await this.ending;
     this.disk?.close();
     this.link?.close();
-    this.doors?.close();
+    this.proxies?.close();
   }
 
   /** The program has reached a hook point, or writes a note. A fault may begin here. */
@@ -232,8 +232,8 @@ export class RealMachine {
     const isWanted = (): boolean => this.env === env;
     if (!isWanted()) return;
     await mkdir(folder, { recursive: true });
-    const life = this.lifeOf(env, folder);
-    const given = await programs.start(life, plan);
+    const started = this.incarnationOf(env, folder);
+    const given = await programs.start(started, plan);
     const start = this.disk === null ? given : await this.disk.inside(given, folder);
     if (!isWanted()) return;
     const cause = backgroundCause(`${env.id}@${env.incarnation}/output`);
@@ -255,22 +255,22 @@ export class RealMachine {
     this.process = process;
     if (this.isStopped) process.signal("SIGSTOP");
     this.admit(start, cause, isWanted);
-    void this.letClientsIn(life, isWanted);
+    void this.letClientsIn(started, isWanted);
   }
 
   /** Clients go to other machines until the program answers, as after a refused connection. */
-  private async letClientsIn(life: ProcessIncarnation, isWanted: () => boolean): Promise<void> {
+  private async letClientsIn(started: ProcessIncarnation, isWanted: () => boolean): Promise<void> {
     const { programs, plan } = this.options;
-    while (isWanted() && !(await programs.isReady(life))) await sleep(LOOK_MS);
+    while (isWanted() && !(await programs.isReady(started))) await sleep(LOOK_MS);
     if (!isWanted()) return;
-    const perform = await programs.clients(life, plan);
+    const perform = await programs.clients(started, plan);
     if (isWanted()) this.perform = perform;
   }
 
   private admit({ listens }: ProgramStart, cause: Cause, isWanted: () => boolean): void {
     for (const [port, realPort] of Object.entries(listens)) {
       void untilListening(realPort, isWanted).then((isListening) => {
-        if (isListening) this.act(cause, () => this.doors?.admit(Number(port), realPort));
+        if (isListening) this.act(cause, () => this.proxies?.admit(Number(port), realPort));
       });
     }
   }
@@ -282,14 +282,14 @@ export class RealMachine {
     this.act(cause, () => env.journal({ type: stream, operation: null, edge: null, data: { text } }));
   }
 
-  private lifeOf({ id, incarnation }: MachineEnv, folder: string): ProcessIncarnation {
-    const doors = this.doors as Doors;
+  private incarnationOf({ id, incarnation }: MachineEnv, folder: string): ProcessIncarnation {
+    const proxies = this.proxies as Proxies;
     return {
       machine: id,
       incarnation,
       folder,
       signal: this.controller.signal,
-      proxy: doors.proxy,
+      proxy: proxies.proxy,
       link: this.link as ControlSocket,
       port: (name) => {
         const known = this.ports.get(name) ?? freePort();
@@ -297,7 +297,7 @@ export class RealMachine {
         return known;
       },
       async addressOf(machine, port) {
-        const { address: host, port: own } = await doors.open({ address: machine, port });
+        const { address: host, port: own } = await proxies.open({ address: machine, port });
         return { host, port: own };
       },
     };

@@ -20,11 +20,11 @@ export function startReaper(): Reaper {
     detached: true,
   });
   const ended = once(child, "exit");
-  const tell = (line: string): void => void child.stdin.write(`${line}\n`);
+  const send = (line: string): void => void child.stdin.write(`${line}\n`);
   return {
-    keep: (folder) => tell(`folder ${folder}`),
-    started: (id) => tell(`+${id}`),
-    ended: (id) => tell(`-${id}`),
+    keep: (folder) => send(`folder ${folder}`),
+    started: (id) => send(`+${id}`),
+    ended: (id) => send(`-${id}`),
     async close() {
       child.stdin.end();
       await ended;

@@ -17,16 +17,16 @@ function deedOf(operation: Operation): string {
   const { kind, value, ttlMs, expected } = operation;
   const key = visibleAtMost(operation.key, KEY_LENGTH_MAX);
   const written = value === null ? "nothing" : valueText(value);
-  const life = ttlMs === null ? "" : `, TTL ${exactSpan(ttlMs)},`;
+  const ttl = ttlMs === null ? "" : `, TTL ${exactSpan(ttlMs)},`;
   switch (kind) {
     case "get":
       return `reads ${key}`;
     case "set":
-      return `writes ${written} to ${key}${life}`;
+      return `writes ${written} to ${key}${ttl}`;
     case "delete":
       return `deletes ${key}`;
     case "compareAndSet":
-      return `puts ${written} into ${key} in place of ${typeof expected === "string" ? valueText(expected) : "nothing"}${life}`;
+      return `puts ${written} into ${key} in place of ${typeof expected === "string" ? valueText(expected) : "nothing"}${ttl}`;
     case "touch":
       return `renews the TTL of ${key}`;
     case "getOrLoad":

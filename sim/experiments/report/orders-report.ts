@@ -31,11 +31,11 @@ export function limitsOf(rows: readonly Row[], { isExact }: OrdersAsked): string
     return length === 0 ? [] : [say(counted(length, "row"))];
   };
   const [first] = rows;
-  const isTold = !isExact && first !== undefined && !isSubjectFile(first.plan.system);
-  const doubt = isTold ? "; other rows may lack orders too, so repeat the search with --exact" : "";
+  const suggestsExact = !isExact && first !== undefined && !isSubjectFile(first.plan.system);
+  const doubt = suggestsExact ? "; other rows may lack orders too, so repeat the search with --exact" : "";
   return [
     ...inputsOf(rows),
-    ...(isTold && isSubjectFile(first.plan.policy)
+    ...(suggestsExact && isSubjectFile(first.plan.policy)
       ? [
           "The search cannot see state that the policy keeps in variables of its own; add --exact if it has such state",
         ]

@@ -16,13 +16,13 @@ export interface Promised {
  * @param replication the number of owners of each key
  */
 export function promisedBy(
-  card: SubjectGuarantees,
+  guarantees: SubjectGuarantees,
   parameters: SubjectParameters,
   replication: number,
   checked: readonly Invariant[],
 ): Promised[] {
-  const always = promisesOf(card, parameters, replication);
-  const conditional = Object.entries(card.promisesUntil ?? {});
+  const always = promisesOf(guarantees, parameters, replication);
+  const conditional = Object.entries(guarantees.promisesUntil ?? {});
   return checked.flatMap(({ name, isUnconditional }): Promised[] => {
     if (isUnconditional === true) return [];
     if (always.includes(name)) return [{ invariant: name, until: [] }];

@@ -6,7 +6,7 @@ import { loadProgram, type Program } from "../nodejs/program/program.ts";
 import type { Names } from "../../engine/world/sockets/names.ts";
 
 export interface BackendRun {
-  /** Whether anything may still go wrong by chance. */
+  /** Whether random faults may still occur. */
   readonly isTroubled: () => boolean;
   /** The host names of the run, once it has begun. */
   readonly names: () => Names;
@@ -31,7 +31,7 @@ export interface KeptDatabase {
   readonly close?: () => void;
 }
 
-/** Prepares a run, and returns what the machine executes in each of its lives. */
+/** Prepares a run, and returns what the machine executes in each of its incarnations. */
 export type BackendMachine = ((run: BackendRun) => BackendProgram) & {
   /** What its user should know about how it was loaded. */
   readonly notes?: readonly string[];

@@ -111,7 +111,7 @@ export class Connection implements Conversation {
       return this.exchangeOf(unanswered).answer({ ...success("bytes", body), body });
     const [line] = attribute().origin.stack;
     const kind = line === undefined ? "write" : `write at ${line.file}:${line.line}`;
-    this.tell(side, { protocol: "tcp", kind, summary: body, body });
+    this.oneWay(side, { protocol: "tcp", kind, summary: body, body });
   }
 
   /** A side writes no more. That may be how its last message ends. */
@@ -148,7 +148,7 @@ export class Connection implements Conversation {
     return exchange;
   }
 
-  tell(from: Side, message: Request): void {
+  oneWay(from: Side, message: Request): void {
     const call = this.begin(from, message);
     this.mark(from, call, () => {
       call.receivedAt = this.log.now();

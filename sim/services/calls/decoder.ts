@@ -35,7 +35,7 @@ export interface Conversation extends Readonly<Record<Side, Input>> {
   /** The client has written a request, or its head. */
   ask(request: Request): Exchange;
   /** A side has written a message that needs no answer. */
-  tell(from: Side, message: Request): void;
+  oneWay(from: Side, message: Request): void;
 }
 
 /** If a side throws, the rest of the connection is shown as bytes. */

@@ -49,7 +49,7 @@ export async function bindGenerated(
       ? new SystemFileError(`${file}: system.operations: ${error.message}`)
       : error;
   }
-  const variantOf = (policy: string): string => subjectBaseName(policy).slice(file.length + 1);
+  const variantOf = (subject: string): string => subjectBaseName(subject).slice(file.length + 1);
   const generated: Deployment["generated"] = (instance, plan, memory) => {
     let perform: ReturnType<GeneratedWorkload["start"]> | undefined;
     return (call, declared) => {
@@ -72,7 +72,7 @@ export async function bindGenerated(
   );
   return {
     ...system,
-    startupMs: (policy) => Promise.resolve(startups.get(variantOf(policy)) ?? 0),
+    startupMs: (subject) => Promise.resolve(startups.get(variantOf(subject)) ?? 0),
     notes: [...(system.notes ?? []), ...workload.notes.map((note) => `${file}: ${note}`)],
     workload: {
       ...system.workload,

@@ -138,7 +138,7 @@ export function assemble(
     ),
     survives: (loss, machine) =>
       loss === "disk-loss" && services.survives?.includes(loss) === true && programMachines.includes(machine),
-    tell,
+    tell: describe,
     outsideDivergence: () =>
       [...backends.values()].flatMap(({ divergence }) => divergence?.() ?? [])[0] ?? null,
     rulesOf: () => [
@@ -195,7 +195,7 @@ interface Noted {
 }
 
 /** What programs print and report, and how they end. */
-function tell({ kind, data }: SystemEvent): string | null {
+function describe({ kind, data }: SystemEvent): string | null {
   if (kind !== "journal") return null;
   const { type, text = "", code, signal } = data as Noted;
   if (type === "fact") return `reports ${(data as Fact).name} ${JSON.stringify((data as Fact).value)}`;

@@ -10,8 +10,8 @@ export interface Endings {
   readonly all: readonly ProgramEnding[];
   begins(machine: string): void;
   printed(machine: string, stream: string, text: string): void;
-  /** Somebody told it to end, so its next end is not its own. */
-  told(machine: string): void;
+  /** It was sent a signal, so its next end is not a failure of its own. */
+  signalled(machine: string): void;
   /** @param thrown what nobody has caught */
   ended(machine: string, ending: Ending, thrown: string | undefined): void;
 }
@@ -19,12 +19,12 @@ export interface Endings {
 export function createEndings(nowUs: () => number): Endings {
   const all: ProgramEnding[] = [];
   const latest = new Map<string, Printed[]>();
-  const isTold = new Set<string>();
+  const signalledMachines = new Set<string>();
   return {
     all,
     begins(machine) {
       latest.delete(machine);
-      isTold.delete(machine);
+      signalledMachines.delete(machine);
     },
     printed(machine, stream, text) {
       const own = latest.get(machine) ?? [];
@@ -32,9 +32,9 @@ export function createEndings(nowUs: () => number): Endings {
       if (own.length > WRITES_KEPT) own.shift();
       latest.set(machine, own);
     },
-    told: (machine) => isTold.add(machine),
+    signalled: (machine) => signalledMachines.add(machine),
     ended(machine, { code, signal }, thrown) {
-      if (isTold.has(machine)) return;
+      if (signalledMachines.has(machine)) return;
       const how = signal === null ? `with code ${code}` : `by ${signal}`;
       all.push({ machine, atUs: nowUs(), how, lastWords: thrown ?? lastWordsOf(latest.get(machine) ?? []) });
     },

@@ -60,10 +60,10 @@ function readJsonLog(text: string): Entry | null {
   const cause = (err ?? error) as
     { readonly message?: unknown; readonly stack?: unknown } | string | undefined;
   const texts = [msg, message, typeof cause === "string" ? cause : cause?.message];
-  const told = [...new Set(texts.filter((each) => typeof each === "string" && each !== ""))];
-  if (told.length === 0) return null;
+  const distinct = [...new Set(texts.filter((each) => typeof each === "string" && each !== ""))];
+  if (distinct.length === 0) return null;
   return {
-    message: oneLine(told.join(": ")),
+    message: oneLine(distinct.join(": ")),
     isError: typeof level === "number" ? level >= ERROR_LEVEL : NAMES_ERROR.test(String(level).toLowerCase()),
     hasStack: typeof (typeof cause === "object" ? cause?.stack : stack) === "string",
   };

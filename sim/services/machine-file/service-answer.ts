@@ -2,11 +2,11 @@
 import type { Data } from "../../engine/contract/history.ts";
 import type { OperationAnswer } from "../../engine/contract/workload.ts";
 
-/** From here on an answer tells of a failure of the server, after which nobody knows what has happened. */
+/** From here on a status means a failure of the server, so the outcome of the request is unknown. */
 const SERVER_ERROR = 500;
 const ERROR_LENGTH_MAX = 200;
 
-/** What of a `Response` counts; each life of a machine has a class of its own. */
+/** What of a `Response` counts; each incarnation of a machine has a class of its own. */
 interface Answered {
   readonly status: number;
   readonly headers: { get(name: string): string | null };
@@ -36,7 +36,7 @@ export function unknownOutcome(error: string): OperationAnswer {
   return { result: "indeterminate", error: line.slice(0, ERROR_LENGTH_MAX) };
 }
 
-/** Frameworks tell of errors in whole pages. */
+/** Frameworks answer errors with whole pages. */
 function withoutTags(text: string): string {
   return text.replaceAll(/<(head|style|script)\b.*?<\/\1>|<[^>]*>/gs, " ");
 }

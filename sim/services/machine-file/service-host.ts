@@ -178,9 +178,9 @@ export function createServiceHost(
     },
     terminate(machine) {
       const instance = instances.get(machine);
-      endings.told(machine);
+      endings.signalled(machine);
       if (instance === undefined) return false;
-      watch?.observer?.told(instance);
+      watch?.observer?.signalled(instance);
       nextTurn(instance, () => instance.end.signal("SIGTERM"));
       return true;
     },
@@ -271,7 +271,7 @@ function noteEnd(env: MachineEnv, { code, signal, error }: Ending): string | und
   return thrown;
 }
 
-/** The message, and the first place of the program's own: those of Node and of the simulator tell nobody anything. */
+/** The message, and the first place of the program's own: those of Node and of the simulator do not help. */
 function errorText(error: unknown): string {
   if (typeof error !== "object" || error === null) return String(error);
   if (!(error instanceof Error)) return inspect(error, { breakLength: Infinity });

@@ -25,8 +25,8 @@ export function createStartupTimer(
   assemble: Assemble,
 ): NonNullable<System["startupMs"]> {
   const known = new Map<string, number>();
-  return async (policy, isAborted) => {
-    const variant = subjectBaseName(policy).slice(deployment.file.length + 1);
+  return async (subject, isAborted) => {
+    const variant = subjectBaseName(subject).slice(deployment.file.length + 1);
     let readyMs = known.get(variant);
     if (readyMs !== undefined) return readyMs;
     readyMs = 0;

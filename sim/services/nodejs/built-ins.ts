@@ -10,7 +10,7 @@ import util from "node:util";
 import vm from "node:vm";
 import { FORBIDDEN_MODULES } from "../../engine/kernel/real-world.ts";
 import { createAsyncHooks } from "./async-hooks.ts";
-import type { Chance } from "./random/random.ts";
+import type { Randomness } from "./random/random.ts";
 import { changedModule } from "./changed-module.ts";
 import { createDgram } from "./datagrams/dgram.ts";
 import { createDns } from "./dns/dns.ts";
@@ -40,7 +40,7 @@ export interface BuiltInParts {
   readonly timers: InstanceTimers;
   readonly performance: typeof performance;
   readonly PerformanceObserver: typeof PerformanceObserver;
-  readonly chance: Chance;
+  readonly randomness: Randomness;
   readonly process: StandardStreams & { readonly argv: string[] };
   readonly console: object;
   readonly modules: () => Modules;
@@ -82,7 +82,7 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
     worker_threads: () => createWorkerThreads(instance),
     child_process: () =>
       createCommands(instance, refusedOnUse("child_process", realRequire("node:child_process") as object)),
-    crypto: () => parts.chance.crypto,
+    crypto: () => parts.randomness.crypto,
     dgram: () => createDgram(instance),
     dns: () => createDns(instance),
     "dns/promises": () => (load("dns") as { readonly promises: object }).promises,

@@ -8,7 +8,7 @@ import { type ProgramInstance, runningInstance } from "./program-instance.ts";
 type Name = string | symbol;
 type Listener = Parameters<Channel["subscribe"]>[0];
 
-/** What Node's own modules tell of themselves. */
+/** The channels on which Node's own modules publish. */
 const OF_NODE = /^(?:tracing:)?(?:http|http2|net|udp|dns|module|process|child_process|worker_threads)\./;
 const EVENTS = ["start", "end", "asyncStart", "asyncEnd", "error"] as const;
 

@@ -70,7 +70,7 @@ export const webClassReplacements: readonly Replacement[] = WEB_CLASSES.map((nam
 
 /**
  * @param own what is another for each instance; an accessor may make it when it is asked for
- * @param replaced told when the program has replaced one of `SCOPED_NAMES`
+ * @param replaced called when the program has replaced one of `SCOPED_NAMES`
  */
 export function createGlobalObject(
   instance: ProgramInstance,

@@ -32,12 +32,12 @@ export function createGlobals(
   const { promises, ...timers } = createTimers(instance, (text, kind) => process.emitWarning(text, kind));
   const performance = createPerformance(instance);
   const PerformanceObserver = createPerformanceObserver(instance, performance);
-  const chance = createRandomness(instance, (work) => void timers.setImmediate(work));
+  const randomness = createRandomness(instance, (work) => void timers.setImmediate(work));
   const builtIn = createBuiltIns(instance, {
     timers: { ...timers, promises },
     performance,
     PerformanceObserver,
-    chance,
+    randomness,
     process,
     console,
     modules: () => modules,
@@ -53,7 +53,7 @@ export function createGlobals(
     PerformanceObserver,
     Date: createDate(instance),
     Math: createMath(instance),
-    crypto: chance.webCrypto,
+    crypto: randomness.webCrypto,
     AbortSignal: createAbortSignal(timers),
     WeakRef: SimulatedWeakRef,
     FinalizationRegistry: SimulatedFinalizationRegistry,

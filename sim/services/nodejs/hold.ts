@@ -1,6 +1,6 @@
 import type { ProgramInstance } from "./program-instance.ts";
 
-/** What keeps a program from ending by itself while it is active, unless it is told not to: a timer, a connection, a server. */
+/** What keeps a program from ending by itself while it is active, unless it is unreferenced: a timer, a connection, a server. */
 export class Hold {
   private readonly instance: ProgramInstance;
   private readonly kind: string;

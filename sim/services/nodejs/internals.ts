@@ -8,7 +8,7 @@
 import { createRequire } from "node:module";
 import net from "node:net";
 
-/** Asked for by a socket, and told of its end by `oncomplete`. */
+/** A request of a socket. `oncomplete` is called at its end. */
 export interface Request {
   oncomplete(status: number, ...details: readonly unknown[]): void;
 }
@@ -20,7 +20,7 @@ export interface StreamHandle {
   /** All that is read next comes in this memory. */
   useUserBuffer(buffer: Uint8Array): void;
   emitEOF(): void;
-  /** Tells Node's own C++ code of the end of what it has asked for. */
+  /** Completes a request of Node's own C++ code. */
   finishWrite(request: object, status: number): void;
   finishShutdown(request: object, status: number): void;
   getAsyncId(): number;

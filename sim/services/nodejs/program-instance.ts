@@ -45,7 +45,7 @@ export interface ProgramInstance {
   enter(work: () => void, context?: AsyncResource): void;
   /** Connections that are open; what they have outside of JavaScript's memory is given back when the instance is over. */
   readonly connections: Set<{ readonly owner: Socket; letGo(): void }>;
-  /** Ends the program for something that cannot be simulated, and tells where that was. */
+  /** Ends the program for something that cannot be simulated, and reports where that was. */
   refuse(error: Error): never;
   /** Gives back what would outlive it, however it ends. */
   atEnd(work: () => void): void;
@@ -97,16 +97,16 @@ export function setRunningInstance(instance: ProgramInstance | null): void {
 }
 
 /**
- * Tells that something is closed. An operating system does so at the end of a turn, after what the program has put off until the
+ * Reports that something is closed. An operating system does so at the end of a turn, after what the program has put off until the
  * next one; until then the program does not end.
  */
-export function tellClosed(instance: ProgramInstance, closed: () => void): void {
+export function emitClosed(instance: ProgramInstance, closed: () => void): void {
   instance.hold(1);
-  const tell = (): void => {
+  const emit = (): void => {
     instance.hold(-1);
     closed();
   };
-  nextTurn(instance, () => void nextTurn(instance, tell));
+  nextTurn(instance, () => void nextTurn(instance, emit));
 }
 
 /**

@@ -50,10 +50,10 @@ const listeners: Readonly<Record<string, Listener>> = {
     (runningInstance() as StartedInstance | null)?.end.handle(promise as Promise<unknown>),
 };
 
-function failed(tell: (instance: StartedInstance) => void, error: unknown): void {
+function failed(report: (instance: StartedInstance) => void, error: unknown): void {
   const instance = runningInstance() as StartedInstance | null;
   if (instance === null) throw error;
-  tell(instance);
+  report(instance);
 }
 
 /** Takes the place of the tripwire: programs have nothing of the real world to touch. */

@@ -28,7 +28,7 @@ export interface StartOptions {
   /** Where it is started; by default where it is. */
   readonly folder?: string;
   readonly output: Output;
-  /** Told once. The machine is to end this instance at once. */
+  /** Called once. The machine is to end this instance at once. */
   readonly ended: (ending: Ending) => void;
   /** A worker of its cluster has died of an uncaught error. The primary runs on. */
   readonly workerFailed?: (ending: Ending) => void;

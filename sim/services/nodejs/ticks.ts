@@ -19,14 +19,14 @@ const withTicks = (call: Call, isDirect: (owner: unknown) => boolean = () => tru
 interface Parser {
   /** It reads from its connection by itself, with no code of JavaScript between them. Those of clients do not. */
   readonly _consumed?: boolean;
-  [told: number]: Call;
+  [callbackId: number]: Call;
 }
 
 /** Parsers are used again. */
 const changed = new WeakSet<object>();
 
 export const tickReplacements: readonly Replacement[] = [
-  // Only parts of bodies are told so; heads and ends of messages are not.
+  // Only parts of bodies are delivered this way; heads and ends of messages are not.
   replaceMethod(HttpParser.prototype, "initialize", (original: Call): Call => {
     return function initialize(this: Parser, ...args) {
       const { kOnBody } = HttpParser;
@@ -38,7 +38,7 @@ export const tickReplacements: readonly Replacement[] = [
     } as Call;
   }),
 
-  // TLS tells of each record that it has opened.
+  // TLS reports each record that it has opened.
   replaceMethod(TLSSocket.prototype, "_init", (original: Call): Call => {
     return function init(this: { readonly _handle: { onread: Call } }, ...args) {
       Reflect.apply(original, this, args);

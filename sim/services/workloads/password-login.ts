@@ -32,15 +32,19 @@ export function passwordLogin({
       });
       const text = await response.text();
       const credentials = response.ok ? credentialsIn(response.headers, text, header) : [];
-      return { credentials, told: `POST ${path} got HTTP ${response.status} ${text.slice(0, 200)}`.trim() };
+      return {
+        credentials,
+        description: `POST ${path} got HTTP ${response.status} ${text.slice(0, 200)}`.trim(),
+      };
     }
     let last = await post(signIn);
     let before = "";
     if (last.credentials.length === 0 && signUp !== undefined) {
-      before = `${(await post(signUp)).told}, then `;
+      before = `${(await post(signUp)).description}, then `;
       last = await post(signIn);
     }
-    if (last.credentials.length === 0) throw new Error(`${before}${last.told}, without a token or cookie`);
+    if (last.credentials.length === 0)
+      throw new Error(`${before}${last.description}, without a token or cookie`);
     return Object.fromEntries(last.credentials);
   };
 }

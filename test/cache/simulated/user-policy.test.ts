@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
 import { policySkeleton } from "../../../sim/cli/commands/policy-skeleton.ts";
-import { policyPath } from "../../../sim/cli/user-subjects.ts";
+import { subjectPath } from "../../../sim/cli/user-subjects.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
 import { withSubjectFiles } from "../../../sim/engine/registry/with-files.ts";
@@ -21,7 +21,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 /** Writes a policy file and gives its path as a command would name it. */
 function fileOf(name: string, text: string): string {
   writeFileSync(join(folder, name), text);
-  return policyPath(relative(process.cwd(), join(folder, name)), process.cwd());
+  return subjectPath(relative(process.cwd(), join(folder, name)), process.cwd());
 }
 
 const load = (file: string) => withSubjectFiles(registry, [file]);
@@ -120,8 +120,8 @@ describe("a policy file that cannot be used", () => {
 });
 
 test("a policy is named by its path from the current folder, any other by its name", () => {
-  expect(policyPath("abd", "/home/me")).toBe("abd");
-  expect(policyPath("mine.ts", "/home/me")).toBe("./mine.ts");
-  expect(policyPath("/home/me/a/mine.ts", "/home/me")).toBe("./a/mine.ts");
-  expect(policyPath("../mine.ts", "/home/me")).toBe("../mine.ts");
+  expect(subjectPath("abd", "/home/me")).toBe("abd");
+  expect(subjectPath("mine.ts", "/home/me")).toBe("./mine.ts");
+  expect(subjectPath("/home/me/a/mine.ts", "/home/me")).toBe("./a/mine.ts");
+  expect(subjectPath("../mine.ts", "/home/me")).toBe("../mine.ts");
 });

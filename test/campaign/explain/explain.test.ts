@@ -103,8 +103,8 @@ describe("why a plan fails", () => {
   test("says so if several choices of a moment decide together, and if the odds only creep", () => {
     const { noReturn } = explanation;
     const together = { ...noReturn, jump: noReturn.jump && { ...noReturn.jump, decisive: null } };
-    const told = explanationOf({ ...explanation, noReturn: together }, describeCacheEvent).decision;
-    expect(told).toMatch(
+    const reported = explanationOf({ ...explanation, noReturn: together }, describeCacheEvent).decision;
+    expect(reported).toMatch(
       /with several of the choices of that moment together: net\/n1>n2\/delay c2#7 0; .+ more\.$/,
     );
     const creeping = {

@@ -37,7 +37,7 @@ const sound = row("abd", []);
 const guilty = row("abd", [problem("linearizable", 1)]);
 
 const page = (width: number): Page => ({ width, style: plainStyle });
-const shape = { scenarios: ["partition-heal"], policies: ["naive", "abd"], seedCount: 200 };
+const shape = { scenarios: ["partition-heal"], subjects: ["naive", "abd"], seedCount: 200 };
 
 function tableText(rows: readonly CampaignRow[], width: number): string[] {
   const table = createCampaignTable(shape, page(width));
@@ -81,12 +81,12 @@ describe("the table of a campaign", () => {
 
   test("says where nobody asked for anything", () => {
     const { tally } = sound;
-    const told = (quietRuns: number): string => {
+    const textOf = (quietRuns: number): string => {
       const operations = { ...tally.operations, quietRuns };
       return tableText([{ ...sound, tally: { ...tally, operations } }], 200).join("\n");
     };
-    expect(told(tally.seedCount)).toContain("    Nobody asked for anything before the final reads.");
-    expect(told(1)).toContain("    In 1 of 200 runs nobody asked for anything");
+    expect(textOf(tally.seedCount)).toContain("    Nobody asked for anything before the final reads.");
+    expect(textOf(1)).toContain("    In 1 of 200 runs nobody asked for anything");
     expect(tableText([sound], 200).join("\n")).not.toContain("nobody");
   });
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { renderViolation } from "../../../sim/campaign/report/run/certificate.ts";
-import { eventsAround, mostTelling, renderEvents } from "../../../sim/campaign/report/run/event-log.ts";
+import { eventsAround, mostRelevant, renderEvents } from "../../../sim/campaign/report/run/event-log.ts";
 import { eventText } from "../../../sim/campaign/report/run/event-text.ts";
 import { plainPage } from "../../../sim/campaign/report/text/page.ts";
 import { renderPlan } from "../../../sim/campaign/report/run/plan-summary.ts";
@@ -231,7 +231,7 @@ describe("the log around a violation", () => {
   });
 
   test("has the last life of a machine that was not up when somebody asked", () => {
-    const lives = [
+    const incarnations = [
       event(0, "machine.boot", "boot", 0),
       event(1, "machine.exit", "boot", 1000),
       event(2, "machine.boot", "again", 2000),
@@ -242,17 +242,17 @@ describe("the log around a violation", () => {
       event(7, "client.return", "c1#1", 10_000),
     ];
     const nobody = operation("c1#1", { machine: "none", callUs: 10_000 });
-    const found = eventsAround(lives, violation([nobody])).map(({ index }) => index);
+    const found = eventsAround(incarnations, violation([nobody])).map(({ index }) => index);
     expect(found).toEqual([2, 3, 5, 6, 7]);
     // It has been started again in time.
-    const up = [...lives.slice(0, 6), event(5, "machine.boot", "up", 4000), ...lives.slice(6)];
+    const up = [...incarnations.slice(0, 6), event(5, "machine.boot", "up", 4000), ...incarnations.slice(6)];
     expect(eventsAround(up, violation([nobody])).map(({ index }) => index)).toEqual([6, 7]);
   });
 
   test("leaves out the least telling ones first, from the middle", () => {
-    expect(mostTelling(events, 9).map(({ kind }) => kind)).not.toContain("net.send");
+    expect(mostRelevant(events, 9).map(({ kind }) => kind)).not.toContain("net.send");
     const sends = Array.from({ length: 100 }, (_, n) => event(n, "net.send", "c1#1", n));
-    const kept = mostTelling([...sends, event(100, "client.return", "c1#1", 100)], 11);
+    const kept = mostRelevant([...sends, event(100, "client.return", "c1#1", 100)], 11);
     expect(kept.map(({ index }) => index)).toEqual([0, 1, 2, 3, 4, 95, 96, 97, 98, 99, 100]);
   });
 

@@ -29,9 +29,9 @@ function campaign(policies: readonly string[], options: Partial<CampaignOptions>
 
 describe("a campaign", () => {
   test("gives one row a job, told in order, and the same report every time", async () => {
-    const told: CampaignRow[] = [];
+    const reported: CampaignRow[] = [];
     const { timings, ...first } = await campaign(["central", "promising"], {
-      onRow: (row) => told.push(row),
+      onRow: (row) => reported.push(row),
     });
     const { timings: _, ...second } = await campaign(["central", "promising"]);
     expect(first.rows.map(({ scenario, policy }) => `${scenario} ${policy}`)).toEqual([
@@ -41,7 +41,7 @@ describe("a campaign", () => {
       "two promising",
     ]);
     expect(first.isComplete).toBe(true);
-    expect(told).toEqual(first.rows);
+    expect(reported).toEqual(first.rows);
     expect(timings.rows).toHaveLength(4);
     expect(JSON.stringify(second)).toBe(JSON.stringify(first));
     const [row] = first.rows;

@@ -49,7 +49,7 @@ describe("hunting all", () => {
   const some = bugs.slice(0, 3);
 
   test("tells of each defect in order, whichever hunt ends first", async () => {
-    const told: string[] = [];
+    const reported: string[] = [];
     const waiting: (() => void)[] = [];
     const hunters = {
       workerCount: 4,
@@ -63,14 +63,14 @@ describe("hunting all", () => {
       ranges: 2,
       seedsMax: 9,
       hunters,
-      onBug: ({ bug: { name } }) => told.push(name),
+      onBug: ({ bug: { name } }) => reported.push(name),
     });
     for (let last = waiting.pop(); last !== undefined; last = waiting.pop()) {
       last();
       await new Promise((resolve) => setImmediate(resolve));
     }
     const reports = await all;
-    expect(told).toEqual(some.map(({ name }) => name));
+    expect(reported).toEqual(some.map(({ name }) => name));
     expect(reports.map(({ hunts }) => hunts.length)).toEqual([2, 2, 2]);
   });
 

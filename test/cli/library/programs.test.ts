@@ -129,7 +129,7 @@ test("a page knows what the program's own system and invariants promise", async 
     return violations.map(({ expected }) => expected);
   };
   const plan = { ...drawPlan(small, { policy: "naive" }), operations: [] };
-  const policies = cacheSystem.policies.map((card) => ({ ...card, promises: [neverHolds.name] }));
+  const policies = cacheSystem.policies.map((guarantees) => ({ ...guarantees, promises: [neverHolds.name] }));
   const system = { ...cacheSystem, policies };
   expect(await reasons(plan, { system, invariants: [neverHolds] })).toEqual([null]);
   expect(await reasons(plan, { invariants: [{ ...neverHolds, isUnconditional: true }] })).toEqual([null]);

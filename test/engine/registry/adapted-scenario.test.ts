@@ -15,7 +15,7 @@ import { namesOf, optionsFor, planOf, type Registry } from "../../../sim/engine/
 import { withSubjectFiles } from "../../../sim/engine/registry/with-files.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { scenarioOf } from "../../../sim/campaign/testing/scenario-of.ts";
-import { policyPath } from "../../../sim/cli/user-subjects.ts";
+import { subjectPath } from "../../../sim/cli/user-subjects.ts";
 import { readPlan } from "../../../sim/engine/plan/load/load-file.ts";
 import { valueOf } from "../../../sim/engine/plan/load/load-problem.ts";
 import { scenarioNames } from "../../support/scenario-files.ts";
@@ -135,7 +135,7 @@ test("an operation's deadline is a whole number of milliseconds, as the clock ne
 
 describe("the sound counter", () => {
   const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
-  const sound = `${policyPath(pathOf("../../../examples/counter.ts"), process.cwd())}#sound`;
+  const sound = `${subjectPath(pathOf("../../../examples/counter.ts"), process.cwd())}#sound`;
 
   async function brokenBy(name: string, keepsDisks: boolean): Promise<string[]> {
     const registry = await withSubjectFiles(cache, [sound]);

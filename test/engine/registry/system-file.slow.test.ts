@@ -7,7 +7,7 @@ import type { Figure } from "../../../sim/engine/check/measures/figure.ts";
 import { measureByName } from "../../../sim/engine/check/measures/index.ts";
 import { estimate, type Measure } from "../../../sim/engine/check/measures/measure.ts";
 import { systemSkeleton } from "../../../sim/cli/commands/system-skeleton.ts";
-import { policyPath } from "../../../sim/cli/user-subjects.ts";
+import { subjectPath } from "../../../sim/cli/user-subjects.ts";
 import { readScenario } from "../../../sim/engine/plan/load/load-file.ts";
 import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";
 import { run } from "../../../sim/engine/run/run.ts";
@@ -32,7 +32,7 @@ const calm = loadedScenario("calm");
 /** Writes a system file and gives its path as a command would name it. */
 function fileOf(name: string, text: string): string {
   writeFileSync(join(folder, name), text);
-  return policyPath(relative(process.cwd(), join(folder, name)), process.cwd());
+  return subjectPath(relative(process.cwd(), join(folder, name)), process.cwd());
 }
 
 const load = (policy: string) => withSubjectFiles(registry, [policy]);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { planWith, policyIn } from "../../../sim/experiments/compare/build.ts";
+import { planWith, subjectIn } from "../../../sim/experiments/compare/build.ts";
 import { tallyDifferences } from "../../../sim/experiments/compare/compare-all.ts";
 import { differenceBetween } from "../../../sim/experiments/compare/difference.ts";
 import type { Operation } from "../../../sim/engine/contract/history.ts";
@@ -103,7 +103,7 @@ test("a folder takes the place of the cache, and a file that of the user's own",
   const own = { ...plan, system: "./shop.ts", policy: "./shop.ts#hasty" };
   const file = { path: "./old.ts", content: "0123456789abcdef" };
   expect(planWith(own, file)).toEqual({ ...own, system: "./old.ts", policy: "./old.ts#hasty" });
-  expect(policyIn("./old.ts#sound", "./shop.ts#hasty")).toBe("./old.ts#sound");
+  expect(subjectIn("./old.ts#sound", "./shop.ts#hasty")).toBe("./old.ts#sound");
   expect(planWith({ ...plan, policy: "./mine.ts" }, file)).toEqual({ ...plan, policy: "./old.ts" });
 });
 

@@ -194,9 +194,9 @@ describe("who dominates whom", () => {
       () => about(10, 1),
       (policy) => (policy === "quorum" ? 2 : 0),
     );
-    const told = sentences(report).join("\n");
-    expect(told).toContain("quorum could not finish 2 runs (none), first of seed 3: it threw.");
-    expect(told).toContain("No policy is dominated.");
-    expect(told).toContain("quorum is out: it could not finish 2 runs (none).");
+    const reported = sentences(report).join("\n");
+    expect(reported).toContain("quorum could not finish 2 runs (none), first of seed 3: it threw.");
+    expect(reported).toContain("No policy is dominated.");
+    expect(reported).toContain("quorum is out: it could not finish 2 runs (none).");
   });
 });

@@ -74,7 +74,7 @@ const REPORT = reportOf({
   quorum: { messages: 7, promises: ["regular", "read-your-writes", "bounds"] },
   majority: { messages: 8, promises: ["linearizable", "regular", "read-your-writes", "bounds"] },
 });
-const told = (report: StudyReport): string[] => summaryOf(report, conductsOf(report));
+const textOf = (report: StudyReport): string[] => summaryOf(report, conductsOf(report));
 
 describe("what policies promise", () => {
   test("is told without what follows from it, and what all promise once", () => {
@@ -149,7 +149,7 @@ describe("what is given up", () => {
   });
 
   test("stands with every recommendation", () => {
-    const sentences = told(REPORT).filter((sentence) => sentence.includes("give"));
+    const sentences = textOf(REPORT).filter((sentence) => sentence.includes("give"));
     expect(sentences.slice(0, 5)).toEqual([
       "plain is the cheapest that meets all bounds: 3 messages. It gives up linearizable and bounds.",
       "primary meets them too, for 5 messages. It gives up linearizable after failed-over.",
@@ -166,7 +166,7 @@ describe("what is given up", () => {
       a: { messages: 1, promises: ["regular"] },
       b: { messages: 2, promises: ["regular"] },
     });
-    expect(told(report)).toEqual([
+    expect(textOf(report)).toEqual([
       expect.stringMatching(/^Intervals from 10 seeds/),
       "a is the cheapest that meets all bounds: 1 messages.",
       "b meets them too, for 2 messages.",

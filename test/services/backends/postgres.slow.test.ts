@@ -151,7 +151,7 @@ test("a setting that a function changes stays with its session", async () => {
 test.each([
   ["discard all", []],
   ["deallocate all", [["sold", "one"]]],
-])("%s takes nothing from other clients", async (statement, told) => {
+])("%s takes nothing from other clients", async (statement, reported) => {
   const prepared = { name: "one", text: "select 1" };
   const outputs = await talk("default", "", [
     ["a", prepared],
@@ -171,7 +171,7 @@ test.each([
     null,
     '26000 prepared statement "one" does not exist',
     [["sold", "one"]],
-    told,
+    reported,
   ]);
 });
 

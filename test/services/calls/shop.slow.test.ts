@@ -4,7 +4,7 @@ import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { callStory } from "../../../sim/campaign/explain/calls/call-story.ts";
 import { asServed } from "../../../sim/campaign/explain/calls/served-steps.ts";
 import { optionsFor } from "../../../sim/engine/registry/registry.ts";
-import { tellCalls } from "../../../sim/campaign/report/calls/told-calls.ts";
+import { describeCalls } from "../../../sim/campaign/report/calls/described-calls.ts";
 import { replay } from "../../../sim/engine/trace/replay.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
 import { repairedLines, SHOP_INVARIANTS } from "../../support/shop-bugs.ts";
@@ -17,7 +17,7 @@ test("in one run with all five bugs of the shop, each story names a line that th
   const { violations } = replayed.outcome;
   expect(new Set(violations.map(({ invariant }) => invariant))).toEqual(new Set(SHOP_INVARIANTS));
   for (const violation of violations) {
-    const { observation, steps } = tellCalls(callStory(replayed, violation));
+    const { observation, steps } = describeCalls(callStory(replayed, violation));
     expect(observation?.text, violation.summary).toMatch(repairedLines(violation.invariant));
     expect(steps.length).toBeLessThanOrEqual(10);
     if (violation.invariant !== "nobody pays twice") continue;

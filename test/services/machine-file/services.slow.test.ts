@@ -156,11 +156,11 @@ test("an error that nobody caught ends a life, is shown with its place, and the 
   expect(violations[0]?.summary).toMatch(
     /^counter-1 did not catch 1 error: Error: nobody caught me at reports\/services-\w+\/counter\.mjs:4:\d+$/,
   );
-  const told = events.flatMap(({ kind, machine, data }) => {
+  const reported = events.flatMap(({ kind, machine, data }) => {
     const { type, text } = data as { readonly type?: string; readonly text?: string };
     return kind === "journal" && machine === "counter-1" ? [`${type} ${text?.split("\n")[0] ?? ""}`] : [];
   });
-  expect(told).toEqual([
+  expect(reported).toEqual([
     "stdout listening on 80",
     "stderr Uncaught Error: nobody caught me",
     "ended ",

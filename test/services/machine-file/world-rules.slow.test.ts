@@ -93,7 +93,7 @@ test("a power loss spares external services", async () => {
     .slice(0, 1)
     .map((fault) => ({ ...fault, startMs: 100, endMs: 200 }));
   const { crashedAtUs } = await runWith({ faults });
-  expect(["log-1@1", "provider@1"].map((life) => crashedAtUs.has(life))).toEqual([true, false]);
+  expect(["log-1@1", "provider@1"].map((incarnation) => crashedAtUs.has(incarnation))).toEqual([true, false]);
 });
 
 test("clients reach both sides of most partitions", async () => {

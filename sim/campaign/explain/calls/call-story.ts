@@ -47,20 +47,20 @@ export function callStory({ calls: all, events }: RecordedRun, violation: Violat
   });
   const [best, ...others] = ranked(patterns, relevance);
   // A weak pattern must not take the place of the calls that the violation is about.
-  const isTold = best !== undefined && (!isLocated || best.weight > 0.5);
-  const told = isTold
+  const isShown = best !== undefined && (!isLocated || best.weight > 0.5);
+  const shown = isShown
     ? [...best.calls.slice(0, CALLS_MAX), ...best.context, ...(mishap === undefined ? [] : near)]
     : near;
-  const chosen = calls.filter((call) => told.includes(call));
+  const chosen = calls.filter((call) => shown.includes(call));
   const around = eventsAround(chosen, mishap, events, relevance);
   return {
-    pattern: isTold ? best : null,
-    alternatives: (isTold ? others.filter(({ weight }) => weight > 0.5) : [best ?? [], others].flat()).slice(
+    pattern: isShown ? best : null,
+    alternatives: (isShown ? others.filter(({ weight }) => weight > 0.5) : [best ?? [], others].flat()).slice(
       0,
       ALTERNATIVES_MAX,
     ),
     calls: chosen,
-    events: isTold || mishap !== undefined ? around : withNextCrash(around, chosen, events),
+    events: isShown || mishap !== undefined ? around : withNextCrash(around, chosen, events),
   };
 }
 

@@ -8,7 +8,7 @@ import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
 import { lineText } from "./call-text.ts";
-import { type CallStep, tellCalls } from "./told-calls.ts";
+import { type CallStep, describeCalls } from "./described-calls.ts";
 
 const TEXT_WIDTH_MIN = 40;
 
@@ -18,7 +18,7 @@ export function renderStoryOf(replay: Replay, violation: Violation, page: Page):
 }
 
 export function renderCallStory(story: CallStory, page: Page): string[] {
-  const { steps, observation, alternatives } = tellCalls(story);
+  const { steps, observation, alternatives } = describeCalls(story);
   const { style, width } = page;
   const order = observation?.kind === "race" ? "when each was answered" : "when each was sent";
   const places = (observation?.stacks ?? []).map((stack) => {
@@ -37,7 +37,7 @@ export function renderCallStory(story: CallStory, page: Page): string[] {
 
 export function renderCalls({ calls }: Replay, page: Page): string[] {
   if (calls.length === 0) return ["no calls: only Node.js programs make them; --log all shows every event"];
-  const { steps } = tellCalls({ calls, events: [], pattern: null, alternatives: [] });
+  const { steps } = describeCalls({ calls, events: [], pattern: null, alternatives: [] });
   return [page.style.strong(`${counted(calls.length, "call")}, times in ms`), ...stepLines(steps, page)];
 }
 

@@ -2,7 +2,7 @@ import type { Violation } from "../../../engine/contract/invariant.ts";
 import { callStory } from "../../explain/calls/call-story.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { failuresFirst } from "../run/certificate.ts";
-import { tellCalls } from "./told-calls.ts";
+import { describeCalls } from "./described-calls.ts";
 import { warningsOf } from "../../../engine/contract/built-in-checks.ts";
 
 /** A broken run may have thousands of violations. */
@@ -21,7 +21,7 @@ export function storyJson(
     summary: violation.summary,
     operations: violation.operations.map(({ id }) => id),
     isExpected: whyExpected(violation) !== null,
-    callStory: calls.length > 0 && at < STORIES_MAX ? tellCalls(callStory(replay, violation)) : null,
+    callStory: calls.length > 0 && at < STORIES_MAX ? describeCalls(callStory(replay, violation)) : null,
   }));
   const warnings = warningsOf(outcome.record).map(({ invariant: name, summary, notes }) => ({
     name,

@@ -7,7 +7,7 @@ import { type Finding, untestedReasons } from "../../search/findings.ts";
 import { releaseFlags, replayCommand, strategyFlag } from "../text/command-line.ts";
 import { groupSeeds } from "./group-text.ts";
 
-/** One thing that a campaign checked, as build servers count them: a promise of a policy in a scenario. */
+/** One thing that a campaign checked, as build servers count them: a promise of a subject in a scenario. */
 export interface Case {
   readonly scenario: string;
   readonly policy: string;

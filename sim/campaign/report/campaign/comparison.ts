@@ -38,37 +38,37 @@ export function renderComparison(comparison: BaselineComparison, page: Page): st
 
 function renderSilenced(silenced: readonly Silenced[], { style, width }: Page): string[] {
   if (silenced.length === 0) return [];
-  const policies = [...new Set(silenced.map(({ policy }) => policy))];
-  const lines = policies.flatMap((policy) => {
+  const subjects = [...new Set(silenced.map(({ policy }) => policy))];
+  const lines = subjects.flatMap((subject) => {
     const names = silenced
-      .filter((each) => each.policy === policy)
+      .filter((each) => each.policy === subject)
       .map(({ feature, runs }) => `${visible(feature.replace("/", " "))} (${counted(runs, "run")} before)`);
     return indented(
-      wrap(`${visible(subjectName(policy))}: ${names.join(", ")}`, width - INDENT.length),
+      wrap(`${visible(subjectName(subject))}: ${names.join(", ")}`, width - INDENT.length),
       INDENT,
     );
   });
   return ["", style.notable("Coverage lost since the baseline. Has a change disabled it?"), ...lines];
 }
 
-/** For each policy. One change of the code can move many amounts, and the clearest say what it was. */
+/** For each subject. One change of the code can move many amounts, and the clearest say what it was. */
 const SHIFTS_SHOWN = 8;
 
 function renderShifts(shifts: readonly Shift[], { style }: Page): string[] {
   if (shifts.length === 0) return [];
-  const policies = [...new Set(shifts.map(({ policy }) => policy))].sort();
+  const subjects = [...new Set(shifts.map(({ policy }) => policy))].sort();
   return [
     "",
     style.notable("Typical runs now have more or less of this:"),
-    ...policies.flatMap((policy) => {
-      const all = shifts.filter((each) => each.policy === policy);
+    ...subjects.flatMap((subject) => {
+      const all = shifts.filter((each) => each.policy === subject);
       const lines = all.slice(0, SHIFTS_SHOWN).map(({ name, scenario, before, now }) => {
         const what = name.replace(/^total\//, "").replace("/", " ");
         return `${visible(what)}: ${amount(now)}, before ${amount(before)} (${visible(scenario)})`;
       });
       const left = all.length - lines.length;
       return [
-        `${INDENT}${visible(subjectName(policy))}`,
+        `${INDENT}${visible(subjectName(subject))}`,
         ...[...lines, ...(left > 0 ? [`and ${left} more`] : [])].map((line) => `${INDENT}${INDENT}${line}`),
       ];
     }),

@@ -4,7 +4,7 @@ import { escapeHtml } from "../html/skeleton.ts";
 import { type HtmlColumn, htmlTable, nameHtml } from "../html/table.ts";
 import { count } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
-import { COVERAGE_TITLES, coverageOf, kindText, noveltyText, type PolicyCoverage } from "./coverage.ts";
+import { COVERAGE_TITLES, coverageOf, kindText, noveltyText, type SubjectCoverage } from "./coverage.ts";
 
 /** What a campaign exercised, for its page: a table, everything by name, and a curve of what was new. */
 export function coverageSection({ rows, campaign }: CampaignDocument): string {
@@ -32,7 +32,7 @@ ${table}
 ${coverage.map(names).join("\n")}</section>`;
 }
 
-function names({ policy, kinds }: PolicyCoverage): string {
+function names({ policy, kinds }: SubjectCoverage): string {
   const items = kinds.flatMap(({ title, met, missed }) => {
     const all = [
       ...missed.map((name) => `<b class="notable">${text(name)} never</b>`),
@@ -46,12 +46,12 @@ function names({ policy, kinds }: PolicyCoverage): string {
 const WIDTH = 120;
 const HEIGHT = 28;
 
-function curve(policy: string, points: readonly number[]): string {
+function curve(subject: string, points: readonly number[]): string {
   const most = Math.max(1, ...points);
   const at = (value: number, index: number): string =>
     `${((index * WIDTH) / points.length).toFixed(1)},${(HEIGHT - 1 - (value / most) * (HEIGHT - 2)).toFixed(1)}`;
   const line = [0, ...points].map(at).join(" ");
-  const label = `${subjectName(policy)}: ${points.map(count).join(", ")}`;
+  const label = `${subjectName(subject)}: ${points.map(count).join(", ")}`;
   return `<svg width="${WIDTH}" height="${HEIGHT}" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="${text(label)}"><polyline fill="none" stroke="currentColor" stroke-width="1.5" points="${line}"/></svg>`;
 }
 

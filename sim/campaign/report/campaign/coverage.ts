@@ -23,7 +23,7 @@ const KINDS = [
 
 export const COVERAGE_TITLES: readonly string[] = KINDS.map(([, title]) => title);
 
-/** What of one kind a campaign exercised under a policy. */
+/** What of one kind a campaign exercised under a subject. */
 export interface KindCoverage {
   readonly title: string;
   /** Names, each with the number of runs. */
@@ -32,24 +32,24 @@ export interface KindCoverage {
   readonly missed: readonly string[];
 }
 
-/** What a campaign exercised under a policy, in all of its scenarios together. */
-export interface PolicyCoverage {
+/** What a campaign exercised under a subject, in all of its scenarios together. */
+export interface SubjectCoverage {
   readonly policy: string;
   readonly kinds: readonly KindCoverage[];
   /** Of each of its scenarios, since what is new in one may be old in another. */
   readonly novelty: Novelty;
 }
 
-/** Policy by policy, in the order in which they come. */
-export function coverageOf(rows: readonly DocumentRow[], seeds: SeedRange): PolicyCoverage[] {
-  const policies = [...new Set(rows.map(({ policy }) => policy))];
-  return policies.map((policy) => {
-    const own = rows.filter((row) => row.policy === policy);
+/** Subject by subject, in the order in which they come. */
+export function coverageOf(rows: readonly DocumentRow[], seeds: SeedRange): SubjectCoverage[] {
+  const subjects = [...new Set(rows.map(({ policy }) => policy))];
+  return subjects.map((subject) => {
+    const own = rows.filter((row) => row.policy === subject);
     const { features } = own.map(({ tally }) => tally.behaviour).reduce(mergeBehaviours, noBehaviour);
     const reachable = new Set(own.flatMap((row) => row.reachable));
     const known = new Set(features.map(([feature]) => feature));
     return {
-      policy,
+      policy: subject,
       kinds: KINDS.map(([kind, title]) => ({
         title,
         met: features.flatMap(([feature, runs]) => {
@@ -84,12 +84,12 @@ export function noveltyText({ newInLastTenth, total, isSample }: Novelty): strin
   return `${count(newInLastTenth)} of ${count(total)}${isSample ? " (sample)" : ""}`;
 }
 
-/** What was exercised, in a line a policy, and what was never met. Nothing when nothing was run. */
+/** What was exercised, in a line a subject, and what was never met. Nothing when nothing was run. */
 export function renderCoverage(rows: readonly DocumentRow[], seeds: SeedRange, page: Page): string[] {
   if (rows.length === 0) return [];
   const { width } = page;
   const coverage = coverageOf(rows, seeds);
-  // What no policy can come to has no column.
+  // What no subject can come to has no column.
   const shown = KINDS.map(([, title]) => title).filter((title) => {
     return coverage.some(({ kinds }) => kinds.some((kind) => kind.title === title && kindText(kind) !== "-"));
   });
@@ -105,8 +105,8 @@ export function renderCoverage(rows: readonly DocumentRow[], seeds: SeedRange, p
   return ["", ...wrap(title, width), ...table(coverage, shown, page), ...missed];
 }
 
-/** A line a policy; in a window that is too narrow for its columns a sentence a policy. */
-function table(coverage: readonly PolicyCoverage[], shown: readonly string[], page: Page): string[] {
+/** A line a subject; in a window that is too narrow for its columns a sentence a subject. */
+function table(coverage: readonly SubjectCoverage[], shown: readonly string[], page: Page): string[] {
   const rows = coverage.map(({ policy, kinds, novelty }) => [
     visible(subjectName(policy)),
     ...kinds.filter(({ title }) => shown.includes(title)).map(kindText),
@@ -131,8 +131,8 @@ function table(coverage: readonly PolicyCoverage[], shown: readonly string[], pa
     );
     return indented([heading, ...lines], INDENT);
   }
-  return rows.flatMap(([policy = "", ...texts]) => {
+  return rows.flatMap(([subject = "", ...texts]) => {
     const parts = texts.flatMap((text, index) => (text === "-" ? [] : [`${titles[index + 1]} ${text}`]));
-    return indented(wrap(`${policy}: ${parts.join(", ")}`, room), INDENT);
+    return indented(wrap(`${subject}: ${parts.join(", ")}`, room), INDENT);
   });
 }

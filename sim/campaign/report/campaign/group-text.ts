@@ -7,8 +7,8 @@ import { count, counted } from "../text/units.ts";
 
 /** "partition-heal, abd: linearizable"; what shows in several scenarios is not named after one of them */
 export function groupTitle({ finding, findings }: FindingGroup): string {
-  const { scenarios, policies } = placesOf(findings);
-  return `${[...(scenarios.length === 1 ? scenarios : []), ...policies.map(subjectName)].join(", ")}: ${whatOf(finding)}`;
+  const { scenarios, subjects } = placesOf(findings);
+  return `${[...(scenarios.length === 1 ? scenarios : []), ...subjects.map(subjectName)].join(", ")}: ${whatOf(finding)}`;
 }
 
 /** "12 of 200 seeds, first 17", or "49 seeds of 3 scenarios; in crash-restart 20 of 20 seeds, first 1" */
@@ -19,20 +19,20 @@ export function groupSeeds({ finding, findings, seedCount }: FindingGroup): stri
   );
   const share = seedShare(finding, here);
   if (here.length === alike.length) return share;
-  const { scenarios, policies } = placesOf(alike);
-  const [hasScenarios, hasPolicies] = [scenarios.length > 1, policies.length > 1];
+  const { scenarios, subjects } = placesOf(alike);
+  const [hasScenarios, hasSubjects] = [scenarios.length > 1, subjects.length > 1];
   const places = [
     ...(hasScenarios ? [counted(scenarios.length, "scenario")] : []),
-    ...(hasPolicies
-      ? [`${policies.length} ${subjectTitle(policies) === "policy" ? "policies" : "variants"}`]
+    ...(hasSubjects
+      ? [`${subjects.length} ${subjectTitle(subjects) === "policy" ? "policies" : "variants"}`]
       : []),
   ];
   const place = [
     ...(hasScenarios ? [`in ${finding.scenario}`] : []),
-    ...(hasPolicies ? [`under ${subjectName(finding.policy)}`] : []),
+    ...(hasSubjects ? [`under ${subjectName(finding.policy)}`] : []),
   ];
-  // A seed that fails under two policies has failed twice.
-  const unit = hasPolicies ? "run" : "seed";
+  // A seed that fails under two subjects has failed twice.
+  const unit = hasSubjects ? "run" : "seed";
   return `${counted(seedCount, unit)} of ${places.join(" and ")}; ${place.join(" ")} ${share}`;
 }
 
@@ -47,7 +47,7 @@ export function groupOthers({ finding, findings }: FindingGroup): string | null 
   return `broken with it: ${others.join(", ")}`;
 }
 
-/** Of findings of one scenario and policy that are called the same; the one to look at has the seed to name. */
+/** Of findings of one scenario and subject that are called the same; the one to look at has the seed to name. */
 function seedShare({ seed, seedsRun, kind }: Finding, alike: readonly Finding[]): string {
   const seedCount = alike.reduce((sum, each) => sum + each.seedCount, 0);
   const isFirst = alike.every((each) => seed <= each.seed);
@@ -58,7 +58,7 @@ function seedShare({ seed, seedsRun, kind }: Finding, alike: readonly Finding[])
 function placesOf(findings: readonly Finding[]) {
   return {
     scenarios: [...new Set(findings.map(({ scenario }) => scenario))],
-    policies: [...new Set(findings.map(({ policy }) => policy))],
+    subjects: [...new Set(findings.map(({ policy }) => policy))],
   };
 }
 

@@ -9,7 +9,7 @@ import { count, span } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { expectationRows, verdictWord } from "./expectations.ts";
 
-/** Every scenario and policy: how it ended first, then how much was run. */
+/** Every scenario and subject: how it ended first, then how much was run. */
 export function rowsTable({ rows }: CampaignDocument, findings: readonly Finding[]): string {
   return htmlTable({
     label: "Scenarios and policies",

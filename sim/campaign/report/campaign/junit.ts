@@ -6,7 +6,7 @@ import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { testedLines } from "./tested.ts";
 
 /**
- * JUnit XML as Jenkins, GitHub actions and GitLab read it: a suite for each scenario, a case for each policy and
+ * JUnit XML as Jenkins, GitHub actions and GitLab read it: a suite for each scenario, a case for each subject and
  * promise. The elements and attributes are those of the schema of Jenkins' xunit plugin (junit-10.xsd).
  */
 export function junitXml(document: CampaignDocument, comparison: BaselineComparison): string {

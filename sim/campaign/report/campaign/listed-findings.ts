@@ -11,7 +11,7 @@ export function listedFindings(document: CampaignDocument, comparison: BaselineC
     (isKnown ? known : news).map(({ id, finding, findings, seedCount }) => {
       const { kind, name, policy, shape, scenario, seed, summary } = finding;
       const scenarios = [...new Set(findings.map((each) => each.scenario))];
-      const policies = [...new Set(findings.map((each) => each.policy))];
+      const subjects = [...new Set(findings.map((each) => each.policy))];
       const fingerprints = groupFingerprints(findings).map((way) => ({
         id: way.id,
         name: way.finding.name,
@@ -35,7 +35,7 @@ export function listedFindings(document: CampaignDocument, comparison: BaselineC
         summary,
         isKnown,
         replay,
-        policies,
+        policies: subjects,
         fingerprints,
       };
     }),

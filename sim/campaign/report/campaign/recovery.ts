@@ -10,14 +10,14 @@ import { indented, wrap } from "../text/wrap.ts";
 const INDENT = "  ";
 /** Kinds that have a line of their own; the others share one. */
 const KINDS_SHOWN_MAX = 10;
-/** What the name of a kind takes, and what the times of one policy take at least. */
+/** What the name of a kind takes, and what the times of one subject take at least. */
 const KIND_WIDTH = 18;
-const POLICY_WIDTH = 18;
+const SUBJECT_WIDTH = 18;
 
-/** A kind of fault and what it did to each policy, in their order. */
+/** A kind of fault and what it did to each subject, in their order. */
 interface KindRow {
   readonly label: string;
-  /** Of each policy the times of half of the runs and of 99 % of them, in microseconds; null without such runs. */
+  /** Of each subject the times of half of the runs and of 99 % of them, in microseconds; null without such runs. */
   readonly times: readonly (Times | null)[];
 }
 
@@ -30,30 +30,30 @@ interface Times {
 /** How long recovery took after each kind of fault, the slowest first. Nothing when there were no faults. */
 export function renderRecoveries(rows: readonly CampaignRow[], page: Page): string[] {
   const { width } = page;
-  const policies = [...new Set(rows.map(({ policy }) => policy))];
-  const kinds = kindRows(rows, policies);
+  const subjects = [...new Set(rows.map(({ policy }) => policy))];
+  const kinds = kindRows(rows, subjects);
   if (kinds.length === 0) return [];
-  const perTable = Math.max(1, Math.floor((width - INDENT.length - KIND_WIDTH) / POLICY_WIDTH));
+  const perTable = Math.max(1, Math.floor((width - INDENT.length - KIND_WIDTH) / SUBJECT_WIDTH));
   const tables: string[] = [];
-  for (let first = 0; first < policies.length; first += perTable) {
+  for (let first = 0; first < subjects.length; first += perTable) {
     const shown = kinds.map(({ label, times }) => ({ label, times: times.slice(first, first + perTable) }));
-    tables.push(...tableOf(policies.slice(first, first + perTable), shown, page));
+    tables.push(...tableOf(subjects.slice(first, first + perTable), shown, page));
   }
   const title =
     "Recovery time in ms, from the end of the last fault to the last failed operation (p50 / p99):";
   return ["", ...wrap(title, width), ...indented(tables, INDENT)];
 }
 
-function kindRows(rows: readonly CampaignRow[], policies: readonly string[]): KindRow[] {
-  const byPolicy = policies.map((policy) =>
+function kindRows(rows: readonly CampaignRow[], subjects: readonly string[]): KindRow[] {
+  const bySubject = subjects.map((subject) =>
     rows
-      .filter((row) => row.policy === policy)
+      .filter((row) => row.policy === subject)
       .map(({ tally }) => tally.recoveries)
       .reduce(mergeRecoveries, []),
   );
-  const kinds = new Set(byPolicy.flatMap((tallies) => tallies.map(({ kind }) => kind)));
+  const kinds = new Set(bySubject.flatMap((tallies) => tallies.map(({ kind }) => kind)));
   const all = [...kinds].map((kind): KindRow => {
-    const times = byPolicy.map((tallies) => timesOf(tallies.find((tally) => tally.kind === kind)));
+    const times = bySubject.map((tallies) => timesOf(tallies.find((tally) => tally.kind === kind)));
     return { label: kind, times };
   });
   all.sort((a, b) => bySlowness(slownessOf(a), slownessOf(b)));
@@ -62,7 +62,7 @@ function kindRows(rows: readonly CampaignRow[], policies: readonly string[]): Ki
   const label = `${others.length} others, at most`;
   return [
     ...all.slice(0, KINDS_SHOWN_MAX),
-    { label, times: policies.map((_, index) => worst(others, index)) },
+    { label, times: subjects.map((_, index) => worst(others, index)) },
   ];
 }
 
@@ -74,8 +74,8 @@ function timesOf(tally: RecoveryTally | undefined): Times | null {
   };
 }
 
-function worst(rows: readonly KindRow[], policy: number): Times | null {
-  const times = rows.flatMap((row) => row.times[policy] ?? []);
+function worst(rows: readonly KindRow[], subject: number): Times | null {
+  const times = rows.flatMap((row) => row.times[subject] ?? []);
   if (times.length === 0) return null;
   return {
     halfUs: Math.max(...times.map(({ halfUs }) => halfUs)),
@@ -83,7 +83,7 @@ function worst(rows: readonly KindRow[], policy: number): Times | null {
   };
 }
 
-/** What 99 % of the runs took, policy by policy, the slowest first: one that never recovers hides no other. */
+/** What 99 % of the runs took, subject by subject, the slowest first: one that never recovers hides no other. */
 function slownessOf({ times }: KindRow): number[] {
   return times.flatMap((each) => each?.mostUs ?? []).sort((a, b) => (a < b ? 1 : -1));
 }
@@ -96,8 +96,8 @@ function bySlowness(a: readonly number[], b: readonly number[]): number {
   return b.length - a.length;
 }
 
-function tableOf(policies: readonly string[], kinds: readonly KindRow[], { style }: Page): string[] {
-  const titles = ["fault", ...policies.map((policy) => visible(subjectName(policy)))].map((text) => ({
+function tableOf(subjects: readonly string[], kinds: readonly KindRow[], { style }: Page): string[] {
+  const titles = ["fault", ...subjects.map((subject) => visible(subjectName(subject)))].map((text) => ({
     text,
     set: style.faint,
   }));
@@ -108,5 +108,5 @@ function tableOf(policies: readonly string[], kinds: readonly KindRow[], { style
     return times.mostUs === Infinity ? { text, set: style.bad } : { text };
   };
   const lines = kinds.map(({ label, times }) => [{ text: visible(label) }, ...times.map(cellOf)]);
-  return alignedLines([titles, ...lines], ["left", ...policies.map(() => "right" as const)]);
+  return alignedLines([titles, ...lines], ["left", ...subjects.map(() => "right" as const)]);
 }

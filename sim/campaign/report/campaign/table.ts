@@ -17,7 +17,7 @@ export interface CampaignTable {
 /** What decides the widths. */
 export interface TableShape {
   readonly scenarios: readonly string[];
-  readonly policies: readonly string[];
+  readonly subjects: readonly string[];
   readonly seedCount: number;
 }
 
@@ -53,19 +53,19 @@ export function createCampaignTable(shape: TableShape, page: Page, isShort = fal
   };
 }
 
-function tableOf(shape: TableShape, told: Told, page: Page): CampaignTable {
+function tableOf(shape: TableShape, describe: DescribeFindings, page: Page): CampaignTable {
   const names = nameColumns(shape);
   const oneLine = [...names, ...FIGURES, VERDICT, VIOLATIONS];
   const twoLines = [...names, ...FIGURES, VERDICT];
-  if (tableWidth(oneLine) <= page.width) return wideTable(names, told, page);
-  if (tableWidth(twoLines) <= page.width) return mediumTable(names, told, page);
-  return narrowTable(names, told, page);
+  if (tableWidth(oneLine) <= page.width) return wideTable(names, describe, page);
+  if (tableWidth(twoLines) <= page.width) return mediumTable(names, describe, page);
+  return narrowTable(names, describe, page);
 }
 
 /** What of a row's findings is shown. */
-type Told = typeof seedsByName;
+type DescribeFindings = typeof seedsByName;
 
-function inShort(findings: readonly Finding[]): ReturnType<Told> {
+function inShort(findings: readonly Finding[]): ReturnType<DescribeFindings> {
   const expected = groupFindings(findings.filter(({ isExpected }) => isExpected));
   return [
     ...seedsByName(findings.filter(({ isExpected }) => !isExpected)),
@@ -73,25 +73,25 @@ function inShort(findings: readonly Finding[]): ReturnType<Told> {
   ];
 }
 
-function nameColumns({ scenarios, policies, seedCount }: TableShape): readonly TitledColumn[] {
+function nameColumns({ scenarios, subjects, seedCount }: TableShape): readonly TitledColumn[] {
   const widest = (title: string, texts: readonly string[]): number =>
     Math.min(NAME_WIDTH_MAX, Math.max(title.length, ...texts.map((text) => visible(text).length)));
-  const subject = subjectTitle(policies);
+  const title = subjectTitle(subjects);
   return [
     { title: "scenario", width: widest("scenario", scenarios), align: "left" },
-    { title: subject, width: widest(subject, policies.map(subjectName)), align: "left" },
+    { title, width: widest(title, subjects.map(subjectName)), align: "left" },
     { title: "seeds", width: Math.max("seeds".length, count(seedCount).length), align: "right" },
   ];
 }
 
-function wideTable(names: readonly TitledColumn[], told: Told, page: Page): CampaignTable {
+function wideTable(names: readonly TitledColumn[], describe: DescribeFindings, page: Page): CampaignTable {
   const before = [...names, ...FIGURES, VERDICT];
   const columns = [...before, VIOLATIONS];
   const margin = tableWidth(before) + 2;
   return {
     header: () => [headerLine(columns, page)],
     row(row, timing, findings) {
-      const [first = "", ...others] = findingLines(told(findings), page.width - margin, page);
+      const [first = "", ...others] = findingLines(describe(findings), page.width - margin, page);
       const cells = [...nameCells(row, page), ...figureCells(row, timing), verdictCell(row, findings, page)];
       return [
         tableLine([...cells, { text: first }], columns).trimEnd(),
@@ -101,18 +101,18 @@ function wideTable(names: readonly TitledColumn[], told: Told, page: Page): Camp
   };
 }
 
-function mediumTable(names: readonly TitledColumn[], told: Told, page: Page): CampaignTable {
+function mediumTable(names: readonly TitledColumn[], describe: DescribeFindings, page: Page): CampaignTable {
   const columns = [...names, ...FIGURES, VERDICT];
   return {
     header: () => [headerLine(columns, page)],
     row(row, timing, findings) {
       const cells = [...nameCells(row, page), ...figureCells(row, timing), verdictCell(row, findings, page)];
-      return [tableLine(cells, columns), ...linesBelow(told(findings), page)];
+      return [tableLine(cells, columns), ...linesBelow(describe(findings), page)];
     },
   };
 }
 
-function narrowTable(names: readonly TitledColumn[], told: Told, page: Page): CampaignTable {
+function narrowTable(names: readonly TitledColumn[], describe: DescribeFindings, page: Page): CampaignTable {
   const columns = [...names, VERDICT];
   return {
     header: () => [headerLine(columns, page)],
@@ -122,7 +122,7 @@ function narrowTable(names: readonly TitledColumn[], told: Told, page: Page): Ca
       return [
         tableLine(cells, columns),
         ...indented(wrapList(figures, page.width - INDENT.length).map(page.style.faint), INDENT),
-        ...linesBelow(told(findings), page),
+        ...linesBelow(describe(findings), page),
       ];
     },
   };
@@ -159,7 +159,7 @@ function verdictCell(row: CampaignRow, findings: readonly Finding[], { style }: 
   return { text: verdict, set: verdict === "clean" ? style.good : style.notable };
 }
 
-function linesBelow(findings: ReturnType<Told>, page: Page): string[] {
+function linesBelow(findings: ReturnType<DescribeFindings>, page: Page): string[] {
   return indented(findingLines(findings, page.width - INDENT.length, page), INDENT);
 }
 
@@ -193,7 +193,7 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
 }
 
 /** "linearizable 180, replicas-converge 3!" */
-function findingLines(findings: ReturnType<Told>, width: number, { style }: Page): string[] {
+function findingLines(findings: ReturnType<DescribeFindings>, width: number, { style }: Page): string[] {
   const items = findings.map(
     ({ name, seedCount, isExpected }) => `${visible(name)} ${count(seedCount)}${isExpected ? "" : "!"}`,
   );

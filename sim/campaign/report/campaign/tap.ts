@@ -6,7 +6,7 @@ import { groupSeeds } from "./group-text.ts";
 import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { testedLines } from "./tested.ts";
 
-/** The Test Anything Protocol, version 14 (testanything.org): a point for each policy and promise. */
+/** The Test Anything Protocol, version 14 (testanything.org): a point for each subject and promise. */
 export function tapText(document: CampaignDocument, comparison: BaselineComparison): string {
   const cases = casesOf(document, comparison);
   const lines = cases.flatMap((each, index) => {

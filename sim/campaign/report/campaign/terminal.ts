@@ -27,7 +27,7 @@ export interface TerminalOptions {
   readonly isFull: boolean;
 }
 
-/** With more scenarios, the table has a row for each policy. */
+/** With more scenarios, the table has a row for each subject. */
 const SCENARIOS_MAX = 8;
 
 /** The findings with their replay commands, then the table. */
@@ -74,10 +74,10 @@ function tableOf(
 ): string[] {
   const isSummed = !isFull && new Set(rows.map(({ scenario }) => scenario)).size > SCENARIOS_MAX;
   const timed = rows.map((row, index) => ({ row, busyMs: timings.busyMs[index] ?? 0 }));
-  const shown = isSummed ? byPolicy(timed) : timed;
+  const shown = isSummed ? bySubject(timed) : timed;
   const shape = {
     scenarios: shown.map(({ row }) => row.scenario),
-    policies: shown.map(({ row }) => row.policy),
+    subjects: shown.map(({ row }) => row.policy),
     seedCount: isSummed
       ? Math.max(...shown.map(({ row }) => row.tally.seedCount))
       : countSeeds(campaign.seeds),
@@ -102,9 +102,9 @@ interface TimedRow {
   readonly busyMs: number;
 }
 
-function byPolicy(timed: readonly TimedRow[]): TimedRow[] {
-  return [...new Set(timed.map(({ row }) => row.policy))].map((policy) => {
-    const own = timed.filter(({ row }) => row.policy === policy);
+function bySubject(timed: readonly TimedRow[]): TimedRow[] {
+  return [...new Set(timed.map(({ row }) => row.policy))].map((subject) => {
+    const own = timed.filter(({ row }) => row.policy === subject);
     // Scenarios have different bounds, and some are quiet by design.
     const tally = own
       .map(({ row }) => ({ ...row.tally, gates: [] }))

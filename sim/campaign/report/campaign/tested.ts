@@ -10,8 +10,8 @@ const NAMES_MAX = 8;
 
 /** For each variant, over all scenarios. Nothing for other systems than services. */
 export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
-  return [...new Set(rows.map(({ policy }) => policy))].flatMap((policy) => {
-    const own = rows.filter((row) => row.policy === policy);
+  return [...new Set(rows.map(({ policy }) => policy))].flatMap((subject) => {
+    const own = rows.filter((row) => row.policy === subject);
     const tested = own.map(({ tally }) => tally.tested).reduce(mergeTested);
     if (tested === undefined) return [];
     const { operations, writes, bugKinds, invariants } = tested;
@@ -19,7 +19,7 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
     const workedOf = (names: readonly string[]): number => names.filter((name) => worked.has(name)).length;
     const kinds = BUG_KINDS.map(({ name }) => name);
     return {
-      policy,
+      policy: subject,
       operationCount: operations.length,
       workedCount: workedOf(operations),
       writeCount: writes.length,

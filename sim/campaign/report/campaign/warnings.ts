@@ -15,11 +15,11 @@ const UNREACHABLE_MAX = 10;
 
 /** What a campaign has left untested although it may pass: operations that never succeeded, assertions that never happened, hosts that do not exist, and code that never ran. */
 export function campaignWarnings(all: readonly CampaignRow[]): string[] {
-  // The finding of a policy that tested nothing says all this.
+  // The finding of a subject that tested nothing says all this.
   const failed = new Set(untestedFindings(all).map(({ policy }) => policy));
   const rows = all.filter(({ policy }) => !failed.has(policy));
-  const unanswered = [...new Set(rows.map(({ policy }) => policy))].flatMap((policy) => {
-    const own = rows.filter((row) => row.policy === policy);
+  const unanswered = [...new Set(rows.map(({ policy }) => policy))].flatMap((subject) => {
+    const own = rows.filter((row) => row.policy === subject);
     const answered = namesOf("answered", own);
     const {
       refused = [],
@@ -33,7 +33,7 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
       ...backendWrites.filter((name) => !backendAccepted.includes(name)),
     ]);
     if (names.size === 0) return [];
-    return `Never succeeded under ${subjectName(policy)}: ${[...names].join(", ")}; replay a seed with --log all to see why`;
+    return `Never succeeded under ${subjectName(subject)}: ${[...names].join(", ")}; replay a seed with --log all to see why`;
   });
   const unreachable = [...namesOf("unreachable", rows)].slice(0, UNREACHABLE_MAX);
   return [

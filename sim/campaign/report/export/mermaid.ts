@@ -3,7 +3,7 @@ import type { Violation } from "../../../engine/contract/invariant.ts";
 import { sendOf } from "../../../engine/trace/causality.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { failuresFirst, requestText, resultText } from "../run/certificate.ts";
-import { eventsAround, mostTelling } from "../run/event-log.ts";
+import { eventsAround, mostRelevant } from "../run/event-log.ts";
 import { eventText } from "../run/event-text.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { visibleAtMost } from "../text/visible.ts";
@@ -23,7 +23,7 @@ export function* mermaidLines(
   const { plan, record, violations } = outcome;
   const [violation] = failuresFirst(violations, whyExpected);
   const around = violation === undefined ? events.slice(0, 10 * EVENTS_MAX) : eventsAround(events, violation);
-  const shown = mostTelling(
+  const shown = mostRelevant(
     around.filter(({ kind }) => isDrawn(kind)),
     EVENTS_MAX,
   );

@@ -13,12 +13,12 @@ export function eventColumns(events: readonly TraceEvent[], machines: readonly s
   const messages = createJsonTable();
   const keys = eventKeys(events);
   const words = createTable<string>();
-  const told: [number, number][] = [];
-  let lastTold = 0;
+  const described: [number, number][] = [];
+  let lastDescribed = 0;
   for (const event of events) {
     if (isFrequent(event.kind)) continue;
-    told.push([event.index - lastTold, words.placeOf(eventText(event, undefined))]);
-    lastTold = event.index;
+    described.push([event.index - lastDescribed, words.placeOf(eventText(event, undefined))]);
+    lastDescribed = event.index;
   }
   const parts = events.map(({ data }) => splitData(data));
   return {
@@ -33,7 +33,7 @@ export function eventColumns(events: readonly TraceEvent[], machines: readonly s
     kinds: kinds.items,
     activities: activities.items,
     keyNames: keyNames.items,
-    told,
+    told: described,
     words: words.items,
     rests: rests.items,
     messages: messages.items,

@@ -26,7 +26,7 @@ import { bindTheme } from "./theme.ts";
 import { createTimeline } from "./timeline.ts";
 import { createViolationsView } from "./violations.ts";
 
-/** Puts the views together: what is selected and filtered is here, and every view is told. */
+/** Puts the views together: what is selected and filtered is here, and is passed to every view. */
 export function startApplication(model: RunModel): void {
   const { payload } = model;
   const states = createStateHistory(payload.states);
@@ -100,7 +100,7 @@ export function startApplication(model: RunModel): void {
   function lookAt(violation: PageViolation): void {
     const { operations, event, key, story } = violation;
     selection = { ...selection, story, lit: new Set(operations) };
-    calls?.tell(story);
+    calls?.showStory(story);
     violations.show(violation);
     const proof = operations.map((place) => payload.operations[place]).filter((found) => found !== undefined);
     const from = Math.min(...proof.map(({ callUs }) => callUs));
@@ -139,7 +139,7 @@ export function startApplication(model: RunModel): void {
     model,
     timeline,
     select,
-    tell(by) {
+    stepStory(by) {
       const steps =
         selection.story?.steps ??
         (payload.explanation?.story ?? []).map(({ event }) => ({ event, call: null }));

@@ -9,7 +9,7 @@ export interface Keyboard {
   readonly selected: () => number;
   readonly mask: () => Uint8Array;
   /** Goes to the next or previous step of the story. */
-  readonly tell: (by: 1 | -1) => void;
+  readonly stepStory: (by: 1 | -1) => void;
   readonly violation: () => void;
   readonly copyLine: () => void;
   readonly copyPlan: () => void;
@@ -66,12 +66,12 @@ const BINDINGS: readonly Binding[] = [
     act: ({ model, select, selected }) => select(model.cause[selected()] ?? -1),
   },
   { keys: ["v"], shown: "v", what: "the violation", act: ({ violation }) => violation() },
-  { keys: ["s"], shown: "s", what: "next step of the story", act: ({ tell }) => tell(1) },
+  { keys: ["s"], shown: "s", what: "next step of the story", act: ({ stepStory }) => stepStory(1) },
   {
     keys: ["S"],
     shown: "Shift s",
     what: "previous step of the story",
-    act: ({ tell }) => tell(-1),
+    act: ({ stepStory }) => stepStory(-1),
   },
   { keys: ["y"], shown: "y", what: "copy the replay line", act: ({ copyLine }) => copyLine() },
   { keys: ["Y"], shown: "Shift y", what: "copy the plan", act: ({ copyPlan }) => copyPlan() },

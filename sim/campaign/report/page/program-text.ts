@@ -7,7 +7,7 @@ interface ProgramNote {
   readonly signal?: unknown;
 }
 
-/** Many programs colour what they write, and nobody has told them that this is no terminal. */
+/** Many programs colour what they write, even if they write to no terminal. */
 const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[\\d;]*m`, "g");
 
 /** Null for what no program has done. */

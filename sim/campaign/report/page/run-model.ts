@@ -68,7 +68,7 @@ export function createRunModel(payload: PagePayload): RunModel {
     key: (event: number) => events.keyNames[(events.key[event] ?? 0) - 1] ?? null,
     operationOf: new Map(payload.operations.map((operation) => [operation.id, operation])),
   };
-  const told = toldOf(events);
+  const told = descriptionsOf(events);
   return {
     ...model,
     marks: [...told.keys()].filter((event) => MARKS.test(kind(event))),
@@ -84,7 +84,7 @@ export function createRunModel(payload: PagePayload): RunModel {
 const MARKS = /^(?:process\.kill|disk\.(?:loss|rot|full|failure)|hook\.|operator\.)/;
 
 /** The events of which the page was given the words. */
-function toldOf({ told, words }: PagePayload["events"]): Map<number, string> {
+function descriptionsOf({ told, words }: PagePayload["events"]): Map<number, string> {
   const texts = new Map<number, string>();
   let event = 0;
   for (const [after, place] of told) texts.set((event += after), words[place] ?? "");

@@ -1,6 +1,6 @@
 import { PAGE_FORMAT, PAGE_VERSION, type PagePayload } from "./payload.ts";
 
-/** A problem that is told in the page, in place of the run. */
+/** A problem that the page shows, in place of the run. */
 export class PageProblem extends Error {
   override readonly name = "PageProblem";
 }

@@ -47,12 +47,12 @@ function emphasis(kind: string, style: Page["style"]): (text: string) => string 
 }
 
 /**
- * The events that tell the story of a violation: those of the operations in its certificate, and the faults,
+ * The events that explain a violation: those of the operations in its certificate, and the faults,
  * crashes, boots and failing processes from the first of them to the last.
  */
 export function eventsAround(events: readonly TraceEvent[], violation: Violation): TraceEvent[] {
-  const lastLives = violation.operations.some(({ machine }) => machine === "none")
-    ? lifeStarts(events, violation)
+  const lastBoots = violation.operations.some(({ machine }) => machine === "none")
+    ? incarnationStarts(events, violation)
     : null;
   const operations = operationsOf(events, violation);
   const own = events.filter(({ activity }) => operations.has(activity));
@@ -61,7 +61,7 @@ export function eventsAround(events: readonly TraceEvent[], violation: Violation
   return events.filter((event) => {
     if (operations.has(event.activity)) return true;
     if (event.timeUs > toUs) return false;
-    if (lastLives !== null && event.index >= (lastLives.get(event.machine) ?? Number.POSITIVE_INFINITY)) {
+    if (lastBoots !== null && event.index >= (lastBoots.get(event.machine) ?? Number.POSITIVE_INFINITY)) {
       return event.kind === "journal" || event.kind.startsWith("machine.");
     }
     if (event.kind === "fault.start" || event.kind === "fault.stop") return endUsOf(event) >= fromUs;
@@ -70,8 +70,8 @@ export function eventsAround(events: readonly TraceEvent[], violation: Violation
   });
 }
 
-/** Where the last life of each machine began that was over when an operation found nobody: it tells why. */
-function lifeStarts(
+/** If an operation found no machine up: where the last incarnation of each machine began. Its events show why it ended. */
+function incarnationStarts(
   events: readonly TraceEvent[],
   { operations }: Violation,
 ): ReadonlyMap<string | null, number> {
@@ -114,11 +114,11 @@ function endUsOf({ data }: TraceEvent): number {
 }
 
 /**
- * At most `eventsMax` of the events, the most telling ones: what clients saw and what happened to machines, then
+ * At most `eventsMax` of the events, the most relevant ones: what clients saw and what happened to machines, then
  * messages that arrived or were lost, then the machines' own journals, then sends. Of the kind for which there is
  * no longer room, the first and the last ones.
  */
-export function mostTelling(events: readonly TraceEvent[], eventsMax: number): TraceEvent[] {
+export function mostRelevant(events: readonly TraceEvent[], eventsMax: number): TraceEvent[] {
   let room = eventsMax;
   const kept = new Set<TraceEvent>();
   for (const rank of [0, 1, 2, 3]) {

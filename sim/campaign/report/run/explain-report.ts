@@ -6,8 +6,8 @@ import { renderViolation } from "./certificate.ts";
 import { shownViolation } from "./without-keys.ts";
 import type { Page } from "../text/page.ts";
 import { partText } from "./part-text.ts";
-import { tellDecision } from "./render-jump.ts";
-import { tellStory } from "./render-story.ts";
+import { describeDecision } from "./render-jump.ts";
+import { describeStory } from "./render-story.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { count, counted, percent } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
@@ -19,12 +19,12 @@ const BAR_WIDTH = 40;
 /**
  * An explanation as a page of text.
  *
- * @param tell how the system under test words its own messages and journal entries
+ * @param describe how the system under test words its own messages and journal entries
  */
 export function renderExplanation(
   explanation: FailureExplanation,
   whyExpected: string | null,
-  tell: DescribeEvent,
+  describe: DescribeEvent,
   page: Page,
 ): string[] {
   const { violation, callStory } = explanation;
@@ -35,12 +35,12 @@ export function renderExplanation(
     ...(callStory === undefined
       ? [
           style.strong("What led to it, times in ms, with the event that shows it (replay --log all):"),
-          ...storyLines(explanation, tell, page),
+          ...storyLines(explanation, describe, page),
         ]
       : renderCallStory(callStory, page)),
     "",
     style.strong("When it was decided: how often it fails if all later choices are redrawn"),
-    ...noReturnLines(explanation, tell, page),
+    ...noReturnLines(explanation, describe, page),
     "",
     style.strong("What it needs"),
     ...partLines(explanation, page),
@@ -54,10 +54,10 @@ export function explainProgressText(runsDone: number): string {
 
 function storyLines(
   { story, plan }: FailureExplanation,
-  tell: DescribeEvent,
+  describe: DescribeEvent,
   { style, width }: Page,
 ): string[] {
-  const { steps, leftOut } = tellStory(story, plan, tell);
+  const { steps, leftOut } = describeStory(story, plan, describe);
   const numberWidth = String(steps.length).length;
   const timeWidth = Math.max(0, ...steps.map(({ step }) => instant(step.timeUs).length));
   const eventWidth = Math.max(0, ...steps.map(({ step }) => String(step.event).length)) + 1;
@@ -73,10 +73,10 @@ function storyLines(
     : [...lines, style.faint(`${counted(leftOut, "less important step")} left out`)];
 }
 
-function noReturnLines(explanation: FailureExplanation, tell: DescribeEvent, page: Page): string[] {
+function noReturnLines(explanation: FailureExplanation, describe: DescribeEvent, page: Page): string[] {
   const { odds, jump } = explanation.noReturn;
   const { style, width } = page;
-  const decision = wrap(visible(tellDecision(explanation, tell)), width);
+  const decision = wrap(visible(describeDecision(explanation, describe)), width);
   return [
     ...odds.map((each) => oddsLine(each, odds)),
     ...(jump === null ? decision : decision.map(style.notable)),

@@ -2,10 +2,10 @@ import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
 import type { CallStory } from "../../explain/calls/call-story.ts";
 import { lineText } from "../calls/call-text.ts";
-import { tellCalls } from "../calls/told-calls.ts";
+import { describeCalls } from "../calls/described-calls.ts";
 import { partText } from "./part-text.ts";
-import { tellDecision } from "./render-jump.ts";
-import { tellStory } from "./render-story.ts";
+import { describeDecision } from "./render-jump.ts";
+import { describeStory } from "./render-story.ts";
 
 /** Why a run fails, in words, for whoever shows it. Plain data. */
 export interface Explanation {
@@ -42,7 +42,7 @@ export interface Explanation {
 }
 
 function callSteps(story: CallStory): Explanation["story"] {
-  return tellCalls(story).steps.map(({ machine, text, source, outcome, event, call }) => ({
+  return describeCalls(story).steps.map(({ machine, text, source, outcome, event, call }) => ({
     text: [machine, text, source && `(${lineText(source)})`, outcome && `→ ${outcome}`]
       .filter(Boolean)
       .join(" "),
@@ -51,10 +51,10 @@ function callSteps(story: CallStory): Explanation["story"] {
   }));
 }
 
-/** @param tell how the system under test words its own messages and journal entries */
-export function explanationOf(explained: FailureExplanation, tell: DescribeEvent): Explanation {
+/** @param describe how the system under test words its own messages and journal entries */
+export function explanationOf(explained: FailureExplanation, describe: DescribeEvent): Explanation {
   const { plan, violation, noReturn, jumpEvent, parts } = explained;
-  const { steps, leftOut } = tellStory(explained.story, plan, tell);
+  const { steps, leftOut } = describeStory(explained.story, plan, describe);
   const placesOf = (part: FailureExplanation["parts"][number]["part"]): number[] =>
     parts.flatMap((each) => (each.part === part && each.isNecessary ? [each.index] : []));
   return {
@@ -68,7 +68,7 @@ export function explanationOf(explained: FailureExplanation, tell: DescribeEvent
       runs,
       failures,
     })),
-    decision: tellDecision(explained, tell),
+    decision: describeDecision(explained, describe),
     noReturn: noReturn.jump === null ? null : { atUs: noReturn.jump.atUs, event: jumpEvent?.event ?? null },
     necessary: {
       faults: placesOf("fault"),

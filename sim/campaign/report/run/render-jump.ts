@@ -5,28 +5,28 @@ import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureOdds, Jump } from "../../explain/no-return.ts";
 import type { StoryStep } from "../../explain/causal-past.ts";
 import type { TakenChoice } from "../../explain/taken-choices.ts";
-import { tellStep } from "./render-story.ts";
+import { describeStep } from "./render-story.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { percent } from "../text/units.ts";
 
 /** Of more choices a reader learns no more. */
-const CHOICES_TOLD_MAX = 3;
+const CHOICES_SHOWN_MAX = 3;
 
 /** What decided that the run fails, in a sentence or two. */
-export function tellDecision(
+export function describeDecision(
   {
     noReturn,
     jumpEvent,
     plan,
     callStory,
   }: Pick<FailureExplanation, "noReturn" | "jumpEvent" | "plan" | "callStory">,
-  tell: DescribeEvent,
+  describe: DescribeEvent,
 ): string {
   const { odds, jump } = noReturn;
   if (jump !== null)
     return jumpText(
       jump,
-      callStory === undefined ? atEvent(jumpEvent, plan, tell) : atCall(jump, callStory.calls),
+      callStory === undefined ? atEvent(jumpEvent, plan, describe) : atCall(jump, callStory.calls),
     );
   if (odds.length <= 1) return "The run takes no choices: its operations and faults alone decide it.";
   const shares = odds.map(shareOf);
@@ -35,9 +35,9 @@ export function tellDecision(
     : "No single choice decides it: whatever is drawn, the odds stay about the same.";
 }
 
-function atEvent(event: StoryStep | null, plan: Plan, tell: DescribeEvent): string {
+function atEvent(event: StoryStep | null, plan: Plan, describe: DescribeEvent): string {
   if (event === null) return "";
-  const step = tellStep(event, plan, tell);
+  const step = describeStep(event, plan, describe);
   return `, #${event.event}${step === null ? "" : `: ${step}`}`;
 }
 
@@ -55,7 +55,7 @@ function atCall({ atUs, decisive }: Jump, calls: readonly Call[]): string {
 function jumpText({ atUs, before, after, choices, decisive }: Jump, where: string): string {
   const odds = `The odds go from ${percent(shareOf(before))} to ${percent(shareOf(after))} at ${instant(atUs)} ms`;
   if (decisive === null) {
-    const shown = choices.slice(0, CHOICES_TOLD_MAX).map(({ identity }) => identity);
+    const shown = choices.slice(0, CHOICES_SHOWN_MAX).map(({ identity }) => identity);
     const more = choices.length - shown.length;
     const names = `${shown.join("; ")}${more > 0 ? `; and ${more} more` : ""}`;
     return `${odds}, with several of the choices of that moment together: ${names}.`;

@@ -9,49 +9,53 @@ import { instant } from "../../../engine/text/time-text.ts";
 const STEPS_MAX = 25;
 
 /** A step of the explanation in plain words. */
-export interface ToldStep {
+export interface DescribedStep {
   readonly step: StoryStep;
   readonly text: string;
 }
 
-export interface ToldStory {
+export interface DescribedStory {
   /** In time order. */
-  readonly steps: readonly ToldStep[];
+  readonly steps: readonly DescribedStep[];
   /** The number of less important steps that are left out. */
   readonly leftOut: number;
 }
 
 /** Describes in words what led to a failure, in as many steps as people read. */
-export function tellStory(story: readonly StoryStep[], plan: Plan, tell: DescribeEvent): ToldStory {
+export function describeStory(
+  story: readonly StoryStep[],
+  plan: Plan,
+  describe: DescribeEvent,
+): DescribedStory {
   const requests = requestsOf(plan, story);
-  const told = withoutRepeats(
+  const described = withoutRepeats(
     story.flatMap((step) => {
-      const text = stepText(step, requests, tell);
+      const text = stepText(step, requests, describe);
       return text === null ? [] : [{ step, text }];
     }),
   );
-  const steps = told.length <= STEPS_MAX ? told : mostImportant(told);
-  return { steps, leftOut: told.length - steps.length };
+  const steps = described.length <= STEPS_MAX ? described : mostImportant(described);
+  return { steps, leftOut: described.length - steps.length };
 }
 
 /** One step in plain words. Null if it explains nothing. */
-export function tellStep(step: StoryStep, plan: Plan, tell: DescribeEvent): string | null {
-  if (step.kind !== "net.send") return stepText(step, requestsOf(plan, [step]), tell);
+export function describeStep(step: StoryStep, plan: Plan, describe: DescribeEvent): string | null {
+  if (step.kind !== "net.send") return stepText(step, requestsOf(plan, [step]), describe);
   const { to, message } = dataOf(step);
-  const words = tell({ kind: "message", data: message });
+  const words = describe({ kind: "message", data: message });
   return words === null ? null : `${step.machine ?? ""} sends to ${String(to)} ${words} (${step.activity})`;
 }
 
 /** A message that is repeated and lost each time is mentioned only once. */
-function withoutRepeats(told: readonly ToldStep[]): ToldStep[] {
-  const repeats = new Map<string, ToldStep[]>();
-  for (const each of told) {
+function withoutRepeats(described: readonly DescribedStep[]): DescribedStep[] {
+  const repeats = new Map<string, DescribedStep[]>();
+  for (const each of described) {
     if (each.step.kind !== "net.drop") continue;
     const same = repeats.get(each.text);
     if (same === undefined) repeats.set(each.text, [each]);
     else same.push(each);
   }
-  return told.flatMap((each) => {
+  return described.flatMap((each) => {
     const same = repeats.get(each.text);
     if (same === undefined) return [each];
     if (same[0] !== each) return [];
@@ -64,8 +68,8 @@ function withoutRepeats(told: readonly ToldStep[]): ToldStep[] {
   });
 }
 
-function mostImportant(told: readonly ToldStep[]): ToldStep[] {
-  const ranked = [...told.entries()].sort(
+function mostImportant(described: readonly DescribedStep[]): DescribedStep[] {
+  const ranked = [...described.entries()].sort(
     ([a, { step: first }], [b, { step: second }]) => rankOf(first.kind) - rankOf(second.kind) || b - a,
   );
   return ranked
@@ -92,7 +96,7 @@ function requestsOf({ operations }: Plan, story: readonly StoryStep[]): Requests
 }
 
 /** A step in plain words. Null if it explains nothing. */
-function stepText(step: StoryStep, requests: Requests, tell: DescribeEvent): string | null {
+function stepText(step: StoryStep, requests: Requests, describe: DescribeEvent): string | null {
   const { kind, machine, activity } = step;
   const data = dataOf(step);
   const who = machine === null ? "" : `${machine} `;
@@ -104,23 +108,23 @@ function stepText(step: StoryStep, requests: Requests, tell: DescribeEvent): str
     case "net.send":
       return null;
     case "net.deliver": {
-      const words = tell({ kind: "message", data: data["message"] });
+      const words = describe({ kind: "message", data: data["message"] });
       return words === null ? null : `${who}receives from ${String(data["from"])} ${words} (${activity})`;
     }
     case "net.drop": {
-      const words = tell({ kind: "message", data: data["message"] });
+      const words = describe({ kind: "message", data: data["message"] });
       if (words === null) return null;
       return `LOST on the way from ${String(data["from"])} to ${who}(${String(data["reason"])}): ${words} (${activity})`;
     }
     case "net.hold": {
-      const words = tell({ kind: "message", data: data["message"] });
+      const words = describe({ kind: "message", data: data["message"] });
       if (words === null) return null;
       return `HELD UP on the way from ${String(data["from"])} to ${who}(${activity}): ${words}`;
     }
     case "net.corrupt":
       return `DAMAGED on the way from ${String(data["from"])} to ${who}(${activity}): ${bitsText(data["bits"])}`;
     case "journal": {
-      const words = tell({ kind: "journal", data });
+      const words = describe({ kind: "journal", data });
       return words === null ? null : `${who}${words} (${activity})`;
     }
     default:

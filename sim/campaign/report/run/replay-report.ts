@@ -10,7 +10,7 @@ import { renderStoryOf } from "../calls/render-calls.ts";
 import { shownViolation, showsKeys, withoutKey } from "./without-keys.ts";
 import { failuresFirst, renderViolation, renderWarning } from "./certificate.ts";
 import { alignedLines } from "../text/columns.ts";
-import { eventsAround, LOG_EVENTS_MAX, mostTelling, renderEvents } from "./event-log.ts";
+import { eventsAround, LOG_EVENTS_MAX, mostRelevant, renderEvents } from "./event-log.ts";
 import { faultTimes, waitsForStep } from "./fault-times.ts";
 import type { Page } from "../text/page.ts";
 import { renderPlan } from "./plan-summary.ts";
@@ -149,7 +149,7 @@ function logLines(
   }
   if (log === "none" || violation === undefined) return [];
   const around = eventsAround(events, violation);
-  const shown = mostTelling(around, LOG_EVENTS_MAX);
+  const shown = mostRelevant(around, LOG_EVENTS_MAX);
   const leftOut = around.length - shown.length;
   const ofThese = leftOut > 0 ? `${counted(leftOut, "event")} of these operations and ` : "";
   const about = visible(

@@ -106,7 +106,7 @@ export function renderJournals({ events, outcome }: Replay, page: Page): string[
   });
 }
 
-/** Boots and crashes are shown between the entries, because each life has a journal of its own. */
+/** Boots and crashes are shown between the entries, because each incarnation has a journal of its own. */
 function isOfJournal({ kind }: TraceEvent): boolean {
   return kind === "journal" || kind === "machine.boot" || kind === "machine.crash";
 }

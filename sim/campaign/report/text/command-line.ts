@@ -65,7 +65,7 @@ export function strategyFlag(strategy: string | undefined): string[] {
   return strategy === undefined ? [] : ["--strategy", strategy];
 }
 
-/** The line that replays what was named: a plan or trace, or a scenario with a policy and a seed. */
+/** The line that replays what was named: a plan or trace, or a scenario with a subject and a seed. */
 export function replayLine(source: string, words: SeedWords): string {
   const { system, policy, seed, invariant, strategy, under, release = [] } = words;
   const flags = [

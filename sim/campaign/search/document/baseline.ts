@@ -20,7 +20,7 @@ export interface BaselineComparison {
   readonly news: readonly Finding[];
   /** Unexpected findings that the earlier report has too. */
   readonly known: readonly Finding[];
-  /** Findings of the earlier report that are gone, although their scenario and policy ran again. */
+  /** Findings of the earlier report that are gone, although their scenario and subject ran again. */
   readonly vanished: readonly Finding[];
   /** What happened in the runs of the earlier report, and no longer does. */
   readonly silenced: readonly Silenced[];

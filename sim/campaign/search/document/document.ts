@@ -18,7 +18,7 @@ export interface CampaignDocument {
   readonly kind: typeof DOCUMENT_KIND;
   readonly version: typeof DOCUMENT_VERSION;
   readonly campaign: {
-    /** Equal for campaigns that run the same scenarios under the same policies with the same seeds. */
+    /** Equal for campaigns that run the same scenarios under the same subjects with the same seeds. */
     readonly identity: string;
     /** Says what differs between two campaigns. Earlier reports do not have it. */
     readonly jobs?: readonly JobIdentity[];
@@ -72,7 +72,7 @@ export interface ListedFinding {
   readonly isKnown: boolean;
   /** The command that replays the example. */
   readonly replay: string;
-  /** The policies under which it shows. */
+  /** The subjects under which it shows. */
   readonly policies?: readonly string[];
   /** The ways in which it shows. */
   readonly fingerprints?: readonly ListedFingerprint[];
@@ -183,6 +183,6 @@ export function documentFindings({ rows, campaign }: CampaignDocument): Finding[
 }
 
 export function expectationIn({ mustHold }: DocumentRow, isStrict: boolean): IsExpected {
-  return (_policy, invariant, _replication, hasPromiseEnded = false) =>
+  return (_subject, invariant, _replication, hasPromiseEnded = false) =>
     !isStrict && (hasPromiseEnded || !mustHold.includes(invariant));
 }

@@ -5,7 +5,7 @@ import { type Scenario, SCENARIO_SETS } from "../../../engine/plan/scenario/scen
 import type { Job, SeedRange } from "../../../engine/registry/job.ts";
 import type { CampaignDocument } from "./document.ts";
 
-/** A scenario under a policy, and a digest of everything that the scenario says. */
+/** A scenario under a subject, and a digest of everything that the scenario says. */
 export interface JobIdentity {
   readonly scenario: string;
   readonly policy: string;

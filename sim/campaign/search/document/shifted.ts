@@ -32,11 +32,11 @@ export function shiftsIn(document: Measured, baseline: Measured): readonly Shift
   const [now, before] = [document.campaign.seeds, baseline.campaign.seeds];
   const haveSameSeeds = now.first === before.first && now.last === before.last;
   return [...pairRows(document, baseline)]
-    .flatMap(([policy, pairs]) => shiftsUnder(policy, pairs, haveSameSeeds))
+    .flatMap(([subject, pairs]) => shiftsUnder(subject, pairs, haveSameSeeds))
     .sort((a, b) => b.deviations - a.deviations);
 }
 
-function shiftsUnder(policy: string, pairs: readonly RowPair[], haveSameSeeds: boolean): Shift[] {
+function shiftsUnder(subject: string, pairs: readonly RowPair[], haveSameSeeds: boolean): Shift[] {
   const all = new Map<string, { differences: Difference[]; isPresent: boolean }>();
   for (const [now, before] of pairs) {
     // Reports did not always have amounts.
@@ -57,7 +57,9 @@ function shiftsUnder(policy: string, pairs: readonly RowPair[], haveSameSeeds: b
     const deviations = Math.max(distance(clearest), haveSameSeeds ? distance(together(differences)) : 0);
     if (!isPresent || deviations < DEVIATIONS_MIN) return [];
     const { scenario, before, now } = clearest;
-    return [{ policy, name, scenario, before: typicalAmount(before), now: typicalAmount(now), deviations }];
+    return [
+      { policy: subject, name, scenario, before: typicalAmount(before), now: typicalAmount(now), deviations },
+    ];
   });
 }
 

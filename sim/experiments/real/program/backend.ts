@@ -22,7 +22,7 @@ const EXIT_MS = 10;
  * Resolves when the machine accepts connections.
  *
  * @param file of the system, from which paths begin
- * @param isTroubled whether anything may still go wrong by chance
+ * @param isTroubled whether random faults may still occur
  */
 export async function serveBackend(
   machine: Machine | undefined,

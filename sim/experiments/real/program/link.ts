@@ -47,7 +47,7 @@ export type ToProgram =
       readonly request: OperationRequest;
       readonly machine: string;
     }
-  /** From now on nothing may go wrong by chance. */
+  /** No random faults from now on. */
   | { readonly kind: "calm" }
   /** One of the background processes must fail. */
   | { readonly kind: "fail"; readonly process: string }
@@ -81,6 +81,6 @@ export function hearMessages<Message>(socket: Socket, heard: (message: Message) 
   });
 }
 
-export function tellMessage(socket: Socket, message: ToSimulator | ToProgram): void {
+export function sendMessage(socket: Socket, message: ToSimulator | ToProgram): void {
   socket.write(`${JSON.stringify(message)}\n`);
 }

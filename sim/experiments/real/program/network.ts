@@ -11,14 +11,14 @@ import tls, { type SecureContextOptions } from "node:tls";
 import { publicAuthority } from "../../../services/nodejs/tls/public-authority.ts";
 import type { SecureContext } from "../../../services/nodejs/tls/trust.ts";
 import { isLoopback, systemError } from "./addresses.ts";
-import { joinSimulator, tellMessage, type ToProgram, type ToSimulator } from "./link.ts";
+import { joinSimulator, sendMessage, type ToProgram, type ToSimulator } from "./link.ts";
 import { closeOtherWaysOut } from "./other-ways-out.ts";
 
 export interface ProgramLink {
-  tell(message: ToSimulator): void;
+  send(message: ToSimulator): void;
   /** Called with operations that this program is to do. */
   onPerform: (message: Extract<ToProgram, { kind: "perform" }>) => void;
-  /** Called when nothing may go wrong by chance any more. */
+  /** Called when random faults end. */
   onCalm: () => void;
 }
 
@@ -37,7 +37,7 @@ export async function joinNetwork(address: string): Promise<ProgramLink> {
   /** The real ports of this program, by those that it asked for. */
   const ports = new Map<number, number>();
   let lastId = 0;
-  const link: ProgramLink = { tell: (message) => tellMessage(socket, message), onPerform() {}, onCalm() {} };
+  const link: ProgramLink = { send: (message) => sendMessage(socket, message), onPerform() {}, onCalm() {} };
   const socket = await joinSimulator<ToProgram>(address, (message) => {
     if (message.kind === "perform") link.onPerform(message);
     else if (message.kind === "calm") link.onCalm();
@@ -53,7 +53,7 @@ export async function joinNetwork(address: string): Promise<ProgramLink> {
         if (waiting.size === 0) socket.unref();
         resolve(answer);
       });
-      link.tell({ ...question, id } as ToSimulator);
+      link.send({ ...question, id } as ToSimulator);
     });
   }
 
@@ -129,7 +129,7 @@ function replaceListen(ports: Map<number, number>, link: ProgramLink): void {
       const port = Number(options.port ?? 0) || realPort;
       wanted.set(this, port);
       ports.set(port, realPort);
-      link.tell({ kind: "listen", port, realPort });
+      link.send({ kind: "listen", port, realPort });
     });
     return listen.call(this, { ...options, host: LOOPBACK, port: 0 }, called as () => void);
   }

@@ -39,7 +39,7 @@ const given = isHarness
   : {};
 const link = await joinNetwork(address);
 const reporter = new Reporter(
-  (note) => link.tell({ kind: "note", note, waits: false }),
+  (note) => link.send({ kind: "note", note, waits: false }),
   () => process.cwd(),
 );
 Object.defineProperty(globalThis, SINK_KEY, { value: reporter });
@@ -51,8 +51,8 @@ const modules = createModules({
   evaluating() {},
 });
 stackReplacement.install();
-const tellStart = (): void => link.tell({ kind: "started" });
-if (!isHarness) setTimeout(tellStart, STARTING_MS_MAX).unref();
+const reportStart = (): void => link.send({ kind: "started" });
+if (!isHarness) setTimeout(reportStart, STARTING_MS_MAX).unref();
 const exported = await modules.runMain(file, { ...settings, given, isHarness });
 if (backend !== undefined) {
   const { machines } = (exported as { readonly system: ServiceSystem }).system;
@@ -66,7 +66,7 @@ if (isOfClients) {
   setInterval(() => {}, 1_000_000);
 }
 // What the program does right after its start, such as listening, comes first.
-setImmediate(tellStart);
+setImmediate(reportStart);
 
 async function loadGiven(name: string): Promise<object> {
   return (await import(packageFile(`dist/bundle/${name.replace("cache-sim/", "")}.js`).href)) as object;

@@ -10,7 +10,7 @@ const AGAIN_MS = 50;
 /** Does the operations of clients, each with the function that the system's file has for it. */
 export function serveClients(link: ProgramLink, system: ServiceSystem): void {
   link.onPerform = ({ id, request, machine }) => {
-    void perform(system, request, machine).then((answer) => link.tell({ kind: "answer", id, answer }));
+    void perform(system, request, machine).then((answer) => link.send({ kind: "answer", id, answer }));
   };
 }
 

@@ -18,7 +18,7 @@ type LossOf = (pair: Pick<Dominance, "better" | "worse">) => string;
 
 /**
  * Which policies need no further thought, since another one is better and promises as much. Who is better and promises
- * less dominates nobody: it is told with what that gives up.
+ * less dominates nobody: it is listed with what that gives up.
  */
 export function dominatedTexts(report: StudyReport, conducts: readonly Conduct[]): string[] {
   if (report.policies.length < 2) return [];
@@ -79,7 +79,7 @@ function pairsOf(dominances: readonly Dominance[], lossOf: LossOf): Beaten[] {
   return [...pairs.values()];
 }
 
-/** Those that can be told in one sentence: first all that beat the same policy, then all that the same ones beat. */
+/** Those that fit in one sentence: first all that beat the same policy, then all that the same ones beat. */
 function merged(pairs: readonly Beaten[]): Beaten[] {
   const join = (all: readonly Beaten[], same: "better" | "worse", other: "better" | "worse"): Beaten[] => {
     const groups = new Map<string, Beaten>();

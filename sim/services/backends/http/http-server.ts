@@ -1,4 +1,4 @@
-/** The program of an `http` machine. It runs on a simulated machine, so its clock, its chance and its network are those of the run. */
+/** The program of an `http` machine. It runs on a simulated machine, so its clock, its randomness and its network are those of the run. */
 import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
 import { setTimeout as wait } from "node:timers/promises";
@@ -121,7 +121,7 @@ export function serve(settings: HttpSettings, { isTroubled, identity, watchRoute
 
   const own: HttpTls = typeof tls === "object" ? tls : {};
   const secure = { ...identity, ...own, requestCert: own.ca !== undefined } as https.ServerOptions;
-  for (const { port, isSecure } of doorsOf(settings)) {
+  for (const { port, isSecure } of endpointsOf(settings)) {
     const server = isSecure ? https.createServer(secure, listener) : http.createServer(listener);
     server.listen(port);
   }
@@ -141,12 +141,12 @@ function requireWebhookUrl(url: string): void {
   }
 }
 
-interface Door {
+interface Endpoint {
   readonly port: number;
   readonly isSecure: boolean;
 }
 
-function doorsOf({ port, tls }: HttpSettings): readonly Door[] {
+function endpointsOf({ port, tls }: HttpSettings): readonly Endpoint[] {
   if (port !== undefined) return [{ port, isSecure: tls === undefined ? port === 443 : tls !== false }];
   const usual = [
     { port: 80, isSecure: false },

@@ -28,7 +28,7 @@ export interface Member {
   readonly gateway: Gateway;
 }
 
-/** For one life of one of the two machines. */
+/** For one incarnation of one of the two machines. */
 export function watchPrimary(run: BackendRun, pair: Pair, replication: Replication, member: Member): void {
   const { instance, surroundings, process, gateway } = member;
   const self = instance.machine.id;

@@ -146,7 +146,7 @@ async function prepareOnce(
   return prepared;
 }
 
-/** Does to the real files what has happened to the machine's disk since its last life. */
+/** Does to the real files what has happened to the machine's disk since its last incarnation. */
 function updateFiles(
   { data, server }: ServerProcess,
   snapshot: Snapshot,

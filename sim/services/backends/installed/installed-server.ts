@@ -54,7 +54,7 @@ export interface ConnectionEnds {
   readonly close: () => void;
   /** Another connection to the server. Only `fromClient` may use it. */
   readonly connect: () => Connection;
-  /** Null in the machine's first life. */
+  /** Null in the machine's first incarnation. */
   readonly sinceRestartMs: number | null;
 }
 

@@ -1,4 +1,4 @@
-/** An installed server under its controller. It runs only within `step`, and its clock moves only when it is told. */
+/** An installed server under its controller. It runs only within `step`, and its clock moves only as far as `step` says. */
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { constants } from "node:os";
@@ -177,7 +177,7 @@ export class ServerProcess {
     this.controller.send("signal", constants.signals[this.server.stopSignal]);
   }
 
-  /** Returns once all of its processes are gone. Peers are not told. */
+  /** Returns once all of its processes are gone. Peers are not notified. */
   kill(): void {
     this.peers.clear();
     this.onDial = null;

@@ -1,6 +1,6 @@
 /**
  * PostgreSQL itself, compiled to WebAssembly (PGlite). Making one takes seconds of processor time, so a process keeps it for all of its
- * runs, and each of them finds it exactly as it was in the beginning. Its time and its chance are those of whoever asks it.
+ * runs, and each of them finds it exactly as it was in the beginning. It uses the time and randomness of its caller.
  */
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import { applySchema, type AppliedSchema } from "../schema/apply-schema.ts";

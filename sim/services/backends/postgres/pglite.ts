@@ -11,7 +11,7 @@ import type { EmscriptenModule } from "./wasm-snapshot.ts";
 
 const PACKAGE = "@electric-sql/pglite";
 
-/** What the database is to take for the present, and for chance. */
+/** The database's clock and source of randomness. */
 export interface Surroundings {
   readonly nowMs: () => number;
   readonly random: () => number;

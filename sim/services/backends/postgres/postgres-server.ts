@@ -223,10 +223,12 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
   function finish(session: Session, batch: readonly Message[], answer: readonly Message[]): void {
     follow(session, batch, answer);
     const isCopying = batch.some(({ type }) => type === "d" || type === "c" || type === "f");
-    const told = answer.filter(({ type }) => type !== "A" && !(isCopying && type === "G"));
+    const forwarded = answer.filter(({ type }) => type !== "A" && !(isCopying && type === "G"));
     session.socket.write(
       Buffer.concat(
-        told.map(withHint).map(({ type, body }) => message(type, session.settings.told(type, body))),
+        forwarded
+          .map(withHint)
+          .map(({ type, body }) => message(type, session.settings.forClient(type, body))),
       ),
     );
     const end = answer.findLast(({ type }) => type === "Z");
@@ -269,7 +271,7 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
     for (const each of all) ask(message("Q", `listen "${each}"`));
   }
 
-  /** Who listens to which channel, and who is told. */
+  /** LISTEN and NOTIFY: which session listens to which channel. */
   function follow(session: Session, batch: readonly Message[], answer: readonly Message[]): void {
     const texts = batch
       .map(({ type, body }) => (type === "Q" || type === "P" ? body.toString() : ""))
@@ -289,7 +291,7 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
     }
   }
 
-  /** An error, unless it has been told already, and the end if what belongs together ends here. */
+  /** Sends an error, unless one has been sent already, and ReadyForQuery if the group of messages ends here. */
   function refuse(session: Session, batch: readonly Message[], problem?: Problem): void {
     const isEnd = batch.at(-1)?.type !== "H";
     const error = session.isRefused || problem === undefined ? [] : [errorMessage(problem)];

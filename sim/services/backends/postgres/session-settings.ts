@@ -11,7 +11,7 @@ export interface SessionSettings {
   /** A message with the names that only this session has. */
   renamed(type: string, body: Buffer): Buffer;
   /** An answer with the names that the client has given. */
-  told(type: string, body: Buffer): Buffer;
+  forClient(type: string, body: Buffer): Buffer;
   /** Looks whether anything has become of its settings. */
   note(asked: readonly Message[], answer: readonly Message[]): void;
   /**
@@ -98,7 +98,7 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
       }
       return body;
     },
-    told: (type, body) =>
+    forClient: (type, body) =>
       type === "E" ? Buffer.from(body.toString("latin1").replaceAll(`"${prefix}`, '"'), "latin1") : body,
     note(asked, answer) {
       for (const { type, body } of asked) {

@@ -58,7 +58,7 @@ export function groupBy<T, Key>(items: Iterable<T>, keyOf: (item: T) => Key | nu
   return groups;
 }
 
-/** When the last life of a machine began. Infinity if it is down. */
+/** When the last incarnation of a machine began. Infinity if it is down. */
 export function upSinceUs({ machines }: RunRecord, name: string): number {
   return machines.find(({ machine, isUp }) => machine === name && isUp)?.bootedAtUs ?? Infinity;
 }

@@ -58,13 +58,15 @@ export function* duplicateEffects(run: CheckedRun): Iterable<CheckFinding> {
   function evidenceOf(first: LiveCall, second: LiveCall): string | null {
     if (!isHttp(first)) {
       // A restart may have lost the first.
-      const isSameLife =
+      const isSameIncarnation =
         first.to === second.to &&
         ![...run.record.crashedAtUs].some(
-          ([life, atUs]) =>
-            life.startsWith(`${first.to}@`) && atUs >= first.sentAt.timeUs && atUs <= second.sentAt.timeUs,
+          ([incarnation, atUs]) =>
+            incarnation.startsWith(`${first.to}@`) &&
+            atUs >= first.sentAt.timeUs &&
+            atUs <= second.sentAt.timeUs,
         );
-      return isSameLife ? "Both were executed" : null;
+      return isSameIncarnation ? "Both were executed" : null;
     }
     const hasChanged = routeEffect(second);
     if (hasChanged !== undefined) return hasChanged === true ? "The second changed its state again" : null;
@@ -129,7 +131,7 @@ export function* duplicateEffects(run: CheckedRun): Iterable<CheckFinding> {
 const createdBy = ({ answer }: LiveCall): string | undefined =>
   answer?.headers?.["location"] ?? /^\{[^{]*?"_?id": ?("[^"]*"|\d+)/.exec(answer?.body ?? "")?.[1];
 
-/** Those of the same requests that were made for the same reason as the first. None if that cannot be told. */
+/** Those of the same requests that were made for the same reason as the first. None if the reason is unknown. */
 function attemptsOf(
   { record, operationOf }: CheckedRun,
   first: LiveCall,

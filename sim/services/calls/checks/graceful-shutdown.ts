@@ -12,7 +12,7 @@ export function* droppedRequests({
   serviceOf,
   operationOf,
 }: CheckedRun): Iterable<CheckFinding> {
-  for (const { machine, toldUs, endedUs, hasHandler, stack } of observer.shutdowns) {
+  for (const { machine, signalledUs, endedUs, hasHandler, stack } of observer.shutdowns) {
     if (!programs.has(machine)) continue;
     const dropped = calls.find((call) => {
       const readUs = call.receivedAt?.timeUs ?? Infinity;
@@ -25,7 +25,7 @@ export function* droppedRequests({
     const work = calls.findLast(({ from, origin }) => from === machine && origin.parent === dropped);
     yield {
       summary: `${serviceOf(machine)} drops requests on SIGTERM`,
-      details: `${machine} got SIGTERM at ${time(toldUs)}, and ${hasHandler ? `exited at ${time(endedUs)}` : "died of it"} before it had answered ${dropped.request.kind} from ${dropped.from}.`,
+      details: `${machine} got SIGTERM at ${time(signalledUs)}, and ${hasHandler ? `exited at ${time(endedUs)}` : "died of it"} before it had answered ${dropped.request.kind} from ${dropped.from}.`,
       advice: "On SIGTERM, call server.close(), and exit when that is done.",
       operation: operationOf(dropped),
       stack: [stack, work?.origin.stack ?? []].find(({ length }) => length > 0) ?? dropped.origin.stack,

@@ -20,7 +20,7 @@ export interface SeenTimer {
 /** A program that has ended after SIGTERM, and before it was killed. */
 export interface Shutdown {
   readonly machine: string;
-  readonly toldUs: number;
+  readonly signalledUs: number;
   readonly endedUs: number;
   readonly hasHandler: boolean;
   /** Of `process.exit`. */
@@ -41,7 +41,7 @@ export class Observer {
   readonly connectionCounts = new Map<ProgramInstance, number>();
   private timerCount = 0;
   private readonly requests = new Set<string>();
-  private readonly toldUs = new WeakMap<ProgramInstance, number>();
+  private readonly signalledUs = new WeakMap<ProgramInstance, number>();
   private readonly kernel: Kernel;
   private readonly stacks: UserStacks | null;
 
@@ -71,17 +71,17 @@ export class Observer {
     timerTap.active = tap;
   }
 
-  told(instance: ProgramInstance): void {
-    this.toldUs.set(instance, this.kernel.nowUs);
+  signalled(instance: ProgramInstance): void {
+    this.signalledUs.set(instance, this.kernel.nowUs);
   }
 
   readonly ended = (instance: ProgramInstance, signal: string | null): void => {
-    const toldUs = this.toldUs.get(instance);
-    if (toldUs === undefined) return;
+    const signalledUs = this.signalledUs.get(instance);
+    if (signalledUs === undefined) return;
     const stack = this.stacks?.capture(this.ended)?.stack ?? [];
     this.shutdowns.push({
       machine: instance.machine.id,
-      toldUs,
+      signalledUs,
       endedUs: this.kernel.nowUs,
       hasHandler: signal === null,
       stack,

@@ -36,7 +36,7 @@ export const decodeMongodb: Decoder = (conversation) => {
     for (;;) {
       const { id, flags, document } = yield* readMessage(conversation.client);
       const request = commandOf(document);
-      if (flags & FLAG.moreToCome) conversation.tell("client", request);
+      if (flags & FLAG.moreToCome) conversation.oneWay("client", request);
       else waiting.set(id, { request, exchange: conversation.ask(request) });
     }
   }

@@ -70,7 +70,7 @@ function* readClient(conversation: Conversation, expected: Expected[]): Reading 
   for (let code = SSL; code === SSL || code === GSS;) {
     code = (yield* readFirstMessage(client)).readInt32BE();
     if (code === CANCEL)
-      conversation.tell("client", { protocol: "postgres", kind: "cancel", summary: "cancel" });
+      conversation.oneWay("client", { protocol: "postgres", kind: "cancel", summary: "cancel" });
     else if (code === SSL || code === GSS) ask("encryption", housekeeping("postgres", "start TLS"));
     else ask("query", housekeeping("postgres", "log in"));
   }
@@ -162,7 +162,7 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
     } else if (name === "notification") {
       fields.take(4);
       const [channel, payload] = [fields.text(), fields.text()];
-      conversation.tell("server", {
+      conversation.oneWay("server", {
         protocol: "postgres",
         kind: "NOTIFY",
         summary: `NOTIFY ${channel} ${payload}`,

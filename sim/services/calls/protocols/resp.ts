@@ -42,7 +42,7 @@ export const decodeResp: Decoder = (conversation) => {
         isSubscribed = type !== ">" && list[2] !== 0;
         if (next?.name !== event || --next.channels > 0) continue;
       } else if (type === ">" || next === undefined || (isSubscribed && event.endsWith("message"))) {
-        conversation.tell("server", { protocol: "redis", kind: event, summary: [value].flat().join(" ") });
+        conversation.oneWay("server", { protocol: "redis", kind: event, summary: [value].flat().join(" ") });
         continue;
       }
       if (!"+-!".includes(type)) noteRead(next?.name ?? "", next?.args ?? [], value, secrets);

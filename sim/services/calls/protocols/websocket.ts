@@ -21,7 +21,7 @@ export function* readWebSocket(conversation: Conversation, side: Side): Reading 
     const control = CONTROL[flags & 0x0f];
     if (control !== undefined) {
       const code = control === "close" && payload.length >= 2 ? ` ${payload.readUInt16BE()}` : "";
-      conversation.tell(side, housekeeping("websocket", control, control + code));
+      conversation.oneWay(side, housekeeping("websocket", control, control + code));
       continue;
     }
     if (parts.push(payload) === 1) isCompressed = (flags & COMPRESSED) !== 0;
@@ -38,7 +38,7 @@ export function* readWebSocket(conversation: Conversation, side: Side): Reading 
     }
     const body = bytesText(bytes);
     const kind = `message ${EVENT.exec(body)?.[1] ?? ""}`.trim();
-    conversation.tell(side, { protocol: "websocket", kind, summary: body, body });
+    conversation.oneWay(side, { protocol: "websocket", kind, summary: body, body });
   }
 }
 

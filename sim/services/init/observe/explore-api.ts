@@ -23,7 +23,7 @@ export interface Leads {
   /** The machine file. */
   readonly file: string;
   readonly descriptions: readonly Description[];
-  /** Paths to try if no framework tells its routes. */
+  /** Paths to try if no framework lists its routes. */
   readonly paths: readonly string[];
   readonly healthPath: string | undefined;
   readonly usesGraphql: boolean;

@@ -40,14 +40,14 @@ interface Fastify {
 const METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE"];
 const HONO_ROUTER = "hono/router/smart-router";
 
-/** Tells of each call of a method, before it runs. */
-function onCall(owner: unknown, method: string, told: (self: never, ...args: never[]) => void): void {
+/** Calls the listener before each call of a method. */
+function onCall(owner: unknown, method: string, listener: (self: never, ...args: never[]) => void): void {
   wrapMethod<(...args: never[]) => unknown>(
     owner as object,
     method,
     (original) =>
       function (this: never, ...args) {
-        told(this, ...args);
+        listener(this, ...args);
         return original.apply(this, args);
       },
   );

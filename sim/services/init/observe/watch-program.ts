@@ -33,7 +33,7 @@ function framesAbove(callee: (...args: never[]) => unknown): string[] {
 
 const packageOf = (frame: string): string => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(frame)?.[1] ?? "";
 
-/** Nobody answers yet, and MySQL and SMTP clients wait for the server. So the protocol is told by the client that connects. */
+/** Nobody answers yet, and MySQL and SMTP clients wait for the server. So the client that connects identifies the protocol. */
 function kindOf(frames: readonly string[], host: string, port: number): Kind | undefined {
   const kind = frames.map((frame) => kindBy("client", packageOf(frame))).find(Boolean);
   if (/(?:^|\.)s3[.-].*amazonaws\.com$/.test(host)) return "s3";

@@ -37,9 +37,9 @@ function callWithCallback(
 ): unknown {
   const callback = args[at] as Native;
   /** Set while the result is awaited. */
-  let defer: ((tell: () => void) => void) | null = null;
+  let defer: ((notify: () => void) => void) | null = null;
   let wasCalled = false;
-  function told(this: unknown, ...results: unknown[]): unknown {
+  function onResult(this: unknown, ...results: unknown[]): unknown {
     wasCalled = true;
     if (defer !== null) return defer(() => void callback.apply(this, results));
     return instance.isOver ? undefined : callback.apply(this, results);
@@ -53,18 +53,20 @@ function callWithCallback(
     result = call(
       ...args.with(
         at,
-        new Proxy(callback, { apply: (_callback, self, results: unknown[]) => told.apply(self, results) }),
+        new Proxy(callback, {
+          apply: (_callback, self, results: unknown[]) => onResult.apply(self, results),
+        }),
       ),
     );
   } finally {
     resources.disable();
   }
   if (wasCalled || resourceCount === before || isPromise(result)) return result;
-  const tells: (() => void)[] = [];
-  const done = new Promise((resolve) => (defer = (tell) => resolve(tells.push(tell))));
+  const notifications: (() => void)[] = [];
+  const done = new Promise((resolve) => (defer = (notify) => resolve(notifications.push(notify))));
   afterNative(instance, name, done, () => {
     defer = null;
-    for (const tell of tells) tell();
+    for (const notify of notifications) notify();
   });
   return result;
 }
@@ -73,7 +75,7 @@ function afterNative(
   instance: ProgramInstance,
   name: string,
   work: Promise<unknown>,
-  tell: () => void,
+  notify: () => void,
 ): void {
   let isDone = false;
   void realWork(
@@ -95,6 +97,6 @@ function afterNative(
       const hint = `it gave no result within ${WORK_S_MAX} s; substitute its package with the option replace`;
       instance.refuse(new UnsimulatedError(name, hint));
     }
-    tell();
+    notify();
   });
 }

@@ -5,8 +5,8 @@ import type { ProgramInstance } from "../program-instance.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 
 type Options = Readonly<Record<string, unknown>>;
-type Told = (error: unknown, ...results: readonly unknown[]) => void;
-type Operation = (options: Options, told: Told) => void;
+type Callback = (error: unknown, ...results: readonly unknown[]) => void;
+type Operation = (options: Options, callback: Callback) => void;
 
 /** By the extension of the output file. */
 const FORMATS: Readonly<Record<string, string>> = {
@@ -45,31 +45,31 @@ export function useMachineFiles(instance: ProgramInstance, sharp: object): void 
 
   const reading =
     (operation: Operation): Operation =>
-    (options, told) => {
+    (options, callback) => {
       let own: Options;
       try {
         own = withBytes(options) as Options;
       } catch (error) {
-        process.nextTick(told, error);
+        process.nextTick(callback, error);
         return;
       }
-      operation(own, told);
+      operation(own, callback);
     };
 
   const writing =
     (operation: Operation): Operation =>
-    (options, told) => {
+    (options, callback) => {
       const { fileOut, formatOut: wanted } = options as {
         readonly fileOut: string;
         readonly formatOut: string;
       };
-      if (!fileOut) return operation(options, told);
+      if (!fileOut) return operation(options, callback);
       const formatOut = wanted === "input" ? (FORMATS[extname(fileOut).toLowerCase()] ?? wanted) : wanted;
       if (formatOut === "dz" || formatOut === "v")
         instance.refuse(new UnsimulatedError(`sharp's toFile in the format ${formatOut}`, "use toBuffer"));
       return operation({ ...options, fileOut: "", formatOut }, (error, bytes, info) => {
-        if (error) told(error);
-        else files.writeFile(fileOut, bytes as Buffer, (problem) => told(problem, info));
+        if (error) callback(error);
+        else files.writeFile(fileOut, bytes as Buffer, (problem) => callback(problem, info));
       });
     };
 

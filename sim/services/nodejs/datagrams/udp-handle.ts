@@ -21,11 +21,11 @@ interface Sender extends NamedEnd {
   size?: number;
 }
 
-type Told = (status: number, handle: UdpHandle, bytes: Uint8Array, from: Sender) => void;
+type Callback = (status: number, handle: UdpHandle, bytes: Uint8Array, from: Sender) => void;
 
 export class UdpHandle extends Holder implements Receiver {
   /** Set by `dgram.Socket`. */
-  onmessage: Told = () => {};
+  onmessage: Callback = () => {};
   onerror: () => void = () => {};
   at: SocketAddress = { address: ANY, port: 0 };
   isSharing = false;

@@ -16,15 +16,15 @@ interface LookupOptions {
   readonly all?: boolean;
 }
 
-type Told = (error: Error | null, address?: unknown, family?: number) => void;
+type Callback = (error: Error | null, address?: unknown, family?: number) => void;
 
 const nothing = (): void => {};
 
 /** Asks the machine's operating system, as `dns.lookup` does. */
 function lookup(instance: ProgramInstance, host: string, ...rest: readonly unknown[]): void {
-  const told = rest.at(-1) as Told;
+  const callback = rest.at(-1) as Callback;
   const isName = typeof host === "string" && host !== "" && isIP(host) === 0;
-  if (!isName || typeof told !== "function") {
+  if (!isName || typeof callback !== "function") {
     Reflect.apply(realLookup, dns, [host, ...rest]);
     return;
   }
@@ -37,20 +37,20 @@ function lookup(instance: ProgramInstance, host: string, ...rest: readonly unkno
   ask(instance, host, (problem, addresses) => {
     const failure = problem ?? (family === 6 || family === "IPv6" ? "ENOTFOUND" : null);
     const found = addresses.map((address) => ({ address, family: 4 }));
-    if (failure !== null) told(lookupError(failure, host));
-    else if (all) told(null, found);
-    else told(null, found[0]?.address, found[0]?.family);
+    if (failure !== null) callback(lookupError(failure, host));
+    else if (all) callback(null, found);
+    else callback(null, found[0]?.address, found[0]?.family);
   });
 }
 
-/** The program does not end before it is told. */
-function ask(instance: ProgramInstance, host: string, told: Parameters<SocketsPort["lookup"]>[1]): void {
+/** The program does not end before the callback. */
+function ask(instance: ProgramInstance, host: string, callback: Parameters<SocketsPort["lookup"]>[1]): void {
   const context = new AsyncResource("GETADDRINFOREQWRAP");
   instance.hold(1, "GetAddrInfoReqWrap");
   instance.machine.sockets.lookup(host, (problem, addresses) => {
     instance.enter(() => {
       instance.hold(-1, "GetAddrInfoReqWrap");
-      told(problem, addresses);
+      callback(problem, addresses);
     }, context);
   });
 }
@@ -115,7 +115,7 @@ export function createDns(instance: ProgramInstance): typeof dns {
   const nameOf = (address: string): string | null => instance.machine.sockets.nameOf?.(address) ?? null;
   const { lookupService, lookupServiceLater } = createServiceLookup(nameOf);
   const { callbacks, promises: resolving } = createResolving(
-    (host, told) => ask(instance, host, told),
+    (host, callback) => ask(instance, host, callback),
     nameOf,
   );
   const promises = changedModule(dns.promises, {

@@ -9,7 +9,7 @@ import type { SocketProblem } from "../../../engine/world/sockets/port.ts";
 
 export type Ask = (
   host: string,
-  told: (problem: SocketProblem | null, addresses: readonly string[]) => void,
+  callback: (problem: SocketProblem | null, addresses: readonly string[]) => void,
 ) => void;
 
 /** The name of a machine by its address. */

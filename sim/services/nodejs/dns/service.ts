@@ -3,7 +3,7 @@ import dns from "node:dns";
 import { isIP } from "node:net";
 import { statusOf } from "../net/system-errors.ts";
 
-type Told = (error: Error | null, hostname?: string, service?: string) => void;
+type Callback = (error: Error | null, hostname?: string, service?: string) => void;
 
 /** Those that most operating systems know. */
 const SERVICES: Readonly<Record<number, string>> = {
@@ -34,22 +34,22 @@ export interface ServiceLookup {
 
 /** @param nameOf the name of a machine by its address */
 export function createServiceLookup(nameOf: (address: string) => string | null): ServiceLookup {
-  function find(address: string, port: number, told: Told): void {
+  function find(address: string, port: number, callback: Callback): void {
     const hostname = nameOf(address);
     process.nextTick(() => {
-      if (hostname === null) told(unknown(address));
-      else told(null, hostname, SERVICES[port] ?? String(port));
+      if (hostname === null) callback(unknown(address));
+      else callback(null, hostname, SERVICES[port] ?? String(port));
     });
   }
 
   return {
     lookupService(...args) {
-      const [address, port, told] = args;
+      const [address, port, callback] = args;
       // Node says what is wrong with arguments, in its own words.
-      if (args.length !== 3 || !isKnowable(address, port) || typeof told !== "function") {
+      if (args.length !== 3 || !isKnowable(address, port) || typeof callback !== "function") {
         return (dns.lookupService as unknown as Real)(...args);
       }
-      find(address as string, Number(port), told as Told);
+      find(address as string, Number(port), callback as Callback);
       return {};
     },
     lookupServiceLater(...args) {

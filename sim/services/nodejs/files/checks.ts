@@ -87,7 +87,7 @@ export function checkArguments(name: string, args: readonly unknown[]): void {
   }
 }
 
-/** @throws what Node throws when nobody wants to be told of the result */
-export function refuseUntold(name: string, args: readonly unknown[]): void {
+/** @throws what Node throws when the callback is missing */
+export function refuseMissingCallback(name: string, args: readonly unknown[]): void {
   real[name]?.(...harmless(name, args));
 }

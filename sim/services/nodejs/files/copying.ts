@@ -36,7 +36,7 @@ export function createCopying(
   walk: TreeWalk,
   names: Pick<ReturnType<typeof createNameFunctions>, "copyFile" | "mkdir" | "unlink">,
 ) {
-  /** Yields what the filter says, and is to be told whether that means yes. */
+  /** Yields what the filter says, and is resumed with whether that means yes. */
   function* copy(source: string, target: string, options: CopyOptions): Generator<unknown, void, boolean> {
     const { recursive = false, force = true, filter, mode } = options;
     if (filter !== undefined && !(yield filter(source, target))) return;

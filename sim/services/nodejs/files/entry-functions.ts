@@ -1,4 +1,4 @@
-/** The functions of `node:fs` that tell what is there, as they do it at once, and those that change what is known of it. */
+/** The synchronous functions of `node:fs` that read and change metadata. */
 import fs from "node:fs";
 import { join, resolve } from "node:path";
 import { type Entry, Folder } from "../../../engine/world/disks/file-tree.ts";

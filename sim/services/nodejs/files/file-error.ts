@@ -14,7 +14,7 @@ export type FileProblem =
   | "ENOTDIR"
   | "ENOTEMPTY";
 
-/** Node does not take a folder away, or copy it, unless it is told to take all that is in it. */
+/** Node removes or copies a folder only with `recursive`. */
 export function folderError(syscall: "rm" | "cp", path: string): Error {
   const what =
     syscall === "rm" ? "Path is a directory" : "Recursive option not enabled, cannot copy a directory";
@@ -22,7 +22,7 @@ export function folderError(syscall: "rm" | "cp", path: string): Error {
   return Object.assign(error, { code: "ERR_FS_EISDIR", errno: constants.errno.EISDIR, syscall, path });
 }
 
-/** What an operating system says of files, as Node tells it. */
+/** What an operating system says of files, in Node's format. */
 export function fileError(code: FileProblem, syscall: string, path?: string, dest?: string): Error {
   const errno = -constants.errno[code];
   const what = getSystemErrorMap().get(errno)?.[1] ?? "";

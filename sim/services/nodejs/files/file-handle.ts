@@ -103,7 +103,8 @@ export class FileHandle extends EventEmitter {
 
   /** A stream that ends closes the handle, and not only the number. */
   forStream(): object {
-    const close = (_fd: number, told: (error?: unknown) => void): void => void this.close().then(told, told);
+    const close = (_fd: number, callback: (error?: unknown) => void): void =>
+      void this.close().then(callback, callback);
     return { fd: this.fd, fs: { ...this.parts.callbacks, close } };
   }
 
@@ -135,6 +136,6 @@ const isWriting = (stream: Readable | Writable): stream is Writable =>
 
 async function finish(stream: Writable): Promise<void> {
   const error = await new Promise((resolve) => stream.end(resolve));
-  // One that has failed tells its error itself.
+  // One that has failed reports its error itself.
   if (!(error instanceof Error)) stream.destroy();
 }

@@ -1,6 +1,6 @@
 /**
  * `node:fs` of one instance: the project's files, which are the same in each run, and whatever the program writes to its machine's disk. Node
- * works on files in other threads; here it is done at once, and told in the next turn.
+ * works on files in other threads; here it is done at once, and the callback runs in the next turn.
  */
 import fs from "node:fs";
 import { promisify } from "node:util";
@@ -11,7 +11,7 @@ import { refusal } from "../unsimulated-error.ts";
 import { isProcessBlocked } from "../workers/atomics.ts";
 import { optionsOf, pathOf } from "./arguments.ts";
 import { type ByteOptions, createByteFunctions, type StandardStreams } from "./byte-functions.ts";
-import { checkArguments, refuseUntold } from "./checks.ts";
+import { checkArguments, refuseMissingCallback } from "./checks.ts";
 import { createCopying } from "./copying.ts";
 import { createEntryFunctions } from "./entry-functions.ts";
 import { FileHandle } from "./file-handle.ts";
@@ -26,8 +26,8 @@ const WITH_TEXT: ReadonlySet<string> = new Set(["readdir", "readlink", "realpath
 
 type Work = (...args: readonly unknown[]) => unknown;
 type Later = (...args: readonly unknown[]) => Promise<unknown>;
-type Told = (error: unknown, ...results: readonly unknown[]) => void;
-type Ask = (args: readonly unknown[], told: Told) => void;
+type Callback = (error: unknown, ...results: readonly unknown[]) => void;
+type Ask = (args: readonly unknown[], callback: Callback) => void;
 
 /** Whoever reads into bytes, or writes them, gets these back too. */
 const WITH_BYTES: ReadonlySet<string> = new Set(["read", "readv", "write", "writev"]);
@@ -52,71 +52,71 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
   /** A power cut in a blocking sync unwinds the program's stack. Its `catch` and `finally` blocks must not reach the disk. */
   const isCutOff = (): boolean => instance.isOver && walk.tree.isStrict;
 
-  function later(tell: () => void): void {
+  function later(finish: () => void): void {
     instance.hold(1, REQUEST);
     nextTurn(instance, () => {
       instance.hold(-1, REQUEST);
-      tell();
+      finish();
     });
   }
 
   const inTurn =
     (work: Work): Ask =>
-    (args, told) => {
+    (args, callback) => {
       if (isCutOff()) return;
       const signal = signalOf(args);
       const { value, error } = signal?.aborted === true ? { error: null } : attempt(work, args);
       later(() => {
-        if (signal?.aborted === true) told(abortError(signal));
-        else if (error !== null) told(error);
-        else if (value === undefined) told(null);
-        else told(null, value);
+        if (signal?.aborted === true) callback(abortError(signal));
+        else if (error !== null) callback(error);
+        else if (value === undefined) callback(null);
+        else callback(null, value);
       });
     };
 
-  /** The disk tells when it is done, in an event of its own. */
-  const sync: Ask = ([fd], told) => {
+  /** The disk reports that it is done, in an event of its own. */
+  const sync: Ask = ([fd], callback) => {
     // A logger waits for its thread to close a file.
     if (isProcessBlocked(instance)) {
-      inTurn(now["fsync"] as Work)([fd], told);
+      inTurn(now["fsync"] as Work)([fd], callback);
       return;
     }
     instance.hold(1, REQUEST);
-    const tell = (error: unknown): void => {
+    const finish = (error: unknown): void => {
       instance.enter(() => {
         instance.hold(-1, REQUEST);
-        told(error);
+        callback(error);
       });
     };
-    bytes.syncLater(fd as number).then(() => tell(null), tell);
+    bytes.syncLater(fd as number).then(() => finish(null), finish);
   };
 
   /** Syncs a file that was written with `flush`, before it is closed. */
   const flushing =
     (name: string, usualFlag: string): Ask =>
-    ([file, data, options], told) => {
+    ([file, data, options], callback) => {
       if (isCutOff()) return;
       const write = inTurn(now[name] as Work);
       const { flush, ...rest } = optionsOf<ByteOptions>(options);
       if (flush !== true) {
-        write([file, data, options], told);
+        write([file, data, options], callback);
         return;
       }
       const isOpen = typeof file === "number";
       const { value, error } = isOpen
         ? { value: file, error: null }
         : attempt(bytes.now.open as Work, [file, rest.flag ?? usualFlag, rest.mode]);
-      const end: Told = (problem) => {
+      const end: Callback = (problem) => {
         if (!isOpen && error === null) bytes.now.close(value as number);
-        told(problem);
+        callback(problem);
       };
       if (error !== null) later(() => end(error));
       else write([value, data, rest], (problem) => (problem === null ? sync([value], end) : end(problem)));
     };
 
-  const copy: Ask = (args, told) => {
-    const tell = (error: unknown): void => later(() => told(error));
-    copying.later(...args).then(() => tell(null), tell);
+  const copy: Ask = (args, callback) => {
+    const finish = (error: unknown): void => later(() => callback(error));
+    copying.later(...args).then(() => finish(null), finish);
   };
 
   const asks: Readonly<Record<string, Ask>> = {
@@ -131,19 +131,20 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
   const withCallback = ([name, ask]: readonly [string, Ask]): [string, Work] => {
     const own: Work = (...args) => {
       const last = args.at(-1);
-      const isUntold = name === "close" && typeof last !== "function" && args.length === 1;
-      if (typeof last !== "function" && !isUntold) return refuseUntold(name, args);
-      const told = (isUntold ? throwing : last) as Told;
-      const asked = name === "read" ? readArguments(args.slice(0, -1)) : args.slice(0, isUntold ? 1 : -1);
+      const lacksCallback = name === "close" && typeof last !== "function" && args.length === 1;
+      if (typeof last !== "function" && !lacksCallback) return refuseMissingCallback(name, args);
+      const callback = (lacksCallback ? throwing : last) as Callback;
+      const asked =
+        name === "read" ? readArguments(args.slice(0, -1)) : args.slice(0, lacksCallback ? 1 : -1);
       checkArguments(name, asked);
       const rest = WITH_BYTES.has(name) ? [asked[1]] : [];
       ask(asked, (error, ...results) => {
-        if (error !== null || rest.length === 0) told(error, ...results);
-        else told(error, results[0] ?? 0, ...rest);
+        if (error !== null || rest.length === 0) callback(error, ...results);
+        else callback(error, results[0] ?? 0, ...rest);
       });
       return undefined;
     };
-    // `promisify` finds there what Node's own functions tell of their results.
+    // `promisify` finds the names of the results there, as with Node's own functions.
     Object.defineProperties(own, Object.getOwnPropertyDescriptors(real[name] ?? own));
     return [name, withNative(name, own)];
   };
@@ -160,9 +161,9 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
       }),
   ];
 
-  const exists = (path: string, told: (isThere: boolean) => void): void => {
-    if (typeof told !== "function") refuseUntold("exists", [path, told]);
-    later(() => told(existsSync(path)));
+  const exists = (path: string, callback: (isThere: boolean) => void): void => {
+    if (typeof callback !== "function") refuseMissingCallback("exists", [path, callback]);
+    later(() => callback(existsSync(path)));
   };
   const existsSync = (path: string): boolean => attempt(now["access"] as Work, [path]).error === null;
   Object.defineProperty(exists, promisify.custom, { value: async (path: string) => existsSync(path) });
@@ -265,7 +266,7 @@ const encoding =
   (...args) =>
     encoded(name, work(...args), args);
 
-const throwing: Told = (error) => {
+const throwing: Callback = (error) => {
   if (error !== null) throw error;
 };
 

@@ -1,16 +1,16 @@
 import type { Dirent } from "node:fs";
 
-type Told<T> = (error: Error | null, result?: T) => void;
+type Callback<T> = (error: Error | null, result?: T) => void;
 
-/** What `opendir` gives. Its functions tell a callback of their results, if they get one. */
+/** What `opendir` gives. Its functions pass their results to a callback, if they get one. */
 export class OpenFolder {
   readonly path: string;
   private readonly entries: Dirent[];
-  private readonly later: (tell: () => void) => void;
+  private readonly later: (work: () => void) => void;
   private isOpen = true;
 
   /** @param later runs something in the next turn */
-  constructor(path: string, list: () => unknown, later: (tell: () => void) => void) {
+  constructor(path: string, list: () => unknown, later: (work: () => void) => void) {
     this.path = path;
     this.entries = list() as Dirent[];
     this.later = later;
@@ -21,8 +21,8 @@ export class OpenFolder {
     return this.entries.shift() ?? null;
   }
 
-  read(told?: Told<Dirent | null>): Promise<Dirent | null> | void {
-    return this.answer(() => this.readSync(), told);
+  read(callback?: Callback<Dirent | null>): Promise<Dirent | null> | void {
+    return this.answer(() => this.readSync(), callback);
   }
 
   closeSync(): void {
@@ -30,8 +30,8 @@ export class OpenFolder {
     this.isOpen = false;
   }
 
-  close(told?: Told<void>): Promise<void> | void {
-    return this.answer(() => this.closeSync(), told);
+  close(callback?: Callback<void>): Promise<void> | void {
+    return this.answer(() => this.closeSync(), callback);
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Dirent, void> {
@@ -47,12 +47,12 @@ export class OpenFolder {
     throw Object.assign(new Error("Directory handle was closed"), { code: "ERR_DIR_CLOSED" });
   }
 
-  private answer<T>(work: () => T, told: Told<T> | undefined): Promise<T> | void {
+  private answer<T>(work: () => T, callback: Callback<T> | undefined): Promise<T> | void {
     const result = new Promise<T>((resolve) => resolve(work()));
-    if (told === undefined) return result;
+    if (callback === undefined) return result;
     result.then(
-      (value) => this.later(() => told(null, value)),
-      (error: Error) => this.later(() => told(error)),
+      (value) => this.later(() => callback(null, value)),
+      (error: Error) => this.later(() => callback(error)),
     );
     return undefined;
   }

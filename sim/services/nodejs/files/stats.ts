@@ -11,7 +11,7 @@ const NS_PER_MS = 1_000_000n;
 const kindOf = ({ kind, attributes }: Entry): number =>
   attributes.mode & S_IFMT || (kind === "file" ? S_IFREG : S_IFDIR);
 
-/** What Node tells of a file, as an object of its own class. */
+/** The `Stats` of a file, as an object of its own class. */
 export function statsOf(entry: Entry, { bigint = false }: { readonly bigint?: boolean } = {}): fs.Stats {
   const { number, mode, createdMs, modifiedMs, accessedMs } = entry.attributes;
   const size = entry.kind === "file" ? entry.length : BLOCK_BYTES;

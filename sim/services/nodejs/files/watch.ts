@@ -27,7 +27,7 @@ class FSWatcher extends EventEmitter {
     const context = new AsyncResource("FSEVENTWRAP");
     /** inotify merges an event with an equal one before it that has not been read. */
     let unread: string | null = null;
-    const tell = (type: EventType, name: string): void => {
+    const notify = (type: EventType, name: string): void => {
       if (type === "change" && unread === name) return;
       unread = type === "change" ? name : null;
       const bytes = Buffer.from(name);
@@ -37,7 +37,9 @@ class FSWatcher extends EventEmitter {
         if (this.#stop !== null) context.runInAsyncScope(() => this.emit("change", type, encoded));
       });
     };
-    this.#stop = walk.tree.observe(observerOf(walk.entryAt(path, "watch"), basename(path), recursive, tell));
+    this.#stop = walk.tree.observe(
+      observerOf(walk.entryAt(path, "watch"), basename(path), recursive, notify),
+    );
     instance.atEnd(this.#stop);
     this.#hold = new Hold(instance, "FSEventWrap");
     this.#hold.hasRef = persistent;
@@ -69,7 +71,7 @@ function observerOf(
   watched: Entry,
   ownName: string,
   isRecursive: boolean,
-  tell: (type: EventType, name: string) => void,
+  notify: (type: EventType, name: string) => void,
 ): FileObserver {
   function pathTo(wanted: Entry, from: unknown = watched): string | null {
     if (!(from instanceof Folder)) return null;
@@ -85,19 +87,19 @@ function observerOf(
     modified(entry) {
       const name = entry === watched ? ownName : pathTo(entry);
       // libuv takes every event about a folder for a rename.
-      if (name !== null) tell(entry.kind === "file" ? "change" : "rename", name);
+      if (name !== null) notify(entry.kind === "file" ? "change" : "rename", name);
     },
     renaming(renamings) {
       for (const { folder, name } of renamings) {
         const above = folder === watched ? "" : isRecursive ? pathTo(folder) : null;
-        if (above !== null) tell("rename", join(above, name));
+        if (above !== null) notify("rename", join(above, name));
         if (folder.entries.get(name) !== watched) continue;
         if (!renamings.some(({ entry }) => entry === watched)) {
           // It is deleted: a file loses its link, the inode goes, and then the watch.
-          if (watched.kind === "file") tell("change", ownName);
-          tell("rename", ownName);
+          if (watched.kind === "file") notify("change", ownName);
+          notify("rename", ownName);
         }
-        tell("rename", ownName);
+        notify("rename", ownName);
       }
     },
   };

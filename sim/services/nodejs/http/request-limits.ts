@@ -25,7 +25,7 @@ interface Connections {
 interface Begun {
   readonly atMs: number;
   readonly before: object | null;
-  isTold: boolean;
+  isReported: boolean;
 }
 
 const CONNECTIONS = "http.server.connections";
@@ -42,7 +42,7 @@ export function limitRequests(instance: ProgramInstance, server: http.Server): v
     const { parser } = socket as Socket & { readonly parser?: Parser | null };
     if (parser === undefined || parser === null) return;
     const begin = (): void =>
-      void begun.set(parser, { atMs: timers.now().monoMs, before: parser.incoming, isTold: false });
+      void begun.set(parser, { atMs: timers.now().monoMs, before: parser.incoming, isReported: false });
     begin();
     parser[ON_MESSAGE_BEGIN] = begin;
   };
@@ -55,11 +55,12 @@ export function limitRequests(instance: ProgramInstance, server: http.Server): v
     const headMs = requestMs > 0 ? Math.min(headersMs || Infinity, requestMs) : headersMs;
     return connections.active().filter((parser) => {
       const request = begun.get(parser);
-      if (request === undefined || request.isTold) return false;
+      if (request === undefined || request.isReported) return false;
       const tookMs = nowMs - request.atMs;
       const hasHead = parser.incoming !== null && parser.incoming !== request.before;
-      request.isTold = (!hasHead && headMs > 0 && tookMs > headMs) || (requestMs > 0 && tookMs > requestMs);
-      return request.isTold;
+      request.isReported =
+        (!hasHead && headMs > 0 && tookMs > headMs) || (requestMs > 0 && tookMs > requestMs);
+      return request.isReported;
     });
   };
 

@@ -15,8 +15,8 @@ type Acknowledged = (isAcknowledged: boolean, durationMs: number, payload?: Buff
 export interface NativeSession {
   consume(stream: StreamHandle): void;
   receive(bytes: Uint8Array): void;
-  ping(payload: Uint8Array | undefined, told: Acknowledged): boolean;
-  settings(told: Acknowledged): boolean;
+  ping(payload: Uint8Array | undefined, callback: Acknowledged): boolean;
+  settings(callback: Acknowledged): boolean;
   destroy(code: number, isSocketClosed: boolean): void;
   ondone: (() => void) | null;
   ongracefulclosecomplete: () => void;
@@ -24,7 +24,7 @@ export interface NativeSession {
 
 /** Native code keeps a callback until the peer answers. An emptied box no longer keeps the program in memory. */
 interface Box {
-  told: Acknowledged | null;
+  callback: Acknowledged | null;
 }
 
 const SERVER = 0;
@@ -37,7 +37,7 @@ const DESTROYED = { destroyed: true, destroy: nothing };
 const callbackOf =
   (box: Box): Acknowledged =>
   (...results) =>
-    box.told?.(...results);
+    box.callback?.(...results);
 
 /** For a client this comes before it is connected. */
 export function adoptSession(instance: ProgramInstance, session: Http2Session): void {
@@ -61,12 +61,12 @@ export function connectSession(instance: ProgramInstance, native: NativeSession,
 
   const boxes = new Set<Box>();
   const nowMs = (): number => instance.watch.now().monoMs;
-  function timed(told: Acknowledged): Acknowledged {
+  function timed(callback: Acknowledged): Acknowledged {
     const sentMs = nowMs();
     const box: Box = {
-      told(isAcknowledged, _realMs, payload) {
+      callback(isAcknowledged, _realMs, payload) {
         boxes.delete(box);
-        told(isAcknowledged, nowMs() - sentMs, payload);
+        callback(isAcknowledged, nowMs() - sentMs, payload);
       },
     };
     boxes.add(box);
@@ -75,17 +75,17 @@ export function connectSession(instance: ProgramInstance, native: NativeSession,
   wrapMethod(
     native,
     "settings",
-    (settings: NativeSession["settings"]) => (told) => settings.call(native, timed(told)),
+    (settings: NativeSession["settings"]) => (callback) => settings.call(native, timed(callback)),
   );
-  wrapMethod(native, "ping", (ping: NativeSession["ping"]) => (payload, told) => {
+  wrapMethod(native, "ping", (ping: NativeSession["ping"]) => (payload, callback) => {
     // Node's default payload is the real time.
     const time = Buffer.alloc(PING_BYTES);
     time.writeDoubleBE(nowMs());
-    return ping.call(native, payload ?? time, timed(told));
+    return ping.call(native, payload ?? time, timed(callback));
   });
 
   instance.atEnd(() => {
-    for (const box of boxes) box.told = null;
+    for (const box of boxes) box.callback = null;
     // It may be at work right now.
     setImmediateNow(() => release(session, native, transport));
   });

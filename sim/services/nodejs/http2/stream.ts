@@ -35,8 +35,8 @@ function adoptServerStream(instance: ProgramInstance, stream: ServerHttp2Stream)
     symbolOf(Object.getPrototypeOf(stream) as object, "proceed"),
     () => () => stream.respond(),
   );
-  wrapCallback(stream, "pushStream", (told) => (error, pushed, ...rest) => {
-    return told(error, pushed && adoptStream(instance, pushed as Http2Stream), ...rest);
+  wrapCallback(stream, "pushStream", (callback) => (error, pushed, ...rest) => {
+    return callback(error, pushed && adoptStream(instance, pushed as Http2Stream), ...rest);
   });
   for (const [name, method] of Object.entries(createFileResponses(instance, stream))) {
     wrapMethod(stream, name, () => method);

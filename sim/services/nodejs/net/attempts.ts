@@ -9,8 +9,8 @@ import type { ProgramInstance } from "../program-instance.ts";
 import { familyChoiceOf } from "./net.ts";
 import { statusOf, type SystemProblem } from "./system-errors.ts";
 
-type Told = (error: Error | null, found?: unknown, family?: number) => void;
-type Lookup = (host: string, options: object, told: Told) => void;
+type Callback = (error: Error | null, found?: unknown, family?: number) => void;
+type Lookup = (host: string, options: object, callback: Callback) => void;
 
 export interface ConnectOptions {
   readonly host?: string;
@@ -52,19 +52,19 @@ export function withAllAddresses(
   others.delete(socket);
   if (isSingle || !autoSelectFamily || typeof (options.lookup ?? dns.lookup) !== "function") return own;
   const timeoutMs = Math.max(TIMEOUT_MS_MIN, autoSelectFamilyAttemptTimeout);
-  const lookup: Lookup = (name, asked, told) => {
+  const lookup: Lookup = (name, asked, callback) => {
     (options.lookup ?? dns.lookup)(name, { ...asked, all: true }, (error, found) => {
       // Whoever is asked for all addresses, and gives one, is refused by Node too.
       const all = (Array.isArray(found) ? found : []) as readonly Partial<LookupAddress>[];
       const [first = all[0], ...rest] = inTurn(all);
       others.set(socket, { addresses: rest.map(({ address }) => address), timeoutMs });
-      // Node tells of the first one itself.
-      const tellRest = (): void => {
+      // Node emits the first one itself.
+      const emitRest = (): void => {
         for (const { address, family: kind } of all.slice(1))
           socket.emit("lookup", null, address, kind, name);
       };
-      if (error === null) socket.once("lookup", tellRest);
-      told(error, first?.address, first?.family);
+      if (error === null) socket.once("lookup", emitRest);
+      callback(error, first?.address, first?.family);
     });
   };
   return { ...own, lookup };
@@ -93,7 +93,7 @@ interface Trial {
   readonly socket: net.Socket & { autoSelectFamilyAttemptedAddresses?: string[] };
   readonly port: number;
   /** Begins a connection. */
-  readonly connect: (address: string, told: (problem: SystemProblem | null) => void) => void;
+  readonly connect: (address: string, callback: (problem: SystemProblem | null) => void) => void;
   /** Of several addresses none has answered. */
   readonly fail: (error: Error) => void;
   /** The only address has answered, or not, or one of several has. */

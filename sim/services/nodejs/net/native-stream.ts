@@ -26,7 +26,7 @@ export abstract class NativeStream extends JSStream {
   abstract isClosing(): boolean;
   abstract readStart(): number;
   abstract readStop(): number;
-  /** @returns an error's number, or 0; `request` is told only when it has to wait for room */
+  /** @returns an error's number, or 0; `request` is completed later only when it has to wait for room */
   protected abstract write(request: Request, bytes: Uint8Array): unknown;
   /** @returns an error's number, or 0 */
   abstract shutdown(request: Request): number;

@@ -2,7 +2,7 @@
 import { AsyncResource } from "node:async_hooks";
 import type { Listening, Socket } from "../../../engine/world/sockets/port.ts";
 import { Hold, Holder } from "../hold.ts";
-import { type ProgramInstance, rootOf, tellClosed } from "../program-instance.ts";
+import { type ProgramInstance, rootOf, emitClosed } from "../program-instance.ts";
 import { statusOf, type SystemProblem } from "./system-errors.ts";
 import { ANY_6, describeEnd, type EndKind, type NamedEnd } from "./addresses.ts";
 import { clusterWorkers } from "./shared-ports.ts";
@@ -55,7 +55,7 @@ abstract class Listener extends Holder {
     this.listening?.close();
     this.listening = null;
     // The program has something to do until it is closed.
-    if (wasListening || closed !== undefined) tellClosed(this.instance, () => closed?.());
+    if (wasListening || closed !== undefined) emitClosed(this.instance, () => closed?.());
     this.hold.end();
   }
 

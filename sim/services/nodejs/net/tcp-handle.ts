@@ -1,6 +1,6 @@
 /**
  * A TCP connection as `net.Socket` asks its operating system for it. Small writes are taken at once, as a real system does; a writer
- * for whom there is no room is told when there is.
+ * for whom there is no room is notified when there is.
  */
 import { AsyncResource } from "node:async_hooks";
 import type { Socket } from "node:net";
@@ -11,7 +11,7 @@ import type {
   SocketProblem,
 } from "../../../engine/world/sockets/port.ts";
 import { Hold } from "../hold.ts";
-import { type ProgramInstance, nextTurn, tellClosed } from "../program-instance.ts";
+import { type ProgramInstance, nextTurn, emitClosed } from "../program-instance.ts";
 import {
   createWriteRequest,
   noteReadError,
@@ -54,7 +54,7 @@ export class TcpHandle extends WritingStream {
   reading = false;
   readonly #tap: SocketTap | undefined;
   private readonly hold: Hold;
-  /** That of whoever has made the connection: what arrives on it is told there. */
+  /** That of the code that made the connection. Events of the connection are emitted in it. */
   private readonly context = new AsyncResource("TCPWRAP");
   private connection: Connection | null = null;
   /** What the program has chosen of its own end. */
@@ -137,18 +137,18 @@ export class TcpHandle extends WritingStream {
       instance,
       socket: owner,
       port,
-      connect: (to, told) => {
+      connect: (to, callback) => {
         this.connection?.reset();
         const address = targetOf(to);
         if (address === null) {
-          nextTurn(instance, () => told("EADDRNOTAVAIL"));
+          nextTurn(instance, () => callback("EADDRNOTAVAIL"));
           return;
         }
         const enter = (problem: SocketProblem | null): void =>
           instance.enter(() => {
             if (this.isClosed) return;
             this.tap?.connected(problem);
-            told(problem);
+            callback(problem);
           }, context);
         const options = { from: this.from, acceptsFirst: true };
         this.connection = sockets.connect({ address, port }, enter, options);
@@ -236,7 +236,7 @@ export class TcpHandle extends WritingStream {
     this.hold.end();
     this.instance.connections.delete(this);
     this.letGo();
-    tellClosed(this.instance, () => {
+    emitClosed(this.instance, () => {
       this.completeWrites(statusOf("ECANCELED"));
       closed?.call(this);
     });

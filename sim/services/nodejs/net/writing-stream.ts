@@ -7,7 +7,7 @@ export abstract class WritingStream extends NativeStream {
   protected abstract override write(request: Request | null, bytes: Uint8Array): number | Request;
 
   writeBuffer(request: Request | null, bytes: Uint8Array): number | Request {
-    // The program may go on to use its buffer once it is told that the write is done.
+    // The program may go on to use its buffer once the write has completed.
     return this.write(request, Uint8Array.from(bytes));
   }
 

@@ -7,7 +7,7 @@ import { constants } from "node:os";
 import { PassThrough } from "node:stream";
 import { promisify } from "node:util";
 import { changedModule } from "../changed-module.ts";
-import { type ProgramInstance, tellClosed } from "../program-instance.ts";
+import { type ProgramInstance, emitClosed } from "../program-instance.ts";
 
 type Callback = (error: Error, stdout: string, stderr: string) => void;
 
@@ -40,7 +40,7 @@ export function createCommands(instance: ProgramInstance, refused: object): obje
     child.on("error", () =>
       rest.find((each): each is Callback => typeof each === "function")?.(error, "", ""),
     );
-    tellClosed(instance, () => {
+    emitClosed(instance, () => {
       child.emit("error", error);
       child.emit("close", ERRNO, null);
     });

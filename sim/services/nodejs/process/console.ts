@@ -25,7 +25,7 @@ export function createConsole(streams: Streams, nowMs: () => number, warn: (text
   const begun = new Map<string, number>();
   const own = new Console({ ...streams, colorMode: false });
 
-  function tell(name: string, label: string, data: readonly unknown[]): void {
+  function printTime(name: string, label: string, data: readonly unknown[]): void {
     const begunMs = begun.get(label);
     if (begunMs === undefined) warn(`No such label '${label}' for console.${name}()`);
     else own.log("%s: %s", label, describeTime(nowMs() - begunMs), ...data);
@@ -41,10 +41,10 @@ export function createConsole(streams: Streams, nowMs: () => number, warn: (text
       else begun.set(name, nowMs());
     },
     timeLog: (label: unknown = "default", ...data: readonly unknown[]) =>
-      tell("timeLog", format("%s", label), data),
+      printTime("timeLog", format("%s", label), data),
     timeEnd(label: unknown = "default"): void {
       const name = format("%s", label);
-      tell("timeEnd", name, []);
+      printTime("timeEnd", name, []);
       begun.delete(name);
     },
     profile() {},

@@ -5,22 +5,22 @@ type Work = (this: unknown, ...args: readonly unknown[]) => unknown;
 
 /** `util.deprecate` of one instance. Node's own warns of each code once a process, which many instances share. */
 export function createDeprecate(instance: ProgramInstance): typeof realDeprecate {
-  const told = new Set<string>();
+  const warnedCodes = new Set<string>();
 
   function deprecate(work: Work, text: string, code?: string): Work {
     // Node says what is wrong, in its own words.
     if (code !== undefined && typeof code !== "string") realDeprecate(work, text, code);
-    let isTold = false;
+    let hasWarned = false;
     function deprecated(this: unknown, ...args: readonly unknown[]): unknown {
-      if (!isTold && (code === undefined || !told.has(code))) {
-        if (code !== undefined) told.add(code);
+      if (!hasWarned && (code === undefined || !warnedCodes.has(code))) {
+        if (code !== undefined) warnedCodes.add(code);
         instance.warn(text, {
           type: "DeprecationWarning",
           ...(code !== undefined && { code }),
           ctor: deprecated,
         });
       }
-      isTold = true;
+      hasWarned = true;
       return new.target === undefined
         ? Reflect.apply(work, this, args)
         : Reflect.construct(work, args, new.target);

@@ -29,7 +29,7 @@ export interface EndOfProgram {
   reject(reason: unknown, promise: Promise<unknown>): void;
   /** Somebody has handled it after all. */
   handle(promise: Promise<unknown>): void;
-  /** Nothing can happen to it any more, unless it finds more to do when it is told. */
+  /** Nothing can happen to it any more, unless a listener of `beforeExit` starts more work. */
   idle(): void;
 }
 
@@ -50,7 +50,7 @@ export interface EndOptions {
 }
 
 export function createEndOfProgram({ instance, process, isEvaluated, ended }: EndOptions): EndOfProgram {
-  let isTold = false;
+  let hasEmittedBeforeExit = false;
 
   function exit(code: number, error?: unknown): void {
     if (instance.isOver) return;
@@ -60,8 +60,8 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
     ended({ code: code & CODE_BITS, signal: null, ...(error !== undefined && { error }) });
   }
 
-  /** Tells its listeners of its end, once. */
-  function tellExit(code: number | string): void {
+  /** Emits `exit`, once. */
+  function emitExit(code: number | string): void {
     const own = process();
     if (own._exiting) return;
     own._exiting = true;
@@ -69,7 +69,7 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
   }
 
   /** @returns whether anybody has heard of it. What a listener throws ends the program at once. */
-  function tellError(event: string, error: unknown, origin: unknown): boolean {
+  function emitError(event: string, error: unknown, origin: unknown): boolean {
     try {
       const capture = event === "uncaughtException" ? captureOf(process()) : undefined;
       if (capture === undefined) return process().emit(event, error, origin);
@@ -83,10 +83,10 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
   /** It has nothing to do any more. */
   function endByItself(): void {
     const usual = isEvaluated() ? 0 : NEVER_EVALUATED;
-    // Before version 22 listeners were not told of it.
-    const told = MAJOR_VERSION < 22 ? 0 : usual;
+    // Before version 22 listeners did not get this code.
+    const reportedCode = MAJOR_VERSION < 22 ? 0 : usual;
     try {
-      tellExit(process().exitCode ?? told);
+      emitExit(process().exitCode ?? reportedCode);
       // Promise jobs that they have begun still run.
       if (!instance.isOver) runTicks();
     } catch (error) {
@@ -107,11 +107,11 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
     abort: () => void (!instance.isOver && ended({ code: null, signal: "SIGABRT" })),
     fail(error, origin) {
       if (instance.isOver || error instanceof MachineStopped) return;
-      tellError("uncaughtExceptionMonitor", error, origin);
-      if (instance.isOver || tellError("uncaughtException", error, origin)) return;
+      emitError("uncaughtExceptionMonitor", error, origin);
+      if (instance.isOver || emitError("uncaughtException", error, origin)) return;
       try {
         if (!process()._exiting) process().exitCode = UNCAUGHT;
-        tellExit(UNCAUGHT);
+        emitExit(UNCAUGHT);
       } catch {
         // It ends in any case, for the first error.
       }
@@ -132,16 +132,16 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
       if (!instance.isOver) process().emit("rejectionHandled", promise);
     },
     idle() {
-      if (isTold || instance.isOver) return;
-      isTold = true;
+      if (hasEmittedBeforeExit || instance.isOver) return;
+      hasEmittedBeforeExit = true;
       nextTurn(instance, () => {
         if (!instance.isIdle) {
-          isTold = false;
+          hasEmittedBeforeExit = false;
           return;
         }
         // Its turn comes before all that listeners begin.
         nextTurn(instance, () => {
-          isTold = false;
+          hasEmittedBeforeExit = false;
           if (instance.isIdle) endByItself();
         });
         process().emit("beforeExit", process().exitCode ?? 0);

@@ -1,4 +1,4 @@
-/** `node:v8` of one instance: what it tells of memory is the same at any time, where the real one depends on the garbage collector. */
+/** `node:v8` of one instance: its figures of memory are the same at any time, where the real one depends on the garbage collector. */
 import { changedModule } from "../changed-module.ts";
 
 const MIB = 1_048_576;

@@ -24,7 +24,7 @@ function signalOf(signal: string | number | undefined): NodeJS.Signals | 0 {
   return given as NodeJS.Signals;
 }
 
-/** @param send told of a signal for the program itself */
+/** @param send called with a signal for the program itself */
 export function createKill(pid: number, send: (signal: NodeJS.Signals) => void) {
   return function kill(given: unknown, wanted?: string | number): true {
     const target = Number(given);

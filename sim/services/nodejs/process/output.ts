@@ -14,7 +14,7 @@ export interface ProgramOutput {
 }
 
 /** Everything is written at once, as to a file. */
-export function createOutput(instance: ProgramInstance, told: Output): ProgramOutput {
+export function createOutput(instance: ProgramInstance, output: Output): ProgramOutput {
   const create = (stream: "stdout" | "stderr", fd: number): Writable => {
     // A character may come in two parts.
     const decoder = new StringDecoder("utf8");
@@ -22,10 +22,10 @@ export function createOutput(instance: ProgramInstance, told: Output): ProgramOu
       decodeStrings: false,
       write(chunk: string | Buffer, encoding, done) {
         const isText = typeof chunk === "string" && /^utf-?8$/i.test(encoding);
-        told(stream, isText ? chunk : decoder.write(Buffer.from(chunk as string, encoding)));
+        output(stream, isText ? chunk : decoder.write(Buffer.from(chunk as string, encoding)));
         done();
       },
-      // It tells that it is closed, and stays open.
+      // It emits `close`, and stays open.
       destroy(error, done) {
         done(error);
         (this as Writable & { _undestroy(): void })._undestroy();

@@ -40,7 +40,7 @@ export interface ProgramProcess extends EventEmitter {
   readonly argv: string[];
   readonly env: Environment;
   exitCode: ExitCode;
-  /** Whether its listeners are told of its end, or have been. */
+  /** Whether `exit` is being emitted, or has been. */
   _exiting: boolean;
   nextTick(work: () => void): void;
   reallyExit(code: ExitCode): never;
@@ -69,7 +69,7 @@ const SAME = [
   "allowedNodeEnvironmentFlags",
 ] as const;
 
-/** It is told of errors that nobody has caught, and listeners are not. */
+/** It gets uncaught errors in place of the listeners. */
 const captures = new WeakMap<ProgramProcess, Capture>();
 
 export const captureOf = (owner: ProgramProcess): Capture | undefined => captures.get(owner);

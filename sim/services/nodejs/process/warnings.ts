@@ -75,8 +75,8 @@ export function createWarningWriter(own: ProgramProcess): (warning: unknown) => 
     if (isDeprecation && own.noDeprecation === true) return;
     const { code, detail } = warning as Warning;
     const isTraced = own.traceProcessWarnings === true || (isDeprecation && own.traceDeprecation === true);
-    const told = typeof warning.toString === "function" ? String(warning) : textOf(warning);
-    const text = isTraced && warning.stack ? warning.stack : told;
+    const message = typeof warning.toString === "function" ? String(warning) : textOf(warning);
+    const text = isTraced && warning.stack ? warning.stack : message;
     const parts = [`(node:${own.pid}) ${code ? `[${code}] ` : ""}${text}`];
     if (typeof detail === "string") parts.push(detail);
     if (!isTraced && !isHelped) {

@@ -1,4 +1,4 @@
-/** `node:vm` of one instance: contexts of their own, whose time and chance are the machine's. */
+/** `node:vm` of one instance: contexts of their own, whose time and randomness are the machine's. */
 import vm from "node:vm";
 import { changedModule } from "../changed-module.ts";
 import type { Modules } from "./modules.ts";

@@ -12,7 +12,7 @@ const BYTES_PER_DRAW = 4;
 const TWO_TO_32 = 4_294_967_296;
 const TWO_TO_48 = 281_474_976_710_656;
 
-type Told<T> = (error: Error | null, value: T) => void;
+type Callback<T> = (error: Error | null, value: T) => void;
 
 export function createMath(instance: ProgramInstance): Math {
   const own = Object.create(Object.prototype, Object.getOwnPropertyDescriptors(Math)) as Math;
@@ -20,12 +20,12 @@ export function createMath(instance: ProgramInstance): Math {
   return own;
 }
 
-export interface Chance {
+export interface Randomness {
   readonly crypto: typeof crypto;
   readonly webCrypto: typeof globalThis.crypto;
 }
 
-export function createRandomness(instance: ProgramInstance, later: (work: () => void) => void): Chance {
+export function createRandomness(instance: ProgramInstance, later: (work: () => void) => void): Randomness {
   /** @param offset in elements, as the length is */
   function fill(view: ArrayBufferView | ArrayBuffer, offset = 0, length?: number): void {
     const { BYTES_PER_ELEMENT: unit = 1 } = view as Partial<Uint8Array>;
@@ -49,18 +49,18 @@ export function createRandomness(instance: ProgramInstance, later: (work: () => 
     return bytes;
   };
 
-  function tell<T>(value: T, told: Told<T> | undefined): T | undefined {
-    if (told === undefined) return value;
-    later(() => told(null, value));
+  function deliver<T>(value: T, callback: Callback<T> | undefined): T | undefined {
+    if (callback === undefined) return value;
+    later(() => callback(null, value));
     return undefined;
   }
 
-  const randomBytes = (size: number, told?: Told<Buffer>): Buffer | undefined => {
+  const randomBytes = (size: number, callback?: Callback<Buffer>): Buffer | undefined => {
     // Node says what is wrong with a size, in its own words.
     const isUsual = typeof size === "number" && size >= 0 && size <= BYTES_MAX;
-    if (!isUsual || (told !== undefined && typeof told !== "function"))
-      crypto.randomBytes(size, told as never);
-    return tell(draw(Math.floor(size)), told);
+    if (!isUsual || (callback !== undefined && typeof callback !== "function"))
+      crypto.randomBytes(size, callback as never);
+    return deliver(draw(Math.floor(size)), callback);
   };
 
   const randomFillSync = <T extends ArrayBufferView>(view: T, offset?: number, size?: number): T => {
@@ -74,11 +74,11 @@ export function createRandomness(instance: ProgramInstance, later: (work: () => 
     if (typeof rest.at(-1) !== "function") crypto.randomFill(view as never, rest.at(-1) as never);
     refuseRange(view, rest[0] === rest.at(-1) ? undefined : rest[0], rest.length < 3 ? undefined : rest[1]);
     fill(view, offset, size);
-    tell(view, rest.at(-1) as Told<T>);
+    deliver(view, rest.at(-1) as Callback<T>);
   };
 
   const randomInt = (...args: readonly unknown[]): number | undefined => {
-    const told = typeof args.at(-1) === "function" ? (args.at(-1) as Told<number>) : undefined;
+    const callback = typeof args.at(-1) === "function" ? (args.at(-1) as Callback<number>) : undefined;
     const limits = args.filter((each) => typeof each === "number");
     const [min, max] = limits.length < 2 ? [0, limits[0] ?? Number.NaN] : (limits as [number, number]);
     if (!(Number.isSafeInteger(min) && Number.isSafeInteger(max) && max > min && max - min < TWO_TO_48)) {
@@ -87,8 +87,8 @@ export function createRandomness(instance: ProgramInstance, later: (work: () => 
     const { machine } = instance;
     const share = (Math.floor(machine.random() * 65_536) + machine.random()) / 65_536;
     const value = min + Math.floor(share * (max - min));
-    if (told === undefined) return value;
-    process.nextTick(told, undefined, value);
+    if (callback === undefined) return value;
+    process.nextTick(callback, undefined, value);
     return undefined;
   };
 

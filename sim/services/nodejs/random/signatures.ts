@@ -10,15 +10,20 @@ interface KeyOptions {
   readonly saltLength?: number;
 }
 type Key = crypto.KeyLike & KeyOptions;
-type Told = (error: Error | null, signature?: Buffer) => void;
+type Callback = (error: Error | null, signature?: Buffer) => void;
 
 export interface Signatures {
-  sign(algorithm: string | null | undefined, data: Uint8Array, key: Key, told?: Told): Buffer | undefined;
+  sign(
+    algorithm: string | null | undefined,
+    data: Uint8Array,
+    key: Key,
+    callback?: Callback,
+  ): Buffer | undefined;
   createSign(algorithm: string, options?: object): crypto.Sign;
 }
 
 export function createSignatures(draw: Draw): Signatures {
-  /** Null where chance has no part in it, or a part that only Node can play. */
+  /** Null if the signature is deterministic, or if only Node can draw its randomness. */
   function signByPlan(algorithm: string | null | undefined, data: Uint8Array, key: Key): Buffer | null {
     if (typeof algorithm !== "string") return null;
     const given = key.key instanceof crypto.KeyObject ? key.key : key;

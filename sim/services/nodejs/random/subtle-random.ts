@@ -1,4 +1,4 @@
-/** The parts of `crypto.subtle` that need chance, with that of the plan. */
+/** The parts of `crypto.subtle` that need randomness, which they take from the plan. */
 import crypto, { type KeyObject, type webcrypto } from "node:crypto";
 import { curveOf, type Draw, signOnCurve } from "./curves.ts";
 import type { Keys } from "./keys.ts";

@@ -26,19 +26,21 @@ export function createPerformanceObserver(
 
   /** Node has one list of observers for all instances, and each of them hears everything. */
   return class PerformanceObserver extends perfHooks.PerformanceObserver {
-    /** What was there before it began to observe, until it is told. */
+    /** The entries from before it began to observe, until they are delivered. */
     private earlier: readonly PerformanceEntry[] = [];
-    private readonly tell: (entries: readonly PerformanceEntry[]) => void;
+    private readonly deliver: (entries: readonly PerformanceEntry[]) => void;
 
-    constructor(told: Listener) {
+    constructor(listener: Listener) {
       // Node says what is wrong with anything else.
-      if (typeof told !== "function") super(told);
+      if (typeof listener !== "function") super(listener);
       else
-        super((list) => instance.enter(() => this.tell(list.getEntries().filter((entry) => own.has(entry)))));
-      this.tell = (entries) => {
+        super((list) =>
+          instance.enter(() => this.deliver(list.getEntries().filter((entry) => own.has(entry)))),
+        );
+      this.deliver = (entries) => {
         const all = [...this.earlier, ...entries];
         this.earlier = [];
-        if (all.length > 0) told(listOf(all), this);
+        if (all.length > 0) listener(listOf(all), this);
       };
       instance.atEnd(() => this.disconnect());
     }
@@ -61,7 +63,7 @@ export function createPerformanceObserver(
       } else if (type === undefined || isOwn(type)) super.observe(options);
       if (buffered !== true || type === undefined || !isOwn(type)) return;
       this.earlier = [...this.earlier, ...performance.getEntriesByType(type as "mark")];
-      nextTurn(instance, () => this.tell([]));
+      nextTurn(instance, () => this.deliver([]));
     }
   };
 }

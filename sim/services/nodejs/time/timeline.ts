@@ -84,7 +84,7 @@ export function createTimeline(nowMs: () => number) {
   };
 }
 
-/** What Node tells of its own start and of its event loop. */
+/** What Node reports of its own start and of its event loop. */
 export function createNodeTiming(nowMs: () => number): object {
   return {
     name: "node",

@@ -35,7 +35,7 @@ type Connect = (...args: unknown[]) => tls.TLSSocket;
 /** Whom each context trusts: OpenSSL does not tell. */
 const trusts = new WeakMap<object, Trust>();
 
-/** Instances that have been told how little their connections are worth. */
+/** Instances that have been warned that their connections are not verified. */
 const warned = new WeakSet<ProgramInstance>();
 
 function warnOnce(instance: ProgramInstance): void {
@@ -105,13 +105,13 @@ export const tlsReplacements: readonly Replacement[] = [
  */
 function createMeter(socket: TLSSocket, handle: Written): () => number | null {
   let isOver = false;
-  let toldBytes = 0;
+  let countedBytes = 0;
   return () => {
     if (isOver) return null;
     isOver = (socket as unknown as { readonly _secureEstablished: boolean })._secureEstablished;
     const { bytesWritten } = handle;
-    const count = HANDSHAKE_BYTES + bytesWritten - toldBytes;
-    toldBytes = bytesWritten;
+    const count = HANDSHAKE_BYTES + bytesWritten - countedBytes;
+    countedBytes = bytesWritten;
     return count;
   };
 }

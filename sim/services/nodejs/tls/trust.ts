@@ -30,7 +30,7 @@ export function trustOf(
   return { authorities: [...usualAuthorities(), ...extra], isPartial };
 }
 
-/** Instances that have been told that their file cannot be read. */
+/** Instances that have been warned that their file cannot be read. */
 const warned = new WeakSet<ProgramInstance>();
 
 function extraAuthorities(instance: ProgramInstance): readonly string[] {

@@ -10,23 +10,23 @@ interface Handle {
   writeSync(...args: readonly unknown[]): void;
 }
 
-type Told = (this: Handle) => void;
+type Callback = (this: Handle) => void;
 
-/** Whom a handle tells that it has done a piece. */
-const told = new WeakMap<Handle, Told>();
+/** The callback of each handle, for a chunk that is done. */
+const callbacks = new WeakMap<Handle, Callback>();
 
 export const compressionReplacements: readonly Replacement[] = compressionHandles().flatMap((prototype) => [
   replaceMethod(prototype, "init", (original: (...args: readonly unknown[]) => unknown) => {
     return function init(this: Handle, ...args: readonly unknown[]): unknown {
       const callback = args.find((each) => typeof each === "function");
-      if (callback !== undefined) told.set(this, callback as Told);
+      if (callback !== undefined) callbacks.set(this, callback as Callback);
       return Reflect.apply(original, this, args);
     };
   }),
   replaceMethod(prototype, "write", (original: (...args: readonly unknown[]) => unknown) => {
     return function write(this: Handle, ...args: readonly unknown[]): unknown {
       const instance = runningInstance();
-      const callback = told.get(this);
+      const callback = callbacks.get(this);
       if (instance === null || callback === undefined) return Reflect.apply(original, this, args);
       this.writeSync(...args);
       instance.hold(1, "Zlib");

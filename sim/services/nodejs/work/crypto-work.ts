@@ -4,7 +4,7 @@ import { promisify } from "node:util";
 import { realWork } from "./real-work.ts";
 
 type Work = (...args: readonly unknown[]) => unknown;
-type Told = (error: unknown, ...results: readonly unknown[]) => void;
+type Callback = (error: unknown, ...results: readonly unknown[]) => void;
 
 const WITH_SYNC = [
   "pbkdf2",
@@ -15,11 +15,11 @@ const WITH_SYNC = [
   "generatePrime",
   "checkPrime",
 ] as const;
-/** These only work in another thread when they are given somebody to tell. */
+/** These work in another thread only when they are given a callback. */
 const WITH_CALLBACK = ["sign", "verify"] as const;
 
 /**
- * Done at once, and told in the next turn.
+ * Done at once, and the callback runs in the next turn.
  *
  * @param own functions that take the place of Node's
  */
@@ -27,12 +27,12 @@ export function inTurns(
   later: (work: () => void) => void,
   own: Readonly<Record<string, unknown>>,
 ): Readonly<Record<string, Work>> {
-  function telling(work: Work): Work {
+  function withCallback(work: Work): Work {
     return (...args) => {
-      const told = args.at(-1) as Told;
-      if (typeof told !== "function") return work(...args);
+      const callback = args.at(-1) as Callback;
+      if (typeof callback !== "function") return work(...args);
       const begin = args.slice(0, -1);
-      let tell: () => void;
+      let finish: () => void;
       try {
         const result = work(...begin);
         const isPair = typeof result === "object" && result !== null && "publicKey" in result;
@@ -40,18 +40,18 @@ export function inTurns(
           publicKey?: unknown;
           privateKey?: unknown;
         };
-        tell = isPair ? () => told(null, publicKey, privateKey) : () => told(null, result);
+        finish = isPair ? () => callback(null, publicKey, privateKey) : () => callback(null, result);
       } catch (error) {
         // What is wrong with the arguments is thrown in either case.
         if (error instanceof TypeError || error instanceof RangeError) throw error;
-        tell = () => told(error);
+        finish = () => callback(error);
       }
-      later(tell);
+      later(finish);
       return undefined;
     };
   }
 
-  /** It tells of two results, so a promise of it has a form of its own. */
+  /** It has two results, so a promise of it has a form of its own. */
   function withPairs(generate: Work): Work {
     const value = (...args: readonly unknown[]): Promise<unknown> =>
       new Promise((resolve, reject) => {
@@ -65,11 +65,11 @@ export function inTurns(
 
   const real = crypto as unknown as Readonly<Record<string, Work>>;
   const atOnce = (name: string): Work => (own[name] ?? real[name]) as Work;
-  const told = Object.fromEntries([
-    ...WITH_SYNC.map((name) => [name, telling(atOnce(`${name}Sync`))]),
-    ...WITH_CALLBACK.map((name) => [name, telling(atOnce(name))]),
+  const replaced = Object.fromEntries([
+    ...WITH_SYNC.map((name) => [name, withCallback(atOnce(`${name}Sync`))]),
+    ...WITH_CALLBACK.map((name) => [name, withCallback(atOnce(name))]),
   ]) as Record<string, Work>;
-  return { ...told, generateKeyPair: withPairs(told["generateKeyPair"] as Work) };
+  return { ...replaced, generateKeyPair: withPairs(replaced["generateKeyPair"] as Work) };
 }
 
 /**

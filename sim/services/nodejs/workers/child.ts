@@ -8,7 +8,7 @@ export interface Child {
   readonly instance: ProgramInstance;
   readonly process: NodeJS.Process;
   signal(signal: NodeJS.Signals): void;
-  /** Ends it at once, without telling its listeners. */
+  /** Ends it at once, without calling its listeners. */
   exit(code: number): void;
 }
 

@@ -65,7 +65,11 @@ function asPrimary(primary: ProgramInstance, emitter: EventEmitter): object {
     });
     const servers = new Set<Server>();
     const inside = createInsideWorker(child, worker, servers);
-    const tell = (state: ClusterWorker["state"], event: string, ...details: readonly unknown[]): void => {
+    const transition = (
+      state: ClusterWorker["state"],
+      event: string,
+      ...details: readonly unknown[]
+    ): void => {
       worker.state = state;
       worker.emit(event, ...details);
       cluster.emit(event, worker, ...details);
@@ -82,22 +86,22 @@ function asPrimary(primary: ProgramInstance, emitter: EventEmitter): object {
         servers.add(server);
         server.prependOnceListener("listening", () => {
           const address = addressOf(server);
-          nextTurn(primary, () => tell("listening", "listening", address));
+          nextTurn(primary, () => transition("listening", "listening", address));
         });
       },
     });
     worker.on("message", (message) => cluster.emit("message", worker, message));
     handle.once("disconnect", () => {
       worker.exitedAfterDisconnect ??= false;
-      tell("disconnected", "disconnect");
+      transition("disconnected", "disconnect");
     });
     handle.once("exit", (code, signal) => {
       delete workers[worker.id];
       kills.delete(child.process.pid);
-      tell("dead", "exit", code, signal);
+      transition("dead", "exit", code, signal);
     });
     process.nextTick(() => cluster.emit("fork", worker));
-    nextTurn(primary, () => tell("online", "online"));
+    nextTurn(primary, () => transition("online", "online"));
     return worker;
   }
 

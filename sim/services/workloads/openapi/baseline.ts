@@ -1,4 +1,4 @@
-/** Calls every operation without faults. Only what holds then is demanded after faults, and the rest is told to the user. */
+/** Calls every operation without faults. Only what holds then is demanded after faults, and the rest is reported to the user. */
 import { createDraw } from "../../../engine/kernel/draw.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { listed, noteOf, WorkloadError } from "../generated-workload.ts";

@@ -5,7 +5,7 @@ import { callStory } from "../../../explain/calls/call-story.ts";
 import { hasFailed } from "../../../explain/calls/patterns.ts";
 import type { Replay } from "../../../../engine/trace/replay.ts";
 import { askedText, outcomeText } from "../../calls/call-text.ts";
-import { tellCalls } from "../../calls/told-calls.ts";
+import { describeCalls } from "../../calls/described-calls.ts";
 import type { PageCall, PagePrograms, PageStory } from "../../page/calls/payload.ts";
 import { pageRace } from "./page-race.ts";
 import { sourceExcerpts } from "./source-excerpts.ts";
@@ -56,7 +56,7 @@ export function pageStory(replay: Replay, violation: Violation, all: readonly Vi
   const rank = all.filter(({ invariant }) => invariant === violation.invariant).indexOf(violation);
   if (replay.hideSecrets === undefined || rank >= STORIES_MAX) return null;
   const story = callStory(replay, violation);
-  const { steps, observation, alternatives } = tellCalls(story);
+  const { steps, observation, alternatives } = describeCalls(story);
   const race = pageRace(replay.calls, story, violation);
   const last = story.calls.findLast(({ source }) => source !== null) ?? story.calls.at(-1);
   return {

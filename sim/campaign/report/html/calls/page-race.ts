@@ -16,17 +16,17 @@ const orderOf = ({ answeredAt, receivedAt, sentAt }: Call): number =>
 
 export function pageRace(
   all: readonly Call[],
-  { pattern, calls: told }: CallStory,
+  { pattern, calls: shown }: CallStory,
   violation: Violation,
 ): PageRace | null {
   const calls = all.filter(({ isHousekeeping }) => !isHousekeeping).sort((a, b) => orderOf(a) - orderOf(b));
   const [first, second] =
-    pattern?.kind === "race" ? pattern.calls : (crossingOf(calls, told, violation) ?? []);
+    pattern?.kind === "race" ? pattern.calls : (crossingOf(calls, shown, violation) ?? []);
   if (first === undefined || second === undefined) return null;
   const sides = [first, second].map((call) => {
     const own = [
       call,
-      ...(pattern?.kind === "race" ? told.filter((each) => actorOf(each) === actorOf(call)) : []),
+      ...(pattern?.kind === "race" ? shown.filter((each) => actorOf(each) === actorOf(call)) : []),
     ];
     return (each: Call): boolean =>
       own.some(
@@ -58,11 +58,11 @@ function conflictsOf({ to, access: a }: Call, { to: other, access: b }: Call): s
 /** The first statement that conflicts with an open transaction, among those that the violation is about. */
 function crossingOf(
   calls: readonly Call[],
-  told: readonly Call[],
+  shown: readonly Call[],
   { operations }: Violation,
 ): Crossing | null {
   const about = calls.filter(
-    (call) => told.includes(call) || operations.some(({ id }) => id === call.operation),
+    (call) => shown.includes(call) || operations.some(({ id }) => id === call.operation),
   );
   const transactions = new Set<number | null>(about.flatMap(({ transaction }) => transaction ?? []));
   const statements = calls

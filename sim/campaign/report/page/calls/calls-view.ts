@@ -8,7 +8,7 @@ import { createWaterfall } from "./waterfall.ts";
 
 /** The section for runs of programs: the story of a violation, a waterfall, and the selected call with its source. */
 export interface CallsView {
-  tell(story: PageStory | null): void;
+  showStory(story: PageStory | null): void;
   show(target: Target): void;
 }
 
@@ -22,7 +22,7 @@ export function createCallsView(model: RunModel, { calls }: PagePrograms, select
   };
   const waterfall = createWaterfall(model, calls, choose);
   return {
-    tell: (story) =>
+    showStory: (story) =>
       byId("call-story", HTMLElement).replaceChildren(
         ...(story === null ? [] : storyView(story, calls, choose)),
       ),

@@ -87,7 +87,7 @@ static char *extend(Buffer *buffer, size_t length) {
   return buffer->bytes + buffer->length - length;
 }
 
-static void tell(uint32_t type, uint32_t id, const void *bytes, uint32_t length) {
+static void emit(uint32_t type, uint32_t id, const void *bytes, uint32_t length) {
   memcpy(extend(&reply, sizeof(Header)), &(Header){type, id, length}, sizeof(Header));
   memcpy(extend(&reply, length), bytes, length);
 }
@@ -170,7 +170,7 @@ static void freeze_server(void) {
     frozen = *shared;
     template = server;
     server = shared->task_count = 0;
-  } else tell(EXITED, 1, "", 0);
+  } else emit(EXITED, 1, "", 0);
   kill_server();
 }
 
@@ -190,7 +190,7 @@ static void open_link(uint32_t id) {
     wake_on(ON_LISTENER);
   } else {
     close(fd);
-    tell(CLOSE, id, "", 0);
+    emit(CLOSE, id, "", 0);
   }
 }
 
@@ -204,7 +204,7 @@ static int64_t real_ms(void) {
 static void report_if_busy(pid_t tid) {
   if (real_ms() - reported_ms < BUSY_MS) return;
   reported_ms = real_ms();
-  tell(BUSY, tid, "", 0);
+  emit(BUSY, tid, "", 0);
   flush_reply();
   if (poll(&(struct pollfd){0, POLLIN, 0}, 1, 0) > 0) kill_server();
 }
@@ -256,9 +256,9 @@ static void receive_from_server(void) {
   for (uint32_t index = 0; index < link_count; index++) {
     if (sockets[index].revents == 0) continue;
     ssize_t count, total = 0;
-    for (; (count = read(sockets[index].fd, bytes, sizeof bytes)) > 0; total += count) tell(DATA, links[index].id, bytes, count);
+    for (; (count = read(sockets[index].fd, bytes, sizeof bytes)) > 0; total += count) emit(DATA, links[index].id, bytes, count);
     if (count == 0 || errno != EAGAIN) {
-      tell(CLOSE, links[index].id, "", 0);
+      emit(CLOSE, links[index].id, "", 0);
       drop_link(index--);
     } else if (total > 0) wake_on(ON_DRAINED);
   }
@@ -292,7 +292,7 @@ static void run_until_idle(void) {
   }
   int status;
   if (server > 0 && waitpid(server, &status, WNOHANG) == server) {
-    tell(EXITED, WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status), "", 0);
+    emit(EXITED, WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status), "", 0);
     kill_server();
   }
   int64_t next_us = NEVER;
@@ -300,7 +300,7 @@ static void run_until_idle(void) {
     if (task->deadline_us < next_us) next_us = task->deadline_us;
     if (task->alarm_us < next_us) next_us = task->alarm_us;
   }
-  tell(IDLE, 0, &(double){next_us}, next_us == NEVER ? 0 : sizeof(double));
+  emit(IDLE, 0, &(double){next_us}, next_us == NEVER ? 0 : sizeof(double));
   flush_reply();
 }
 

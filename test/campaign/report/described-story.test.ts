@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { tellDecision } from "../../../sim/campaign/report/run/render-jump.ts";
-import { tellStory } from "../../../sim/campaign/report/run/render-story.ts";
+import { describeDecision } from "../../../sim/campaign/report/run/render-jump.ts";
+import { describeStory } from "../../../sim/campaign/report/run/render-story.ts";
 import type { StoryStep } from "../../../sim/campaign/explain/causal-past.ts";
 import { cachePlan } from "../../support/cache-plan.ts";
 
@@ -19,7 +19,7 @@ function lost(event: number, message: string): StoryStep {
 
 test("what is sent again and is lost again is told once, with how often and until when", () => {
   const story = [lost(1, "a"), lost(2, "b"), lost(3, "a"), lost(4, "c"), lost(5, "b"), lost(6, "a")];
-  const { steps, leftOut } = tellStory(story, cachePlan({ operations: [] }), ({ data }) => String(data));
+  const { steps, leftOut } = describeStory(story, cachePlan({ operations: [] }), ({ data }) => String(data));
   expect(leftOut).toBe(0);
   expect(steps.map(({ step, text }) => [step.event, text])).toEqual([
     [1, "LOST on the way from n1 to n2 (loss): a (c1#1); 2 more times until 6.000 ms (#6)"],
@@ -51,7 +51,7 @@ test.each([
   const jump = { atUs: 1000, before, after, choices: [choice], decisive: choice };
   const noReturn = { odds: [before, after], jump };
   const plan = cachePlan({ operations: [] });
-  expect(tellDecision({ noReturn, jumpEvent: null, plan }, () => null)).toContain(
+  expect(describeDecision({ noReturn, jumpEvent: null, plan }, () => null)).toContain(
     `with one choice: ${words}. `,
   );
 });

@@ -32,7 +32,7 @@ interface Observation {
   readonly stacks: readonly (readonly SourceLine[])[];
 }
 
-export interface ToldCalls {
+export interface DescribedCalls {
   readonly steps: readonly CallStep[];
   /** The pattern that the steps show. */
   readonly observation: Observation | null;
@@ -45,7 +45,7 @@ export interface ToldCalls {
 const LATER_FRAMES = /( \| at [^|]*) \| at .*/;
 const OUTPUT_LENGTH_MAX = 240;
 
-export function tellCalls({ calls, events, pattern, alternatives }: CallStory): ToldCalls {
+export function describeCalls({ calls, events, pattern, alternatives }: CallStory): DescribedCalls {
   // A race is decided by the order in which the receiver handles calls, and not by that of sending.
   const momentOf = ({ sentAt, answeredAt, receivedAt }: Call): CallMoment =>
     pattern?.kind === "race" ? (answeredAt ?? receivedAt ?? sentAt) : sentAt;

@@ -3,7 +3,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { createNodeSockets } from "../../../src/cluster/node-sockets.ts";
 import { carry } from "../../../sim/experiments/real/carry.ts";
-import { createDoors, type Inside } from "../../../sim/experiments/real/proxies.ts";
+import { createProxies, type Inside } from "../../../sim/experiments/real/proxies.ts";
 import type { SocketProblem, SocketReader } from "../../../sim/engine/world/sockets/port.ts";
 
 /** A network with one machine, which sends back what it receives. */
@@ -13,11 +13,11 @@ function echoing(refusal: SocketProblem | null): Inside {
     act: (work) => work(),
     sockets: {
       address: at.address,
-      lookup: (host, told) => (host === "n2" ? told(null, ["10.0.0.2"]) : told("ENOTFOUND", [])),
+      lookup: (host, callback) => (host === "n2" ? callback(null, ["10.0.0.2"]) : callback("ENOTFOUND", [])),
       listen: () => "EADDRINUSE",
-      connect(_to, told) {
+      connect(_to, callback) {
         let reader: SocketReader | null = null;
-        queueMicrotask(() => told(refusal));
+        queueMicrotask(() => callback(refusal));
         return {
           local: at,
           remote: at,
@@ -39,7 +39,7 @@ function echoing(refusal: SocketProblem | null): Inside {
 }
 
 async function through(inside: Inside) {
-  const doors = await createDoors(inside);
+  const doors = await createProxies(inside);
   onTestFinished(() => doors.close());
   const [host = "", port] = doors.proxy.split(":");
   return { doors, sockets: createNodeSockets({ proxy: { host, port: Number(port) } }) };
