@@ -86,13 +86,34 @@ test("the package has all that its README and its manual link to", () => {
   expect(links.filter(({ target }) => !isPacked(target))).toEqual([]);
 }, 60_000);
 
-test("the page on tests quotes the example, which is run", () => {
-  const example = readFileSync(join(root, "examples/partition.test.ts"), "utf8");
-  const quotes = stepsOf("docs/simulator/extending.md").flatMap((step) =>
+test("the page on test runners quotes the examples, which are run", () => {
+  const example = ["examples/partition.test.ts", "examples/services/shop.slow.test.ts"]
+    .map((file) => readFileSync(join(root, file), "utf8"))
+    .join("\n");
+  const quotes = stepsOf("docs/simulator/test-runners.md").flatMap((step) =>
     step.kind === "program" && step.text.includes('"cache-sim/vitest"') ? [step.text] : [],
   );
   expect(quotes).toHaveLength(2);
   for (const quote of quotes) expect(example).toContain(quote.replaceAll(/^import .*\n/gm, "").trim());
+});
+
+test("the page on troubleshooting quotes messages that the simulator has", () => {
+  const source = readdirSync(join(root, "sim"), { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith(".ts"))
+    .map((file) => readFileSync(join(root, "sim", file), "utf8"))
+    .join("\n");
+  const firstCells = proseOf("docs/simulator/troubleshooting.md").match(/^\| `[^|]+/gm) ?? [];
+  const quoted = [...firstCells.join("").matchAll(/`(.+?)`/g)].flatMap(([, text = ""]) => text.split(" … "));
+  expect(quoted).toContain("No write succeeded");
+  expect(quoted.filter((text) => !source.includes(text))).toEqual([]);
+});
+
+test("the manual's index lists every page", () => {
+  const listed = new Set(linksOf("docs/README.md").map(({ target }) => target));
+  const pages = markdownIn("docs").filter(
+    (page) => !/^docs\/(?:README|decisions\/|reference\/api\/)/.test(page),
+  );
+  expect(pages.filter((page) => !listed.has(page))).toEqual([]);
 });
 
 test("the page on compatibility promises every entry point, and no other", () => {

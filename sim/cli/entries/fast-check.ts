@@ -19,7 +19,7 @@ export interface PlanArbitraryOptions {
 }
 
 /**
- * Generates plans of a scenario. They shrink to what a failure needs: see `docs/simulator/extending.md`.
+ * Generates plans of a scenario. They shrink to what a failure needs: see `docs/simulator/test-runners.md`.
  *
  * @param scenario the path of a file, the name of one in `scenarios/`, or an object, either loaded or with
  *   the content of a file

@@ -110,7 +110,7 @@ function* notesOn({
         /(?:relation|Table) .* (?:does not|doesn't) exist/.test(answer.summary),
     );
     if (missing !== undefined)
-      yield `${name} lacks tables (${missing.answer?.summary}): give it a schema or a setup, as in docs/simulator/servers.md`;
+      yield `${name} lacks tables (${missing.answer?.summary}): give it a schema or a setup, as in docs/simulator/backends.md`;
   }
   for (const { name } of working.apps.slice(result === undefined ? 1 : 0)) {
     const ending = record.endings?.findLast(({ machine }) => machine === name);
