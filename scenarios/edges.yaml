@@ -14,7 +14,7 @@ story: >
   Programs open nodes of their own and try one promise at its edge: at a limit, or at the worst moment. They know exactly
   what must come of it.
 
-# This scenario is the first to find about half of the unknown mistakes: see docs/evidence.md.
+# The fuzzers reach code that other scenarios rarely do, so they get much of a hunt's time.
 weight: 150
 
 cluster: { machines: 1, replication: 1 }

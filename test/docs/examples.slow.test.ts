@@ -64,6 +64,14 @@ function newProject(): string {
   return folder;
 }
 
+/** The README is read in the root of a backend, such as the tutorial's. */
+function addBackend(folder: string): void {
+  for (const step of stepsOf("docs/tutorial.md")) {
+    if (step.kind === "file" && ["notes.mjs", "compose.yaml"].includes(step.name))
+      writeFileSync(join(folder, step.name), step.text);
+  }
+}
+
 /**
  * `.ci/installs.js` tries installing, `test/cache/processes/server-command.slow.test.ts` the servers,
  * `test/cli/shop.full.test.ts` the shop, and the tests in `examples/services` the simulated server.
@@ -145,6 +153,7 @@ function scenariosOf(steps: readonly Step[]): string[] {
 describe.each(pages)("%s", (page) => {
   const steps = stepsOf(page);
   const cwd = newProject();
+  if (page === "README.md") addBackend(cwd);
   const shown = steps.flatMap((step) => (step.kind === "output" ? step.lines : []));
   const columns = shown.some((line) => line.length > 100) ? 120 : 100;
 
