@@ -125,7 +125,7 @@ export function createBehaviour(): BehaviourRecorder {
     booted(machine, incarnation) {
       const state = stateOf(machine);
       step("boot", () => {
-        Object.assign(state, { isUp: true, life: Math.min(2, incarnation) });
+        Object.assign(state, { isUp: true, incarnation: Math.min(2, incarnation) });
         rehash(state);
       });
     },
