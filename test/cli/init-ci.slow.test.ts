@@ -45,6 +45,12 @@ test("every system and policy gets a job, and so do scenarios that lie beside th
 
 test("a scenario runs only with the systems that can load it", async () => {
   const cwd = project({ "counter.ts": "examples/counter.ts", "store.ts": "examples/my-system.ts" });
+  writeFileSync(join(cwd, "web.mjs"), "");
+  writeFileSync(
+    join(cwd, "web.sim.ts"),
+    `import { defineSystem, program } from "cache-sim/node";
+export const system = defineSystem({ machines: { web: program("./web.mjs") }, operations: { idle: { run() {} } } });`,
+  );
   mkdirSync(join(cwd, "scenarios"));
   writeFileSync(
     join(cwd, "scenarios/adds.yaml"),
@@ -54,6 +60,7 @@ test("a scenario runs only with the systems that can load it", async () => {
   expect(targetsIn(cwd)).toEqual([
     { name: "counter", args: "--system ./counter.ts", seeds: "1..20" },
     { name: "store", args: "'*' --system ./store.ts --tag general", seeds: "1..4" },
+    { name: "web", args: "'*' --system ./web.sim.ts --tag dense", seeds: "1..4" },
   ]);
   expect(readFileSync(join(cwd, WORKFLOW), "utf8")).toContain("--regressions all");
 });

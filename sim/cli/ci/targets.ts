@@ -5,10 +5,11 @@ import { scenarioFile } from "../../engine/plan/load/load-scenario.ts";
 import { withoutOwn } from "../../engine/plan/load/load-names.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
 import type { FileJob } from "../commands/campaign-jobs.ts";
-import type { JobFlags } from "../commands/prepare-campaign.ts";
+import { type JobFlags, usualSet } from "../commands/prepare-campaign.ts";
 import { knownNames } from "../known.ts";
 import { problemLines, UsageError } from "../usage-error.ts";
 import { ownScenarioFiles } from "../scenario-files.ts";
+import { systemSubjects } from "../user-subjects.ts";
 
 /** What one job tests. */
 export interface Target {
@@ -101,9 +102,10 @@ export async function targetsOf(
     );
     const usual = own.filter(({ isUsual }) => isUsual);
     const others = own.filter(({ isUsual }) => !isUsual).map(({ file }) => file);
+    const subjects = flags.system === undefined ? [] : await systemSubjects(flags.system, [], cwd);
     selections.push(
       usual.length === 0 && usualCount > 0
-        ? { name, flags: { ...flags, tag: ["general"] }, words: ["*"] }
+        ? { name, flags: { ...flags, tag: [await usualSet(subjects)] }, words: ["*"] }
         : { name, flags, words: wordsOf(usual) },
     );
     if (others.length > 0) selections.push({ name: `${name}-scenarios`, flags, words: others });

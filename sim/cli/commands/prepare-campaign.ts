@@ -115,7 +115,7 @@ export async function prepareCampaign(
 }
 
 /** A run of programs is expensive, so each has to try much. */
-async function usualSet(subjects: readonly string[]): Promise<string> {
+export async function usualSet(subjects: readonly string[]): Promise<string> {
   const { systems } = await registryFor(subjects);
   const runsPrograms = findSubject(systems, subjects[0] ?? "")?.system.machines !== undefined;
   return runsPrograms ? SCENARIO_SETS.dense : SCENARIO_SETS.general;
