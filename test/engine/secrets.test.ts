@@ -19,6 +19,8 @@ describe("names and shapes", () => {
     "<SessionToken>%</SessionToken>",
     'name="password"\r\n\r\n%\r\n',
     "SECRET_KEY_BASE=% DB_PASSWORD_PROD=% STRIPE_KEY=%",
+    "ADMIN_PW=% PASSCODE=%",
+    '{"recoveryCodes":["%"],"backup_code":"%","mnemonic":"%"}',
     "user[password]=%&user[name]=ann",
     '{"passwordRepeat":"%","refreshTokens":["%","%"],"after":"visible1"}',
     '{"token":{"value":"%","type":"Bearer","expiresAt":"2025-01-01T00:00:00Z"},"after":"visible1"}',

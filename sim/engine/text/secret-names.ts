@@ -6,7 +6,7 @@ export type Secrecy = (typeof SECRECY)[keyof typeof SECRECY];
 
 /** Every name of a secret has one of these. */
 export const SECRET_WORDS =
-  "pass|pwd|secret|token|key|auth|cookie|credential|signature|sid|session|jwt|otp|cv[cv]|salt|pepper";
+  "pass|pw|secret|token|key|auth|cookie|credential|signature|sid|session|jwt|otp|cv[cv]|salt|pepper|mnemonic|(?:recovery|backup)[_-]?code";
 const HAS_SECRET_WORD = new RegExp(SECRET_WORDS, "i");
 
 const PUBLIC_KEY =
@@ -20,9 +20,12 @@ const ADDRESS = /\b(?:ur[il]|dsn|endpoint)s?$/;
 const RULES: readonly (readonly [RegExp, Secrecy])[] = [
   [/(?:session|secret|access ?key) ?id$/, SECRECY.always],
   [ATTRIBUTE, SECRECY.never],
-  [/pass(?:word|wd|phrase)|secret(?!ar)|token(?!i[sz])|credential|authorization/, SECRECY.always],
+  [
+    /pass(?:word|wd|phrase|code)|mnemonic|(?:recovery|backup) ?code|secret(?!ar)|token(?!i[sz])|credential|authorization/,
+    SECRECY.always,
+  ],
   [/(?:api|access|private|signing|encryption|master) ?key/, SECRECY.always],
-  [/\b(?:pass|pwd|auth|sid|jwt|otp|cv[cv])$|(?:cookies?|signature|requirepass|masterauth)$/, SECRECY.always],
+  [/\b(?:pass|pwd?|auth|sid|jwt|otp|cv[cv])$|(?:cookies?|signature|requirepass|masterauth)$/, SECRECY.always],
   [/ keys?\b|\bkeys? |\b(?:salt|pepper)$/, SECRECY.unlessCommon],
   [/\b(?:pass|pwd|auth|jwt|otp|cookies?|signature|session)\b|keys?$/, SECRECY.ifRandom],
 ];
