@@ -5,7 +5,8 @@ export const TESTED_LISTS = {
   worked: "The operations that succeeded at least once.",
   writes: "The operations that sent a request which should change something.",
   refused: "The operations that returned a result although the service had refused their request.",
-  successes: "read, write, or both: what succeeded, apart from health checks and signing in.",
+  successes:
+    "Which of read, sign-up and write succeeded. A health check is none of them, and signing in is a read.",
   backendWrites: "The kinds of writes that external services answered.",
   backendAccepted: "Those that they accepted at least once.",
   bugKinds: "The kinds of bugs that checks looked for.",
@@ -17,7 +18,7 @@ export type Tested = Readonly<Record<keyof typeof TESTED_LISTS, readonly string[
 
 /** Why a run has done no work, although some requests may have succeeded. */
 export interface Blocked {
-  readonly reason: "no-write" | "only-health";
+  readonly reason: "no-write" | "no-sign-up" | "only-health";
   readonly title: string;
   /** The answers, and what to do. */
   readonly cause: string;
@@ -42,5 +43,6 @@ export function mergeTested(a: Tested | undefined, b: Tested | undefined): Teste
 export function isBlocked(reason: string, tested: Tested | undefined): boolean {
   if (tested === undefined) return false;
   if (reason === "no-write") return !tested.successes.includes("write");
+  if (reason === "no-sign-up") return tested.successes.every((each) => each === "read");
   return reason === "only-health" && tested.successes.length === 0;
 }

@@ -1,22 +1,28 @@
 /** GraphQL, JSON-RPC and many other APIs report errors with status 200. */
 
 /** A body with any other field may be a resource that has an error in it, such as a job. */
-const ENVELOPE: ReadonlySet<string> = new Set(
-  "error errors message msg reason details code status statusCode ok success data result extensions jsonrpc".split(
-    " ",
-  ),
-);
+const ENVELOPE =
+  /^(?:errors?|userErrors|errorCode|message|msg|reason|details|code|status|statusCode|ok|success|data|result|extensions|jsonrpc|__typename|timestamp|path|requestId|traceId)$/;
 
-const isEmpty = (value: unknown): boolean =>
-  typeof value === "object" && value !== null ? Object.values(value).every((each) => each === null) : !value;
+const valuesOf = (value: unknown): unknown[] =>
+  (typeof value === "object" && value !== null ? Object.values(value) : [value || null]).filter(
+    (each) => each !== null,
+  );
 
 /** Whether a parsed JSON body has an error, and no result. */
 export function isErrorBody(body: unknown): boolean {
   if (typeof body !== "object" || body === null) return false;
   if (Array.isArray(body)) return body.length > 0 && body.every(isErrorBody);
-  if (!Object.keys(body).every((name) => ENVELOPE.has(name) || (name === "id" && "jsonrpc" in body)))
-    return false;
-  const { error, errors, ok, success, status, data, result } = body as Readonly<Record<string, unknown>>;
-  if (ok === true || success === true || !isEmpty(data) || !isEmpty(result)) return false;
-  return !isEmpty(error) || !isEmpty(errors) || ok === false || success === false || status === "error";
+  const isContent = ([name, value]: [string, unknown]): boolean =>
+    value !== null && !ENVELOPE.test(name) && !(name === "id" && "jsonrpc" in body);
+  if (Object.entries(body).some(isContent)) return false;
+  const fields = body as Readonly<Record<string, unknown>>;
+  const { ok, success, status, data, result } = fields;
+  if (ok === true || success === true || valuesOf(result).length > 0) return false;
+  // Many GraphQL schemas return an error as the result of a field.
+  if (valuesOf(data).length > 0) return !Array.isArray(data) && valuesOf(data).every(isErrorBody);
+  const hasError =
+    ["error", "errors", "userErrors"].some((name) => valuesOf(fields[name]).length > 0) ||
+    ["__typename", "errorCode"].some((name) => /(?<!^no_?)error$/i.test(String(fields[name])));
+  return hasError || ok === false || success === false || status === "error";
 }

@@ -30,7 +30,16 @@ workload: { clients: 3, operations: 6 }
 phases: { safety: 2s, settle: 1s, audit: 3s }
 `;
 
-const MODES = ["forbidden", "redirected", "stand-in", "swallowed", "mutation", "uncalled", "reading", "sound"];
+const MODES = [
+  "forbidden",
+  "redirected",
+  "stand-in",
+  "swallowed",
+  "mutation",
+  "uncalled",
+  "reading",
+  "sound",
+];
 
 /** No operation looks at the status. */
 const BY_HAND = `import { defineSystem, http, program } from "cache-sim/node";
@@ -122,6 +131,21 @@ test("a service of which no write succeeds is untested, and every format says wh
   expect(linesOf(ran.stdout).at(-1)).toMatch(/^FAILED: 5 unexpected problems;/);
 });
 
+test("a sign-up that is the only write has to succeed", async () => {
+  const cwd = project({
+    "server.mjs": SERVER.replace('!== "/notes"', '!== "/users"'),
+    "api.sim.ts": BY_HAND.replace('post("/notes", {})', 'post("/users", { password: "x" })').replace(
+      JSON.stringify(MODES),
+      '["stand-in", "redirected", "sound"]',
+    ),
+  });
+  await cli([...RUN, "--seed", "1", "--output", "json=all.json"], { cwd });
+  const { findings } = JSON.parse(readFileSync(join(cwd, "all.json"), "utf8")) as CampaignDocument;
+  expect(findings).toMatchObject([
+    { name: "no-sign-up", summary: expect.stringMatching(/POST \/users got HTTP 502.*Make payments answer/) },
+  ]);
+});
+
 test("init fails on a GraphQL API that it cannot call, and so does a run of its file", async () => {
   const cwd = project({ "package.json": '{ "name": "api", "scripts": { "start": "node server.mjs" } }' });
   writeFileSync(
@@ -163,6 +187,12 @@ test.each([
   [{ data: { add: null }, errors: [{ message: "no" }] }, true],
   [{ jsonrpc: "2.0", id: 1, error: { code: -32601 } }, true],
   [{ success: false, message: "no" }, true],
+  [{ success: false, message: "no", timestamp: 1, path: "/notes", requestId: "a" }, true],
+  [{ data: { add: { __typename: "ForbiddenError", errorCode: "FORBIDDEN", message: "no" } } }, true],
+  [{ data: { add: { note: null, userErrors: [{ message: "no" }] } } }, true],
+  [{ data: { add: { note: { id: 1 }, userErrors: [] } } }, false],
+  [{ data: { add: { __typename: "Note" } } }, false],
+  [{ data: { remove: null } }, false],
   [{ data: { add: { id: 1 }, other: null }, errors: [{ message: "partly" }] }, false],
   [{ id: 7, error: "the job failed" }, false],
   [{ errors: [] }, false],
@@ -179,6 +209,10 @@ test.each([
   ['history.filter((op) => ["redeem", "get-coupons"].includes(op.f))', true],
   ['const NAME = "redeem"; history.filter((op) => op?.f == NAME)', true],
   ['const all = (list, name) => list.filter(({ f }) => f === name); all(history, "redeem")', true],
+  ['history.filter(({ f: name }) => name === "redeem")', true],
+  ['for (const op of history) { const name = op.f; if (name === "redeem") break; }', true],
+  ["history.filter((op) => op.f === `redeem`)", true],
+  ['history.filter(({ f: name }) => name); users.filter((name) => name === "redeem")', false],
   ['history.filter((op) => op.f.endsWith("redeem"))', false],
   ['history.filter((op) => op.f === "get-coupons")', false],
   ['files.filter((f) => f === "redeem")', false],

@@ -4,7 +4,14 @@ import type { Blocked } from "../../../engine/contract/tested.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { groupBy, isHttp } from "../../calls/checks/checked-run.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
-import { type ClientRequest, graphqlOf, isAccepted, isSentToLogin } from "./requests.ts";
+import {
+  type ClientRequest,
+  graphqlOf,
+  hasSignedUp,
+  isAccepted,
+  isSentToLogin,
+  isSignUp,
+} from "./requests.ts";
 
 export interface Requests {
   readonly ofClients: readonly ClientRequest[];
@@ -54,6 +61,9 @@ export function blockedIn(requests: Requests): Blocked | null {
       cause: causeOf(having("write"), requests),
     };
   }
+  const signUps = ofClients.filter(isSignUp);
+  if (signUps.length > 0 && !signUps.some(hasSignedUp))
+    return { reason: "no-sign-up", title: "No write succeeded", cause: causeOf(signUps, requests) };
   if (having("read", "sign-in").some(({ hasSucceeded }) => hasSucceeded)) return null;
   const isHealthy = ofClients.some(({ hasSucceeded }) => hasSucceeded);
   const title = isHealthy ? "Only health checks succeeded" : "No request succeeded";

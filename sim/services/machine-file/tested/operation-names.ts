@@ -79,12 +79,28 @@ function comparedNames(sources: readonly OwnSource[]): Compared[] {
       );
   }
 
+  /** The value of the only variable of this name. */
+  function constantOf(name: string) {
+    const all = nodes.flatMap(({ node, source }) =>
+      node.type === "VariableDeclarator" && isNamed(node.id, name) ? { node: node.init, source } : [],
+    );
+    return all.length === 1 ? all[0] : undefined;
+  }
+
   function isField(node: Node, source: OwnSource): boolean {
     if (node.type === "ChainExpression" || node.type === "TSNonNullExpression")
       return isField(node.expression, source);
     if (node.type === "MemberExpression") return !node.computed && isNamed(node.property, "f");
-    // A parameter of that name is more often a file. Any other `f` was taken out of an object.
-    return isNamed(node, "f") && ownerOf(node, "f", source)?.parameter.type !== "Identifier";
+    if (node.type !== "Identifier") return false;
+    const parameter = ownerOf(node, node.name, source)?.parameter;
+    if (parameter?.type === "ObjectPattern")
+      return parameter.properties.some(
+        (each) => "key" in each && isNamed(each.key, "f") && isNamed(each.value, node.name),
+      );
+    // A parameter named `f` is more often a file. Any other `f` was taken out of an object.
+    if (parameter !== undefined) return false;
+    const value = constantOf(node.name)?.node;
+    return node.name === "f" || (value?.type === "MemberExpression" && isField(value, source));
   }
 
   function follow(node: Node | null | undefined, test: Compared["test"], source: OwnSource): void {
@@ -92,6 +108,8 @@ function comparedNames(sources: readonly OwnSource[]): Compared[] {
     followed.add(node);
     if (node.type === "Literal" && typeof node.value === "string")
       found.push({ name: node.value, test, source, start: node.start });
+    else if (node.type === "TemplateLiteral" && node.expressions.length === 0)
+      found.push({ name: node.quasis[0]?.value.cooked ?? "", test, source, start: node.start });
     else if (node.type === "ArrayExpression") for (const each of node.elements) follow(each, test, source);
     else if (node.type === "NewExpression" && isNamed(node.callee, "Set"))
       follow(node.arguments[0], test, source);
@@ -99,12 +117,8 @@ function comparedNames(sources: readonly OwnSource[]): Compared[] {
     if (node.type !== "Identifier") return;
     const owner = ownerOf(node, node.name, source);
     if (owner === undefined) {
-      const constants = nodes.filter(
-        (each) => each.node.type === "VariableDeclarator" && isNamed(each.node.id, node.name),
-      );
-      const [only] = constants;
-      if (constants.length === 1 && only?.node.type === "VariableDeclarator")
-        follow(only.node.init, test, only.source);
+      const constant = constantOf(node.name);
+      if (constant !== undefined) follow(constant.node, test, constant.source);
       return;
     }
     const declaration =

@@ -16,6 +16,7 @@ const HEALTH =
   /^(?:GET|HEAD) (?:\/[\w.-]+){0,2}?\/(?:_?health[\w-]*|read(?:yz?|iness)|live(?:z|ness)?|alive|ping|status|up|version|metrics|info)(?:\/[\w-]+)?\/?$|^(?:GET|HEAD) \/$/i;
 const SIGN_IN =
   /\/(?:(?:log|sign)[-_]?(?:in|out|up)|register|authenticate|auth|token|refresh(?:[-_]?token)?)\/?$/i;
+const SIGN_UP = /\/(?:sign[-_]?up|register|users|accounts)\/?$/i;
 /** These are posted only because they have a body. */
 const POSTED_READ = /^POST .*[/:]_?(?:search|query|find|lookup|validate|preview|ping|echo|health)\/?$/i;
 
@@ -38,6 +39,14 @@ function purposeOf({ request: { protocol, kind, body = "", access } }: LiveCall)
   if (SIGN_IN.test(kind) || /"password":|(?:^|&)password=/.test(body)) return "sign-in";
   return POSTED_READ.test(kind) ? "read" : "write";
 }
+
+/** It is a write only in a service that has no other, since it would hide that all others are refused. */
+export const isSignUp = ({ purpose, call }: ClientRequest): boolean =>
+  purpose === "sign-in" && SIGN_UP.test(call.request.kind);
+
+/** A new user is often sent to the login. */
+export const hasSignedUp = (request: ClientRequest): boolean =>
+  isSignUp(request) && (request.hasSucceeded || isSentToLogin(request.call));
 
 /** Undefined for what is no GraphQL document. */
 export function graphqlOf({ request: { body } }: LiveCall): Purpose | undefined {

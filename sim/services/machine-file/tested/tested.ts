@@ -10,7 +10,7 @@ import type { LiveCall } from "../../calls/live-call.ts";
 import { FINAL_ID } from "../../workloads/generated-workload.ts";
 import { blockedIn, type Requests } from "./blocked.ts";
 import { AUDIT, bugKindsOf } from "./bug-kinds.ts";
-import { type ClientRequest, clientRequestOf, isAccepted } from "./requests.ts";
+import { type ClientRequest, clientRequestOf, hasSignedUp, isAccepted } from "./requests.ts";
 
 /** What the machine file means to test. */
 export interface Intent {
@@ -75,6 +75,7 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
       refused: namesOf(({ hasResult, hasWorked }) => hasResult && !hasWorked),
       successes: [
         ...((["read", "sign-in"] as const).some((purpose) => succeeded.has(purpose)) ? ["read"] : []),
+        ...(ofClients.some(hasSignedUp) ? ["sign-up"] : []),
         ...((["write", "unknown"] as const).some((purpose) => succeeded.has(purpose)) ? ["write"] : []),
       ],
       backendWrites: kindsOf(external),
