@@ -152,6 +152,8 @@ function contextOf(
   /** A service may listen at once, and answer 503 until it is ready. Then that is timed, and the work is done again. */
   async function withoutFaults<T>(name: string, work: (client: Client) => Promise<T>): Promise<T> {
     let refused: Parameters<typeof fetch> | undefined;
+    let failedWrite: typeof refused;
+    let hasWritten = false;
     const attempt = whenReady(
       name,
       (client) =>
@@ -160,6 +162,9 @@ function contextOf(
           async fetch(...request) {
             const response = await client.fetch(...request);
             if (isUnavailable(response.status)) refused ??= request;
+            if ((request[1]?.method ?? "GET") === "GET") return response;
+            if (response.status === 500) failedWrite ??= request;
+            hasWritten ||= response.ok;
             return response;
           },
         }),
@@ -169,6 +174,8 @@ function contextOf(
       // Tests send their own requests, and only their errors are known.
       if (/\b50[23]\b/.test(String(error))) refused ??= [`http://${first}:${port}/`];
     });
+    // If all writes fail, their tables may not exist yet.
+    if (!hasWritten) refused ??= failedWrite;
     if (refused === undefined) return attempt;
     const [url, init] = refused;
     const readyMs = await whenReady(name, async (client) => {
@@ -176,7 +183,7 @@ function contextOf(
       const isAnswered = (): Promise<boolean> => {
         attempts++;
         return client.fetch(url, { ...init, signal: client.timeout(TIMEOUT_MS) }).then(
-          ({ status }) => !isUnavailable(status),
+          ({ status }) => !isUnavailable(status) && (status !== 500 || refused !== failedWrite),
           () => false,
         );
       };

@@ -16,8 +16,8 @@ const SERVER = `import { existsSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 const { MODE } = process.env;
 let isReady = false;
-const server = createServer(({ url }, response) => response.writeHead(isReady || url === "/health" ? 200 : 503).end());
-if (MODE === "unavailable") server.listen(80);
+const server = createServer(({ url }, response) => response.writeHead(isReady || url === "/health" ? 200 : MODE === "failing" ? 500 : 503).end());
+if (MODE === "unavailable" || MODE === "failing") server.listen(80);
 function begin() {
   writeFileSync("migrated", "");
   isReady = true;
@@ -66,6 +66,7 @@ test.each([
   ["late", GENERATED],
   ["unavailable", BY_HAND],
   ["unavailable", GENERATED],
+  ["failing", 'routes({ "POST /notes": { text: "string" } })'],
   ["always", BY_HAND],
 ])("clients and faults wait for a service that is %s (%#)", async (mode, operations) => {
   const system = await systemOf(mode, operations);
