@@ -3,7 +3,9 @@ import {
   type ApplicationText,
   ArgumentScannerError,
   buildApplication,
+  buildCommand,
   buildRouteMap,
+  type Command,
   formatMessageForArgumentScannerError,
   help,
   type PartialApplicationConfiguration,
@@ -12,24 +14,33 @@ import {
   version,
 } from "@stricli/core";
 import { alternatives, didYouMean } from "../engine/text/suggest.ts";
+import type { SkeletonKind } from "./commands/write-skeleton.ts";
 import type { CliContext } from "./context.ts";
-import { EXIT_CODES, type HelpText } from "./help-text.ts";
-import { bugs, bugsHelp } from "./routes/bugs.ts";
-import { calibrate, calibrateHelp } from "./routes/calibrate.ts";
-import { check, checkHelp } from "./routes/check.ts";
-import { compare, compareHelp } from "./routes/compare.ts";
-import { explain, explainHelp } from "./routes/explain.ts";
-import { explore, exploreHelp } from "./routes/explore.ts";
-import { hunt, huntHelp } from "./routes/hunt.ts";
-import { init, initHelps } from "./routes/init.ts";
-import { list, listHelp } from "./routes/list.ts";
-import { merge, mergeHelp } from "./routes/merge.ts";
-import { orders, ordersHelp } from "./routes/orders.ts";
-import { plan, planHelp } from "./routes/plan.ts";
-import { replay, replayHelp } from "./routes/replay.ts";
-import { run, runHelp } from "./routes/run.ts";
-import { shrink, shrinkHelp } from "./routes/shrink.ts";
-import { validate, validateHelp } from "./routes/validate.ts";
+import { EXIT_CODES, type FlagsOf, type Route } from "./route.ts";
+import { bugs } from "./routes/bugs.ts";
+import { calibrate } from "./routes/calibrate.ts";
+import { check } from "./routes/check.ts";
+import { compare } from "./routes/compare.ts";
+import { explain } from "./routes/explain.ts";
+import { explore } from "./routes/explore.ts";
+import { hunt } from "./routes/hunt.ts";
+import {
+  init,
+  initCi,
+  initInvariant,
+  initPolicy,
+  initService,
+  initStudy,
+  initSystem,
+} from "./routes/init.ts";
+import { list } from "./routes/list.ts";
+import { merge } from "./routes/merge.ts";
+import { orders } from "./routes/orders.ts";
+import { plan } from "./routes/plan.ts";
+import { replay } from "./routes/replay.ts";
+import { run } from "./routes/run.ts";
+import { shrink } from "./routes/shrink.ts";
+import { validate } from "./routes/validate.ts";
 import { packageVersion } from "../engine/files/package-files.ts";
 
 /**
@@ -37,7 +48,7 @@ import { packageVersion } from "../engine/files/package-files.ts";
  * run, so that help and mistakes are answered at once.
  */
 
-const rootHelp: HelpText = {
+const rootHelp = {
   intro: `Tests a distributed cache, or your own system, in a simulation. A seed decides
 which faults hit the network, the machines and the clocks. Checks judge what the
 clients saw. Every failure can be replayed exactly.
@@ -68,12 +79,68 @@ ENVIRONMENT
   COLUMNS                 width of the output without a terminal`,
 };
 
+/** Every page of help ends with examples, and with the exit codes where there are several. */
+const outros = new Map<unknown, string>();
+
+type Action<Flags> = (this: CliContext, flags: Flags, ...words: never[]) => Promise<void>;
+
+function command<Declared extends Route>(
+  { brief, intro, outro, usage, flags, positional }: Declared,
+  loader: () => Promise<{ readonly default: Action<FlagsOf<Declared>> }>,
+): Command<CliContext> {
+  const docs = { brief, fullDescription: intro, customUsage: usage };
+  const built = buildCommand<object, [], CliContext>({
+    docs,
+    parameters: { flags, positional },
+    loader,
+  } as never);
+  outros.set(built, outro);
+  return built;
+}
+
+const skeleton = (kind: SkeletonKind) => async () => ({
+  default: (await import("./commands/write-skeleton.ts")).initSkeleton(kind),
+});
+
+const initCommands = buildRouteMap({
+  routes: {
+    policy: command(initPolicy, skeleton("policy")),
+    study: command(initStudy, skeleton("study")),
+    invariant: command(initInvariant, skeleton("invariant")),
+    system: command(initSystem, skeleton("system")),
+    service: command(initService, () => import("./commands/init-service-command.ts")),
+    ci: command(initCi, () => import("./commands/init-ci-command.ts")),
+  },
+  docs: { brief: init.brief, fullDescription: init.intro },
+});
+outros.set(initCommands, init.outro);
+
 /** The commands, in the groups of the first page of help. */
 const GROUPS = {
-  "START HERE": { init, run, replay, shrink, check, list },
-  "SEARCH AND EXPLAIN": { hunt, orders, explain, plan, merge, compare },
-  MEASURE: { explore, calibrate },
-  "CHECK THE SIMULATOR ITSELF": { bugs, validate },
+  "START HERE": {
+    init: initCommands,
+    run: command(run, () => import("./commands/run-command.ts")),
+    replay: command(replay, () => import("./commands/replay-command.ts")),
+    shrink: command(shrink, () => import("./commands/shrink-command.ts")),
+    check: command(check, () => import("./commands/check-command.ts")),
+    list: command(list, () => import("./commands/list-command.ts")),
+  },
+  "SEARCH AND EXPLAIN": {
+    hunt: command(hunt, () => import("./commands/hunt-command.ts")),
+    orders: command(orders, () => import("./commands/orders-command.ts")),
+    explain: command(explain, () => import("./commands/explain-command.ts")),
+    plan: command(plan, () => import("./commands/plan-command.ts")),
+    merge: command(merge, () => import("./commands/merge-command.ts")),
+    compare: command(compare, () => import("./commands/compare-command.ts")),
+  },
+  MEASURE: {
+    explore: command(explore, () => import("./commands/explore-command.ts")),
+    calibrate: command(calibrate, () => import("./commands/calibrate-command.ts")),
+  },
+  "CHECK THE SIMULATOR ITSELF": {
+    bugs: command(bugs, () => import("./commands/bugs-command.ts")),
+    validate: command(validate, () => import("./commands/validate-command.ts")),
+  },
 };
 
 const root = buildRouteMap({
@@ -89,26 +156,6 @@ function rootPage(): string {
   const usage = "USAGE\n  cache-sim COMMAND [FLAGS]\n  cache-sim COMMAND --help\n  cache-sim --version";
   return `${[usage, rootHelp.intro, ...groups].join("\n\n")}\n`;
 }
-
-/** Every page of help ends with examples, and with the exit codes where there are several. */
-const outros: Readonly<Record<string, HelpText>> = {
-  run: runHelp,
-  hunt: huntHelp,
-  merge: mergeHelp,
-  replay: replayHelp,
-  shrink: shrinkHelp,
-  explain: explainHelp,
-  plan: planHelp,
-  explore: exploreHelp,
-  compare: compareHelp,
-  orders: ordersHelp,
-  check: checkHelp,
-  validate: validateHelp,
-  calibrate: calibrateHelp,
-  list: listHelp,
-  bugs: bugsHelp,
-  ...initHelps,
-};
 
 const configuration: PartialApplicationConfiguration = {
   name: "cache-sim",
@@ -136,10 +183,10 @@ function helpWithOutro(): StricliIntegration<CliContext> {
     flag: {
       ...flag,
       async run(application, args) {
-        const [, ...command] = args.result.prefix;
-        if (command.length === 0) this.process.stdout.write(rootPage());
+        const { target } = args.result;
+        if (target === root) this.process.stdout.write(rootPage());
         else await flag.run.call(this, application, args);
-        const { outro } = outros[command.join(" ")] ?? rootHelp;
+        const outro = outros.get(target) ?? rootHelp.outro;
         if (outro !== "") this.process.stdout.write(`\n${outro}\n`);
       },
     },

@@ -16,18 +16,9 @@ import { builtModule, packageFile } from "../../engine/files/package-files.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
+import type { BugsFlags } from "../routes/bugs.ts";
 import { scenarioFiles } from "../scenario-files.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
-
-export interface BugsFlags {
-  readonly bug?: readonly string[];
-  readonly ranges: number;
-  readonly maxSeeds: number;
-  readonly scenario?: string;
-  readonly strategy?: readonly string[];
-  readonly workers?: number;
-  readonly json: boolean;
-}
 
 /** Hunts the defects of the bug bank, and prints how many seeds each one took. */
 async function huntBugs(context: CliContext, flags: BugsFlags): Promise<ExitCode> {

@@ -1,29 +1,18 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { Document, isMap, parseDocument } from "yaml";
-import type { Decimal } from "../../engine/plan/recorded/time-text.ts";
 import { readScenario, whyUnreadable } from "../../engine/plan/load/load-file.ts";
 import { decodeText } from "@phyxius/text";
 import { type LatencyPoints, pointsOf } from "../../experiments/real/calibrate/latency-points.ts";
 import { measureDisk, measureNetwork, measureTimers } from "../../experiments/real/calibrate/measure.ts";
 import { readLatencies, TableError } from "../../experiments/real/calibrate/read-latencies.ts";
-import type { Unit } from "../../experiments/real/calibrate/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { knownNames } from "../known.ts";
+import type { CalibrateFlags } from "../routes/calibrate.ts";
 import { scenarioFile } from "../scenario-files.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
-
-export interface CalibrateFlags {
-  /** Tables to read instead of measuring. */
-  readonly network?: string;
-  readonly disk?: string;
-  readonly column?: string;
-  readonly unit?: Unit;
-  readonly decimal?: Decimal;
-  readonly folder?: string;
-}
 
 async function calibrate(context: CliContext, flags: CalibrateFlags, word?: string): Promise<ExitCode> {
   const { stdout, stderr } = context.process;

@@ -1,7 +1,6 @@
 import { getHeapStatistics } from "node:v8";
 import { checkRecording, type CheckRecordingOptions } from "../../engine/check/check-recording.ts";
 import {
-  type Dialect,
   formatByName,
   type HistoryFormat,
   historyFormats,
@@ -10,12 +9,10 @@ import { parseExactJson } from "../../engine/check/formats/exact-json.ts";
 import { HistoryProblem } from "../../engine/check/formats/history-problem.ts";
 import { HISTORY_BYTES_MAX } from "../../engine/check/formats/text-chunks.ts";
 import { parseEdn } from "../../engine/check/formats/parse-edn.ts";
-import type { Order } from "../../engine/check/formats/remarks.ts";
 import type { Data } from "../../engine/check/formats/recorded-history.ts";
 import { SEARCH_BYTES_USUAL } from "../../engine/check/model-search/held-bytes.ts";
 import { type Expectation, expectationNamed, whyNoExpectation } from "../../engine/check/expectation.ts";
 import { strictSerializable } from "../../engine/check/transactions/isolation-levels.ts";
-import type { MissMode } from "../../engine/check/register/register-check.ts";
 import {
   type CheckedFile,
   disagrees,
@@ -24,6 +21,7 @@ import {
 } from "../../campaign/report/check/check-report.ts";
 import { checkPage } from "../../campaign/report/check/check-page.ts";
 import { writeFileWhole } from "../../engine/files/write-file.ts";
+import type { CheckFlags } from "../routes/check.ts";
 import { writeProblem } from "../write-problem.ts";
 import { checkJson } from "../../campaign/report/check/check-json.ts";
 import { whyUnreadable } from "../../engine/plan/load/load-file.ts";
@@ -36,24 +34,6 @@ import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { UsageError } from "../usage-error.ts";
 import { modelNamed } from "../user-models.ts";
-
-export interface CheckFlags {
-  readonly model?: string;
-  readonly format?: string;
-  readonly initial?: string;
-  readonly nil?: Dialect["nilRead"];
-  readonly failedCas?: Dialect["failedCas"];
-  readonly misses?: MissMode;
-  readonly skew?: number;
-  readonly steps?: number;
-  readonly memory?: number;
-  readonly order?: Order;
-  readonly keys?: "pairs" | "none";
-  readonly expect?: string;
-  readonly overdraft: boolean;
-  readonly html?: string;
-  readonly json: boolean;
-}
 
 /** Checks recorded histories of any system. */
 async function check(

@@ -3,11 +3,7 @@ import { isFile, subjectIn } from "../../experiments/compare/build.ts";
 import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
 import { type Builds, bothPlans } from "../../experiments/compare/both-plans.ts";
 import { compareAll, type CompareTask, tallyDifferences } from "../../experiments/compare/compare-all.ts";
-import {
-  type Difference,
-  DIFFERENCE_KINDS,
-  type DifferenceKind,
-} from "../../experiments/compare/difference.ts";
+import { type Difference, DIFFERENCE_KINDS } from "../../experiments/compare/difference.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { type Release, releaseText } from "../../engine/contract/release.ts";
 import { packageFile, packageVersion } from "../../engine/files/package-files.ts";
@@ -20,6 +16,7 @@ import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import { policies } from "../known.ts";
+import type { CompareFlags } from "../routes/compare.ts";
 import { createStatusLine } from "../status-line.ts";
 import { SEEDS_USUAL } from "../parse/parse-seeds.ts";
 import { UsageError } from "../usage-error.ts";
@@ -30,16 +27,7 @@ import { type NamedTrace, renderTraceDifference } from "../../campaign/report/ru
 import type { Page } from "../../campaign/report/text/page.ts";
 import { replayWithinRoom } from "../watch-replay.ts";
 import type { FileJob } from "./campaign-jobs.ts";
-import { type JobFlags, prepareCampaign } from "./prepare-campaign.ts";
-
-export interface CompareFlags extends Omit<JobFlags, "release" | "invariant"> {
-  readonly seeds?: SeedRange;
-  readonly workers?: number;
-  /** The kind of difference that fails, with all that are easier to notice. */
-  readonly failOn: DifferenceKind;
-  /** Milliseconds. */
-  readonly runLimit?: number;
-}
+import { prepareCampaign } from "./prepare-campaign.ts";
 
 /** For all scenarios, under all policies. */
 const SEEDS_OF_ALL: SeedRange = { first: 1, last: 1 };

@@ -12,19 +12,13 @@ import { explainWatched } from "../../campaign/search/watched-trials.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
-import { loadReplayable, type SeedFlags } from "../load-replayable.ts";
+import { loadReplayable } from "../load-replayable.ts";
 import { requireInvariant } from "../require-invariant.ts";
+import type { ExplainFlags } from "../routes/explain.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { withSystem } from "../user-subjects.ts";
 import { describerOf, writeExplainedPage } from "./explained-page.ts";
-
-export interface ExplainFlags extends SeedFlags {
-  readonly invariant?: string;
-  readonly runs?: number;
-  readonly json: boolean;
-  readonly html?: string;
-}
 
 /** Explains why a plan fails. */
 async function explainPlan(context: CliContext, given: ExplainFlags, word: string): Promise<ExitCode> {

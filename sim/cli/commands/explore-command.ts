@@ -13,20 +13,12 @@ import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import { createRecordings } from "../recordings.ts";
+import type { ExploreFlags } from "../routes/explore.ts";
 import { createStatusLine } from "../status-line.ts";
 import { readStudy, studyPath } from "../study-files.ts";
 import { UsageError } from "../usage-error.ts";
 import { registryFor } from "../user-subjects.ts";
 import { writeStudyReports } from "./study-reports.ts";
-
-export interface ExploreFlags {
-  readonly seeds?: number;
-  readonly precision?: number;
-  readonly workers?: number;
-  readonly out?: string;
-  readonly pages: number;
-  readonly measures: boolean;
-}
 
 /** Runs each study, prints its results, and writes them to the folder of `--out`. */
 async function exploreStudies(

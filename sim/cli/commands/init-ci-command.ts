@@ -14,17 +14,11 @@ import { type LoadJobs, type Target, targetsOf, type Tested } from "../ci/target
 import { type CiFile, ciFiles } from "../ci/templates.ts";
 import { type CliContext, type CliProcess, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
+import type { InitCiFlags } from "../routes/init.ts";
 import { UsageError } from "../usage-error.ts";
 import { pathFrom, subjectPath } from "../user-subjects.ts";
 import { writeProblem } from "../write-problem.ts";
 import { prepareCampaign } from "./prepare-campaign.ts";
-
-export interface InitCiFlags {
-  readonly system?: readonly string[];
-  readonly variant?: readonly string[];
-  readonly policy?: readonly string[];
-  readonly force: boolean;
-}
 
 /** GitLab's limit for a matrix; GitHub's is 256. */
 const TARGETS_MAX = 200;

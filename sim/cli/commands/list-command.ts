@@ -7,14 +7,10 @@ import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { knownNames } from "../known.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
+import type { ListFlags } from "../routes/list.ts";
 import { namedFiles } from "../scenario-files.ts";
 import { problemLines } from "../usage-error.ts";
 import { registryFor, subjectPath } from "../user-subjects.ts";
-
-export interface ListFlags {
-  readonly policy?: readonly string[];
-  readonly invariant?: readonly string[];
-}
 
 /** Lists scenarios, policies, faults and invariants. Reports unreadable scenarios and lists the others. */
 async function list({ process }: CliContext, flags: ListFlags): Promise<ExitCode> {

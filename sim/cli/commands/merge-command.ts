@@ -7,17 +7,10 @@ import { compareWith } from "../../campaign/search/document/baseline.ts";
 import { mergeDocuments } from "../../campaign/search/document/merge-documents.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
+import type { MergeFlags } from "../routes/merge.ts";
 import { documentIn } from "./document-file.ts";
 import { readShards } from "./read-shards.ts";
 import { writeOutputs } from "./write-outputs.ts";
-
-export interface MergeFlags {
-  readonly output?: readonly ReportOutput[];
-  readonly baseline?: string;
-  /** Print every row, and more details. */
-  readonly full: boolean;
-}
 
 /** Merges the reports of the shards. The exit code is that of the whole campaign. */
 async function merge(context: CliContext, flags: MergeFlags, ...files: string[]): Promise<ExitCode> {

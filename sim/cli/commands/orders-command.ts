@@ -6,7 +6,6 @@ import { planFileName } from "../../campaign/search/plan-files.ts";
 import { reportStore } from "../../campaign/search/plan-store.ts";
 import { RunawayError } from "../../engine/kernel/kernel.ts";
 import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
-import type { Shard } from "../../engine/registry/job.ts";
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { limitsOf, lineOf, ORDERS_HEAD, summaryOf } from "../../experiments/report/orders-report.ts";
@@ -16,24 +15,11 @@ import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import { subjectProblems } from "../known.ts";
+import type { OrdersFlags } from "../routes/orders.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { subjectPath, registryFor, withSystem } from "../user-subjects.ts";
 import { writeProblem } from "../write-problem.ts";
-
-export interface OrdersFlags {
-  readonly system?: string;
-  readonly variant?: string;
-  readonly policy?: string;
-  readonly operations: number;
-  readonly atOnce?: number;
-  readonly row?: readonly string[];
-  readonly shard?: Shard;
-  readonly exact: boolean;
-  /** Milliseconds. */
-  readonly timeBudget: number;
-  readonly reports: string;
-}
 
 /** Most defects show early in a row, so each row gets up to this much time before one is searched to its end. */
 const FIRST_LOOK_MS = 1000;

@@ -6,10 +6,11 @@ import { type CliContext, pageFor, printLines } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
 import { loadReplayable } from "../load-replayable.ts";
 import { openInBrowser } from "../open-in-browser.ts";
+import type { ReplayFlags } from "../routes/replay.ts";
 import { realWords, refuseWithReal } from "./real-flags.ts";
 import { realPageName, runReal } from "./real-runs.ts";
 import { writeOutputs } from "./replay-files.ts";
-import { filesOf, type ReplayFlags } from "./replay-flags.ts";
+import { filesOf } from "./replay-flags.ts";
 
 const REPORTS = "reports";
 

@@ -11,6 +11,7 @@ import type { ExitCode } from "../exit-code.ts";
 import { registry as known, requireNames } from "../known.ts";
 import { createRecordings } from "../recordings.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
+import type { GivenRunFlags } from "../routes/run.ts";
 import { scenarioFiles } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
 import { namedVariants, registryFor, systemSubjects } from "../user-subjects.ts";
@@ -18,7 +19,6 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
 import { realWords, refuseWithReal } from "./real-flags.ts";
 import { realPageName, type RealPlan, runReal, type RealOutcomes } from "./real-runs.ts";
-import type { GivenRunFlags } from "./run-command.ts";
 
 const SEEDS_USUAL: SeedRange = { first: 1, last: 1 };
 

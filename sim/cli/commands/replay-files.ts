@@ -3,8 +3,8 @@ import { htmlPage } from "../../campaign/report/html/index.ts";
 import { traceLines } from "../../campaign/report/run/trace-lines.ts";
 import { type Content, writeFileWhole } from "../../engine/files/write-file.ts";
 import type { Replay } from "../../engine/trace/replay.ts";
-import type { ReplayFlags } from "./replay-flags.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
+import type { ReplayFlags } from "../routes/replay.ts";
 import { writeProblem } from "../write-problem.ts";
 
 /** The files that a replay writes, each completely or not at all. */

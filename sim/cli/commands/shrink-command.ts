@@ -18,8 +18,9 @@ import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
-import { loadReplayable, type SeedFlags } from "../load-replayable.ts";
+import { loadReplayable } from "../load-replayable.ts";
 import { requireInvariant } from "../require-invariant.ts";
+import type { ShrinkFlags } from "../routes/shrink.ts";
 import { regressionFolder } from "../scenario-files.ts";
 import { writeExplainedPage } from "./explained-page.ts";
 import { shrunkFileName } from "../../campaign/search/plan-files.ts";
@@ -28,19 +29,6 @@ import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { withSystem } from "../user-subjects.ts";
 import { writeProblem } from "../write-problem.ts";
-
-export interface ShrinkFlags extends SeedFlags {
-  readonly invariant?: string;
-  readonly thorough: boolean;
-  readonly candidates?: number;
-  readonly timeBudget?: number;
-  readonly out?: string;
-  readonly html?: string;
-  readonly save?: string;
-  readonly story?: string;
-  readonly expect?: PlanRegression["expected"];
-  readonly force: boolean;
-}
 
 /** Makes a failing plan small, and writes it. */
 async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string): Promise<ExitCode> {

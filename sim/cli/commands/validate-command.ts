@@ -9,14 +9,9 @@ import { formerTables, type ValidationTable, validationTables } from "../../cach
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
+import type { ValidateFlags } from "../routes/validate.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
-
-export interface ValidateFlags {
-  readonly trials: number;
-  readonly workers?: number;
-  readonly json: boolean;
-}
 
 export interface ValidationTask {
   readonly kind: "validation";

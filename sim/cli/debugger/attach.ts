@@ -1,8 +1,8 @@
 /** Runs a replay under a debugger. Virtual time needs no care: it only moves when the thread does. */
 import inspector from "node:inspector";
 import type { TraceSink } from "../../engine/kernel/trace-sink.ts";
-import type { ReplayFlags } from "../commands/replay-flags.ts";
 import { type CliContext, printLines } from "../context.ts";
+import type { ReplayFlags } from "../routes/replay.ts";
 import { UsageError } from "../usage-error.ts";
 import { breakAt } from "./break-at.ts";
 import { pause } from "./pause.ts";

@@ -5,7 +5,7 @@
 import { type Debugger, Session } from "node:inspector";
 import { packageFile } from "../../engine/files/package-files.ts";
 import type { TraceEvent, TraceSink } from "../../engine/kernel/trace-sink.ts";
-import type { BreakPlace } from "../commands/replay-flags.ts";
+import type { BreakPlace } from "../routes/replay.ts";
 import { pause } from "./pause.ts";
 
 /** `end` is for a place after which nothing happens. */

@@ -1,13 +1,11 @@
-import { buildCommand } from "@stricli/core";
 import { RANGE_SEEDS_MAX } from "../../cache/bugs/hunt-all.ts";
-import type { BugsFlags } from "../commands/bugs-command.ts";
-import type { CliContext } from "../context.ts";
-import { type HelpText, EXIT_CODES } from "../help-text.ts";
 import { wholeNumber } from "../parse/whole-number.ts";
-import { strategy } from "./parameters.ts";
+import { EXIT_CODES, type FlagsOf, parsed, repeatable, type Route, text, withDefault } from "../route.ts";
 import { workers } from "./campaign-parameters.ts";
+import { json, strategy } from "./parameters.ts";
 
-export const bugsHelp: HelpText = {
+export const bugs = {
+  brief: "Test the simulator on bugs planted in the cache",
   intro: `Tests the simulator itself. It plants the bugs of the bug bank in the cache,
 one at a time, and runs seeds until a check finds each one. It also runs every
 seed without the bug, where no check may fail.
@@ -25,45 +23,15 @@ table compares how much time they took to find the bugs.`,
   cache-sim bugs --scenario small-worlds --ranges 1 --max-seeds 300
 
 ${EXIT_CODES}`,
-};
-
-export const bugs = buildCommand<BugsFlags, [], CliContext>({
-  docs: { brief: "Test the simulator on bugs planted in the cache", fullDescription: bugsHelp.intro },
-  parameters: {
-    flags: {
-      bug: {
-        kind: "parsed",
-        parse: String,
-        brief: "Number, name or pattern with *; repeatable",
-        placeholder: "ID",
-        variadic: true,
-        optional: true,
-      },
-      ranges: {
-        kind: "parsed",
-        parse: wholeNumber(1, 1000),
-        brief: "Number of seed ranges",
-        placeholder: "N",
-        default: "20",
-      },
-      maxSeeds: {
-        kind: "parsed",
-        parse: wholeNumber(1, RANGE_SEEDS_MAX),
-        brief: "Maximum seeds per range",
-        placeholder: "N",
-        default: "2000",
-      },
-      scenario: {
-        kind: "parsed",
-        parse: String,
-        brief: "Use this scenario for every bug",
-        placeholder: "NAME|FILE",
-        optional: true,
-      },
-      strategy: { ...strategy, variadic: true },
-      workers,
-      json: { kind: "boolean", brief: "Print JSON", default: false, withNegated: false },
-    },
+  flags: {
+    bug: repeatable(text("ID", "Number, name or pattern with *; repeatable")),
+    ranges: withDefault("20", parsed(wholeNumber(1, 1000), "N", "Number of seed ranges")),
+    maxSeeds: withDefault("2000", parsed(wholeNumber(1, RANGE_SEEDS_MAX), "N", "Maximum seeds per range")),
+    scenario: text("NAME|FILE", "Use this scenario for every bug"),
+    strategy: repeatable(strategy),
+    workers,
+    json,
   },
-  loader: () => import("../commands/bugs-command.ts"),
-});
+} satisfies Route;
+
+export type BugsFlags = FlagsOf<typeof bugs>;

@@ -1,10 +1,9 @@
-import { buildCommand } from "@stricli/core";
 import { UNITS } from "../../experiments/real/calibrate/units.ts";
-import type { CalibrateFlags } from "../commands/calibrate-command.ts";
-import type { CliContext } from "../context.ts";
-import { EXIT_CODES, type HelpText } from "../help-text.ts";
+import { choice, EXIT_CODES, type FlagsOf, oneArgument, type Route, text } from "../route.ts";
 
-export const calibrateHelp: HelpText = {
+export const calibrate = {
+  brief: "Measure this computer's latencies for a scenario",
+  usage: ["[SCENARIO] [FLAGS]"],
   intro: `Measures the network, the disk and the timers of this computer, and prints them
 as the latency settings of a scenario. If you name a scenario, it prints that
 scenario with the measured latencies.
@@ -19,53 +18,15 @@ column named rtt or ping) are halved.`,
   cache-sim run here.yaml --policy paxos
 
 ${EXIT_CODES}`,
-};
+  flags: {
+    network: text("FILE", "Table of network delays"),
+    disk: text("FILE", "Table of fsync latencies"),
+    column: text("NAME", "Column of the delays"),
+    unit: choice(UNITS, "Unit of the delays"),
+    decimal: choice([".", ","], "Decimal mark"),
+    folder: text("DIR", "Folder on the disk to measure"),
+  },
+  positional: oneArgument("SCENARIO", "Scenario file or name", { optional: true }),
+} satisfies Route;
 
-export const calibrate = buildCommand<CalibrateFlags, [string?], CliContext>({
-  docs: {
-    brief: "Measure this computer's latencies for a scenario",
-    fullDescription: calibrateHelp.intro,
-    customUsage: ["[SCENARIO] [FLAGS]"],
-  },
-  parameters: {
-    flags: {
-      network: {
-        kind: "parsed",
-        parse: String,
-        brief: "Table of network delays",
-        placeholder: "FILE",
-        optional: true,
-      },
-      disk: {
-        kind: "parsed",
-        parse: String,
-        brief: "Table of fsync latencies",
-        placeholder: "FILE",
-        optional: true,
-      },
-      column: {
-        kind: "parsed",
-        parse: String,
-        brief: "Column of the delays",
-        placeholder: "NAME",
-        optional: true,
-      },
-      unit: { kind: "enum", values: UNITS, brief: "Unit of the delays", optional: true },
-      decimal: { kind: "enum", values: [".", ","], brief: "Decimal mark", optional: true },
-      folder: {
-        kind: "parsed",
-        parse: String,
-        brief: "Folder on the disk to measure",
-        placeholder: "DIR",
-        optional: true,
-      },
-    },
-    positional: {
-      kind: "tuple",
-      parameters: [
-        { parse: String, placeholder: "SCENARIO", brief: "Scenario file or name", optional: true },
-      ],
-    },
-  },
-  loader: () => import("../commands/calibrate-command.ts"),
-});
+export type CalibrateFlags = FlagsOf<typeof calibrate>;

@@ -1,38 +1,37 @@
+import type { Shard } from "../../engine/registry/job.ts";
+import type { CliContext } from "../context.ts";
 import { parseTimeBudget } from "../parse/parse-budget.ts";
+import { parseSeeds } from "../parse/parse-seeds.ts";
+import { parseShard } from "../parse/parse-shard.ts";
 import { wholeNumber } from "../parse/whole-number.ts";
 import { parseOutput } from "../parse/parse-campaign-flags.ts";
+import { parsed, repeatable, text, toggle } from "../route.ts";
+import { systemFile, variant } from "./parameters.ts";
 
 /** Format and file of a campaign's report. */
-export const output = {
-  kind: "parsed",
-  parse: parseOutput,
-  brief: "Write the report; repeatable",
-  placeholder: "FORMAT=FILE",
-  variadic: true,
-  optional: true,
-} as const;
+export const output = repeatable(parsed(parseOutput, "FORMAT=FILE", "Write the report; repeatable"));
 
-export const tag = {
-  kind: "parsed",
-  parse: String,
-  brief: "Only scenarios with this tag",
-  placeholder: "TAG",
-  variadic: true,
-  optional: true,
-} as const;
+export const tag = repeatable(text("TAG", "Only scenarios with this tag"));
 
-export const workers = {
-  kind: "parsed",
-  parse: wholeNumber(1, 256),
-  brief: "Worker threads (one per core)",
-  placeholder: "N",
-  optional: true,
-} as const;
+export const workers = parsed(wholeNumber(1, 256), "N", "Worker threads (one per core)");
 
-export const runLimit = {
-  kind: "parsed",
-  parse: parseTimeBudget,
-  brief: "Time limit of one run (60s)",
-  placeholder: "TIME",
-  optional: true,
-} as const;
+export const runLimit = parsed(parseTimeBudget, "TIME", "Time limit of one run (60s)");
+
+/** Selects what a campaign tests. */
+export const whichSubjects = {
+  system: systemFile,
+  variant: repeatable(variant, "Variant of that system; repeatable"),
+  policy: repeatable(text("NAME", "Policy to run; repeatable")),
+};
+
+export const seeds = parsed(parseSeeds, "FROM..TO", "A seed, a range, random:N or TEXT:N (1..20)");
+
+export const baseline = text("FILE.json", "Report of known failures");
+
+export const full = toggle("Print every row, and more details");
+
+export const shard = (brief: string) => parsed(parseOwnShard, "I/N", brief);
+
+function parseOwnShard(this: CliContext, input: string): Shard {
+  return parseShard(input, this.process.env);
+}

@@ -1,13 +1,13 @@
-import { buildCommand } from "@stricli/core";
-import type { CheckFlags } from "../commands/check-command.ts";
-import type { CliContext } from "../context.ts";
-import type { HelpText } from "../help-text.ts";
 import { wholeNumber } from "../parse/whole-number.ts";
+import { choice, type FlagsOf, manyArguments, parsed, type Route, text, toggle } from "../route.ts";
+import { json } from "./parameters.ts";
 
 const parseSteps = limit(1_000_000_000, "steps");
 const parseMemory = limit(1_048_576, "MiB");
 
-export const checkHelp: HelpText = {
+export const check = {
+  brief: "Check recorded histories, of any system",
+  usage: ["FILE... [--model NAME|FILE] [--format NAME] [FLAGS]"],
   intro: `Checks whether recorded histories of any system are linearizable. Each key is an
 object of its own. A register whose written values are unique is checked exactly
 in O(n log n). Everything else takes a search, which counts its steps, so that
@@ -98,112 +98,27 @@ EXIT CODES
   1    a violation; with a table: a verdict is not as expected
   2    bad usage, or an unreadable history, and no violation
   3    undecided (a search gave up, or too little succeeded), and none of these`,
-};
+  flags: {
+    model: text("NAME|FILE", "Default: guessed"),
+    format: text("NAME", "Default: guessed"),
+    initial: text("JSON", "Initial value"),
+    nil: choice(["absent", "unknown"], "Meaning of a read of nil"),
+    failedCas: choice(["mismatch", "ignored"], "Meaning of a failed cas"),
+    order: choice(["lines", "times"], "What gives the order"),
+    keys: choice(["pairs", "none"], "Whether values have keys"),
+    expect: text("LEVEL", "What must hold"),
+    overdraft: toggle("A bank may overdraw"),
+    misses: choice(["strict", "evictable", "uninformative"], "Meaning of a miss"),
+    skew: parsed(parseMillis, "MS", "Width of the clocks' band"),
+    steps: parsed(parseSteps, "N", "Budget of a search"),
+    memory: parsed(parseMemory, "MIB", "Memory of a search"),
+    html: text("FILE.html", "Draw it in a page"),
+    json,
+  },
+  positional: manyArguments("FILE", "History, folder, or - for standard input"),
+} satisfies Route;
 
-export const check = buildCommand<CheckFlags, string[], CliContext>({
-  docs: {
-    brief: "Check recorded histories, of any system",
-    fullDescription: checkHelp.intro,
-    customUsage: ["FILE... [--model NAME|FILE] [--format NAME] [FLAGS]"],
-  },
-  parameters: {
-    flags: {
-      model: {
-        kind: "parsed",
-        parse: String,
-        brief: "Default: guessed",
-        placeholder: "NAME|FILE",
-        optional: true,
-      },
-      format: {
-        kind: "parsed",
-        parse: String,
-        brief: "Default: guessed",
-        placeholder: "NAME",
-        optional: true,
-      },
-      initial: {
-        kind: "parsed",
-        parse: String,
-        brief: "Initial value",
-        placeholder: "JSON",
-        optional: true,
-      },
-      nil: {
-        kind: "enum",
-        values: ["absent", "unknown"],
-        brief: "Meaning of a read of nil",
-        optional: true,
-      },
-      failedCas: {
-        kind: "enum",
-        values: ["mismatch", "ignored"],
-        brief: "Meaning of a failed cas",
-        optional: true,
-      },
-      order: {
-        kind: "enum",
-        values: ["lines", "times"],
-        brief: "What gives the order",
-        optional: true,
-      },
-      keys: {
-        kind: "enum",
-        values: ["pairs", "none"],
-        brief: "Whether values have keys",
-        optional: true,
-      },
-      expect: {
-        kind: "parsed",
-        parse: String,
-        brief: "What must hold",
-        placeholder: "LEVEL",
-        optional: true,
-      },
-      overdraft: { kind: "boolean", brief: "A bank may overdraw", default: false, withNegated: false },
-      misses: {
-        kind: "enum",
-        values: ["strict", "evictable", "uninformative"],
-        brief: "Meaning of a miss",
-        optional: true,
-      },
-      skew: {
-        kind: "parsed",
-        parse: parseMillis,
-        brief: "Width of the clocks' band",
-        placeholder: "MS",
-        optional: true,
-      },
-      steps: {
-        kind: "parsed",
-        parse: parseSteps,
-        brief: "Budget of a search",
-        placeholder: "N",
-        optional: true,
-      },
-      memory: {
-        kind: "parsed",
-        parse: parseMemory,
-        brief: "Memory of a search",
-        placeholder: "MIB",
-        optional: true,
-      },
-      html: {
-        kind: "parsed",
-        parse: String,
-        brief: "Draw it in a page",
-        placeholder: "FILE.html",
-        optional: true,
-      },
-      json: { kind: "boolean", brief: "Print JSON", default: false, withNegated: false },
-    },
-    positional: {
-      kind: "array",
-      parameter: { parse: String, placeholder: "FILE", brief: "History, folder, or - for standard input" },
-    },
-  },
-  loader: () => import("../commands/check-command.ts"),
-});
+export type CheckFlags = FlagsOf<typeof check>;
 
 function parseMillis(text: string): number {
   const ms = Number(text);

@@ -1,13 +1,14 @@
-import { buildCommand } from "@stricli/core";
 import type { DifferenceKind } from "../../experiments/compare/difference.ts";
-import type { CompareFlags } from "../commands/compare-command.ts";
-import type { CliContext } from "../context.ts";
-import type { HelpText } from "../help-text.ts";
-import { parseSeeds } from "../parse/parse-seeds.ts";
-import { runLimit, tag, workers } from "./campaign-parameters.ts";
-import { policy, strategy, systemFile, variant } from "./parameters.ts";
+import { choice, type FlagsOf, manyArguments, type Route, withDefault } from "../route.ts";
+import { runLimit, seeds, tag, whichSubjects, workers } from "./campaign-parameters.ts";
+import { strategy } from "./parameters.ts";
 
-export const compareHelp: HelpText = {
+/** From what everybody notices to what nobody does. */
+const KINDS = ["checks", "answers", "times", "inside"] as const satisfies readonly DifferenceKind[];
+
+export const compare = {
+  brief: "Compare the behaviour of two builds",
+  usage: ["<BUILD> [SCENARIO...] [FLAGS]"],
   intro: `Runs the same plans with an earlier build and with the current one, and reports
 where they behave differently. After a refactoring, every difference is a bug.
 
@@ -35,49 +36,16 @@ EXIT CODES
   1    they differ
   2    bad usage, or a bad scenario or build: nothing runs
   130  interrupted by Ctrl-C (143: by SIGTERM), after printing what it found`,
-};
-
-/** From what everybody notices to what nobody does. */
-const KINDS = ["checks", "answers", "times", "inside"] as const satisfies readonly DifferenceKind[];
-
-export const compare = buildCommand<CompareFlags, [string, ...string[]], CliContext>({
-  docs: {
-    brief: "Compare the behaviour of two builds",
-    fullDescription: compareHelp.intro,
-    customUsage: ["<BUILD> [SCENARIO...] [FLAGS]"],
+  flags: {
+    ...whichSubjects,
+    tag,
+    seeds,
+    strategy,
+    workers,
+    failOn: withDefault("inside", choice(KINDS, "Smallest difference that fails")),
+    runLimit,
   },
-  parameters: {
-    flags: {
-      system: systemFile,
-      variant: { ...variant, brief: "Variant of that system; repeatable", variadic: true },
-      policy: { ...policy, brief: "Policy to run; repeatable", variadic: true, optional: true },
-      tag,
-      seeds: {
-        kind: "parsed",
-        parse: parseSeeds,
-        brief: "A seed, a range, random:N or TEXT:N (1..20)",
-        placeholder: "FROM..TO",
-        optional: true,
-      },
-      strategy,
-      workers,
-      failOn: {
-        kind: "enum",
-        values: KINDS,
-        brief: "Smallest difference that fails",
-        default: "inside",
-      },
-      runLimit,
-    },
-    positional: {
-      kind: "array",
-      parameter: {
-        parse: String,
-        placeholder: "BUILD",
-        brief: "The earlier build, then scenarios; '*' for all",
-      },
-      minimum: 1,
-    },
-  },
-  loader: () => import("../commands/compare-command.ts"),
-});
+  positional: manyArguments("BUILD", "The earlier build, then scenarios; '*' for all", { minimum: 1 }),
+} satisfies Route;
+
+export type CompareFlags = FlagsOf<typeof compare>;

@@ -1,11 +1,10 @@
-import { buildCommand } from "@stricli/core";
-import type { ExplainFlags } from "../commands/explain-command.ts";
-import type { CliContext } from "../context.ts";
-import { type HelpText, EXIT_CODES } from "../help-text.ts";
 import { parseRuns } from "../parse/parse-budget.ts";
-import { file, whichFailure, whichRun } from "./parameters.ts";
+import { EXIT_CODES, type FlagsOf, oneArgument, parsed, type Route, text } from "../route.ts";
+import { json, RUN_USAGE, whichFailure, whichRun } from "./parameters.ts";
 
-export const explainHelp: HelpText = {
+export const explain = {
+  brief: "Explain why a plan fails",
+  usage: RUN_USAGE,
   intro: `Explains why a plan fails, in three parts:
 
   what led to it       the causes of the violation, each with its event
@@ -24,42 +23,14 @@ Run cache-sim shrink first: a small plan has a short explanation.`,
   cache-sim explain my.plan.json --json
 
 ${EXIT_CODES}`,
-};
+  flags: {
+    ...whichRun,
+    invariant: whichFailure,
+    runs: parsed(parseRuns, "N", "Runs for each moment (50; fewer for Node programs)"),
+    html: text("FILE.html", "Also write an HTML report"),
+    json,
+  },
+  positional: oneArgument("FILE", "Plan (JSON), or scenario (YAML) with --policy and --seed"),
+} satisfies Route;
 
-export const explain = buildCommand<ExplainFlags, [string], CliContext>({
-  docs: {
-    brief: "Explain why a plan fails",
-    fullDescription: explainHelp.intro,
-    customUsage: [
-      "FILE.plan.json [FLAGS]",
-      "FILE.yaml --policy NAME --seed N [FLAGS]",
-      "STUDY.yaml --under CONDITION --policy NAME --seed N [FLAGS]",
-    ],
-  },
-  parameters: {
-    flags: {
-      ...whichRun,
-      invariant: whichFailure,
-      runs: {
-        kind: "parsed",
-        parse: parseRuns,
-        brief: "Runs for each moment (50; fewer for Node programs)",
-        placeholder: "N",
-        optional: true,
-      },
-      html: {
-        kind: "parsed",
-        parse: String,
-        brief: "Also write an HTML report",
-        placeholder: "FILE.html",
-        optional: true,
-      },
-      json: { kind: "boolean", brief: "Print JSON", default: false, withNegated: false },
-    },
-    positional: {
-      kind: "tuple",
-      parameters: [{ ...file, brief: "Plan (JSON), or scenario (YAML) with --policy and --seed" }],
-    },
-  },
-  loader: () => import("../commands/explain-command.ts"),
-});
+export type ExplainFlags = FlagsOf<typeof explain>;

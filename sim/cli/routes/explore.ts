@@ -1,11 +1,10 @@
-import { buildCommand } from "@stricli/core";
-import type { ExploreFlags } from "../commands/explore-command.ts";
-import type { CliContext } from "../context.ts";
-import { type HelpText } from "../help-text.ts";
 import { wholeNumber } from "../parse/whole-number.ts";
+import { type FlagsOf, manyArguments, parsed, type Route, text, toggle, withDefault } from "../route.ts";
 import { workers } from "./campaign-parameters.ts";
 
-export const exploreHelp: HelpText = {
+export const explore = {
+  brief: "Compare policies by cost, latency, staleness and losses",
+  usage: ["STUDY... [FLAGS]"],
   intro: `Compares replication policies: what each costs, and what it breaks. All policies
 run with the same networks, faults, workloads and seeds. Each figure has a 95%
 interval and the paired difference to a baseline.
@@ -22,56 +21,20 @@ EXAMPLES
   cache-sim explore studies/sound-policies.yaml --seeds 400
   cache-sim explore my-study.yaml --precision 5% --out reports/mine
   cache-sim explore --measures`,
-};
+  flags: {
+    // One seed gives no confidence interval.
+    seeds: parsed(wholeNumber(2, 100_000), "N", "Maximum seeds; overrides the study"),
+    precision: parsed(parsePrecision, "SHARE", "Stop when all intervals are this narrow"),
+    workers,
+    out: text("DIR", "Folder for the reports"),
+    // Each takes some hundred kilobytes and a run with everything recorded.
+    pages: withDefault("8", parsed(wholeNumber(0, 1000), "N", "Maximum HTML reports of single runs")),
+    measures: toggle("List the measures"),
+  },
+  positional: manyArguments("STUDY", "Study file (YAML)"),
+} satisfies Route;
 
-export const explore = buildCommand<ExploreFlags, string[], CliContext>({
-  docs: {
-    brief: "Compare policies by cost, latency, staleness and losses",
-    fullDescription: exploreHelp.intro,
-    customUsage: ["STUDY... [FLAGS]"],
-  },
-  parameters: {
-    flags: {
-      seeds: {
-        kind: "parsed",
-        // One seed gives no confidence interval.
-        parse: wholeNumber(2, 100_000),
-        brief: "Maximum seeds; overrides the study",
-        placeholder: "N",
-        optional: true,
-      },
-      precision: {
-        kind: "parsed",
-        parse: parsePrecision,
-        brief: "Stop when all intervals are this narrow",
-        placeholder: "SHARE",
-        optional: true,
-      },
-      workers,
-      out: {
-        kind: "parsed",
-        parse: String,
-        brief: "Folder for the reports",
-        placeholder: "DIR",
-        optional: true,
-      },
-      pages: {
-        kind: "parsed",
-        // Each takes some hundred kilobytes and a run with everything recorded.
-        parse: wholeNumber(0, 1000),
-        brief: "Maximum HTML reports of single runs",
-        placeholder: "N",
-        default: "8",
-      },
-      measures: { kind: "boolean", brief: "List the measures", default: false, withNegated: false },
-    },
-    positional: {
-      kind: "array",
-      parameter: { parse: String, placeholder: "STUDY", brief: "Study file (YAML)" },
-    },
-  },
-  loader: () => import("../commands/explore-command.ts"),
-});
+export type ExploreFlags = FlagsOf<typeof explore>;
 
 /** A share such as 5% or 0.05. */
 function parsePrecision(input: string): number {

@@ -1,14 +1,21 @@
-import { buildCommand } from "@stricli/core";
-import type { HuntFlags } from "../commands/hunt-command.ts";
-import type { CliContext } from "../context.ts";
-import { EXIT_CODES, type HelpText } from "../help-text.ts";
 import { parseTimeBudget } from "../parse/parse-budget.ts";
 import { parseFirstSeed } from "../parse/parse-seeds.ts";
-import { parseShard } from "../parse/parse-shard.ts";
-import { invariantFile, policy, release, strategy, systemFile, variant } from "./parameters.ts";
-import { output, tag, workers, runLimit } from "./campaign-parameters.ts";
+import {
+  EXIT_CODES,
+  type FlagsOf,
+  manyArguments,
+  parsed,
+  repeatable,
+  type Route,
+  text,
+  withDefault,
+} from "../route.ts";
+import { output, runLimit, shard, tag, whichSubjects, workers } from "./campaign-parameters.ts";
+import { invariantFile, release, strategy, strict } from "./parameters.ts";
 
-export const huntHelp: HelpText = {
+export const hunt = {
+  brief: "Fuzz continuously, guided by coverage",
+  usage: ["[SCENARIO...] [FLAGS]"],
   intro: `Continuous fuzzing: runs new seeds until you stop it or --for has passed.
 Scenarios and policies whose coverage still grows get most of the time. The
 default policies are all that give guarantees, as cache-sim list shows them.
@@ -34,62 +41,22 @@ SEVERAL MACHINES
   cache-sim merge hunt/shard-*.json --output html=hunt/index.html
 
 ${EXIT_CODES}`,
-};
+  flags: {
+    for: parsed(parseTimeBudget, "TIME", "Time limit, such as 2h"),
+    folder: withDefault("hunt", text("DIR", "Folder for the results")),
+    firstSeed: parsed(parseFirstSeed, "N", "Start of a new hunt (1), or random"),
+    output,
+    ...whichSubjects,
+    invariant: repeatable(invariantFile),
+    tag,
+    strategy,
+    release,
+    strict,
+    shard: shard("One of several machines: 3/8, or auto"),
+    workers,
+    runLimit,
+  },
+  positional: manyArguments("SCENARIO", "File, folder or name; '*' for all"),
+} satisfies Route;
 
-export const hunt = buildCommand<HuntFlags, string[], CliContext>({
-  docs: {
-    brief: "Fuzz continuously, guided by coverage",
-    fullDescription: huntHelp.intro,
-    customUsage: ["[SCENARIO...] [FLAGS]"],
-  },
-  parameters: {
-    flags: {
-      for: {
-        kind: "parsed",
-        parse: parseTimeBudget,
-        brief: "Time limit, such as 2h",
-        placeholder: "TIME",
-        optional: true,
-      },
-      folder: {
-        kind: "parsed",
-        parse: String,
-        brief: "Folder for the results",
-        placeholder: "DIR",
-        default: "hunt",
-      },
-      firstSeed: {
-        kind: "parsed",
-        parse: parseFirstSeed,
-        brief: "Start of a new hunt (1), or random",
-        placeholder: "N",
-        optional: true,
-      },
-      output,
-      system: systemFile,
-      variant: { ...variant, brief: "Variant of that system; repeatable", variadic: true },
-      policy: { ...policy, brief: "Policy to run; repeatable", variadic: true, optional: true },
-      invariant: { ...invariantFile, variadic: true },
-      tag,
-      strategy,
-      release,
-      strict: { kind: "boolean", brief: "Fail on any violation", default: false, withNegated: false },
-      shard: {
-        kind: "parsed",
-        parse(input) {
-          return parseShard(input, this.process.env);
-        },
-        brief: "One of several machines: 3/8, or auto",
-        placeholder: "I/N",
-        optional: true,
-      },
-      workers,
-      runLimit,
-    },
-    positional: {
-      kind: "array",
-      parameter: { parse: String, placeholder: "SCENARIO", brief: "File, folder or name; '*' for all" },
-    },
-  },
-  loader: () => import("../commands/hunt-command.ts"),
-});
+export type HuntFlags = FlagsOf<typeof hunt>;

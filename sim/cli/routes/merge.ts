@@ -1,11 +1,9 @@
-import { buildCommand } from "@stricli/core";
-import type { MergeFlags } from "../commands/merge-command.ts";
-import type { CliContext } from "../context.ts";
-import { EXIT_CODES, type HelpText } from "../help-text.ts";
-import { file } from "./parameters.ts";
-import { output } from "./campaign-parameters.ts";
+import { EXIT_CODES, type FlagsOf, manyArguments, type Route } from "../route.ts";
+import { baseline, full, output } from "./campaign-parameters.ts";
 
-export const mergeHelp: HelpText = {
+export const merge = {
+  brief: "Merge the reports of all shards",
+  usage: ["FILE.json... [FLAGS]"],
   intro: `Merges the reports of all shards of a campaign. Except for timings, the result
 is the report that one machine would have written, byte for byte.
 
@@ -18,36 +16,12 @@ counts once.`,
   cache-sim merge one.json two.json --output junit=junit.xml
 
 ${EXIT_CODES}`,
-};
+  flags: {
+    output,
+    baseline,
+    full,
+  },
+  positional: manyArguments("FILE", "Reports that run --shard --output json=FILE wrote", { minimum: 1 }),
+} satisfies Route;
 
-export const merge = buildCommand<MergeFlags, string[], CliContext>({
-  docs: {
-    brief: "Merge the reports of all shards",
-    fullDescription: mergeHelp.intro,
-    customUsage: ["FILE.json... [FLAGS]"],
-  },
-  parameters: {
-    flags: {
-      output,
-      baseline: {
-        kind: "parsed",
-        parse: String,
-        brief: "Report of known failures",
-        placeholder: "FILE.json",
-        optional: true,
-      },
-      full: {
-        kind: "boolean",
-        brief: "Print every row, and more details",
-        default: false,
-        withNegated: false,
-      },
-    },
-    positional: {
-      kind: "array",
-      parameter: { ...file, brief: "Reports that run --shard --output json=FILE wrote" },
-      minimum: 1,
-    },
-  },
-  loader: () => import("../commands/merge-command.ts"),
-});
+export type MergeFlags = FlagsOf<typeof merge>;

@@ -1,13 +1,21 @@
-import { buildCommand } from "@stricli/core";
-import type { OrdersFlags } from "../commands/orders-command.ts";
-import type { CliContext } from "../context.ts";
-import { EXIT_CODES, type HelpText } from "../help-text.ts";
 import { parseTimeBudget } from "../parse/parse-budget.ts";
 import { OPERATIONS_MAX } from "../../experiments/orders/scope.ts";
-import { parseShard } from "../parse/parse-shard.ts";
-import { policy, systemFile, variant } from "./parameters.ts";
+import {
+  EXIT_CODES,
+  type FlagsOf,
+  parsed,
+  repeatable,
+  type Route,
+  text,
+  toggle,
+  withDefault,
+} from "../route.ts";
+import { shard } from "./campaign-parameters.ts";
+import { systemFile, variant } from "./parameters.ts";
 
-export const ordersHelp: HelpText = {
+export const orders = {
+  brief: "Model-check a few operations in every message order",
+  usage: ["[FLAGS]"],
   intro: `Bounded model checking: runs a few operations on one key and 3 machines, in
 every order in which their messages can arrive, both without a crash and with
 one between any two steps. Orders that reach the same state are explored once.
@@ -22,74 +30,21 @@ order that breaks a promise is saved as a plan.`,
   cache-sim orders --system ./examples/counter.ts --variant hasty
 
 ${EXIT_CODES}`,
-};
+  flags: {
+    system: systemFile,
+    variant,
+    policy: text("NAME", "Policy to run (abd)"),
+    operations: withDefault("2", parsed(parseOperationCount, "N", "Maximum operations, 1 to 4")),
+    atOnce: parsed(parseOperationCount, "N", "Maximum concurrent operations (all)"),
+    row: repeatable(text("NAME", 'Only this row, such as "get, set; n1 crashes"')),
+    shard: shard("One part of the rows: 3/8, or auto"),
+    exact: toggle("Merge only indistinguishable orders"),
+    timeBudget: withDefault("60s", parsed(parseTimeBudget, "TIME", "Time limit, such as 60s")),
+    reports: withDefault("reports", text("DIR", "Folder for plans")),
+  },
+} satisfies Route;
 
-export const orders = buildCommand<OrdersFlags, [], CliContext>({
-  docs: {
-    brief: "Model-check a few operations in every message order",
-    fullDescription: ordersHelp.intro,
-    customUsage: ["[FLAGS]"],
-  },
-  parameters: {
-    flags: {
-      system: systemFile,
-      variant,
-      policy: { ...policy, brief: "Policy to run (abd)", optional: true },
-      operations: {
-        kind: "parsed",
-        parse: parseOperationCount,
-        brief: "Maximum operations, 1 to 4",
-        placeholder: "N",
-        default: "2",
-      },
-      atOnce: {
-        kind: "parsed",
-        parse: parseOperationCount,
-        brief: "Maximum concurrent operations (all)",
-        placeholder: "N",
-        optional: true,
-      },
-      row: {
-        kind: "parsed",
-        parse: String,
-        brief: 'Only this row, such as "get, set; n1 crashes"',
-        placeholder: "NAME",
-        optional: true,
-        variadic: true,
-      },
-      shard: {
-        kind: "parsed",
-        parse(input) {
-          return parseShard(input, this.process.env);
-        },
-        brief: "One part of the rows: 3/8, or auto",
-        placeholder: "I/N",
-        optional: true,
-      },
-      exact: {
-        kind: "boolean",
-        brief: "Merge only indistinguishable orders",
-        default: false,
-        withNegated: false,
-      },
-      timeBudget: {
-        kind: "parsed",
-        parse: parseTimeBudget,
-        brief: "Time limit, such as 60s",
-        placeholder: "TIME",
-        default: "60s",
-      },
-      reports: {
-        kind: "parsed",
-        parse: String,
-        brief: "Folder for plans",
-        placeholder: "DIR",
-        default: "reports",
-      },
-    },
-  },
-  loader: () => import("../commands/orders-command.ts"),
-});
+export type OrdersFlags = FlagsOf<typeof orders>;
 
 function parseOperationCount(input: string): number {
   const count = /^\d$/.test(input.trim()) ? Number(input) : 0;

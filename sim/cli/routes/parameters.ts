@@ -1,109 +1,50 @@
-import { parseStrategy } from "../parse/parse-strategy.ts";
+/** Flags that several commands take. */
+import { strategyProblem } from "../../engine/plan/strategy.ts";
 import { parseSeed } from "../parse/parse-seeds.ts";
 import { wholeNumber } from "../parse/whole-number.ts";
-
-/** Arguments that several commands take. */
-export const file = { parse: String, placeholder: "FILE" };
-
-export const policy = { kind: "parsed", parse: String, placeholder: "NAME" } as const;
+import { parsed, repeatable, text, toggle } from "../route.ts";
 
 /** The user's system, in place of the cache. */
-export const systemFile = {
-  kind: "parsed",
-  parse: String,
-  brief: "System to test, not the cache",
-  placeholder: "FILE",
-  optional: true,
-} as const;
+export const systemFile = text("FILE", "System to test, not the cache");
 
 /** Which version of that system. */
-export const variant = {
-  kind: "parsed",
-  parse: String,
-  brief: "Variant of that system",
-  placeholder: "NAME",
-  optional: true,
-} as const;
+export const variant = text("NAME", "Variant of that system");
 
 /** The user's invariant. */
-export const invariantFile = {
-  kind: "parsed",
-  parse: String,
-  brief: "Additional invariant file",
-  placeholder: "FILE",
-  optional: true,
-} as const;
+export const invariantFile = text("FILE", "Additional invariant file");
 
-export const strategy = {
-  kind: "parsed",
-  parse: parseStrategy,
-  brief: "random, pct, pct:DEPTH, portfolio or guided",
-  placeholder: "STRATEGY",
-  optional: true,
-} as const;
+export const strategy = parsed(parseStrategy, "STRATEGY", "random, pct, pct:DEPTH, portfolio or guided");
 
-export const under = {
-  kind: "parsed",
-  parse: String,
-  brief: "Condition of a study",
-  placeholder: "CONDITION",
-  optional: true,
-} as const;
+export const under = text("CONDITION", "Condition of a study");
 
 /** Another build of the system, which some machines of a scenario run. */
-export const release = {
-  kind: "parsed",
-  parse: parseRelease,
-  brief: "Build for some machines; repeatable",
-  placeholder: "NAME=PATH",
-  variadic: true,
-  optional: true,
-} as const;
+export const release = repeatable(parsed(parseRelease, "NAME=PATH", "Build for some machines; repeatable"));
 
-export const seed = { kind: "parsed", parse: parseSeed, placeholder: "N" } as const;
+export const seed = (brief: string) => parsed(parseSeed, "N", brief);
 
-export const real = {
-  kind: "boolean",
-  brief: "Run as real processes",
-  default: false,
-  withNegated: false,
-} as const;
+export const json = toggle("Print JSON");
 
-export const programs = {
-  kind: "parsed",
-  parse: String,
-  brief: "Other programs to run, with --real",
-  placeholder: "FILE",
-  optional: true,
-} as const;
+export const strict = toggle("Fail on any violation");
 
-export const times = {
-  kind: "parsed",
-  parse: wholeNumber(1, 100_000),
-  brief: "Repetitions, with --real (1)",
-  placeholder: "N",
-  optional: true,
-} as const;
+export const real = toggle("Run as real processes");
+
+export const programs = text("FILE", "Other programs to run, with --real");
+
+export const times = parsed(wholeNumber(1, 100_000), "N", "Repetitions, with --real (1)");
 
 /** Selects one run of a scenario or a study. A plan needs none of these. */
 export const whichRun = {
   system: systemFile,
   variant,
-  policy: { ...policy, brief: "Policy, with a scenario", optional: true },
-  seed: { ...seed, brief: "Seed, with a scenario", optional: true },
+  policy: text("NAME", "Policy, with a scenario"),
+  seed: seed("Seed, with a scenario"),
   strategy,
   under,
   release,
 } as const;
 
 /** Selects one failure of a run. */
-export const whichFailure = {
-  kind: "parsed",
-  parse: String,
-  brief: "Violated invariant; NAME or FILE",
-  placeholder: "NAME",
-  optional: true,
-} as const;
+export const whichFailure = text("NAME", "Violated invariant; NAME or FILE");
 
 /** "old=../old-release": a name, and where that release is. */
 function parseRelease(input: string): readonly [name: string, path: string] {
@@ -112,4 +53,20 @@ function parseRelease(input: string): readonly [name: string, path: string] {
     throw new Error("expected NAME=PATH, such as old=../old-release");
   }
   return [name, path];
+}
+
+/** The usage of a command on one run. */
+export const RUN_USAGE = [
+  "FILE.plan.json [FLAGS]",
+  "FILE.yaml --policy NAME --seed N [FLAGS]",
+  "STUDY.yaml --under CONDITION --policy NAME --seed N [FLAGS]",
+];
+
+/** "pct:3" */
+export function parseStrategy(input: string): string {
+  const problem = strategyProblem(input);
+  if (problem === null) return input;
+  const { expected, suggestion } = problem;
+  const meant = suggestion === undefined ? "" : `; did you mean "${suggestion}"?`;
+  throw new Error(`expected ${expected}, got "${input}"${meant}`);
 }

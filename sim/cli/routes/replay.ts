@@ -1,20 +1,22 @@
-import { buildCommand } from "@stricli/core";
-import {
-  type ReplayFlags,
-  parseBreakPlace,
-  parseEvent,
-  parseExportKind,
-  parsePort,
-  parseStatePlace,
-} from "../commands/replay-flags.ts";
-import type { CliContext } from "../context.ts";
-import { type HelpText, EXIT_CODES } from "../help-text.ts";
+import { EXPORT_KINDS } from "../../campaign/report/export/kinds.ts";
 import { parseTimeBudget } from "../parse/parse-budget.ts";
-import { file, invariantFile, programs, real, times, whichRun } from "./parameters.ts";
+import {
+  choice,
+  EXIT_CODES,
+  type FlagsOf,
+  manyArguments,
+  oneName,
+  parsed,
+  type Route,
+  text,
+  toggle,
+  withDefault,
+} from "../route.ts";
+import { invariantFile, programs, real, RUN_USAGE, strict, times, whichRun } from "./parameters.ts";
 
-const event = { kind: "parsed", parse: parseEvent, placeholder: "EVENT" } as const;
-
-export const replayHelp: HelpText = {
+export const replay = {
+  brief: "Run one plan again and show what happened",
+  usage: [...RUN_USAGE, "FILE.jsonl.gz [FLAGS]", "FILE --export FORMAT OUT", "--diff A.jsonl.gz B.jsonl.gz"],
   intro: `Runs one plan again and records every event. Prints the first violation with the
 operations that prove it and counts the others. Then come a summary of the plan,
 the hash of its trace, and the events around the violation. The same plan prints
@@ -61,138 +63,70 @@ FORMATS of --export
   cache-sim check h.edn
 
 ${EXIT_CODES}`,
-};
+  flags: {
+    ...whichRun,
+    invariant: invariantFile,
+    real,
+    programs,
+    times,
+    log: withDefault("violation", choice(["violation", "all", "none"], "Events to print")),
+    full: toggle("Print up to 20 violations"),
+    until: parsed(parseEvent, "EVENT", "Print the events up to EVENT"),
+    around: parsed(parseEvent, "EVENT", "Print the events around EVENT"),
+    state: parsed(parseStatePlace, "n2@EVENT", "Print the state of a machine"),
+    print: choice(["journal", "calls"], "Print audit logs, or all calls"),
+    json: toggle("Print violations and their calls as JSON"),
+    step: toggle("Step through the events in the terminal"),
+    inspect: toggle("Run under a debugger"),
+    inspectPort: parsed(parsePort, "PORT", "Port for the debugger (9229)"),
+    breakAt: parsed(parseBreakPlace, "EVENT", "Pause the debugger at EVENT, or at a time"),
+    diff: toggle("Compare two traces"),
+    html: text("FILE.html", "Write an HTML report"),
+    open: toggle("Open the HTML report in a browser"),
+    export: parsed(oneName(EXPORT_KINDS), "FORMAT", "Write the run for another tool"),
+    trace: text("FILE.jsonl.gz", "Write the whole trace"),
+    twice: toggle("Compare two runs, event by event"),
+    runLimit: parsed(parseTimeBudget, "TIME", "Time limit for your own code (60s)"),
+    strict,
+  },
+  positional: manyArguments("FILE", "Plan, trace, or scenario with --policy and --seed; then OUT", {
+    minimum: 1,
+    maximum: 2,
+  }),
+} satisfies Route;
 
-export const replay = buildCommand<ReplayFlags, string[], CliContext>({
-  docs: {
-    brief: "Run one plan again and show what happened",
-    fullDescription: replayHelp.intro,
-    customUsage: [
-      "FILE.plan.json [FLAGS]",
-      "FILE.yaml --policy NAME --seed N [FLAGS]",
-      "STUDY.yaml --under CONDITION --policy NAME --seed N [FLAGS]",
-      "FILE.jsonl.gz [FLAGS]",
-      "FILE --export FORMAT OUT",
-      "--diff A.jsonl.gz B.jsonl.gz",
-    ],
-  },
-  parameters: {
-    flags: {
-      ...whichRun,
-      invariant: invariantFile,
-      real,
-      programs,
-      times,
-      log: {
-        kind: "enum",
-        values: ["violation", "all", "none"],
-        brief: "Events to print",
-        default: "violation",
-      },
-      full: { kind: "boolean", brief: "Print up to 20 violations", default: false, withNegated: false },
-      until: { ...event, brief: "Print the events up to EVENT", optional: true },
-      around: { ...event, brief: "Print the events around EVENT", optional: true },
-      state: {
-        kind: "parsed",
-        parse: parseStatePlace,
-        brief: "Print the state of a machine",
-        placeholder: "n2@EVENT",
-        optional: true,
-      },
-      print: {
-        kind: "enum",
-        values: ["journal", "calls"],
-        brief: "Print audit logs, or all calls",
-        optional: true,
-      },
-      json: {
-        kind: "boolean",
-        brief: "Print violations and their calls as JSON",
-        default: false,
-        withNegated: false,
-      },
-      step: {
-        kind: "boolean",
-        brief: "Step through the events in the terminal",
-        default: false,
-        withNegated: false,
-      },
-      inspect: { kind: "boolean", brief: "Run under a debugger", default: false, withNegated: false },
-      inspectPort: {
-        kind: "parsed",
-        parse: parsePort,
-        brief: "Port for the debugger (9229)",
-        placeholder: "PORT",
-        optional: true,
-      },
-      breakAt: {
-        ...event,
-        parse: parseBreakPlace,
-        brief: "Pause the debugger at EVENT, or at a time",
-        optional: true,
-      },
-      diff: {
-        kind: "boolean",
-        brief: "Compare two traces",
-        default: false,
-        withNegated: false,
-      },
-      html: {
-        kind: "parsed",
-        parse: String,
-        brief: "Write an HTML report",
-        placeholder: "FILE.html",
-        optional: true,
-      },
-      open: {
-        kind: "boolean",
-        brief: "Open the HTML report in a browser",
-        default: false,
-        withNegated: false,
-      },
-      export: {
-        kind: "parsed",
-        parse: parseExportKind,
-        brief: "Write the run for another tool",
-        placeholder: "FORMAT",
-        optional: true,
-      },
-      trace: {
-        kind: "parsed",
-        parse: String,
-        brief: "Write the whole trace",
-        placeholder: "FILE.jsonl.gz",
-        optional: true,
-      },
-      twice: {
-        kind: "boolean",
-        brief: "Compare two runs, event by event",
-        default: false,
-        withNegated: false,
-      },
-      runLimit: {
-        kind: "parsed",
-        parse: parseTimeBudget,
-        brief: "Time limit for your own code (60s)",
-        placeholder: "TIME",
-        optional: true,
-      },
-      strict: {
-        kind: "boolean",
-        brief: "Fail on any violation",
-        default: false,
-        withNegated: false,
-      },
-    },
-    positional: {
-      kind: "array",
-      parameter: {
-        ...file,
-        brief: "Plan, trace, or scenario with --policy and --seed; then OUT",
-      },
-      minimum: 1,
-      maximum: 2,
-    },
-  },
-  loader: () => import("../commands/replay-command.ts"),
-});
+export type ReplayFlags = FlagsOf<typeof replay>;
+
+/** A machine, and the event after which to show its state. */
+export interface StatePlace {
+  readonly machine: string;
+  readonly event: number;
+}
+
+function parseEvent(text: string): number {
+  const digits = /^#?(\d{1,15})$/.exec(text)?.[1];
+  if (digits === undefined) throw new RangeError("expected the number of an event, such as 1234");
+  return Number(digits);
+}
+
+/** An event, or a virtual time. */
+export type BreakPlace = number | { readonly timeUs: number };
+
+function parseBreakPlace(text: string): BreakPlace {
+  if (/^\d+(?:\.\d+)? ?ms$/.test(text)) return { timeUs: Math.round(Number.parseFloat(text) * 1000) };
+  if (/^#?\d+$/.test(text)) return parseEvent(text);
+  throw new RangeError("expected the number of an event, such as 1234, or a time, such as 23.8ms");
+}
+
+function parsePort(text: string): number {
+  if (/^\d{1,5}$/.test(text) && Number(text) <= 65_535) return Number(text);
+  throw new RangeError("expected a port up to 65535, or 0 for any free one");
+}
+
+function parseStatePlace(text: string): StatePlace {
+  const [, machine, event] = /^(.+)@(#?\d{1,15})$/.exec(text) ?? [];
+  if (machine === undefined || event === undefined) {
+    throw new RangeError("expected a machine and an event, such as n2@1234");
+  }
+  return { machine, event: parseEvent(event) };
+}

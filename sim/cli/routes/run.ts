@@ -1,26 +1,33 @@
-import { buildCommand } from "@stricli/core";
-import type { GivenRunFlags } from "../commands/run-command.ts";
-import type { CliContext } from "../context.ts";
-import { type HelpText, EXIT_CODES } from "../help-text.ts";
 import { parseTimeBudget } from "../parse/parse-budget.ts";
-import { parseSeeds } from "../parse/parse-seeds.ts";
-import { parseShard } from "../parse/parse-shard.ts";
 import { wholeNumber } from "../parse/whole-number.ts";
-import { output, tag, workers, runLimit } from "./campaign-parameters.ts";
 import {
-  invariantFile,
-  policy,
-  programs,
-  real,
-  release,
-  seed,
-  strategy,
-  systemFile,
-  times,
-  variant,
-} from "./parameters.ts";
+  choice,
+  EXIT_CODES,
+  type FlagsOf,
+  manyArguments,
+  parsed,
+  repeatable,
+  type Route,
+  text,
+  toggle,
+  withDefault,
+} from "../route.ts";
+import {
+  baseline,
+  full,
+  output,
+  runLimit,
+  seeds,
+  shard,
+  tag,
+  whichSubjects,
+  workers,
+} from "./campaign-parameters.ts";
+import { invariantFile, programs, real, release, seed, strategy, strict, times } from "./parameters.ts";
 
-export const runHelp: HelpText = {
+export const run = {
+  brief: "Run scenarios with many seeds and report what broke",
+  usage: ["[SCENARIO...] [FLAGS]"],
   intro: `Runs each scenario under each policy with each seed.
 
   cache-sim run          runs your folder scenarios/, or if there is none all
@@ -103,143 +110,36 @@ VERDICTS
   cache-sim run --policy abd --output junit=junit.xml --output html=index.html
 
 ${EXIT_CODES}`,
-};
+  flags: {
+    ...whichSubjects,
+    invariant: repeatable(invariantFile),
+    tag,
+    seeds,
+    seed: seed("One seed"),
+    real,
+    programs,
+    compare: toggle("Compare real and simulated runs"),
+    times,
+    strategy,
+    release,
+    workers,
+    timeBudget: parsed(parseTimeBudget, "TIME", "Time limit, such as 60s"),
+    maxFailures: parsed(wholeNumber(1, 999_999_999), "N", "Stop at the Nth failing seed"),
+    failFast: toggle("Stop at the first failing seed"),
+    runLimit,
+    shard: shard("One part of the seeds: 3/8, or auto"),
+    output,
+    baseline,
+    corpus: text("DIR", "Folder of failing plans to keep"),
+    regressions: choice(["all", "none"], "Replay all regressions, or none"),
+    strict,
+    shrink: toggle("Shrink unexpected failures"),
+    reports: withDefault("reports", text("DIR", "Folder for plans and reports")),
+    plans: toggle("Write plans of all violations"),
+    html: toggle("Write all plans and HTML reports"),
+    full,
+  },
+  positional: manyArguments("SCENARIO", "File, folder or name; '*' for all"),
+} satisfies Route;
 
-export const run = buildCommand<GivenRunFlags, string[], CliContext>({
-  docs: {
-    brief: "Run scenarios with many seeds and report what broke",
-    fullDescription: runHelp.intro,
-    customUsage: ["[SCENARIO...] [FLAGS]"],
-  },
-  parameters: {
-    flags: {
-      system: systemFile,
-      variant: { ...variant, brief: "Variant of that system; repeatable", variadic: true },
-      policy: {
-        ...policy,
-        brief: "Policy to run; repeatable",
-        variadic: true,
-        optional: true,
-      },
-      invariant: { ...invariantFile, variadic: true },
-      tag,
-      seeds: {
-        kind: "parsed",
-        parse: parseSeeds,
-        brief: "A seed, a range, random:N or TEXT:N (1..20)",
-        placeholder: "FROM..TO",
-        optional: true,
-      },
-      seed: { ...seed, brief: "One seed", optional: true },
-      real,
-      programs,
-      compare: {
-        kind: "boolean",
-        brief: "Compare real and simulated runs",
-        default: false,
-        withNegated: false,
-      },
-      times,
-      strategy,
-      release,
-      workers,
-      timeBudget: {
-        kind: "parsed",
-        parse: parseTimeBudget,
-        brief: "Time limit, such as 60s",
-        placeholder: "TIME",
-        optional: true,
-      },
-      maxFailures: {
-        kind: "parsed",
-        parse: wholeNumber(1, 999_999_999),
-        brief: "Stop at the Nth failing seed",
-        placeholder: "N",
-        optional: true,
-      },
-      failFast: {
-        kind: "boolean",
-        brief: "Stop at the first failing seed",
-        default: false,
-        withNegated: false,
-      },
-      runLimit,
-      shard: {
-        kind: "parsed",
-        parse(input) {
-          return parseShard(input, this.process.env);
-        },
-        brief: "One part of the seeds: 3/8, or auto",
-        placeholder: "I/N",
-        optional: true,
-      },
-      output,
-      baseline: {
-        kind: "parsed",
-        parse: String,
-        brief: "Report of known failures",
-        placeholder: "FILE.json",
-        optional: true,
-      },
-      corpus: {
-        kind: "parsed",
-        parse: String,
-        brief: "Folder of failing plans to keep",
-        placeholder: "DIR",
-        optional: true,
-      },
-      regressions: {
-        kind: "enum",
-        values: ["all", "none"],
-        brief: "Replay all regressions, or none",
-        optional: true,
-      },
-      strict: {
-        kind: "boolean",
-        brief: "Fail on any violation",
-        default: false,
-        withNegated: false,
-      },
-      shrink: {
-        kind: "boolean",
-        brief: "Shrink unexpected failures",
-        default: false,
-        withNegated: false,
-      },
-      reports: {
-        kind: "parsed",
-        parse: String,
-        brief: "Folder for plans and reports",
-        placeholder: "DIR",
-        default: "reports",
-      },
-      plans: {
-        kind: "boolean",
-        brief: "Write plans of all violations",
-        default: false,
-        withNegated: false,
-      },
-      html: {
-        kind: "boolean",
-        brief: "Write all plans and HTML reports",
-        default: false,
-        withNegated: false,
-      },
-      full: {
-        kind: "boolean",
-        brief: "Print every row, and more details",
-        default: false,
-        withNegated: false,
-      },
-    },
-    positional: {
-      kind: "array",
-      parameter: {
-        parse: String,
-        placeholder: "SCENARIO",
-        brief: "File, folder or name; '*' for all",
-      },
-    },
-  },
-  loader: () => import("../commands/run-command.ts"),
-});
+export type GivenRunFlags = FlagsOf<typeof run>;

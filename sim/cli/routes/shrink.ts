@@ -1,11 +1,10 @@
-import { buildCommand } from "@stricli/core";
-import type { ShrinkFlags } from "../commands/shrink-command.ts";
-import type { CliContext } from "../context.ts";
-import { type HelpText, EXIT_CODES } from "../help-text.ts";
 import { parseRuns, parseTimeBudget } from "../parse/parse-budget.ts";
-import { file, whichFailure, whichRun } from "./parameters.ts";
+import { choice, EXIT_CODES, type FlagsOf, oneArgument, parsed, type Route, text, toggle } from "../route.ts";
+import { RUN_USAGE, whichFailure, whichRun } from "./parameters.ts";
 
-export const shrinkHelp: HelpText = {
+export const shrink = {
+  brief: "Minimize a failing plan, and save it as a regression",
+  usage: RUN_USAGE,
   intro: `Minimizes a failing plan. It removes operations, faults, machines and choices
 as long as the plan fails in the same way: the same invariant, the same policy,
 and the same kinds of operations and results in the counterexample. Then it
@@ -29,79 +28,23 @@ that the failure must not return, and "fails" otherwise.`,
   cache-sim shrink my.plan.json --save lost-update --story "Two sets, one lost."
 
 ${EXIT_CODES}`,
-};
+  flags: {
+    ...whichRun,
+    invariant: whichFailure,
+    thorough: toggle("Search longer, for Node programs"),
+    candidates: parsed(parseRuns, "N", "Maximum plans to try (5000)"),
+    timeBudget: parsed(parseTimeBudget, "TIME", "Time limit, such as 30s"),
+    out: text("FILE", "Plan to write"),
+    html: text("FILE.html", "Write an HTML report of the result"),
+    save: parsed(parseName, "NAME", "Keep it as a regression"),
+    story: text("TEXT", "What the regression is about"),
+    expect: choice(["fails", "passes"], "Expected result of the regression"),
+    force: toggle("Replace a regression"),
+  },
+  positional: oneArgument("FILE", "Plan (JSON), or scenario (YAML) with --policy and --seed"),
+} satisfies Route;
 
-export const shrink = buildCommand<ShrinkFlags, [string], CliContext>({
-  docs: {
-    brief: "Minimize a failing plan, and save it as a regression",
-    fullDescription: shrinkHelp.intro,
-    customUsage: [
-      "FILE.plan.json [FLAGS]",
-      "FILE.yaml --policy NAME --seed N [FLAGS]",
-      "STUDY.yaml --under CONDITION --policy NAME --seed N [FLAGS]",
-    ],
-  },
-  parameters: {
-    flags: {
-      ...whichRun,
-      invariant: whichFailure,
-      thorough: {
-        kind: "boolean",
-        brief: "Search longer, for Node programs",
-        default: false,
-        withNegated: false,
-      },
-      candidates: {
-        kind: "parsed",
-        parse: parseRuns,
-        brief: "Maximum plans to try (5000)",
-        placeholder: "N",
-        optional: true,
-      },
-      timeBudget: {
-        kind: "parsed",
-        parse: parseTimeBudget,
-        brief: "Time limit, such as 30s",
-        placeholder: "TIME",
-        optional: true,
-      },
-      out: { kind: "parsed", parse: String, brief: "Plan to write", placeholder: "FILE", optional: true },
-      html: {
-        kind: "parsed",
-        parse: String,
-        brief: "Write an HTML report of the result",
-        placeholder: "FILE.html",
-        optional: true,
-      },
-      save: {
-        kind: "parsed",
-        parse: parseName,
-        brief: "Keep it as a regression",
-        placeholder: "NAME",
-        optional: true,
-      },
-      story: {
-        kind: "parsed",
-        parse: String,
-        brief: "What the regression is about",
-        placeholder: "TEXT",
-        optional: true,
-      },
-      expect: {
-        kind: "enum",
-        values: ["fails", "passes"],
-        brief: "Expected result of the regression",
-        optional: true,
-      },
-      force: { kind: "boolean", brief: "Replace a regression", default: false, withNegated: false },
-    },
-    positional: {
-      kind: "tuple",
-      parameters: [{ ...file, brief: "Plan (JSON), or scenario (YAML) with --policy and --seed" }],
-    },
-  },
-  loader: () => import("../commands/shrink-command.ts"),
-});
+export type ShrinkFlags = FlagsOf<typeof shrink>;
 
 /** A name of a file without its folder and its extension. Throws an Error with one line that says what is wrong. */
 function parseName(input: string): string {

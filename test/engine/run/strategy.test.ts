@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
+import { parseStrategy } from "../../../sim/cli/routes/parameters.ts";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";
 import { run } from "../../../sim/engine/run/run.ts";
-import { parseStrategy } from "../../../sim/cli/parse/parse-strategy.ts";
 import { strategyProblem } from "../../../sim/engine/plan/strategy.ts";
 import { namesOf } from "../../../sim/engine/registry/registry.ts";
 import { toySystem } from "../../support/toy-system.ts";

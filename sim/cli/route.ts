@@ -1,0 +1,96 @@
+/** How a command declares its flags and its help. The types of the flags follow from the declaration. */
+import { alternatives, didYouMean } from "../engine/text/suggest.ts";
+import type { CliContext } from "./context.ts";
+
+export interface Route {
+  /** Its line in the list of commands. */
+  readonly brief: string;
+  /** What `--help` says before and after the list of flags. */
+  readonly intro: string;
+  readonly outro: string;
+  readonly usage?: readonly string[];
+  readonly flags?: Readonly<Record<string, object>>;
+  readonly positional?: object;
+}
+
+type Parse<Value> = (this: CliContext, input: string) => Value;
+
+/** A flag without a value, which is off unless it is given. */
+export function toggle(brief: string) {
+  return { kind: "boolean", brief, default: false, withNegated: false } as const;
+}
+
+/** @param parse throws an Error with one line that says what is wrong */
+export function parsed<Parser extends Parse<unknown>>(parse: Parser, placeholder: string, brief: string) {
+  return { kind: "parsed", parse, placeholder, brief, optional: true } as const;
+}
+
+export function text(placeholder: string, brief: string) {
+  return parsed(String, placeholder, brief);
+}
+
+export function choice<const Value extends string>(values: readonly Value[], brief: string) {
+  return { kind: "enum", values, brief, optional: true } as const;
+}
+
+/** A parser for one of some names, which the help does not list beside the flag. */
+export function oneName<Name extends string>(names: readonly Name[]): (input: string) => Name {
+  return (input) => {
+    if (names.includes(input as Name)) return input as Name;
+    throw new Error(`expected ${alternatives(names)}${didYouMean(input, names)}`);
+  };
+}
+
+export function repeatable<Flag extends { readonly brief: string }>(flag: Flag, brief = flag.brief) {
+  return { ...flag, brief, variadic: true } as const;
+}
+
+export function required<Flag extends { readonly optional: true }>({ optional: _, ...flag }: Flag) {
+  return flag;
+}
+
+export function withDefault<Flag extends { readonly optional: true }>(input: string, flag: Flag) {
+  return { ...required(flag), default: input };
+}
+
+export function oneArgument(
+  placeholder: string,
+  brief: string,
+  more?: { optional?: true; parse?: Parse<unknown> },
+) {
+  return { kind: "tuple", parameters: [{ parse: String, placeholder, brief, ...more }] };
+}
+
+export function manyArguments(
+  placeholder: string,
+  brief: string,
+  count?: { minimum: number; maximum?: number },
+) {
+  return { kind: "array", parameter: { parse: String, placeholder, brief }, ...count };
+}
+
+type ValueOf<Flag> = Flag extends { readonly parse: Parse<infer Value> }
+  ? Flag extends { readonly variadic: true }
+    ? readonly Value[]
+    : Value
+  : Flag extends { readonly values: readonly (infer Value)[] }
+    ? Value
+    : boolean;
+
+type OptionalIn<Flags> = {
+  [Name in keyof Flags]: Flags[Name] extends { optional: true } ? Name : never;
+}[keyof Flags];
+
+/** What a command gets of the flags of its route. */
+export type FlagsOf<Declared extends Route, Flags = Declared["flags"]> = {
+  readonly [Name in Exclude<keyof Flags, OptionalIn<Flags>>]: ValueOf<Flags[Name]>;
+} & { readonly [Name in OptionalIn<Flags>]?: ValueOf<Flags[Name]> };
+
+export const EXIT_CODES = `EXIT CODES
+  0    no unexpected violation
+  1    an unexpected violation, a run that could not end or is not deterministic
+  2    bad usage, or a bad scenario or plan: nothing runs. Or a report could not
+       be written after the run. Each problem is printed on its own line
+  130  interrupted by Ctrl-C (143: by SIGTERM): a campaign prints what it found
+       so far, marked partial; shrink gives the best plan so far. A second
+       Ctrl-C ends the command at once`;
