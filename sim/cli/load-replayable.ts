@@ -3,8 +3,6 @@ import { resolve } from "node:path";
 import { readPlan } from "../engine/plan/load/load-file.ts";
 import type { Plan } from "../engine/contract/plan.ts";
 import type { Scenario } from "../engine/plan/scenario/scenario.ts";
-import { didYouMean, oneOf } from "../engine/text/suggest.ts";
-import { visible } from "../campaign/report/text/visible.ts";
 import { type Registry, invariantsOf, planOf, systemOf } from "../engine/registry/registry.ts";
 import { type CliContext, printLines } from "./context.ts";
 import { adaptationRemarks } from "./adaptation-remarks.ts";
@@ -16,9 +14,9 @@ import { isStudy, readStudy, scenarioUnder } from "./study-files.ts";
 import { scenarioCalled, scenarioFile } from "./scenario-files.ts";
 import { readScenarioFile } from "../engine/files/scenario-file.ts";
 import { shippedFile } from "../engine/files/shipped-files.ts";
-import { loadedOrThrow, UsageError } from "./usage-error.ts";
+import { loadedOrThrow, unknownName, UsageError } from "./usage-error.ts";
 import { isInvariantFile } from "../engine/contract/invariant-file.ts";
-import { registryFor, invariantPath, subjectPath, whatOf } from "./user-subjects.ts";
+import { invariantPath, registryFor, registryOfPlan, subjectPath } from "./user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases, withMovedReleases } from "./user-releases.ts";
 
 export interface SeedFlags {
@@ -51,13 +49,13 @@ export async function drawFromFile(
   const cwd = process.cwd();
   const file = under === undefined ? scenarioFile(word, cwd) : (shippedFile(word, cwd) ?? word);
   if (file.toLowerCase().endsWith(".plan.json")) {
-    throw new UsageError([
+    throw new UsageError(
       `${file} is a plan, which has its own policy and seed: leave out --policy and --seed`,
-    ]);
+    );
   }
   if (policy === undefined || seed === undefined) {
     const missing = policy === undefined ? "--policy NAME" : "--seed NUMBER";
-    throw new UsageError([`a scenario is run with one policy and one seed: add ${missing}`]);
+    throw new UsageError(`a scenario is run with one policy and one seed: add ${missing}`);
   }
   const problems = subjectProblems("--policy", policy);
   if (problems.length > 0) throw new UsageError(problems);
@@ -87,7 +85,7 @@ function scenarioIn(file: string, subject: string): Scenario {
   if (!read.ok && isStudy(file)) {
     const [only, ...others] = scenariosOf(readStudy(file)).values();
     if (only !== undefined && others.length === 0) return only;
-    throw new UsageError([visible(`${file} is a study: add --under CONDITION, one of those in its report`)]);
+    throw new UsageError(`${file} is a study: add --under CONDITION, one of those in its report`);
   }
   return loadedOrThrow(read);
 }
@@ -102,24 +100,20 @@ export async function loadReplayable(
     return drawFromFile(word, flags, process);
   const cwd = process.cwd();
   if (!existsSync(resolve(cwd, word)) && scenarioCalled(word, cwd) !== undefined) {
-    throw new UsageError([
+    throw new UsageError(
       `${word} is a scenario, of which many plans are made: add --policy NAME and --seed NUMBER`,
-    ]);
+    );
   }
   if (flags.strategy !== undefined) {
-    throw new UsageError([`${word}: a plan says itself by which strategy it runs: leave out --strategy`]);
+    throw new UsageError(`${word}: a plan says itself by which strategy it runs: leave out --strategy`);
   }
   const read = loadedOrThrow(readPlan(shippedFile(word, cwd) ?? word, knownNames));
   const plan = withMovedReleases(read, flags.release, cwd);
   const invariants = [...new Set([...plan.invariants, ...ownInvariants(flags.invariant, cwd)])];
-  const named = { file: word, what: whatOf(plan), invariants, releases: [plan.releases] };
-  const registry = await registryFor([plan.policy], named);
+  const registry = await registryOfPlan({ ...plan, invariants }, word);
   const known = invariantsOf(registry, systemOf(registry, plan)).map(({ name }) => name);
   const unknown = invariants.find((invariant) => !known.includes(invariant));
-  if (unknown !== undefined) {
-    const expected = `expected ${oneOf("invariants", known)}, got "${unknown}"${didYouMean(unknown, known)}`;
-    throw new UsageError([visible(`${word} invariants: ${expected}`)]);
-  }
+  if (unknown !== undefined) throw unknownName(`${word} invariants`, "invariants", unknown, known);
   return { plan: { ...plan, invariants }, registry };
 }
 

@@ -1,9 +1,7 @@
 import { isInvariantFile } from "../engine/contract/invariant-file.ts";
-import { didYouMean, oneOf } from "../engine/text/suggest.ts";
-import { visible } from "../campaign/report/text/visible.ts";
 import { invariantsOf, systemOf } from "../engine/registry/registry.ts";
 import type { Replayable } from "./load-replayable.ts";
-import { UsageError } from "./usage-error.ts";
+import { unknownName, UsageError } from "./usage-error.ts";
 import { invariantPath } from "./user-subjects.ts";
 
 /**
@@ -19,17 +17,12 @@ export function requireInvariant(
   const names = invariantsOf(registry, systemOf(registry, plan)).map(({ name }) => name);
   if (invariant === undefined || names.includes(invariant)) return invariant;
   if (isInvariantFile(invariant)) return invariantPath(invariant, cwd);
-  const meant = didYouMean(invariant, names);
-  throw new UsageError([
-    visible(`--invariant: expected ${oneOf("invariants", names)}, got "${invariant}"${meant}`),
-  ]);
+  throw unknownName("--invariant", "invariants", invariant, names);
 }
 
 /** @throws UsageError unless they are files: the invariants that have names are checked without being asked for */
 export function requireInvariantFiles(invariants: readonly string[], cwd: string): string[] {
   const other = invariants.find((invariant) => !isInvariantFile(invariant));
   if (other === undefined) return invariants.map((invariant) => invariantPath(invariant, cwd));
-  throw new UsageError([
-    visible(`--invariant: expected the path of a file, such as ./my-invariant.ts, got "${other}"`),
-  ]);
+  throw new UsageError(`--invariant: expected the path of a file, such as ./my-invariant.ts, got "${other}"`);
 }

@@ -1,7 +1,6 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { didYouMean } from "../engine/text/suggest.ts";
-import { visible } from "../campaign/report/text/visible.ts";
 import { shippedFile, shippedFolder } from "../engine/files/shipped-files.ts";
 import { UsageError } from "./usage-error.ts";
 
@@ -59,7 +58,7 @@ export function scenarioFile(word: string, cwd: string): string {
   const file = scenarioCalled(word, cwd);
   if (file !== undefined) return file;
   const meant = didYouMean(word, namedFiles(cwd).map(nameOf));
-  throw new UsageError([visible(`no scenario is called "${word}" (cache-sim list shows them all)${meant}`)]);
+  throw new UsageError(`no scenario is called "${word}" (cache-sim list shows them all)${meant}`);
 }
 
 /** The file of the scenario with that name, if there is one. */
@@ -74,7 +73,7 @@ export function scenarioFiles(words: readonly string[], cwd: string): string[] {
     if (word.includes("*")) return matchingFiles(word, cwd);
     if (!isFolder(resolve(cwd, word))) return [scenarioFile(word, cwd)];
     const inside = filesIn(word, cwd);
-    if (inside.length === 0) throw new UsageError([visible(`${word}: no scenario (*.yaml) in this folder`)]);
+    if (inside.length === 0) throw new UsageError(`${word}: no scenario (*.yaml) in this folder`);
     return inside;
   });
   return [...new Map(files.map((file) => [resolve(cwd, file), file])).values()];
@@ -86,7 +85,7 @@ function matchingFiles(pattern: string, cwd: string): string[] {
   const matcher = new RegExp(`^${form.join(".*")}$`);
   const found = namedFiles(cwd).filter((file) => matcher.test(nameOf(file)));
   if (found.length > 0) return found;
-  throw new UsageError([visible(`no scenario matches "${pattern}" (cache-sim list shows them all)`)]);
+  throw new UsageError(`no scenario matches "${pattern}" (cache-sim list shows them all)`);
 }
 
 function nameOf(file: string): string {

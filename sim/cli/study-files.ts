@@ -1,4 +1,3 @@
-import { visible } from "../campaign/report/text/visible.ts";
 import { readTextFile } from "../engine/plan/load/load-file.ts";
 import type { Loaded } from "../engine/plan/load/load-problem.ts";
 import type { Scenario } from "../engine/plan/scenario/scenario.ts";
@@ -26,7 +25,7 @@ export function scenarioUnder(file: string, condition: string): Scenario {
   const names = [...scenarios.keys()];
   const quoted = names.map((name) => `"${name}"`);
   const expected = `expected ${oneOf("conditions", quoted)}, got "${condition}"${didYouMean(condition, names)}`;
-  throw new UsageError([visible(`--under: ${expected}`)]);
+  throw new UsageError(`--under: ${expected}`);
 }
 
 /** Whether a file is a study, with nothing wrong in it. */

@@ -2,11 +2,10 @@ import { HistoryProblem } from "../engine/check/formats/history-problem.ts";
 import type { Automaton } from "../engine/check/model-search/automaton.ts";
 import { modelByName, models } from "../engine/check/models/index.ts";
 import type { Model } from "../engine/check/models/model.ts";
-import { visible } from "../campaign/report/text/visible.ts";
 import { isSubjectFile, SubjectFileError } from "../engine/contract/subject-file.ts";
 import { didYouMean, oneOf } from "../engine/text/suggest.ts";
 import { loadSubjectModule } from "../engine/registry/load-module.ts";
-import { UsageError } from "./usage-error.ts";
+import { asUsageError, UsageError } from "./usage-error.ts";
 
 /**
  * The model that `--model` names: one that comes with the harness, or what a file exports as `model` or by default.
@@ -14,21 +13,15 @@ import { UsageError } from "./usage-error.ts";
  * @throws UsageError when there is none
  */
 export async function modelNamed(name: string): Promise<Model> {
-  if (isSubjectFile(name)) return guarded(name, modelIn(name, await load(name)));
+  if (isSubjectFile(name)) {
+    const module = await asUsageError(SubjectFileError, () => loadSubjectModule(name), "--model ");
+    return guarded(name, modelIn(name, module));
+  }
   const known = modelByName(name);
   if (known !== undefined) return known;
   const names = models.map((model) => model.name);
   const expected = `expected ${oneOf("models", names)}, or the file of one, got "${name}"`;
-  throw new UsageError([visible(`--model: ${expected}${didYouMean(name, names)}`)]);
-}
-
-async function load(file: string): Promise<{ readonly model?: unknown; readonly default?: unknown }> {
-  try {
-    return await loadSubjectModule(file);
-  } catch (error) {
-    if (error instanceof SubjectFileError) throw new UsageError([visible(`--model ${error.message}`)]);
-    throw error;
-  }
+  throw new UsageError(`--model: ${expected}${didYouMean(name, names)}`);
 }
 
 function modelIn(file: string, module: { readonly model?: unknown; readonly default?: unknown }): Model {
@@ -36,7 +29,7 @@ function modelIn(file: string, module: { readonly model?: unknown; readonly defa
   if (isModel(exported)) return exported;
   const advice = 'write "export const model = defineModel({ ... })", with defineModel of cache-sim/system';
   const problem = exported === undefined ? "it exports no model" : "its model is not made by defineModel";
-  throw new UsageError([visible(`--model ${file}: ${problem}: ${advice}`)]);
+  throw new UsageError(`--model ${file}: ${problem}: ${advice}`);
 }
 
 /** Only defineModel makes these. */

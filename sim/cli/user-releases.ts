@@ -5,7 +5,7 @@ import type { Scenario } from "../engine/plan/scenario/scenario.ts";
 import { releaseAt } from "../engine/registry/release-code.ts";
 import { movedReleases, requireReleaseNames, withReleasePaths } from "../engine/registry/releases.ts";
 import { visible } from "../campaign/report/text/visible.ts";
-import { UsageError } from "./usage-error.ts";
+import { asUsageError, UsageError } from "./usage-error.ts";
 import { pathFrom } from "./user-subjects.ts";
 
 /** What `--release` says, as often as it was given. */
@@ -21,7 +21,7 @@ export function withGivenReleases(
   cwd: string,
 ): Scenario[] {
   const paths = pathsFrom(given, cwd);
-  return toUsageError(() => {
+  return asUsageError(ReleaseError, () => {
     requireReleaseNames(Object.keys(paths), [...new Set(scenarios.flatMap(releaseNamesOf))]);
     return scenarios.map((scenario) => withReleasePaths(scenario, paths));
   });
@@ -29,13 +29,15 @@ export function withGivenReleases(
 
 /** The plan with its releases where they are now. Throws a UsageError when one is another build. */
 export function withMovedReleases(plan: Plan, given: GivenReleases = [], cwd: string): Plan {
-  const releases = toUsageError(() => movedReleases(plan.releases ?? {}, pathsFrom(given, cwd)));
+  const releases = asUsageError(ReleaseError, () =>
+    movedReleases(plan.releases ?? {}, pathsFrom(given, cwd)),
+  );
   return plan.releases === undefined ? plan : { ...plan, releases };
 }
 
 /** The build at a path. Throws a UsageError if there is none. */
 export function buildAt(path: string): Release {
-  return toUsageError(() => releaseAt(path));
+  return asUsageError(ReleaseError, () => releaseAt(path));
 }
 
 /** A line for each scenario about releases of which none was given. */
@@ -51,14 +53,6 @@ export function releaseRemarks(scenarios: readonly Scenario[]): string[] {
 function pathsFrom(given: GivenReleases, cwd: string): ReleasePaths {
   const names = given.map(([name]) => name);
   const twice = names.find((name, index) => names.indexOf(name) !== index);
-  if (twice !== undefined) throw new UsageError([`--release ${twice}: it was given twice`]);
+  if (twice !== undefined) throw new UsageError(`--release ${twice}: it was given twice`);
   return Object.fromEntries(given.map(([name, path]) => [name, pathFrom(path, cwd)]));
-}
-
-function toUsageError<T>(work: () => T): T {
-  try {
-    return work();
-  } catch (error) {
-    throw error instanceof ReleaseError ? new UsageError([visible(error.message)]) : error;
-  }
 }

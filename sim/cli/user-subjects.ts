@@ -48,7 +48,7 @@ export async function systemSubjects(
       names.length === 0
         ? `it has no variants: leave out "${variant}"`
         : `expected ${oneOf("variants", names)}, got "${variant}"${didYouMean(variant, names)}`;
-    throw new UsageError([visible(`--system ${file}: ${expected}`)]);
+    throw new UsageError(`--system ${file}: ${expected}`);
   });
 }
 
@@ -63,9 +63,7 @@ export function namedVariants({
   readonly policy?: readonly string[] | undefined;
 }): string[] {
   if (system === undefined && variant.length > 0) {
-    throw new UsageError([
-      visible(`--variant ${variant[0]}: variants are those of a system: add --system FILE`),
-    ]);
+    throw new UsageError(`--variant ${variant[0]}: variants are those of a system: add --system FILE`);
   }
   return [...variant, ...policy];
 }
@@ -89,9 +87,7 @@ export async function withSystem<Flags extends OneSystem>(flags: Flags, cwd: str
   if (others.length === 0)
     return { ...flags, system: pathFrom(system, cwd), variant: undefined, policy: first };
   const names = [first, ...others].map((each) => each.slice(each.indexOf("#") + 1));
-  throw new UsageError([
-    visible(`--system ${system} has variants: add --variant with one of ${names.join(", ")}`),
-  ]);
+  throw new UsageError(`--system ${system} has variants: add --variant with one of ${names.join(", ")}`);
 }
 
 export interface NamedBy {
@@ -122,6 +118,15 @@ export async function registryFor(
   );
 }
 
+/** The same for the plan in a file. */
+export function registryOfPlan(
+  { system, policy, invariants, releases }: Plan,
+  file: string,
+): Promise<Registry> {
+  const what = isSubjectFile(system) ? "system" : "policy";
+  return registryFor([policy], { file, what, invariants, releases: [releases] });
+}
+
 const printedNotes = new Set<string>();
 
 /** Every command loads its systems through here, some of them many times. Threads load them too, and say nothing. */
@@ -147,17 +152,12 @@ async function toUsageError<T>(work: () => Promise<T>, before = ""): Promise<T> 
   try {
     return await work();
   } catch (error) {
-    if (error instanceof SubjectFileError) throw new UsageError([visible(before + error.message)]);
+    if (error instanceof SubjectFileError) throw new UsageError(before + error.message);
     if (error instanceof InvariantFileError || error instanceof ReleaseError) {
-      throw new UsageError([visible(error.message)]);
+      throw new UsageError(error.message);
     }
     throw error;
   }
-}
-
-/** What the subject of a plan is. */
-export function whatOf({ system }: Plan): "policy" | "system" {
-  return isSubjectFile(system) ? "system" : "policy";
 }
 
 /** A subject as plans and commands name it: a file by its path from the current folder, anything else as it is. */

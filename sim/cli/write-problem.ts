@@ -1,4 +1,6 @@
 import { visible } from "../campaign/report/text/visible.ts";
+import { type Content, makeFolder, writeFileWhole } from "../engine/files/write-file.ts";
+import { UsageError } from "./usage-error.ts";
 
 const WORDS: Readonly<Record<string, string>> = {
   EACCES: "permission denied",
@@ -15,4 +17,23 @@ const WORDS: Readonly<Record<string, string>> = {
 export function writeProblem(path: string, error: unknown, advice = ""): string {
   const { code = "", message } = error as NodeJS.ErrnoException;
   return visible(`cannot write ${path}: ${WORDS[code] ?? message}${advice === "" ? "" : `; ${advice}`}`);
+}
+
+/** Writes a file whole. @returns a line if that failed, otherwise none */
+export async function tryWrite(path: string, content: Content, advice = ""): Promise<string[]> {
+  try {
+    await writeFileWhole(path, content);
+    return [];
+  } catch (error) {
+    return [writeProblem(path, error, advice)];
+  }
+}
+
+/** Makes a folder, or throws a UsageError. */
+export function requireWritableFolder(folder: string): void {
+  try {
+    makeFolder(folder);
+  } catch (error) {
+    throw new UsageError(writeProblem(folder, error));
+  }
 }

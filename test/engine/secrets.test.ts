@@ -1,6 +1,6 @@
 import { inspect } from "node:util";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { escapeHtml } from "../../sim/campaign/report/html/skeleton.ts";
+import { escapeHtml } from "../../sim/campaign/report/html/document.ts";
 import { isSetting } from "../../sim/engine/text/secret-names.ts";
 import { HIDDEN, Secrets } from "../../sim/engine/text/secrets.ts";
 

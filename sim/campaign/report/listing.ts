@@ -3,7 +3,7 @@ import type { SubjectGuarantees, SubjectParameter, SystemHooks } from "../../eng
 import type { AnyFaultKind } from "../../engine/world/faults/index.ts";
 import type { Page } from "./text/page.ts";
 import { visible } from "./text/visible.ts";
-import { indented, wrap } from "./text/wrap.ts";
+import { hanging, INDENT, indented, paragraph, wrap } from "./text/wrap.ts";
 
 export interface ListedScenario {
   readonly name: string;
@@ -21,7 +21,6 @@ export interface Listing {
   readonly states?: readonly string[];
 }
 
-const INDENT = "  ";
 const NAME_WIDTH_MAX = 28;
 
 /** What there is to choose from, each with the sentence that explains it. */
@@ -29,50 +28,32 @@ export function renderListing(
   { scenarios, policies, faults, invariants, hooks, messages = [], states = [] }: Listing,
   page: Page,
 ): string[] {
-  return [
-    ...section(
-      "Scenarios",
-      scenarios.map(({ name, summary }) => [name, summary]),
-      page,
-    ),
-    "",
-    ...section(
+  const sections: (readonly [title: string, entries: (readonly [string, string])[]])[] = [
+    ["Scenarios", scenarios.map(({ name, summary }) => [name, summary])],
+    [
       "Policies",
       policies.map(({ name, summary, promises, promisesUntil = {}, parameters = [] }) => [
         name,
         `${summary} ${promisesText(promises, promisesUntil, invariants)}${parametersText(name, parameters)}`,
       ]),
-      page,
-    ),
-    "",
-    ...section(
-      "Faults",
-      faults.map(({ kind, summary }) => [kind, summary]),
-      page,
-    ),
-    "",
-    ...section(
-      "Invariants",
-      invariants.map(({ name, summary }) => [name, summary]),
-      page,
-    ),
-    ...hooks.flatMap(({ detours, probes, crashpoints }) => [
-      "",
-      ...section("Detours (rare but legal code paths, like BUGGIFY)", Object.entries(detours), page),
-      "",
-      ...section("Crash points (where a machine may die)", Object.entries(crashpoints), page),
-      "",
-      ...section("Probes (coverage marks that a campaign should reach)", Object.entries(probes), page),
+    ],
+    ["Faults", faults.map(({ kind, summary }) => [kind, summary])],
+    ["Invariants", invariants.map(({ name, summary }) => [name, summary])],
+    ...hooks.flatMap(({ detours, probes, crashpoints }): typeof sections => [
+      ["Detours (rare but legal code paths, like BUGGIFY)", Object.entries(detours)],
+      ["Crash points (where a machine may die)", Object.entries(crashpoints)],
+      ["Probes (coverage marks that a campaign should reach)", Object.entries(probes)],
     ]),
+  ];
+  return [
+    ...sections.flatMap(([title, entries]) => ["", ...section(title, entries, page)]).slice(1),
     ...names("Messages (steps for which a fault can wait)", messages, page),
     ...names("States (steps for which a fault can wait, as for probes)", states, page),
   ];
 }
 
-function names(title: string, list: readonly string[], { width, style }: Page): string[] {
-  if (list.length === 0) return [];
-  const lines = wrap(visible(list.join(", ")), width - INDENT.length);
-  return ["", style.strong(title), ...indented(lines, INDENT)];
+function names(title: string, list: readonly string[], page: Page): string[] {
+  return list.length === 0 ? [] : ["", page.style.strong(title), ...paragraph(list.join(", "), page)];
 }
 
 function promisesText(
@@ -103,11 +84,9 @@ function section(title: string, entries: readonly (readonly [string, string])[],
   const room = width - INDENT.length - nameWidth;
   const lines = entries.flatMap(([name, text]) => {
     const shown = visible(name);
-    const [first = "", ...others] = wrap(visible(text), room);
-    const head = shown.length + 2 <= nameWidth ? [style.command(shown.padEnd(nameWidth)) + first] : null;
-    const margin = " ".repeat(nameWidth);
-    if (head !== null) return [...head, ...indented(others, margin)];
-    return [style.command(shown), ...indented([first, ...others], margin)];
+    const wrapped = wrap(visible(text), room);
+    if (shown.length + 2 <= nameWidth) return hanging(shown.padEnd(nameWidth), wrapped, style.command);
+    return [style.command(shown), ...indented(wrapped.length === 0 ? [""] : wrapped, " ".repeat(nameWidth))];
   });
   return [style.strong(title), ...indented(entries.length === 0 ? ["none"] : lines, INDENT)];
 }

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { subjectIdentity } from "../../engine/contract/subject-names.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
 import { causeOf, principalsAmong } from "./finding-causes.ts";
 import type { Finding } from "./findings.ts";
 import { comparableShape } from "../../engine/shrink/signature.ts";
@@ -88,23 +89,9 @@ export function seedsByName(
 ): Pick<Finding, "kind" | "name" | "seedCount" | "isExpected">[] {
   const groups = groupBy(findings, ({ kind, name, isExpected }) => JSON.stringify([kind, name, isExpected]));
   return [...groups.values()].map((group) => {
-    const { kind, name, isExpected } = group[0] as Finding;
+    const { kind, name, isExpected } = group[0];
     return { kind, name, isExpected, seedCount: seedsOf(group) };
   });
-}
-
-function groupBy(
-  findings: readonly Finding[],
-  keyOf: (finding: Finding) => string,
-): ReadonlyMap<string, readonly Finding[]> {
-  const groups = new Map<string, Finding[]>();
-  for (const finding of findings) {
-    const key = keyOf(finding);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [finding]);
-    else group.push(finding);
-  }
-  return groups;
 }
 
 function seedsOf(findings: readonly Finding[]): number {

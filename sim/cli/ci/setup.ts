@@ -8,7 +8,6 @@ import { readDefinition } from "../../services/machine-file/service-definition.t
 import { isServiceFile } from "../../services/machine-file/service-file.ts";
 import { machinesOf } from "../../services/machine-file/service-machines.ts";
 import { servicesOf } from "../../services/machine-file/service-shape.ts";
-import { visible } from "../../campaign/report/text/visible.ts";
 import { UsageError } from "../usage-error.ts";
 
 /** Folders are paths from the root of the repository, which is "". */
@@ -173,6 +172,6 @@ function manifestOf(folder: string): z.infer<typeof manifestSchema> {
     return manifestSchema.parse(JSON.parse(text));
   } catch (error) {
     const why = error instanceof z.ZodError ? "expected an object" : (error as Error).message;
-    throw new UsageError([visible(`${file}: ${why}`)]);
+    throw new UsageError(`${file}: ${why}`);
   }
 }

@@ -1,4 +1,3 @@
-import { visible } from "../../campaign/report/text/visible.ts";
 import { UsageError } from "../usage-error.ts";
 
 /**
@@ -13,7 +12,7 @@ export function shellWords(words: readonly string[]): string {
 
 function quoted(word: string): string {
   if (/[\p{Cc}\p{Zl}\p{Zp}\uFEFF\uFFFE\uFFFF]/u.test(word)) {
-    throw new UsageError([visible(`${word}: a job cannot name a path with a control character; rename it`)]);
+    throw new UsageError(`${word}: a job cannot name a path with a control character; rename it`);
   }
   if (/^[\w@%+=:,./-]+$/.test(word)) return word;
   return `'${word.replaceAll(/['$]/g, (character) => (character === "'" ? "'\\''" : "$''"))}'`;

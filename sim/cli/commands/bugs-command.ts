@@ -2,7 +2,7 @@ import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { bugsDocument } from "../../cache/bugs/bugs-json.ts";
 import { createBugsTable, renderBugsSummary } from "../../cache/bugs/bugs-table.ts";
-import { cut, visible } from "../../campaign/report/text/visible.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
 import { readScenario } from "../../engine/plan/load/load-file.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
@@ -18,6 +18,7 @@ import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import type { BugsFlags } from "../routes/bugs.ts";
 import { scenarioFiles } from "../scenario-files.ts";
+import { createStatusLine } from "../status-line.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
 
 /** Hunts the defects of the bug bank, and prints how many seeds each one took. */
@@ -33,7 +34,7 @@ async function huntBugs(context: CliContext, flags: BugsFlags): Promise<ExitCode
   const table = createBugsTable(bugs, strategies, page);
   const hunters = startHunters(builtModule("bugs"), flags.workers ?? availableParallelism());
   const interrupt = catchInterrupt(process, takeOver);
-  const clear = (): void => void (stderr.isTTY && stderr.write("\r\u001b[K"));
+  const { show, clear } = createStatusLine(stderr);
   const print = (lines: readonly string[]): void => {
     clear();
     if (!flags.json) printLines(stdout, lines);
@@ -53,9 +54,7 @@ async function huntBugs(context: CliContext, flags: BugsFlags): Promise<ExitCode
         rows++;
         print(table.row(report));
       },
-      onHunt(done, total) {
-        if (stderr.isTTY) stderr.write(`\r\u001b[K${cut(`${done} of ${total} hunts`, stderr.columns - 1)}`);
-      },
+      onHunt: (done, total) => show(`${done} of ${total} hunts`),
     });
     const isComplete = interrupt.exitCode === null;
     for (const report of reports.slice(rows)) if (report.hunts.length > 0) print(table.row(report));
@@ -103,7 +102,7 @@ function scenarioFinder(word: string | undefined, cwd: string): (bug: Bug) => st
   if (word === undefined) return ({ scenario }) => fileURLToPath(packageFile(`scenarios/${scenario}.yaml`));
   const [file, ...others] = scenarioFiles([word], cwd);
   if (file === undefined || others.length > 0) {
-    throw new UsageError([visible(`--scenario "${word}": expected one scenario, got ${others.length + 1}`)]);
+    throw new UsageError(`--scenario "${word}": expected one scenario, got ${others.length + 1}`);
   }
   return () => file;
 }

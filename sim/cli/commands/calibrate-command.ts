@@ -6,13 +6,12 @@ import { decodeText } from "@phyxius/text";
 import { type LatencyPoints, pointsOf } from "../../experiments/real/calibrate/latency-points.ts";
 import { measureDisk, measureNetwork, measureTimers } from "../../experiments/real/calibrate/measure.ts";
 import { readLatencies, TableError } from "../../experiments/real/calibrate/read-latencies.ts";
-import { visible } from "../../campaign/report/text/visible.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { knownNames } from "../known.ts";
 import type { CalibrateFlags } from "../routes/calibrate.ts";
 import { scenarioFile } from "../scenario-files.ts";
-import { loadedOrThrow, UsageError } from "../usage-error.ts";
+import { asUsageError, loadedOrThrow, UsageError } from "../usage-error.ts";
 
 async function calibrate(context: CliContext, flags: CalibrateFlags, word?: string): Promise<ExitCode> {
   const { stdout, stderr } = context.process;
@@ -38,7 +37,7 @@ async function measured(folder: string | undefined): Promise<number[]> {
     return await measureDisk(folder);
   } catch (error) {
     if (folder === undefined) throw error;
-    throw new UsageError([visible(`--folder ${folder}: ${(error as Error).message}`)]);
+    throw new UsageError(`--folder ${folder}: ${(error as Error).message}`);
   }
 }
 
@@ -47,16 +46,9 @@ function tableAt(name: string, path: string, flags: CalibrateFlags): LatencyPoin
   try {
     bytes = readFileSync(path);
   } catch (error) {
-    throw new UsageError([
-      visible(`${name}: ${whyUnreadable(name, error as NodeJS.ErrnoException, "a table")}`),
-    ]);
+    throw new UsageError(`${name}: ${whyUnreadable(name, error as NodeJS.ErrnoException, "a table")}`);
   }
-  try {
-    return readLatencies(name, bytes, flags);
-  } catch (error) {
-    if (error instanceof TableError) throw new UsageError([visible(error.message)]);
-    throw error;
-  }
+  return asUsageError(TableError, () => readLatencies(name, bytes, flags));
 }
 
 /** Everything else of the scenario stays as it is, comments too. */

@@ -67,9 +67,7 @@ function tagged(jobs: readonly FileJob[], tags: readonly string[]): FileJob[] {
   const found = jobs.filter(({ scenario }) => scenario.tags.some((tag) => tags.includes(tag)));
   if (found.length > 0) return found;
   const known = [...new Set(jobs.flatMap(({ scenario }) => scenario.tags))].sort();
-  throw new UsageError([
-    visible(
-      `--tag ${tags.join(", ")}: no scenario has it; expected one of the tags ${known.join(", ")}${didYouMean(tags[0] ?? "", known)}`,
-    ),
-  ]);
+  throw new UsageError(
+    `--tag ${tags.join(", ")}: no scenario has it; expected one of the tags ${known.join(", ")}${didYouMean(tags[0] ?? "", known)}`,
+  );
 }

@@ -15,24 +15,22 @@ import { type Expectation, expectationNamed, whyNoExpectation } from "../../engi
 import { strictSerializable } from "../../engine/check/transactions/isolation-levels.ts";
 import {
   type CheckedFile,
+  checkJson,
   disagrees,
   renderCheck,
   renderChecks,
 } from "../../campaign/report/check/check-report.ts";
 import { checkPage } from "../../campaign/report/check/check-page.ts";
-import { writeFileWhole } from "../../engine/files/write-file.ts";
 import type { CheckFlags } from "../routes/check.ts";
-import { writeProblem } from "../write-problem.ts";
-import { checkJson } from "../../campaign/report/check/check-json.ts";
 import { whyUnreadable } from "../../engine/plan/load/load-file.ts";
 import { renderProblem } from "../../engine/plan/load/load-problem.ts";
-import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
+import { tryWrite } from "../write-problem.ts";
 import { type CheckSource, checkSources } from "./check-sources.ts";
 import { createSpillFiles } from "./spill-files.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import { UsageError } from "../usage-error.ts";
+import { unknownName, UsageError } from "../usage-error.ts";
 import { modelNamed } from "../user-models.ts";
 
 /** Checks recorded histories of any system. */
@@ -43,7 +41,7 @@ async function check(
 ): Promise<ExitCode> {
   const { stdout, stderr, env, stdin } = process;
   if (words.length === 0) {
-    throw new UsageError(["expected the FILE of a history, a folder of them, or - for the standard input"]);
+    throw new UsageError("expected the FILE of a history, a folder of them, or - for the standard input");
   }
   const options = { ...(await optionsOf(flags)), isDrawn: flags.html !== undefined };
   const sources = checkSources(
@@ -70,13 +68,9 @@ async function check(
   }
   const code = exitCodeOf(files);
   if (flags.html === undefined) return code;
-  try {
-    await writeFileWhole(flags.html, checkPage(files));
-  } catch (error) {
-    printLines(stderr, [writeProblem(flags.html, error)]);
-    return code === EXIT.ok ? EXIT.usage : code;
-  }
-  return code;
+  const problems = await tryWrite(flags.html, checkPage(files));
+  printLines(stderr, problems);
+  return problems.length > 0 && code === EXIT.ok ? EXIT.usage : code;
 }
 
 async function checkSource(
@@ -122,33 +116,20 @@ function exitCodeOf(files: readonly CheckedFile[]): ExitCode {
   return files.some(({ checked }) => checked?.report.verdict === "unknown") ? EXIT.unknown : EXIT.ok;
 }
 
-async function optionsOf({
-  model,
-  format,
-  initial,
-  nil,
-  failedCas,
-  misses,
-  skew,
-  steps,
-  memory,
-  order,
-  keys,
-  expect,
-  overdraft,
-}: CheckFlags): Promise<CheckRecordingOptions> {
+async function optionsOf(flags: CheckFlags): Promise<CheckRecordingOptions> {
+  const { model, format, initial, nil, failedCas, misses, order, keys, expect } = flags;
   return {
     model: model === undefined ? undefined : await modelNamed(model),
     format: format === undefined ? undefined : formatNamed(format),
     ...(initial !== undefined && { initial: valueOf("--initial", initial) }),
     misses,
-    clockSkewMs: skew,
-    stepsMax: steps,
-    bytesMax: searchBytes(memory),
+    clockSkewMs: flags.skew,
+    stepsMax: flags.steps,
+    bytesMax: searchBytes(flags.memory),
     order,
     keys,
     expect: expect === undefined ? undefined : expectationCalled(expect),
-    allowsOverdraft: overdraft,
+    allowsOverdraft: flags.overdraft,
     dialect: {
       ...(nil !== undefined && { nilRead: nil }),
       ...(failedCas !== undefined && { failedCas }),
@@ -167,24 +148,27 @@ function searchBytes(memoryMib: number | undefined): number {
   const mostMib = Math.max(1, Math.floor((heapMib - OWN_MIB) / 2));
   if (memoryMib === undefined) return Math.min(SEARCH_BYTES_USUAL, mostMib * MIB);
   if (memoryMib <= mostMib) return memoryMib * MIB;
-  throw new UsageError([
+  throw new UsageError(
     `--memory ${memoryMib}: Node may take ${heapMib} MiB in all, of which a search gets half: set ` +
       `NODE_OPTIONS=--max-old-space-size=${2 * memoryMib + OWN_MIB}`,
-  ]);
+  );
 }
 
 function formatNamed(name: string): HistoryFormat {
   const known = formatByName(name);
   if (known !== undefined) return known;
-  const names = historyFormats.map((format) => format.name);
-  const expected = `expected ${oneOf("formats", names)}, got "${name}"${didYouMean(name, names)}`;
-  throw new UsageError([visible(`--format: ${expected}`)]);
+  throw unknownName(
+    "--format",
+    "formats",
+    name,
+    historyFormats.map((format) => format.name),
+  );
 }
 
 function expectationCalled(name: string): Expectation {
   const expectation = expectationNamed(name);
   if (expectation !== undefined) return expectation;
-  throw new UsageError([visible(`--expect: ${whyNoExpectation(name)}`)]);
+  throw new UsageError(`--expect: ${whyNoExpectation(name)}`);
 }
 
 /** A value as JSON or EDN has it: `0`, `"a"`, `[1, 2]`, `nil`. */
@@ -194,7 +178,7 @@ function valueOf(flag: string, text: string): Data {
     return isJson(text) ? parseExactJson(`{"value":${text}}`, 1).value("value") : parseEdn(text, 1);
   } catch (error) {
     if (!(error instanceof HistoryProblem)) throw error;
-    throw new UsageError([visible(`${flag} ${JSON.stringify(text)}: ${error.message}`)]);
+    throw new UsageError(`${flag} ${JSON.stringify(text)}: ${error.message}`);
   }
 }
 

@@ -1,11 +1,11 @@
 import { createReadStream, readdirSync, type Stats, statSync } from "node:fs";
-import { basename, dirname, extname, join } from "node:path";
+import { basename, dirname, extname, join, relative, resolve } from "node:path";
 import { readVerdictTable, VERDICT_TABLE, verdictTableFile } from "../../engine/check/verdict-table.ts";
 import type { RecordedVerdict } from "../../engine/check/check-recording.ts";
 import type { IsolationLevel } from "../../engine/check/transactions/isolation-levels.ts";
+import { pushTo } from "../../engine/kernel/collections.ts";
 import { readTextFile } from "../../engine/plan/load/load-file.ts";
 import { unpack } from "../../engine/files/unpack.ts";
-import { clientReports, refusePart } from "./client-reports.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
 
 /** A history to check. */
@@ -36,7 +36,7 @@ export function checkSources(
   level: IsolationLevel | undefined,
 ): CheckSource[] {
   if (words.filter((word) => word === "-").length > 1) {
-    throw new UsageError(["- is the standard input: give it only once"]);
+    throw new UsageError("- is the standard input: give it only once");
   }
   return words.flatMap((word): CheckSource[] => {
     if (word === "-")
@@ -61,9 +61,9 @@ export function checkSources(
     const files = histories.length > 0 ? histories : all.filter((file) => extensionOf(file) === PERHAPS);
     for (const file of files) refusePart(join(word, file));
     if (files.length > 0) return files.map((file) => fileSource(join(word, file), null));
-    throw new UsageError([
+    throw new UsageError(
       `${word}: no history in this folder: expected ${VERDICT_TABLE}, or files called ${[...EXTENSIONS, PERHAPS].join(", ")}`,
-    ]);
+    );
   });
 }
 
@@ -108,4 +108,53 @@ function statsOf(path: string): Stats | undefined {
   } catch {
     return undefined;
   }
+}
+
+const REPORT = /^(?:(.*)[/\\])?client-\d+[/\\](?:operations|watch)\.json(?:\.gz)?$/;
+
+/**
+ * The tests of etcd report what each client did, and what it watched, in a folder of its own: `client-3/operations.json`.
+ * One history for each folder with the folders of clients.
+ */
+function clientReports(folder: string, files: readonly string[]): CheckSource[] {
+  const parts = new Map<string, string[]>();
+  for (const file of files) {
+    const found = REPORT.exec(file);
+    // `gzip --keep` leaves both.
+    if (found === null || (file.endsWith(".gz") && files.includes(file.slice(0, -".gz".length)))) continue;
+    const [, parent = ""] = found;
+    pushTo(parts, parent, join(folder, file));
+  }
+  return [...parts].map(([parent, own]): CheckSource => {
+    const inOrder = ["operations.json", "watch.json"].flatMap((name) =>
+      own.filter((file) => basename(file, ".gz") === name),
+    );
+    return {
+      file: join(folder, parent),
+      expected: null,
+      bytes: own.reduce((sum, file) => sum + statSync(file).size, 0),
+      open: () => oneAfterTheOther(inOrder),
+      note: "the files of all clients are one history: its lines count as in `cat client-*/operations.json client-*/watch.json`.",
+    };
+  });
+}
+
+async function* oneAfterTheOther(files: readonly string[]): AsyncGenerator<Uint8Array> {
+  for (const file of files) yield* unpack(createReadStream(file));
+}
+
+/**
+ * Others wrote what one client read, so that its part alone would look wrong.
+ *
+ * @throws UsageError for the file of one client of several
+ */
+function refusePart(file: string): void {
+  const client = dirname(resolve(file));
+  if (!REPORT.test(join(basename(client), basename(file)))) return;
+  const report = dirname(client);
+  const count = readdirSync(report).filter((name) => /^client-\d+$/.test(name)).length;
+  if (count < 2) return;
+  throw new UsageError(
+    `${file}: it has what one client of ${count} did: check the folder ${relative("", report) || "."}`,
+  );
 }

@@ -125,14 +125,12 @@ function presentBuild({ system, policy }: FileJob, before: string): Release {
   const isOwn = isSubjectFile(policy);
   if (isOwn && isFile(before)) return buildAt(policy);
   if (system !== undefined) {
-    throw new UsageError([visible(`${before}: expected a file that can take the place of ${system}`)]);
+    throw new UsageError(`${before}: expected a file that can take the place of ${system}`);
   }
   if (!isFile(before)) return buildAt(fileURLToPath(packageFile("")));
-  throw new UsageError([
-    visible(
-      `${before}: expected the folder of a built cache-sim; a file takes the place of that of --system or --policy`,
-    ),
-  ]);
+  throw new UsageError(
+    `${before}: expected the folder of a built cache-sim; a file takes the place of that of --system or --policy`,
+  );
 }
 
 /** Records a seed with both builds, and shows the first event that differs and what followed from it. */

@@ -4,7 +4,6 @@ import { knownSecrets } from "../../engine/text/secrets.ts";
 import { replayLine } from "../../campaign/report/text/command-line.ts";
 import { explainProgressText, renderExplanation } from "../../campaign/report/run/explain-report.ts";
 import { renderFailedReplay } from "../../campaign/report/run/replay-report.ts";
-import { visible } from "../../campaign/report/text/visible.ts";
 import type { FailureExplanation } from "../../campaign/explain/explain.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import { optionsFor } from "../../engine/registry/registry.ts";
@@ -59,7 +58,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   if (explanation === null) {
     const what = flags.invariant === undefined ? "it passes" : `${flags.invariant} holds`;
     const next = `${replayLine(word, flags)} shows the run`;
-    throw new UsageError([visible(`${word}: nothing to explain, ${what}; ${next}`)]);
+    throw new UsageError(`${word}: nothing to explain, ${what}; ${next}`);
   }
   const { callStory } = explanation;
   const shown =
@@ -78,10 +77,9 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   if (flags.html === undefined) return EXIT.ok;
   const command = replayLine(word, flags);
   const options = { registry, command, nodeVersion: process.version };
-  const problem = await writeExplainedPage(flags.html, explanation, options);
-  if (problem === null) return EXIT.ok;
-  printLines(stderr, [problem]);
-  return EXIT.usage;
+  const problems = await writeExplainedPage(flags.html, explanation, options);
+  printLines(stderr, problems);
+  return problems.length === 0 ? EXIT.ok : EXIT.usage;
 }
 
 /** JSON has no infinity, and would write null. */

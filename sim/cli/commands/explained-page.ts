@@ -2,11 +2,11 @@ import { explanationOf } from "../../campaign/report/run/explanation.ts";
 import { htmlPage } from "../../campaign/report/html/index.ts";
 import type { FailureExplanation } from "../../campaign/explain/explain.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
+import type { DescribeEvent, System } from "../../engine/contract/system.ts";
 import { type Registry, optionsFor } from "../../engine/registry/registry.ts";
-import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { replay } from "../../engine/trace/replay.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
-import { writeProblem } from "../write-problem.ts";
+import { tryWrite } from "../write-problem.ts";
 
 export interface ExplainedPageOptions {
   readonly registry: Registry;
@@ -20,13 +20,13 @@ export interface ExplainedPageOptions {
 /**
  * Writes the page of a run with its explanation.
  *
- * @returns a line about why it could not be written; null when it was
+ * @returns a line if it could not be written
  */
 export async function writeExplainedPage(
   file: string,
   explanation: FailureExplanation,
   { registry, command, nodeVersion, facts }: ExplainedPageOptions,
-): Promise<string | null> {
+): Promise<string[]> {
   const { plan } = explanation;
   const options = optionsFor(registry, plan);
   const replayed = await replay(plan, options);
@@ -37,18 +37,10 @@ export async function writeExplainedPage(
     explanation: explanationOf(explanation, describerOf(options.system)),
     facts,
   });
-  // Outside the try: an error in rendering is a defect, not a problem of the disk.
-  try {
-    await writeFileWhole(file, page);
-    return null;
-  } catch (error) {
-    return writeProblem(file, error);
-  }
+  return tryWrite(file, page);
 }
 
 /** Describes an event of the system in its own words, or as JSON. */
-export function describerOf({
-  tell,
-}: ReturnType<typeof optionsFor>["system"]): Parameters<typeof explanationOf>[1] {
+export function describerOf({ tell }: System): DescribeEvent {
   return tell ?? (({ data }) => JSON.stringify(data));
 }

@@ -28,16 +28,11 @@ async function exploreStudies(
 ): Promise<ExitCode> {
   const { stdout, stderr, env } = context.process;
   if (flags.measures) {
-    const rows = measures.map(({ name, unit, summary }) => [
-      { text: name },
-      { text: unit },
-      { text: summary },
-    ]);
-    printLines(stdout, alignedLines(rows, ["left", "left", "left"]));
+    printLines(stdout, alignedLines(measures.map(({ name, unit, summary }) => [name, unit, summary])));
     return EXIT.ok;
   }
   if (files.length === 0) {
-    throw new UsageError(["expected the file of a study, such as studies/quorum-sizes.yaml"]);
+    throw new UsageError("expected the file of a study, such as studies/quorum-sizes.yaml");
   }
   const recordings = createRecordings();
   const studies: { file: string; study: Study }[] = [];

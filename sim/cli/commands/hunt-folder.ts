@@ -1,14 +1,12 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { visible } from "../../campaign/report/text/visible.ts";
 import type { CampaignDocument } from "../../campaign/search/document/document.ts";
 import { differenceOf, identify } from "../../campaign/search/document/identity.ts";
-import { makeFolder } from "../../engine/files/write-file.ts";
 import type { Job, Shard } from "../../engine/registry/job.ts";
 import { soundPolicies } from "../known.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { UsageError } from "../usage-error.ts";
-import { writeProblem } from "../write-problem.ts";
+import { requireWritableFolder } from "../write-problem.ts";
 import { USUAL_POLICIES } from "./campaign-jobs.ts";
 import { documentIn } from "./document-file.ts";
 import { type HuntLock, lockHunt } from "./hunt-lock.ts";
@@ -62,11 +60,7 @@ export function usualPolicies(earlier: CampaignDocument | null): readonly string
 /** Throws a UsageError if the folder has another hunt, or if one is running there. */
 export function openHunt(options: HuntFolderOptions): HuntFolder {
   const { folder, shard, jobs, isStrict, earlier } = options;
-  try {
-    makeFolder(folder);
-  } catch (error) {
-    throw new UsageError([writeProblem(folder, error)]);
-  }
+  requireWritableFolder(folder);
   const name = nameOf(shard);
   const file = reportFile(folder, shard);
   const page = join(folder, shard === null ? "index.html" : `${name}.html`);
@@ -77,7 +71,7 @@ export function openHunt(options: HuntFolderOptions): HuntFolder {
     const difference = campaign.identity === now.identity ? shards : differenceOf(now, campaign);
     if (difference !== null) {
       const advice = "repeat the command of that hunt, or start another in a new --folder";
-      throw new UsageError([visible(`${file}: of another hunt: ${difference}; ${advice}`)]);
+      throw new UsageError(`${file}: of another hunt: ${difference}; ${advice}`);
     }
   }
   const outputs: ReportOutput[] = [

@@ -9,7 +9,6 @@ import {
   writeFileSync,
 } from "node:fs";
 import { hostname } from "node:os";
-import { visible } from "../../campaign/report/text/visible.ts";
 import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";
 
@@ -34,7 +33,7 @@ export function lockHunt(file: string): HuntLock {
     claim(draft, file);
   } catch (error) {
     refuseHeld(file);
-    throw new UsageError([writeProblem(file, error)]);
+    throw new UsageError(writeProblem(file, error));
   } finally {
     rmSync(draft, { force: true });
   }
@@ -66,9 +65,9 @@ function claim(draft: string, file: string): void {
 function refuseHeld(file: string): void {
   if (!isHeld(file)) return;
   const [pid, host] = readFileSync(file, "utf8").trim().split(" ");
-  throw new UsageError([
-    visible(`${file}: process ${pid} on ${host} hunts here; stop it first, or use another --folder`),
-  ]);
+  throw new UsageError(
+    `${file}: process ${pid} on ${host} hunts here; stop it first, or use another --folder`,
+  );
 }
 
 function isHeld(file: string): boolean {

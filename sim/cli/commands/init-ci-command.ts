@@ -64,9 +64,7 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
   const named = namedBy(flags, cwd);
   const tested = named.length > 0 ? named : testedIn(found);
   if (tested.length > TARGETS_MAX) {
-    throw new UsageError([
-      `${tested.length} systems and policies: name at most ${TARGETS_MAX} with --system`,
-    ]);
+    throw new UsageError(`${tested.length} systems and policies: name at most ${TARGETS_MAX} with --system`);
   }
   const quiet = withoutStderr(context);
   const load: LoadJobs = async (given, words) => (await prepareCampaign(quiet, given, words)).jobs;
@@ -119,9 +117,7 @@ function withoutStderr(context: CliContext): CliContext {
 
 function namedBy({ system = [], variant = [], policy = [] }: InitCiFlags, cwd: string): Tested[] {
   if (variant.length > 0 && system.length !== 1) {
-    throw new UsageError([
-      visible(`--variant ${variant[0]}: variants are those of a system: give one --system FILE`),
-    ]);
+    throw new UsageError(`--variant ${variant[0]}: variants are those of a system: give one --system FILE`);
   }
   return [
     ...[...new Set(system.map((file) => pathFrom(file, cwd)))].map((file) => ({ system: file, variant })),
@@ -148,11 +144,9 @@ async function writeAll(files: readonly CiFile[], cwd: string, force: boolean): 
     );
   }
   for (const { file, text } of files) {
-    try {
-      await writeFileWhole(join(cwd, file), text);
-    } catch (error) {
-      throw new UsageError([writeProblem(file, error)]);
-    }
+    await writeFileWhole(join(cwd, file), text).catch((error: unknown) => {
+      throw new UsageError(writeProblem(file, error));
+    });
   }
 }
 

@@ -30,7 +30,7 @@ async function initService(context: CliContext, program: string | undefined): Pr
   const { stdout, stderr } = context.process;
   const root = context.process.cwd();
   const { draft, file, read } = readProject(root, program === undefined ? undefined : entryOf(program, root));
-  if (existsSync(join(root, file))) throw new UsageError([`${file} exists: move it, or change it by hand`]);
+  if (existsSync(join(root, file))) throw new UsageError(`${file} exists: move it, or change it by hand`);
   requireInstalled(draft.apps[0].folder);
   givenSecrets.note(draft.apps.map((app) => app.secrets));
   const shown = (line: string): string =>
@@ -109,6 +109,6 @@ export default toAction((context, _flags: object, program?: string) =>
     const isOfUser = [InitError, UnreadableError, ProgramError, SystemFileError].some(
       (kind) => error instanceof kind,
     );
-    throw isOfUser ? new UsageError([visible((error as Error).message)]) : error;
+    throw isOfUser ? new UsageError((error as Error).message) : error;
   }),
 );

@@ -13,7 +13,6 @@ import { corpusStore, regressionStore, STRICT_NAME } from "../../campaign/search
 import type { Plan } from "../../engine/contract/plan.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import { isSubjectFile, systemFileOf } from "../../engine/contract/subject-file.ts";
-import { makeFolder } from "../../engine/files/write-file.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
 import type { Job } from "../../engine/registry/job.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
@@ -29,8 +28,8 @@ import { registry as known, knownNames } from "../known.ts";
 import { regressionFolder, regressionFolders } from "../scenario-files.ts";
 import { createStatusLine } from "../status-line.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
-import { registryFor, whatOf } from "../user-subjects.ts";
-import { writeProblem } from "../write-problem.ts";
+import { registryFor, registryOfPlan } from "../user-subjects.ts";
+import { requireWritableFolder, writeProblem } from "../write-problem.ts";
 import type { RunFlags } from "./run-command.ts";
 
 /** A kept plan, ready to run. */
@@ -92,9 +91,7 @@ export async function regressionsFor(
     // No campaign would ever select the regression of a file that has moved, so it is an error.
     if (file !== null && !existsSync(file)) {
       const advice = 'correct "system" and "policy" in it, or add --regressions none';
-      throw new UsageError([
-        visible(`${path} is a regression of ${policy}, and there is no such file: ${advice}`),
-      ]);
+      throw new UsageError(`${path} is a regression of ${policy}, and there is no such file: ${advice}`);
     }
     return files.has(file);
   });
@@ -117,10 +114,7 @@ export function loadRegressions(
   return Promise.all(
     read
       .filter(({ file, plan }) => isWanted(plan, file))
-      .map(async ({ file, plan }) => {
-        const named = { file, what: whatOf(plan), invariants: plan.invariants, releases: [plan.releases] };
-        return { file, plan, registry: await registryFor([plan.policy], named) };
-      }),
+      .map(async ({ file, plan }) => ({ file, plan, registry: await registryOfPlan(plan, file) })),
   );
 }
 
@@ -161,11 +155,7 @@ export async function runCorpus(
   isStrict: boolean,
 ): Promise<readonly CorpusFailure[]> {
   const { stdout, stderr, env } = context.process;
-  try {
-    makeFolder(folder);
-  } catch (error) {
-    throw new UsageError([writeProblem(folder, error)]);
-  }
+  requireWritableFolder(folder);
   const store = corpusStore(folder, isStrict);
   const entries: (LoadedPlan<Plan> | CorpusFailure)[] = [];
   for (const file of store.files()) entries.push(await loadCorpusPlan(file));

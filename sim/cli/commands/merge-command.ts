@@ -3,13 +3,21 @@ import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { renderKeptPlans } from "../../campaign/report/campaign/kept-plans.ts";
 import { renderCampaign } from "../../campaign/report/campaign/terminal.ts";
 import { isFailure, missingText } from "../../campaign/report/campaign/verdict.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
 import { compareWith } from "../../campaign/search/document/baseline.ts";
+import { DocumentError, readDocument } from "../../campaign/search/document/load-document.ts";
 import { mergeDocuments } from "../../campaign/search/document/merge-documents.ts";
+import {
+  type NamedDocument,
+  type RepeatedShard,
+  type Shards,
+  shardsOf,
+} from "../../campaign/search/document/shards.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import type { MergeFlags } from "../routes/merge.ts";
+import { asUsageError, UsageError } from "../usage-error.ts";
 import { documentIn } from "./document-file.ts";
-import { readShards } from "./read-shards.ts";
 import { writeOutputs } from "./write-outputs.ts";
 
 /** Merges the reports of the shards. The exit code is that of the whole campaign. */
@@ -50,6 +58,49 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
   if (isFailure(document, comparison)) return EXIT.violation;
   const isLacking = missing !== null || document.stoppedBy === "signal";
   return isWritten && !isLacking ? EXIT.ok : EXIT.usage;
+}
+
+interface ReadShards {
+  readonly shards: Shards;
+  /** What the user should know of the files, a line for each. */
+  readonly remarks: readonly string[];
+}
+
+/**
+ * Reads the reports of shards. Files that a lost machine left half-written are remarks, as long as there is another
+ * report. Throws a UsageError if the files are anything else than shards of one campaign.
+ */
+function readShards(files: readonly string[]): ReadShards {
+  const parts: NamedDocument[] = [];
+  const remnants: string[] = [];
+  for (const file of new Set(files)) {
+    try {
+      parts.push({ file, document: readDocument(file) });
+    } catch (error) {
+      if (!(error instanceof DocumentError)) throw error;
+      if (!error.isRemnant) throw new UsageError(error.message);
+      remnants.push(visible(error.message));
+    }
+  }
+  if (parts.length === 0 && remnants.length > 0) throw new UsageError(remnants);
+  const shards = asUsageError(DocumentError, () => shardsOf(parts));
+  return {
+    shards,
+    remarks: [...remnants, ...shards.repeats.map(repeatText), ...shards.parts.flatMap(interruptionText)],
+  };
+}
+
+function repeatText({ index, used, unused, isContradiction }: RepeatedShard): string {
+  const difference = isContradiction
+    ? ", with different results: was the code changed in between, or is a run not deterministic?"
+    : "";
+  return visible(`shard ${index} ran twice; this report has ${used.file}, not ${unused.file}${difference}`);
+}
+
+function interruptionText({ file, document }: NamedDocument): string[] {
+  const { campaign, stoppedBy } = document;
+  if (stoppedBy !== "signal") return [];
+  return [visible(`shard ${campaign.shard?.index} was interrupted: ${file} has only its first results`)];
 }
 
 export default toAction(merge);

@@ -75,7 +75,7 @@ async function rowsOf(flags: OrdersFlags, cwd: string): Promise<Row[]> {
       return casesOf(registry, policy, operationCount);
     } catch (error) {
       throw error instanceof TooManyRows
-        ? new UsageError([`${error.message}; ask for fewer operations`])
+        ? new UsageError(`${error.message}; ask for fewer operations`)
         : error;
     }
   };
@@ -86,7 +86,7 @@ async function rowsOf(flags: OrdersFlags, cwd: string): Promise<Row[]> {
   const transitions = createTransitions(cases[0]?.plan.cluster.machines ?? []);
   const { index, count: shards } = flags.shard ?? { index: 1, count: 1 };
   if (shards > cases.length) {
-    throw new UsageError([`--shard: ${shards} shards are too many for ${counted(cases.length, "row")}`]);
+    throw new UsageError(`--shard: ${shards} shards are too many for ${counted(cases.length, "row")}`);
   }
   // Neighbours share most of their transitions.
   const own = cases.filter((_, at) => Math.floor((at * shards) / cases.length) === index - 1);
@@ -107,7 +107,7 @@ function caseNamed(name: string, casesWith: (operationCount: number) => readonly
   const kinds = casesWith(1).flatMap((each) => (each.plan.faults.length === 0 ? each.name : []));
   const advice = `name 1 to ${OPERATIONS_MAX} of ${kinds.join(", ")}, and at most one crash`;
   const example = casesWith(2).at(-1)?.name;
-  throw new UsageError([visible(`--row: no row is called "${name}"; ${advice}, such as "${example}"`)]);
+  throw new UsageError(`--row: no row is called "${name}"; ${advice}, such as "${example}"`);
 }
 
 async function subjectOf(
@@ -120,9 +120,7 @@ async function subjectOf(
   const subject = subjectPath(named, cwd);
   const registry = await registryFor([subject]);
   if (findSubject(registry.systems, subject)?.system.host !== undefined) {
-    throw new UsageError([
-      visible(`${subject}: the order of messages can be chosen for systems, not for services`),
-    ]);
+    throw new UsageError(`${subject}: the order of messages can be chosen for systems, not for services`);
   }
   return { registry, policy: subject };
 }

@@ -13,6 +13,7 @@ import { writeOutputs } from "./replay-files.ts";
 import { filesOf } from "./replay-flags.ts";
 
 const REPORTS = "reports";
+const VIEWS = ["until", "around", "state", "print", "json", "step"] as const;
 
 /** Runs one plan with real processes. */
 export async function replayReal(
@@ -20,18 +21,7 @@ export async function replayReal(
   flags: ReplayFlags,
   words: readonly string[],
 ): Promise<ExitCode> {
-  refuseWithReal(flags, [
-    "until",
-    "around",
-    "state",
-    "print",
-    "json",
-    "step",
-    "diff",
-    "twice",
-    "trace",
-    "runLimit",
-  ]);
+  refuseWithReal(flags, [...VIEWS, "diff", "twice", "trace", "runLimit"]);
   refuseWithReal(flags, ["inspect", "inspectPort", "breakAt"]);
   const { process } = context;
   const { source, other } = filesOf(words, flags);

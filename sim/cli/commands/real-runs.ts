@@ -7,7 +7,6 @@ import type { Programs } from "../../engine/contract/programs.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import { pageFileName } from "../../campaign/search/plan-files.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
-import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { NoProcessesError, prepareRealRun, type RealRun } from "../../experiments/real/run-real.ts";
 import { loadSubjectModule } from "../../engine/registry/load-module.ts";
@@ -26,8 +25,8 @@ import { type CliContext, pageFor, printLines } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import type { Replayable } from "../load-replayable.ts";
-import { UsageError } from "../usage-error.ts";
-import { writeProblem } from "../write-problem.ts";
+import { asUsageError, UsageError } from "../usage-error.ts";
+import { tryWrite } from "../write-problem.ts";
 
 export interface RealPlan extends Replayable {
   /** The command that runs it again. */
@@ -112,16 +111,11 @@ export async function runReal(
         isReal: true,
         facts: factsOf(real),
       });
-      try {
-        await writeFileWhole(file, content);
-        printLines(stdout, [
-          "",
-          visible(`HTML report of ${example.isFailed ? "a failed" : "a"} run: ${file}`),
-        ]);
-      } catch (error) {
-        printLines(stderr, [writeProblem(file, error)]);
-        worsen(EXIT.usage);
-      }
+      const problems = await tryWrite(file, content);
+      const written = `HTML report of ${example.isFailed ? "a failed" : "a"} run: ${file}`;
+      printLines(stderr, problems);
+      if (problems.length > 0) worsen(EXIT.usage);
+      else printLines(stdout, ["", visible(written)]);
     }
   } finally {
     interrupt.release();
@@ -142,25 +136,22 @@ async function runOnce(real: RealRun, isAborted: () => boolean): Promise<Replay 
 
 /** @throws UsageError if the file exports no programs */
 async function loadPrograms(file: string): Promise<Partial<Programs>> {
-  let module: { readonly programs?: Partial<Programs> };
-  try {
-    module = await loadSubjectModule(file);
-  } catch (error) {
-    if (error instanceof SubjectFileError) throw new UsageError([visible(`--programs ${error.message}`)]);
-    throw error;
-  }
+  const module: { readonly programs?: Partial<Programs> } = await asUsageError(
+    SubjectFileError,
+    () => loadSubjectModule(file),
+    "--programs ",
+  );
   if (typeof module.programs?.start === "function") return module.programs;
   const advice = 'write "export const programs: Programs = { start() { ... } }"';
-  throw new UsageError([visible(`--programs ${file}: it exports no programs: ${advice}`)]);
+  throw new UsageError(`--programs ${file}: it exports no programs: ${advice}`);
 }
 
 function prepare({ plan, registry }: Replayable, others: Partial<Programs> | undefined): RealRun {
-  try {
-    return prepareRealRun(plan, optionsFor(registry, plan), others);
-  } catch (error) {
-    if (error instanceof NoProcessesError) throw new UsageError([visible(`--real: ${error.message}`)]);
-    throw error;
-  }
+  return asUsageError(
+    NoProcessesError,
+    () => prepareRealRun(plan, optionsFor(registry, plan), others),
+    "--real: ",
+  );
 }
 
 function factsOf({ leftOut, unchecked }: RealRun): (readonly [string, string])[] {

@@ -46,7 +46,7 @@ export async function runRealScenarios(
     "regressions",
   ]);
   if (words.length === 0) {
-    throw new UsageError(["--real takes the time that the scenario says: name one, such as partition-heal"]);
+    throw new UsageError("--real takes the time that the scenario says: name one, such as partition-heal");
   }
   const cwd = context.process.cwd();
   const invariantFiles = requireInvariantFiles(flags.invariant ?? [], cwd);

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { renderTwice } from "../../campaign/report/run/divergence.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { renderCalls } from "../../campaign/report/calls/render-calls.ts";
 import { storyJson } from "../../campaign/report/calls/story-json.ts";
@@ -15,7 +16,6 @@ import {
   runTitle,
 } from "../../campaign/report/run/replay-views.ts";
 import { renderTraceCheck, renderTraceDifference } from "../../campaign/report/run/trace-difference.ts";
-import { renderTwice } from "../../campaign/report/run/determinism.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { planAsRun, run } from "../../engine/run/run.ts";
@@ -39,7 +39,7 @@ import { watchReplay } from "../watch-replay.ts";
 import { filesOf, isInspected } from "./replay-flags.ts";
 import { requireTerminal, stepThrough } from "./step-through.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
-import { registryFor, whatOf, withSystem } from "../user-subjects.ts";
+import { registryOfPlan, withSystem } from "../user-subjects.ts";
 import { withMovedReleases } from "../user-releases.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 
@@ -92,7 +92,7 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
     }
   } catch (error) {
     const noRoom = watch.problem();
-    if (noRoom !== null) throw new UsageError([noRoom]);
+    if (noRoom !== null) throw new UsageError(noRoom);
     if (error instanceof AbortedError) {
       printLines(stderr, ["interrupted before the run ended: there is no result"]);
       return interrupt.exitCode ?? EXIT.sigint;
@@ -157,9 +157,7 @@ async function recordedPlan(
   cwd: string,
 ): Promise<Replayable> {
   const plan = withMovedReleases(written, release, cwd);
-  const { invariants, releases } = plan;
-  const named = { file, what: whatOf(plan), invariants, releases: [releases] };
-  return { plan, registry: await registryFor([plan.policy], named) };
+  return { plan, registry: await registryOfPlan(plan, file) };
 }
 
 function compareTraces({ process }: CliContext, first: string, second: string, page: Page): ExitCode {
@@ -174,9 +172,9 @@ function compareTraces({ process }: CliContext, first: string, second: string, p
 
 function requireMachine({ state }: ReplayFlags, machines: readonly string[]): void {
   if (state === undefined || machines.includes(state.machine)) return;
-  throw new UsageError([
+  throw new UsageError(
     `--state ${state.machine}@${state.event}: there is no machine "${state.machine}"; the plan has ${machines.join(", ")}`,
-  ]);
+  );
 }
 
 /** The part of the run that the flags select in place of the report; null without such a flag. */

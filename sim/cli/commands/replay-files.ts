@@ -1,11 +1,11 @@
 import { exportLines } from "../../campaign/report/export/index.ts";
 import { htmlPage } from "../../campaign/report/html/index.ts";
 import { traceLines } from "../../campaign/report/run/trace-lines.ts";
-import { type Content, writeFileWhole } from "../../engine/files/write-file.ts";
+import type { Content } from "../../engine/files/write-file.ts";
 import type { Replay } from "../../engine/trace/replay.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 import type { ReplayFlags } from "../routes/replay.ts";
-import { writeProblem } from "../write-problem.ts";
+import { tryWrite } from "../write-problem.ts";
 
 /** The files that a replay writes, each completely or not at all. */
 export interface ReplayOutputs {
@@ -24,23 +24,11 @@ export async function writeOutputs(replayed: Replay, outputs: ReplayOutputs): Pr
   const { flags, exportFile, command, whyExpected, nodeVersion } = outputs;
   const writer = { code: packageVersion(), node: nodeVersion };
   const problems: string[] = [];
-  async function write(
-    path: string | null | undefined,
-    content: () => Content | Promise<Content>,
-  ): Promise<void> {
-    if (path === null || path === undefined) return;
-    // Outside the try: an error in rendering is a defect, not a problem of the disk.
-    const made = await content();
-    try {
-      await writeFileWhole(path, made);
-    } catch (error) {
-      problems.push(writeProblem(path, error));
-    }
-  }
-  await write(flags.trace, () => ({ pieces: traceLines(replayed, writer), isGzipped: true }));
-  await write(flags.html, () => htmlPage(replayed, { command, whyExpected, writer }));
-  const { export: kind } = flags;
-  if (kind !== undefined)
-    await write(exportFile, () => ({ pieces: exportLines(kind, replayed, writer, whyExpected) }));
+  const write = async (path: string, content: Content) => problems.push(...(await tryWrite(path, content)));
+  const { trace, html, export: kind } = flags;
+  if (trace !== undefined) await write(trace, { pieces: traceLines(replayed, writer), isGzipped: true });
+  if (html !== undefined) await write(html, htmlPage(replayed, { command, whyExpected, writer }));
+  if (kind !== undefined && exportFile !== null)
+    await write(exportFile, { pieces: exportLines(kind, replayed, writer, whyExpected) });
   return problems;
 }

@@ -6,7 +6,7 @@ export function isInspected({ inspect, inspectPort, breakAt, twice, diff, runLim
   if (!inspect && inspectPort === undefined && breakAt === undefined) return false;
   const other = [twice && "--twice", diff && "--diff", runLimit !== undefined && "--run-limit"].find(Boolean);
   if (other === undefined) return true;
-  throw new UsageError([`under a debugger the plan runs once, without a time limit: leave out ${other}`]);
+  throw new UsageError(`under a debugger the plan runs once, without a time limit: leave out ${other}`);
 }
 
 /** The arguments: a file to run, and with some flags a second file. */
@@ -18,7 +18,7 @@ export interface ReplayFiles {
 
 export function filesOf(words: readonly string[], flags: ReplayFlags): ReplayFiles {
   const [source, other = null] = words;
-  if (source === undefined) throw new UsageError(["give the plan, scenario or trace to replay"]);
+  if (source === undefined) throw new UsageError("give the plan, scenario or trace to replay");
   const { diff, step, open, until, around, state, print } = flags;
   const views = Object.entries({
     diff,
@@ -31,17 +31,17 @@ export function filesOf(words: readonly string[], flags: ReplayFlags): ReplayFil
   });
   const view = views.find(([, value]) => value !== undefined && value !== false);
   if (flags.json && view !== undefined)
-    throw new UsageError([`--json prints the violations and their calls: leave out --${view[0]}`]);
+    throw new UsageError(`--json prints the violations and their calls: leave out --${view[0]}`);
   if (flags.diff && other === null) {
-    throw new UsageError(["--diff compares two traces: cache-sim replay --diff A.jsonl.gz B.jsonl.gz"]);
+    throw new UsageError("--diff compares two traces: cache-sim replay --diff A.jsonl.gz B.jsonl.gz");
   }
   if (!flags.diff && flags.export !== undefined && other === null) {
-    throw new UsageError([
+    throw new UsageError(
       `--export ${flags.export} writes a file: cache-sim replay ${source} --export ${flags.export} FILE`,
-    ]);
+    );
   }
   if (other !== null && !flags.diff && flags.export === undefined) {
-    throw new UsageError([`replay takes one file, got a second one: ${other}`]);
+    throw new UsageError(`replay takes one file, got a second one: ${other}`);
   }
   return { source, other };
 }

@@ -11,7 +11,7 @@ export type RunFlags = Omit<GivenRunFlags, "seeds"> & { readonly seeds: SeedRang
 
 function seedsIn({ seeds, seed }: GivenRunFlags): SeedRange | undefined {
   if (seeds !== undefined && seed !== undefined)
-    throw new UsageError(["--seed is one of --seeds: give one of them"]);
+    throw new UsageError("--seed is one of --seeds: give one of them");
   return seed === undefined ? seeds : { first: seed, last: seed };
 }
 

@@ -61,9 +61,9 @@ export async function runHunt(
   const { jobs, registry } = prepared;
   if (jobs.some(({ scenario }) => scenario.strategy === GUIDED)) {
     const advice = "use random, pct or portfolio here, and guided with `cache-sim run`";
-    throw new UsageError([
+    throw new UsageError(
       `a hunt cannot have the strategy guided, which needs seeds in their order: ${advice}`,
-    ]);
+    );
   }
   const files = openHunt({ folder, shard, jobs, isStrict, earlier });
   const hunt = createHunt({

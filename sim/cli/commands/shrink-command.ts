@@ -14,7 +14,6 @@ import { planText } from "../../engine/plan/plan-text.ts";
 import { toRegression } from "../../engine/regressions/regressions.ts";
 import { explainWatched, shrinkWatched } from "../../campaign/search/watched-trials.ts";
 import type { Shrinking, ShrinkOptions, Shrunk } from "../../engine/shrink/shrink.ts";
-import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
@@ -28,7 +27,7 @@ import { shrunkStory } from "./shrunk-story.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { withSystem } from "../user-subjects.ts";
-import { writeProblem } from "../write-problem.ts";
+import { tryWrite } from "../write-problem.ts";
 
 /** Makes a failing plan small, and writes it. */
 async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string): Promise<ExitCode> {
@@ -61,7 +60,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
 
   switch (shrinking.kind) {
     case "passes":
-      throw new UsageError([visible(nothingToShrink(word, flags.invariant, shrinking.broken))]);
+      throw new UsageError(nothingToShrink(word, flags.invariant, shrinking.broken));
     case "nondeterministic":
       printLines(stdout, [
         page.style.bad(visible(`NOT DETERMINISTIC: ${shrinking.mismatch.summary}`)),
@@ -79,13 +78,15 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
   const why = whyExpected(shrinking.violation);
   printLines(stdout, renderShrunk(shrinking, why, page));
   const kept = keptPlan(shrinking, flags, why === null ? "passes" : "fails");
-  try {
-    await writeFileWhole(file, planText(kept));
-  } catch (error) {
+  const problems = await tryWrite(
+    file,
+    planText(kept),
+    "the plan is printed; --out FILE writes it elsewhere",
+  );
+  if (problems.length > 0) {
     // Finding the plan may have taken minutes, so print it.
-    printLines(stdout, [""]);
-    printLines(stdout, [planText(kept)]);
-    printLines(stderr, [writeProblem(file, error, "the plan is printed; --out FILE writes it elsewhere")]);
+    printLines(stdout, ["", planText(kept)]);
+    printLines(stderr, problems);
     return EXIT.usage;
   }
   const command = (name: string): string => page.style.command(commandLine(["npx", "cache-sim", name, file]));
@@ -114,7 +115,7 @@ async function writePage(
   const { operations, faults } = original;
   const before = `${counted(operations.length, "operation")}, ${counted(faults.length, "fault")}`;
   const status = createStatusLine(process.stderr, "at once");
-  let problem: string | null;
+  let problems: string[];
   try {
     const explanation = await explainWatched(plan, {
       registry,
@@ -123,7 +124,7 @@ async function writePage(
       onProgress: (runsDone) => status.show(explainProgressText(runsDone)),
     });
     if (explanation === null) throw new Error("the shrunk plan no longer fails");
-    problem = await writeExplainedPage(html, explanation, {
+    problems = await writeExplainedPage(html, explanation, {
       registry,
       command: replayLine(file, {}),
       nodeVersion: process.version,
@@ -138,9 +139,10 @@ async function writePage(
     status.clear();
     interrupt.release();
   }
-  if (problem === null) printLines(process.stdout, [visible(`HTML report written to ${html}`)]);
-  else printLines(process.stderr, [problem]);
-  return problem === null ? EXIT.ok : EXIT.usage;
+  printLines(process.stderr, problems);
+  if (problems.length > 0) return EXIT.usage;
+  printLines(process.stdout, [visible(`HTML report written to ${html}`)]);
+  return EXIT.ok;
 }
 
 /** Refuses a plan whose run never ends. */
@@ -161,14 +163,14 @@ async function shrinkEnding(
 function targetFile({ save, out, force, story, expect }: ShrinkFlags, plan: Plan): string {
   if (save === undefined) {
     if (story !== undefined || expect !== undefined || force) {
-      throw new UsageError(["--story, --expect and --force are for a regression: add --save NAME"]);
+      throw new UsageError("--story, --expect and --force are for a regression: add --save NAME");
     }
     return out ?? join("reports", shrunkFileName(plan));
   }
-  if (out !== undefined) throw new UsageError(["--save says where the plan goes: leave out --out"]);
+  if (out !== undefined) throw new UsageError("--save says where the plan goes: leave out --out");
   const file = join(regressionFolder(), `${save}.json`);
   if (!existsSync(file) || force) return file;
-  throw new UsageError([visible(`${file} exists: choose another name, or replace it with --force`)]);
+  throw new UsageError(`${file} exists: choose another name, or replace it with --force`);
 }
 
 /** The plan to write: a regression with `--save`, and otherwise a plan without an expected result. */

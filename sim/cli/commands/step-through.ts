@@ -12,9 +12,9 @@ const [ENTER, LEAVE] = ["\u001b[?1049h\u001b[?25l", "\u001b[?25h\u001b[?1049l"];
 /** Checked before the run: `--step` needs somebody to press keys. */
 export function requireTerminal({ stdin, stdout }: CliProcess): void {
   if (stdin.isTTY && stdout.isTTY) return;
-  throw new UsageError([
+  throw new UsageError(
     "--step needs a terminal, for its keys and its screen; --around EVENT and --state MACHINE@EVENT print to a file or a pipe",
-  ]);
+  );
 }
 
 /** Shows a run event by event, until the user quits. */

@@ -8,10 +8,10 @@ import { studyPage } from "../../experiments/report/study/page.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { type BrokenRun, replayOf, runsToShow } from "../../experiments/report/study/violations.ts";
 import { type Registry, planOf } from "../../engine/registry/registry.ts";
-import { makeFolder, writeFileWhole } from "../../engine/files/write-file.ts";
+import { makeFolder } from "../../engine/files/write-file.ts";
 import type { StudyReport } from "../../experiments/study/explore.ts";
 import { scenariosOf, type Study } from "../../experiments/study/study.ts";
-import { writeProblem } from "../write-problem.ts";
+import { tryWrite, writeProblem } from "../write-problem.ts";
 import { pagesOf } from "./page-thread.ts";
 
 export interface StudyReportsOptions {
@@ -51,14 +51,9 @@ export async function writeStudyReports(
   }
   const problems: string[] = [];
   const writeText = async (file: string, text: string): Promise<boolean> => {
-    const path = join(folder, file);
-    try {
-      await writeFileWhole(path, text);
-      return true;
-    } catch (error) {
-      problems.push(writeProblem(path, error));
-      return false;
-    }
+    const own = await tryWrite(join(folder, file), text);
+    problems.push(...own);
+    return own.length === 0;
   };
   const write = (extension: string, text: string): Promise<boolean> =>
     writeText(`${study.name}.${extension}`, text);

@@ -1,5 +1,4 @@
 import { renderValidation, validationSummary } from "../../cache/validation/validation-report.ts";
-import { visible } from "../../campaign/report/text/visible.ts";
 import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
 import { startWorkers } from "../../campaign/search/worker-pool.ts";
 import { performAll } from "../../engine/threads/worker-threads.ts";
@@ -71,7 +70,7 @@ function tableOf(word: string): ValidationTable {
   const table = validationTables.find((each) => each === word);
   if (table !== undefined) return table;
   const expected = `expected ${oneOf("tables", validationTables)}, got "${word}"`;
-  throw new UsageError([visible(`${expected}${didYouMean(word, validationTables)}`)]);
+  throw new UsageError(`${expected}${didYouMean(word, validationTables)}`);
 }
 
 export default toAction(validate);

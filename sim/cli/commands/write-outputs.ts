@@ -7,7 +7,7 @@ import type { CampaignDocument } from "../../campaign/search/document/document.t
 import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { type CliContext, printLines } from "../context.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
-import { writeProblem } from "../write-problem.ts";
+import { tryWrite } from "../write-problem.ts";
 
 export interface OutputsOptions {
   readonly document: CampaignDocument;
@@ -34,12 +34,9 @@ export async function writeOutputs(
       process.stdout.write(text);
       continue;
     }
-    try {
-      await writeFileWhole(file, text);
-    } catch (error) {
-      isWritten = false;
-      printLines(process.stderr, [writeProblem(file, error)]);
-    }
+    const problems = await tryWrite(file, text);
+    printLines(process.stderr, problems);
+    isWritten &&= problems.length === 0;
   }
   return isWritten;
 }

@@ -1,5 +1,4 @@
 import { resolve } from "node:path";
-import { visible } from "../../campaign/report/text/visible.ts";
 import { writeNewSource } from "../../engine/files/write-file.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -28,7 +27,7 @@ export function initSkeleton(kind: SkeletonKind) {
   return toAction(async (context, _flags: object, name: string): Promise<ExitCode> => {
     if (!NAME.test(name)) {
       const expected = `expected small letters, digits and '-', beginning with a letter, such as my-${kind}`;
-      throw new UsageError([visible(`NAME "${name}": ${expected}`)]);
+      throw new UsageError(`NAME "${name}": ${expected}`);
     }
     const file = `${name}.${kind === "study" ? "yaml" : "ts"}`;
     await writeNew(context, file, textOf(name), "choose another name, or move the file");
@@ -51,6 +50,6 @@ export async function writeNew(
     await writeNewSource(resolve(process.cwd(), file), text);
   } catch (error) {
     const isThere = (error as NodeJS.ErrnoException).code === "EEXIST";
-    throw new UsageError([isThere ? `${file} exists: ${advice}` : writeProblem(file, error)]);
+    throw new UsageError(isThere ? `${file} exists: ${advice}` : writeProblem(file, error));
   }
 }

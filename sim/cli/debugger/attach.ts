@@ -24,7 +24,7 @@ export function openInspector({ process, takeOver }: CliContext, flags: ReplayFl
   const isOurs = inspector.url() === undefined;
   if (isOurs) inspector.open(port, HOST);
   if (inspector.url() === undefined) {
-    throw new UsageError([`cannot listen on ${HOST}:${port} for a debugger: choose another --inspect-port`]);
+    throw new UsageError(`cannot listen on ${HOST}:${port} for a debugger: choose another --inspect-port`);
   }
   // A handler of Ctrl-C could not run while the thread waits.
   takeOver();

@@ -1,19 +1,19 @@
+import { requestText, resultText, valueText } from "../../campaign/report/run/certificate.ts";
+import { sumOf } from "../../engine/kernel/collections.ts";
 import type { ComparedRow } from "../compare/compare-all.ts";
 import { type Difference, DIFFERENCE_KINDS, DIFFERENCES } from "../compare/difference.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import { subjectName, subjectTitle } from "../../engine/contract/subject.ts";
 import type { Job } from "../../engine/registry/job.ts";
 import { time } from "../../engine/text/time-text.ts";
-import { operationWords } from "./operation-words.ts";
-import { alignedLines, type Cell } from "../../campaign/report/text/columns.ts";
+import { alignedLines, titledLines } from "../../campaign/report/text/columns.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
-import { count, counted } from "../../campaign/report/text/units.ts";
-import { visible } from "../../campaign/report/text/visible.ts";
-import { indented, wrap } from "../../campaign/report/text/wrap.ts";
+import { count, counted, exactSpan } from "../../campaign/report/text/units.ts";
+import { visible, visibleAtMost } from "../../campaign/report/text/visible.ts";
+import { INDENT, paragraph } from "../../campaign/report/text/wrap.ts";
 
 /** The others are in the table. */
 const EXAMPLES_MAX = 8;
-const INDENT = "  ";
 
 export interface ComparedOptions<J extends Job> {
   /** The command that shows the difference of one seed. */
@@ -29,7 +29,7 @@ export function renderCompared<J extends Job>(
   page: Page,
 ): string[] {
   const { style } = page;
-  const runs = rows.reduce((sum, { seedCount }) => sum + seedCount, 0);
+  const runs = sumOf(rows, ({ seedCount }) => seedCount);
   const other = rows.filter(({ first }) => first !== null);
   const ending = isPartial ? "; interrupted" : "";
   if (runs === 0) return [style.notable(`Nothing was compared${ending}`)];
@@ -37,38 +37,34 @@ export function renderCompared<J extends Job>(
     const text = `SAME: both builds did the same in ${counted(runs, "run")}${ending}`;
     return [isPartial ? text : style.good(text)];
   }
-  const differing = other.reduce((sum, { counts }) => sum + sumOf(Object.values(counts)), 0);
+  const differing = sumOf(other, ({ counts }) => sumOf(DIFFERENCE_KINDS, (kind) => counts[kind]));
   const easiest = other.toSorted((a, b) => rankOf(a) - rankOf(b));
   const kinds = DIFFERENCE_KINDS.filter((kind) => other.some(({ counts }) => counts[kind] > 0));
   return [
     ...tableOf(other, page),
     "",
-    ...alignedLines(
-      kinds.map((kind) => [{ text: kind }, { text: DIFFERENCES[kind] }]),
-      ["left", "left"],
-    ),
+    ...alignedLines(kinds.map((kind) => [kind, DIFFERENCES[kind]])),
     ...easiest.slice(0, EXAMPLES_MAX).flatMap((row) => exampleOf(row, commandOf, page)),
     "",
     style.bad(`DIFFERENT: ${count(differing)} of ${counted(runs, "run")}${ending}`),
   ];
 }
 
-function tableOf<J extends Job>(rows: readonly ComparedRow<J>[], { style }: Page): string[] {
+function tableOf<J extends Job>(rows: readonly ComparedRow<J>[], page: Page): string[] {
   const titles = ["scenario", subjectTitle(rows.map(({ job }) => job.policy)), "seeds", ...DIFFERENCE_KINDS];
-  const header = titles.map((text): Cell => ({ text, set: style.faint }));
-  const cells = rows.map(({ job, seedCount, counts }): Cell[] => [
-    { text: visible(job.scenario.name) },
-    { text: visible(subjectName(job.policy)) },
-    { text: count(seedCount) },
-    ...DIFFERENCE_KINDS.map((kind) => ({ text: counts[kind] === 0 ? "-" : count(counts[kind]) })),
+  const cells = rows.map(({ job, seedCount, counts }) => [
+    visible(job.scenario.name),
+    visible(subjectName(job.policy)),
+    count(seedCount),
+    ...DIFFERENCE_KINDS.map((kind) => (counts[kind] === 0 ? "-" : count(counts[kind]))),
   ]);
-  return alignedLines([header, ...cells], ["left", "left", "right", "right", "right", "right", "right"]);
+  return titledLines(titles, cells, page, ["left", "left", "right", "right", "right", "right", "right"]);
 }
 
 function exampleOf<J extends Job>(
   { job, first }: ComparedRow<J>,
   commandOf: ComparedOptions<J>["commandOf"],
-  { width }: Page,
+  page: Page,
 ): string[] {
   if (first === null) return [];
   const { seed, difference } = first;
@@ -76,10 +72,7 @@ function exampleOf<J extends Job>(
   return [
     "",
     visible(title),
-    ...indented(
-      textOf(difference).flatMap((line) => wrap(visible(line), width - INDENT.length)),
-      INDENT,
-    ),
+    ...textOf(difference).flatMap((line) => paragraph(line, page)),
     INDENT + commandOf(job, seed),
   ];
 }
@@ -107,6 +100,45 @@ function rankOf<J extends Job>({ first }: ComparedRow<J>): number {
   return first === null ? DIFFERENCE_KINDS.length : DIFFERENCE_KINDS.indexOf(first.difference.kind);
 }
 
-function sumOf(numbers: readonly number[]): number {
-  return numbers.reduce((sum, each) => sum + each, 0);
+const KEY_LENGTH_MAX = 40;
+
+/** Describes an operation without abbreviations: "c3 writes c3:12 to k1 through n3", and "acknowledged". */
+function operationWords(operation: Operation): readonly [deed: string, answer: string] {
+  const { client, machine } = operation;
+  // After all faults, every key is read through every machine.
+  const who = client === `audit-${machine}` ? "the final check" : visible(client);
+  return [`${who} ${deedOf(operation)} through ${visible(machine)}`, answerWords(operation)];
+}
+
+function deedOf(operation: Operation): string {
+  const { kind, value, ttlMs, expected } = operation;
+  const key = visibleAtMost(operation.key, KEY_LENGTH_MAX);
+  const written = value === null ? "nothing" : valueText(value);
+  const ttl = ttlMs === null ? "" : `, TTL ${exactSpan(ttlMs)},`;
+  switch (kind) {
+    case "get":
+      return `reads ${key}`;
+    case "set":
+      return `writes ${written} to ${key}${ttl}`;
+    case "delete":
+      return `deletes ${key}`;
+    case "compareAndSet":
+      return `puts ${written} into ${key} in place of ${typeof expected === "string" ? valueText(expected) : "nothing"}${ttl}`;
+    case "touch":
+      return `renews the TTL of ${key}`;
+    case "getOrLoad":
+      return `reads ${key}, or loads ${written}`;
+    case "call":
+      return `asks for ${requestText(operation)}`;
+  }
+}
+
+function answerWords(operation: Operation): string {
+  const { kind, result, value, found, effect } = operation;
+  if (result === "indeterminate") return "no answer";
+  if (result === "fail") return "refused";
+  if (kind === "call") return resultText(operation);
+  if (kind !== "get" && effect !== "found") return "acknowledged";
+  const read = kind === "get" ? value : found;
+  return typeof read === "string" ? `finds ${valueText(read)}` : "finds nothing";
 }

@@ -1,15 +1,15 @@
 /** What runs of a plan with real processes print. */
+import { namedLines } from "../../campaign/report/text/columns.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { estimate } from "../../engine/check/measures/measure.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { runName } from "../../engine/contract/subject.ts";
 import type { RealRun } from "../real/run-real.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
-import { alignedLines } from "../../campaign/report/text/columns.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { count, counted, percent, span } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
-import { indented, wrapList } from "../../campaign/report/text/wrap.ts";
+import { hanging, wrapList } from "../../campaign/report/text/wrap.ts";
 import { renderViolation } from "../../campaign/report/run/certificate.ts";
 
 /** A run that has ended, or the error that prevented it. */
@@ -42,8 +42,8 @@ export function renderRealIntro(
     page.style.strong(visible(runName(plan))),
     ...facts.flatMap(([name, texts]) => {
       if (texts.length === 0) return [];
-      const [first = "", ...others] = wrapList(texts.map(visible), page.width - FACT_WIDTH);
-      return [page.style.faint(name.padEnd(FACT_WIDTH)) + first, ...indented(others, " ".repeat(FACT_WIDTH))];
+      const lines = wrapList(texts.map(visible), page.width - FACT_WIDTH);
+      return hanging(name.padEnd(FACT_WIDTH), lines, page.style.faint);
     }),
   ];
 }
@@ -101,7 +101,7 @@ export function renderRealSummary(
   return [...happened, "", ...figureLines(outcomes, page)];
 }
 
-function figureLines(outcomes: readonly Outcome[], { style }: Page): string[] {
+function figureLines(outcomes: readonly Outcome[], page: Page): string[] {
   const figure = (name: string): number | null => {
     const measure = measureByName(name);
     return measure === undefined ? null : estimate(measure, outcomes.map(measure.figure));
@@ -114,8 +114,5 @@ function figureLines(outcomes: readonly Outcome[], { style }: Page): string[] {
       return [name.replace("-", " "), ms === null ? "-" : `${ms.toFixed(1)} ms`];
     }),
   ];
-  return alignedLines(
-    rows.map(([name = "", text = ""]) => [{ text: name, set: style.faint }, { text }]),
-    ["left", "right"],
-  );
+  return namedLines(rows, page, ["left", "right"]);
 }

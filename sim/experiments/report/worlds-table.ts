@@ -2,7 +2,7 @@ import { measureByName } from "../../engine/check/measures/index.ts";
 import type { Measure } from "../../engine/check/measures/measure.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { createSampler, type Estimate } from "../study/statistics.ts";
-import { alignedLines } from "../../campaign/report/text/columns.ts";
+import { titledLines } from "../../campaign/report/text/columns.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 
@@ -16,23 +16,21 @@ export interface ComparedWorlds {
 const MEASURES = ["read-p50", "read-p99", "write-p50", "write-p99", "availability", "recovery"];
 
 /** Both worlds side by side, each value with its 95% interval. */
-export function renderWorlds(rows: readonly ComparedWorlds[], { style }: Page): string[] {
-  const header = ["scenario", "measure", "simulated", "real"].map((text) => ({ text, set: style.faint }));
+export function renderWorlds(rows: readonly ComparedWorlds[], page: Page): string[] {
   const lines = rows.flatMap(({ scenario, simulated, real }) =>
     MEASURES.flatMap((name, index) => {
       const measure = measureByName(name);
       if (measure === undefined) return [];
-      return [
-        [
-          { text: index === 0 ? visible(scenario) : "" },
-          { text: name.replace("-", " ") },
-          { text: estimateText(measure, simulated) },
-          { text: estimateText(measure, real) },
-        ],
-      ];
+      const estimates = [simulated, real].map((outcomes) => estimateText(measure, outcomes));
+      return [[index === 0 ? visible(scenario) : "", name.replace("-", " "), ...estimates]];
     }),
   );
-  return alignedLines([header, ...lines], ["left", "left", "right", "right"]);
+  return titledLines(["scenario", "measure", "simulated", "real"], lines, page, [
+    "left",
+    "left",
+    "right",
+    "right",
+  ]);
 }
 
 function estimateText(measure: Measure, outcomes: readonly Outcome[]): string {

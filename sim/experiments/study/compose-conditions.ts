@@ -16,7 +16,7 @@ export function composeConditions(
 ): { conditions: Condition[]; findings: ContentProblem[] } {
   const conditions: Condition[] = [];
   const findings = new Map<string, ContentProblem>();
-  const entries = (axis: StudyInput["clusters"]): Entries =>
+  const entries = (axis: StudyInput["clusters"]): Entry[] =>
     namesOf(axis).map((entry) => [entry, axis?.[entry]] as const);
   for (const axis of ["settings", "clusters", "networks", "faults", "workloads", "sweeps"] as const) {
     if (axes[axis] !== undefined && Object.keys(axes[axis]).length === 0) {
@@ -27,19 +27,17 @@ export function composeConditions(
     }
   }
   const settings = entries(axes.settings);
-  const combined = combinations(
-    entries(axes.clusters),
-    entries(axes.networks),
-    entries(axes.faults),
-    entries(axes.workloads),
-  ).flatMap((combination) => sweptBy(axes.sweeps).map((swept) => [...combination, swept] as const));
-  for (const [
-    [cluster, clusterPart],
-    [network, networkPart],
-    [faults, faultsPart],
-    [workload, workloadPart],
-    { parts, layers },
-  ] of combined) {
+  // All combinations with one entry of each axis. The last axis varies fastest.
+  const combined = entries(axes.clusters)
+    .flatMap((cluster) => entries(axes.networks).map((network) => ({ cluster, network })))
+    .flatMap((chosen) => entries(axes.faults).map((faults) => ({ ...chosen, faults })))
+    .flatMap((chosen) => entries(axes.workloads).map((workload) => ({ ...chosen, workload })))
+    .flatMap((chosen) => sweptBy(axes.sweeps).map((swept) => ({ chosen, ...swept })));
+  for (const { chosen, parts, layers } of combined) {
+    const [cluster, clusterPart] = chosen.cluster;
+    const [network, networkPart] = chosen.network;
+    const [faults, faultsPart] = chosen.faults;
+    const [workload, workloadPart] = chosen.workload;
     const scenarios = new Map<string, Scenario>();
     for (const [setting, settingPart] of settings) {
       const unswept = {
@@ -58,13 +56,7 @@ export function composeConditions(
       const wrong = parsed.success
         ? checkScenario(parsed.data, known)
         : findingsOf(scenarioSchema, composed, parsed.error.issues);
-      const origins: Origins = {
-        setting: [setting, settingPart],
-        cluster: [cluster, clusterPart],
-        network: [network, networkPart],
-        faults: [faults, faultsPart],
-        workload: [workload, workloadPart],
-      };
+      const origins: Origins = { ...chosen, setting: [setting, settingPart] };
       for (const finding of wrong) {
         const layer = layers.findLast(({ changes }) => says(changes, finding.path.slice(0, 2)));
         const path =
@@ -105,23 +97,6 @@ function changed(scenario: Fields, changes: Fields): Fields {
 }
 
 type Entry = readonly [name: string, part: unknown];
-type Entries = readonly Entry[];
-
-/** All combinations with one entry of each axis. The last axis varies fastest. */
-function combinations(
-  clusters: Entries,
-  networks: Entries,
-  faults: Entries,
-  workloads: Entries,
-): (readonly [Entry, Entry, Entry, Entry])[] {
-  return clusters.flatMap((cluster) =>
-    networks.flatMap((network) =>
-      faults.flatMap((profile) =>
-        workloads.map((workload) => [cluster, network, profile, workload] as const),
-      ),
-    ),
-  );
-}
 
 type Fields = Readonly<Record<string, unknown>>;
 

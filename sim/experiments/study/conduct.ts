@@ -1,4 +1,5 @@
 import { isImpliedBy } from "../../engine/check/implied.ts";
+import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import type { StudyReport } from "./explore.ts";
 import type { Promised } from "./promised.ts";
 
@@ -36,17 +37,13 @@ export function conductsOf(report: StudyReport): Conduct[] {
   return report.policies.map((policy) => {
     const rows = report.rows.filter((row) => row.policy === policy);
     const brokenOf = (isPromised: boolean): Broken[] => {
-      const found = new Map<string, Broken>();
-      for (const { condition, broken } of rows) {
-        for (const { invariant, seedCount, firstSeed } of broken.filter(
-          (each) => each.isPromised === isPromised,
-        )) {
-          const known = found.get(invariant);
-          const first = known?.first ?? { condition, seed: firstSeed };
-          found.set(invariant, { invariant, runCount: (known?.runCount ?? 0) + seedCount, first });
-        }
-      }
-      return [...found.values()];
+      const tallies = rows.flatMap(({ condition, broken }) => broken.map((each) => ({ ...each, condition })));
+      const groups = groupBy(tallies, (each) => (each.isPromised === isPromised ? each.invariant : null));
+      return [...groups].map(([invariant, own]) => ({
+        invariant,
+        runCount: sumOf(own, ({ seedCount }) => seedCount),
+        first: { condition: own[0].condition, seed: own[0].firstSeed },
+      }));
     };
     const breaches = brokenOf(true);
     const commitments = new Map<string, Commitment>();

@@ -189,17 +189,14 @@ function boundsOf(
   { bounds: texts }: StudyInput,
   conditions: readonly Condition[],
 ): { bounds: Bound[]; findings: ContentProblem[] } {
-  const parts = [
-    ...new Set(
-      conditions.flatMap(({ cluster, network, faults, workload, sweep = ONLY }) => [
-        cluster,
-        network,
-        faults,
-        workload,
-        sweep,
-      ]),
-    ),
-  ].filter((part) => part !== ONLY);
+  const named = conditions.flatMap(({ cluster, network, faults, workload, sweep = ONLY }) => [
+    cluster,
+    network,
+    faults,
+    workload,
+    sweep,
+  ]);
+  const parts = [...new Set(named)].filter((part) => part !== ONLY);
   const findings: ContentProblem[] = [];
   const bounds = texts.flatMap((text, index) => {
     const bound = parseBound(text, {
@@ -225,16 +222,8 @@ function boundsOf(
   return { bounds, findings };
 }
 
-function checkSize({
-  policies,
-  grid = {},
-  settings,
-  clusters,
-  networks,
-  faults,
-  workloads,
-  sweeps = {},
-}: StudyInput): ContentProblem[] {
+function checkSize(input: StudyInput): ContentProblem[] {
+  const { policies, grid = {}, settings, clusters, networks, faults, workloads, sweeps = {} } = input;
   const product = (factors: readonly number[]): number => factors.reduce((all, each) => all * each, 1);
   const policyCount = policies
     .map((policy) => (Object.hasOwn(grid, policy) ? Object.values(grid[policy] ?? {}) : []))

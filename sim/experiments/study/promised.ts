@@ -13,7 +13,7 @@ export interface Promised {
  * The promises of a policy among the checked invariants, in the order of the checks. Unconditional invariants
  * are not included, because every policy must keep them.
  *
- * @param replication the number of owners of each key
+ * @param replication the number of replicas of each key
  */
 export function promisedBy(
   guarantees: SubjectGuarantees,

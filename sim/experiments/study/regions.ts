@@ -3,6 +3,7 @@ import type { Figure } from "../../engine/check/measures/figure.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { readLatency, writeLatency } from "../../engine/check/measures/latency.ts";
 import { estimate, type Measure } from "../../engine/check/measures/measure.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 
 /** Of one run. */
@@ -31,8 +32,7 @@ export function samplesByRegion(outcome: Outcome): RegionSamples[] {
 
 export function latencyByRegion(samples: readonly RegionSamples[]): RegionLatency[] {
   const median = measureByName("read-p50") as Measure;
-  return [...new Set(samples.map(({ region }) => region))].map((region) => {
-    const own = samples.filter((each) => each.region === region);
+  return [...groupBy(samples, ({ region }) => region)].map(([region, own]) => {
     const of = (kind: "reads" | "writes"): number | null =>
       estimate(
         median,

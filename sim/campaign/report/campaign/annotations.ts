@@ -1,8 +1,8 @@
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import type { FindingGroup } from "../../search/finding-groups.ts";
-import { findingCommand } from "./cases.ts";
-import { fit, fitBefore } from "./fit.ts";
+import { cut } from "../text/visible.ts";
+import { findingCommand, scenarioFileOf } from "./cases.ts";
 import { groupSeeds } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 
@@ -15,10 +15,10 @@ const TITLE_MAX = 255;
 /** Workflow commands of GitHub actions: a line for each finding, which shows beside the scenario's file. */
 export function githubAnnotations(document: CampaignDocument, comparison: BaselineComparison): string {
   const { news, known } = groupCompared(comparison);
-  const fileOf = new Map(document.rows.map(({ scenario, file }) => [scenario, file]));
+
   const lineOf = (level: "error" | "warning", group: FindingGroup): string => {
     const { finding } = group;
-    const file = fileOf.get(finding.scenario) ?? finding.scenario;
+    const file = scenarioFileOf(document, finding);
     const title = `${finding.scenario}, ${finding.policy}: ${finding.name}`;
     const text = `${finding.summary}\n${groupSeeds(group)}`;
     return command(level, { file, title, text, lastLine: findingCommand(finding, file) });
@@ -49,8 +49,10 @@ interface Annotation {
 }
 
 function command(level: string, { file, title, text, lastLine }: Annotation): string {
-  const place = `file=${property(file)},line=1,title=${property(fit(title, TITLE_MAX))}`;
-  return `::${level} ${place}::${data(fitBefore(lastLine, text, MESSAGE_MAX))}`;
+  const place = `file=${property(file)},line=1,title=${property(cut(title, TITLE_MAX))}`;
+  // The last line is the command that replays it, so it stays whole.
+  const room = MESSAGE_MAX - lastLine.length - 1;
+  return `::${level} ${place}::${data(room < 1 ? lastLine : `${cut(text, room)}\n${lastLine}`)}`;
 }
 
 function data(text: string): string {

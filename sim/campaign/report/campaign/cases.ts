@@ -58,9 +58,7 @@ export function casesOf(document: CampaignDocument, { known }: BaselineCompariso
   // A shard says nothing of a bound that is about all runs together.
   const isPart = document.campaign.shard !== null;
   return document.rows.flatMap((row) => {
-    const own = unexpected.filter(
-      ({ scenario, policy }) => scenario === row.scenario && policy === row.policy,
-    );
+    const own = findingsIn(row, unexpected);
     const caseOf = (name: string, findings: readonly Finding[]): Case => ({
       scenario: row.scenario,
       policy: row.policy,
@@ -130,4 +128,14 @@ export function findingCommand(
     ...(kind === "nondeterminism" ? ["--twice"] : []),
     ...flags,
   ]);
+}
+
+/** The file of a finding's scenario, as commands name it. */
+export function scenarioFileOf({ rows }: CampaignDocument, { scenario }: Finding): string {
+  return rows.find((row) => row.scenario === scenario)?.file ?? scenario;
+}
+
+/** The findings of a row. */
+export function findingsIn({ scenario, policy }: DocumentRow, findings: readonly Finding[]): Finding[] {
+  return findings.filter((finding) => finding.scenario === scenario && finding.policy === policy);
 }

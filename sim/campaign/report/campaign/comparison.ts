@@ -1,54 +1,43 @@
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { Shift } from "../../search/document/shifted.ts";
 import type { Silenced } from "../../search/document/silenced.ts";
 import type { FindingGroup } from "../../search/finding-groups.ts";
 import type { Page } from "../text/page.ts";
+import type { Style } from "../text/style.ts";
 import { count, counted } from "../text/units.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { visible } from "../text/visible.ts";
-import { indented, wrap } from "../text/wrap.ts";
+import { INDENT, paragraph } from "../text/wrap.ts";
 import { groupTitle } from "./group-text.ts";
-
-const INDENT = "  ";
 
 /** What an earlier report has to do with this one; nothing where there was none. */
 export function renderComparison(comparison: BaselineComparison, page: Page): string[] {
   const { style } = page;
   const { known, vanished } = groupCompared(comparison);
-  const nameOf = (group: FindingGroup): string => `  ${visible(groupTitle(group))}`;
+  const listed = (groups: readonly FindingGroup[], state: string, set: Style["good"]): string[] => {
+    const title = set(`${counted(groups.length, "problem")} of the baseline, ${state}:`);
+    return groups.length === 0
+      ? []
+      : ["", title, ...groups.map((group) => INDENT + visible(groupTitle(group)))];
+  };
   return [
-    ...(known.length === 0
-      ? []
-      : [
-          "",
-          style.notable(`${counted(known.length, "problem")} of the baseline, still there:`),
-          ...known.map(nameOf),
-        ]),
-    ...(vanished.length === 0
-      ? []
-      : [
-          "",
-          style.good(`${counted(vanished.length, "problem")} of the baseline, gone:`),
-          ...vanished.map(nameOf),
-        ]),
+    ...listed(known, "still there", style.notable),
+    ...listed(vanished, "gone", style.good),
     ...renderSilenced(comparison.silenced, page),
     ...renderShifts(comparison.shifts, page),
   ];
 }
 
-function renderSilenced(silenced: readonly Silenced[], { style, width }: Page): string[] {
+function renderSilenced(silenced: readonly Silenced[], page: Page): string[] {
   if (silenced.length === 0) return [];
-  const subjects = [...new Set(silenced.map(({ policy }) => policy))];
-  const lines = subjects.flatMap((subject) => {
-    const names = silenced
-      .filter((each) => each.policy === subject)
-      .map(({ feature, runs }) => `${visible(feature.replace("/", " "))} (${counted(runs, "run")} before)`);
-    return indented(
-      wrap(`${visible(subjectName(subject))}: ${names.join(", ")}`, width - INDENT.length),
-      INDENT,
+  const lines = [...groupBy(silenced, ({ policy }) => policy)].flatMap(([subject, own]) => {
+    const names = own.map(
+      ({ feature, runs }) => `${feature.replace("/", " ")} (${counted(runs, "run")} before)`,
     );
+    return paragraph(`${subjectName(subject)}: ${names.join(", ")}`, page);
   });
-  return ["", style.notable("Coverage lost since the baseline. Has a change disabled it?"), ...lines];
+  return ["", page.style.notable("Coverage lost since the baseline. Has a change disabled it?"), ...lines];
 }
 
 /** For each subject. One change of the code can move many amounts, and the clearest say what it was. */

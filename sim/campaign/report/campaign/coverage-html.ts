@@ -1,7 +1,6 @@
 import type { CampaignDocument } from "../../search/document/document.ts";
 import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
-import { escapeHtml } from "../html/skeleton.ts";
-import { type HtmlColumn, htmlTable, nameHtml } from "../html/table.ts";
+import { type HtmlColumn, htmlTable, nameHtml, textHtml } from "../html/table.ts";
 import { count } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { COVERAGE_TITLES, coverageOf, kindText, noveltyText, type SubjectCoverage } from "./coverage.ts";
@@ -35,12 +34,12 @@ ${coverage.map(names).join("\n")}</section>`;
 function names({ policy, kinds }: SubjectCoverage): string {
   const items = kinds.flatMap(({ title, met, missed }) => {
     const all = [
-      ...missed.map((name) => `<b class="notable">${text(name)} never</b>`),
-      ...met.map(([name, runs]) => `${text(name)} ${count(runs)}`),
+      ...missed.map((name) => `<b class="notable">${textHtml(name)} never</b>`),
+      ...met.map(([name, runs]) => `${textHtml(name)} ${count(runs)}`),
     ];
     return all.length === 0 ? [] : [`<li>${title}: ${all.join(", ")}</li>`];
   });
-  return `<details><summary>${text(subjectName(policy))}: runs per coverage point</summary><ul>${items.join("")}</ul></details>`;
+  return `<details><summary>${textHtml(subjectName(policy))}: runs per coverage point</summary><ul>${items.join("")}</ul></details>`;
 }
 
 const WIDTH = 120;
@@ -52,9 +51,5 @@ function curve(subject: string, points: readonly number[]): string {
     `${((index * WIDTH) / points.length).toFixed(1)},${(HEIGHT - 1 - (value / most) * (HEIGHT - 2)).toFixed(1)}`;
   const line = [0, ...points].map(at).join(" ");
   const label = `${subjectName(subject)}: ${points.map(count).join(", ")}`;
-  return `<svg width="${WIDTH}" height="${HEIGHT}" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="${text(label)}"><polyline fill="none" stroke="currentColor" stroke-width="1.5" points="${line}"/></svg>`;
-}
-
-function text(value: string): string {
-  return escapeHtml(visible(value));
+  return `<svg width="${WIDTH}" height="${HEIGHT}" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="${textHtml(label)}"><polyline fill="none" stroke="currentColor" stroke-width="1.5" points="${line}"/></svg>`;
 }

@@ -1,15 +1,14 @@
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import { mergeBehaviours, noBehaviour } from "../../search/behaviour-tally.ts";
 import type { SeedRange } from "../../../engine/registry/job.ts";
 import { type Novelty, noveltyOf } from "../../search/novelty.ts";
 import type { DocumentRow } from "../../search/document/document.ts";
-import { type Column, tableLine, tableWidth } from "../text/columns.ts";
+import { alignedLines, titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { count } from "../text/units.ts";
 import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
 import { visible } from "../text/visible.ts";
-import { indented, wrap } from "../text/wrap.ts";
-
-const INDENT = "  ";
+import { INDENT, indented, wrap } from "../text/wrap.ts";
 
 /** The kinds of what can be exercised, in the order in which they are shown. */
 const KINDS = [
@@ -42,9 +41,7 @@ export interface SubjectCoverage {
 
 /** Subject by subject, in the order in which they come. */
 export function coverageOf(rows: readonly DocumentRow[], seeds: SeedRange): SubjectCoverage[] {
-  const subjects = [...new Set(rows.map(({ policy }) => policy))];
-  return subjects.map((subject) => {
-    const own = rows.filter((row) => row.policy === subject);
+  return [...groupBy(rows, ({ policy }) => policy)].map(([subject, own]) => {
     const { features } = own.map(({ tally }) => tally.behaviour).reduce(mergeBehaviours, noBehaviour);
     const reachable = new Set(own.flatMap((row) => row.reachable));
     const known = new Set(features.map(([feature]) => feature));
@@ -113,24 +110,10 @@ function table(coverage: readonly SubjectCoverage[], shown: readonly string[], p
     noveltyText(novelty),
   ]);
   const titles = [subjectTitle(coverage.map(({ policy }) => policy)), ...shown, "new in the last tenth"];
-  const columns = titles.map((title, column): Column => ({
-    align: column === 0 ? "left" : "right",
-    width: Math.max(title.length, ...rows.map((row) => row[column]?.length ?? 0)),
-  }));
+  const aligns = titles.map((_, column) => (column === 0 ? "left" : "right"));
   const room = page.width - INDENT.length;
-  if (tableWidth(columns) <= room) {
-    const heading = tableLine(
-      titles.map((text) => ({ text, set: page.style.faint })),
-      columns,
-    );
-    const lines = rows.map((row) =>
-      tableLine(
-        row.map((text) => ({ text })),
-        columns,
-      ),
-    );
-    return indented([heading, ...lines], INDENT);
-  }
+  const fits = alignedLines([titles, ...rows], aligns).every((line) => line.length <= room);
+  if (fits) return indented(titledLines(titles, rows, page, aligns), INDENT);
   return rows.flatMap(([subject = "", ...texts]) => {
     const parts = texts.flatMap((text, index) => (text === "-" ? [] : [`${titles[index + 1]} ${text}`]));
     return indented(wrap(`${subject}: ${parts.join(", ")}`, room), INDENT);

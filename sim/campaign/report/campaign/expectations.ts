@@ -3,12 +3,12 @@ import { figureText } from "../../search/expectations/missed-expectations.ts";
 import type { ExpectationTally } from "../../search/expectations/expectation-tally.ts";
 import { type JudgedExpectation, judgeExpectation } from "../../search/expectations/judge-expectation.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
-import { alignedLines, type Cell } from "../text/columns.ts";
+import { titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { count } from "../text/units.ts";
 import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
 import { visible } from "../text/visible.ts";
-import { indented } from "../text/wrap.ts";
+import { INDENT, indented } from "../text/wrap.ts";
 
 /** One bound of a row, in words. */
 export interface ExpectationRow {
@@ -67,36 +67,18 @@ export function verdictWord({ verdict }: ExpectationRow): string {
 }
 
 /** The bounds that the scenarios expect, with what was measured. Nothing when there are none. */
-export function renderExpectations(
-  rows: readonly CampaignRow[],
-  isWhole: boolean,
-  { style }: Page,
-): string[] {
+export function renderExpectations(rows: readonly CampaignRow[], isWhole: boolean, page: Page): string[] {
+  const { style } = page;
   const expectations = expectationRows(rows, isWhole);
   if (expectations.length === 0) return [];
-  const titles = [
-    "scenario",
-    subjectTitle(rows.map(({ policy }) => policy)),
-    "bound",
-    "",
-    "measured",
-    "worst run",
-  ].map((text) => ({
-    text,
-    set: style.faint,
-  }));
+  const subject = subjectTitle(rows.map(({ policy }) => policy));
+  const titles = ["scenario", subject, "bound", "", "measured", "worst run"];
   const colours = { met: style.good, crossed: style.bad, unmeasured: style.notable, open: style.notable };
-  const lines = expectations.map((expectation): Cell[] => [
-    { text: visible(expectation.scenario) },
-    { text: visible(subjectName(expectation.policy)) },
-    { text: visible(expectation.bound) },
+  const lines = expectations.map((expectation) => [
+    ...[expectation.scenario, subjectName(expectation.policy), expectation.bound].map(visible),
     { text: verdictWord(expectation), set: colours[expectation.verdict] },
-    { text: expectation.measured },
-    { text: expectation.worst },
+    expectation.measured,
+    expectation.worst,
   ]);
-  const aligned = alignedLines(
-    [titles, ...lines],
-    titles.map(() => "left" as const),
-  );
-  return ["", "What the scenarios expect:", ...indented(aligned, "  ")];
+  return ["", "What the scenarios expect:", ...indented(titledLines(titles, lines, page), INDENT)];
 }

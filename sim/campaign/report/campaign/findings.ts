@@ -1,3 +1,4 @@
+import { sumOf } from "../../../engine/kernel/collections.ts";
 import { countErrors } from "../../search/tally.ts";
 import type { CampaignReport, StoppedBy } from "../../search/campaign.ts";
 import { type FindingGroup, groupFindings } from "../../search/finding-groups.ts";
@@ -10,11 +11,9 @@ import { renderDivergence } from "../run/divergence.ts";
 import type { Page } from "../text/page.ts";
 import { count, counted, rate, span } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
-import { indented, wrap } from "../text/wrap.ts";
+import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { testedLines } from "./tested.ts";
-
-const INDENT = "  ";
 
 type ReplayCommand = (finding: Finding) => string;
 
@@ -55,7 +54,7 @@ export function renderFindings(
             "One counterexample (--full has a command for each; --open shows the run in a browser):",
             width,
           ),
-          ...indented(counterexampleOf(shortest, { ...page, width: width - INDENT.length }), INDENT),
+          ...indented(counterexampleOf(shortest, innerPage(page)), INDENT),
           command(shortest),
         ]),
   ];
@@ -90,7 +89,7 @@ export function renderFailures(
   replayCommand: ReplayCommand,
   page: Page,
 ): string[] {
-  const { style, width } = page;
+  const { style } = page;
   if (failures.length === 0) return [];
   return [
     "",
@@ -98,7 +97,7 @@ export function renderFailures(
     ...failures.flatMap((group) => [
       "",
       style.bad(visible(groupTitle(group))) + style.faint(visible(`  ${groupSeeds(group)}`)),
-      ...indented(wrap(visible(group.finding.summary), width - INDENT.length), INDENT),
+      ...paragraph(group.finding.summary, page),
       ...othersLines(group, page),
       ...divergenceLines(group.finding, page),
       INDENT + style.command(replayCommand(group.finding)),
@@ -114,7 +113,7 @@ function othersLines(group: FindingGroup, { style, width }: Page): string[] {
 
 function divergenceLines({ divergence }: Finding, page: Page): string[] {
   if (divergence === null) return [];
-  return indented(renderDivergence(divergence, { ...page, width: page.width - INDENT.length }), INDENT);
+  return indented(renderDivergence(divergence, innerPage(page)), INDENT);
 }
 
 const STOPPED: Readonly<Record<StoppedBy, string>> = {
@@ -136,8 +135,7 @@ export function campaignSummary(
   page: Page,
 ): string {
   const { rows, timings } = report;
-  const sum = (of: (row: CampaignReport["rows"][number]) => number): number =>
-    rows.reduce((total, row) => total + of(row), 0);
+  const sum = (of: (row: CampaignReport["rows"][number]) => number): number => sumOf(rows, of);
   const elapsedS = timings.elapsedMs / 1000;
   const workers = timings.workers > 0 ? counted(timings.workers, "worker") : "no worker thread";
   const errorCount = sum(({ tally }) => countErrors(tally));

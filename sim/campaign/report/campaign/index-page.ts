@@ -3,10 +3,9 @@ import { type CampaignDocument, documentFindings } from "../../search/document/d
 import { type FindingGroup, groupFindings } from "../../search/finding-groups.ts";
 import type { Finding } from "../../search/findings.ts";
 import { pageFileName } from "../../search/plan-files.ts";
-import { htmlDocument } from "../html/document.ts";
-import { escapeHtml } from "../html/skeleton.ts";
-import { visible } from "../text/visible.ts";
-import { findingCommand } from "./cases.ts";
+import { escapeHtml, htmlDocument } from "../html/document.ts";
+import { textHtml } from "../html/table.ts";
+import { findingCommand, scenarioFileOf } from "./cases.ts";
 import { coverageSection } from "./coverage-html.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { gatesSection, recoveriesSection, rowsTable } from "./index-tables.ts";
@@ -71,7 +70,7 @@ function withoutPages(findings: readonly Finding[], { linkOf }: IndexPageOptions
 }
 
 function testedSection({ rows }: CampaignDocument): string {
-  const lines = testedLines(rows).map((line) => `<p>${text(line)}</p>`);
+  const lines = testedLines(rows).map((line) => `<p>${textHtml(line)}</p>`);
   return lines.length === 0
     ? ""
     : `<section class="card"><h2>What was tested</h2>${lines.join("\n")}</section>`;
@@ -80,27 +79,22 @@ function testedSection({ rows }: CampaignDocument): string {
 function keptPlans({ keptPlans: plans }: CampaignDocument): string {
   if (plans.length === 0) return "";
   const items = plans.map(
-    (plan) => `<article><h3>${text(keptPlanTitle(plan))}</h3>
-<p>${text(plan.summary)}</p>
-<pre tabindex="0"><code>${text(keptPlanCommand(plan))}</code></pre></article>`,
+    (plan) => `<article><h3>${textHtml(keptPlanTitle(plan))}</h3>
+<p>${textHtml(plan.summary)}</p>
+<pre tabindex="0"><code>${textHtml(keptPlanCommand(plan))}</code></pre></article>`,
   );
   return `<section class="card"><h2 class="bad">Kept plans with an unexpected result</h2>
 ${items.join("\n")}</section>`;
 }
 
-function article(group: FindingGroup, { rows }: CampaignDocument, { linkOf }: IndexPageOptions): string {
+function article(group: FindingGroup, document: CampaignDocument, { linkOf }: IndexPageOptions): string {
   const { finding } = group;
-  const { scenario, summary } = finding;
   const others = groupOthers(group);
-  const file = rows.find((row) => row.scenario === scenario)?.file ?? scenario;
+  const file = scenarioFileOf(document, finding);
   const address = linkOf(pageFileName(finding));
   const link = address === null ? "" : ` <a href="${escapeHtml(address)}">look at the run</a>`;
-  return `<article><h3>${text(groupTitle(group))}</h3>
-<p>${text(summary)}</p>
-<p class="quiet">${text(groupSeeds(group))}${others === null ? "" : `; ${text(others)}`}${link}</p>
-<pre tabindex="0"><code>${text(findingCommand(finding, file))}</code></pre></article>`;
-}
-
-function text(value: string): string {
-  return escapeHtml(visible(value));
+  return `<article><h3>${textHtml(groupTitle(group))}</h3>
+<p>${textHtml(finding.summary)}</p>
+<p class="quiet">${textHtml(groupSeeds(group))}${others === null ? "" : `; ${textHtml(others)}`}${link}</p>
+<pre tabindex="0"><code>${textHtml(findingCommand(finding, file))}</code></pre></article>`;
 }

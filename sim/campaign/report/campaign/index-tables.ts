@@ -3,10 +3,10 @@ import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
 import { seedsByName } from "../../search/finding-groups.ts";
 import { type Finding, rowVerdict } from "../../search/findings.ts";
 import { recoveryQuantileUs } from "../../search/recovery-tally.ts";
-import { escapeHtml } from "../html/skeleton.ts";
-import { type HtmlCell, htmlTable, nameHtml } from "../html/table.ts";
+import { type HtmlCell, htmlTable, nameHtml, textHtml } from "../html/table.ts";
 import { count, span } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
+import { findingsIn } from "./cases.ts";
 import { expectationRows, verdictWord } from "./expectations.ts";
 
 /** Every scenario and subject: how it ended first, then how much was run. */
@@ -24,10 +24,10 @@ export function rowsTable({ rows }: CampaignDocument, findings: readonly Finding
     ],
     rows: rows.map((row) => {
       const { scenario, policy, tally } = row;
-      const own = findings.filter((finding) => finding.scenario === scenario && finding.policy === policy);
-      const broken = seedsByName(own).map(({ name, seedCount }) => `${text(name)} ${count(seedCount)}`);
+      const own = findingsIn(row, findings);
+      const broken = seedsByName(own).map(({ name, seedCount }) => `${textHtml(name)} ${count(seedCount)}`);
       return [
-        text(scenario),
+        textHtml(scenario),
         nameHtml(visible(subjectName(policy))),
         verdictCell(rowVerdict(row, own)),
         broken.join(", "),
@@ -61,12 +61,12 @@ export function gatesSection({ rows, campaign }: CampaignDocument): string {
       { title: "worst run", kind: "fact" },
     ],
     rows: expectations.map((expectation) => [
-      text(expectation.scenario),
+      textHtml(expectation.scenario),
       nameHtml(visible(subjectName(expectation.policy))),
-      text(expectation.bound),
+      textHtml(expectation.bound),
       { html: verdictWord(expectation), means: meaning[expectation.verdict] },
-      text(expectation.measured),
-      text(expectation.worst),
+      textHtml(expectation.measured),
+      textHtml(expectation.worst),
     ]),
   });
   return `<section class="card"><h2>${title}</h2>${table}</section>`;
@@ -94,9 +94,9 @@ export function recoveriesSection({ rows }: CampaignDocument): string {
         return us === null ? "never" : span(us / 1000);
       };
       return [
-        text(scenario),
+        textHtml(scenario),
         nameHtml(visible(subjectName(policy))),
-        text(recovery.kind),
+        textHtml(recovery.kind),
         count(recovery.count),
         time(0.5),
         time(0.99),
@@ -104,8 +104,4 @@ export function recoveriesSection({ rows }: CampaignDocument): string {
     }),
   });
   return `<section class="card"><details><summary><h2>Recovery after the last fault</h2></summary>${table}</details></section>`;
-}
-
-function text(value: string): string {
-  return escapeHtml(visible(value));
 }

@@ -1,3 +1,4 @@
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { BaselineComparison } from "../../search/document/baseline.ts";
 import type { Finding } from "../../search/findings.ts";
 import type { CampaignDocument, KeptPlan } from "../../search/document/document.ts";
@@ -11,17 +12,14 @@ import { testedLines } from "./tested.ts";
  */
 export function junitXml(document: CampaignDocument, comparison: BaselineComparison): string {
   const cases = casesOf(document, comparison);
-  const suites = [...new Set(cases.map(({ scenario }) => scenario))];
+
   const tested = testedLines(document.rows);
-  const lines = suites.flatMap((scenario) => {
-    const own = cases.filter((each) => each.scenario === scenario);
-    return [
-      `  <testsuite name="${attribute(scenario)}" ${counts(own)} time="${secondsOf(document, scenario)}">`,
-      ...own.flatMap((each) => testcase(each)),
-      ...(tested.length === 0 ? [] : [`    <system-out>${content(tested.join("\n"))}</system-out>`]),
-      "  </testsuite>",
-    ];
-  });
+  const lines = [...groupBy(cases, ({ scenario }) => scenario)].flatMap(([scenario, own]) => [
+    `  <testsuite name="${attribute(scenario)}" ${counts(own)} time="${secondsOf(document, scenario)}">`,
+    ...own.flatMap((each) => testcase(each)),
+    ...(tested.length === 0 ? [] : [`    <system-out>${content(tested.join("\n"))}</system-out>`]),
+    "  </testsuite>",
+  ]);
   const kept = document.keptPlans.map(keptPlanCase);
   if (kept.length > 0) {
     const figures = `tests="${kept.length}" failures="${kept.length}" errors="0" skipped="0"`;

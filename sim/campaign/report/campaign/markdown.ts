@@ -4,11 +4,10 @@ import { type CampaignDocument, documentFindings, type DocumentRow } from "../..
 import type { FindingGroup } from "../../search/finding-groups.ts";
 import { type Finding, rowVerdict } from "../../search/findings.ts";
 import { count, counted, span } from "../text/units.ts";
-import { visible } from "../text/visible.ts";
-import { findingCommand } from "./cases.ts";
+import { cut, visible } from "../text/visible.ts";
+import { findingCommand, findingsIn, scenarioFileOf } from "./cases.ts";
 import { COVERAGE_TITLES, coverageOf, kindText, noveltyText } from "./coverage.ts";
 import { expectationRows, verdictWord } from "./expectations.ts";
-import { fit } from "./fit.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { testedLines } from "./tested.ts";
@@ -23,57 +22,53 @@ const ROWS_MAX = 1000;
 /** Characters of what is said of one finding. */
 const TEXT_MAX = 10_000;
 
-/** How much is shown of what there may be any number of. */
-interface Shown {
-  readonly listedMax: number;
-  readonly rowsMax: number;
-  readonly textMax: number;
-}
-
 /** A summary for a pull request: how it ended, what is new, and the table. Of much, so much that GitHub shows it. */
 export function markdownSummary(document: CampaignDocument, comparison: BaselineComparison): string {
   for (let divisor = 1; ; divisor *= 2) {
-    const [listedMax, rowsMax, textMax] = [LISTED_MAX, ROWS_MAX, TEXT_MAX].map((most) =>
-      Math.ceil(most / divisor),
-    ) as [number, number, number];
-    const shown = { listedMax, rowsMax, textMax };
-    const text = summaryOf(document, comparison, shown);
+    const text = summaryOf(document, comparison, divisor);
     if (Buffer.byteLength(text) <= BYTES_MAX || divisor > ROWS_MAX) return text;
   }
 }
 
-function summaryOf(document: CampaignDocument, comparison: BaselineComparison, shown: Shown): string {
-  const { listedMax, rowsMax, textMax } = shown;
+/** @param divisor by which the limits are lowered */
+function summaryOf(document: CampaignDocument, comparison: BaselineComparison, divisor: number): string {
+  const listedMax = Math.ceil(LISTED_MAX / divisor);
+  const rowsMax = Math.ceil(ROWS_MAX / divisor);
+  const textMax = Math.ceil(TEXT_MAX / divisor);
   const findings = documentFindings(document);
   const title = subjectTitle(document.rows.map(({ policy }) => policy));
   const { news, known, vanished } = groupCompared(comparison);
-  const fileOf = new Map(document.rows.map(({ scenario, file }) => [scenario, file]));
-  const list = (title: string, listed: readonly FindingGroup[]): string[] =>
-    listed.length === 0
+  const list = <Each>(heading: string, all: readonly Each[], itemOf: (each: Each) => string[]): string[] =>
+    all.length === 0
       ? []
-      : [
-          `### ${title}`,
-          "",
-          ...listed.slice(0, listedMax).flatMap((group) => {
-            const { finding } = group;
-            const others = groupOthers(group);
-            return [
-              `- **${cell(groupTitle(group))}** (${cell(groupSeeds(group))})  `,
-              `  ${cell(fit(finding.summary, textMax))}${others === null ? "" : "  "}`,
-              ...(others === null ? [] : [`  ${cell(others)}`]),
-              "",
-              ...fenced(findingCommand(finding, fileOf.get(finding.scenario) ?? finding.scenario)),
-              "",
-            ];
-          }),
-          ...andMore(listed.length, listedMax),
-        ];
+      : [`### ${heading}`, "", ...all.slice(0, listedMax).flatMap(itemOf), ...andMore(all.length, listedMax)];
+  const item = (name: string, summary: string, command: string, seeds = "", others: string | null = null) => [
+    `- **${cell(name)}**${seeds}  `,
+    `  ${cell(cut(summary, textMax))}${others === null ? "" : "  "}`,
+    ...(others === null ? [] : [`  ${cell(others)}`]),
+    "",
+    ...fenced(command),
+    "",
+  ];
+  const groupItem = (group: FindingGroup): string[] => {
+    const { finding } = group;
+    const command = findingCommand(finding, scenarioFileOf(document, finding));
+    return item(
+      groupTitle(group),
+      finding.summary,
+      command,
+      ` (${cell(groupSeeds(group))})`,
+      groupOthers(group),
+    );
+  };
   return [
     `## cache-sim: ${verdictText(document, comparison)}`,
     "",
-    ...keptPlans(document, shown),
-    ...list("New", news),
-    ...list("Known", known),
+    ...list("Kept plans with an unexpected result", document.keptPlans, (plan) =>
+      item(keptPlanTitle(plan), plan.summary, keptPlanCommand(plan)),
+    ),
+    ...list("New", news, groupItem),
+    ...list("Known", known, groupItem),
     ...(vanished.length === 0
       ? []
       : [
@@ -84,13 +79,7 @@ function summaryOf(document: CampaignDocument, comparison: BaselineComparison, s
         ]),
     ...listedWarnings(document.rows)
       .slice(0, listedMax)
-      .flatMap((warning) => [
-        `- **${cell(warningTitle(warning))}**  `,
-        `  ${cell(fit(warning.summary, shown.textMax))}`,
-        "",
-        ...fenced(warning.replay),
-        "",
-      ]),
+      .flatMap((warning) => item(warningTitle(warning), warning.summary, warning.replay)),
     ...campaignWarnings(document.rows)
       .slice(0, listedMax)
       .flatMap((text) => [`> ${cell(text)}`, ""]),
@@ -107,24 +96,6 @@ function summaryOf(document: CampaignDocument, comparison: BaselineComparison, s
   ].join("\n");
 }
 
-function keptPlans({ keptPlans: plans }: CampaignDocument, { listedMax, textMax }: Shown): string[] {
-  if (plans.length === 0) return [];
-  return [
-    "### Kept plans with an unexpected result",
-    "",
-    ...plans
-      .slice(0, listedMax)
-      .flatMap((plan) => [
-        `- **${cell(keptPlanTitle(plan))}**  `,
-        `  ${cell(fit(plan.summary, textMax))}`,
-        "",
-        ...fenced(keptPlanCommand(plan)),
-        "",
-      ]),
-    ...andMore(plans.length, listedMax),
-  ];
-}
-
 function coverageTable({ rows, campaign }: CampaignDocument, listedMax: number): string[] {
   const coverage = coverageOf(rows, campaign.seeds).slice(0, listedMax);
   if (coverage.length === 0) return [];
@@ -137,10 +108,7 @@ function coverageTable({ rows, campaign }: CampaignDocument, listedMax: number):
     "<details><summary>Coverage</summary>",
     "",
     `| ${titles.join(" | ")} |`,
-    `| --- |${titles
-      .slice(1)
-      .map(() => " ---: |")
-      .join("")}`,
+    `| --- |${" ---: |".repeat(titles.length - 1)}`,
     ...coverage.map(({ policy, kinds, novelty }) => {
       return `| ${[cell(subjectName(policy)), ...kinds.map(kindText), noveltyText(novelty)].join(" | ")} |`;
     }),
@@ -180,7 +148,7 @@ function andMore(count: number, shown: number): string[] {
 }
 
 function tableRow(row: DocumentRow, findings: readonly Finding[]): string {
-  const own = findings.filter(({ scenario, policy }) => scenario === row.scenario && policy === row.policy);
+  const own = findingsIn(row, findings);
   const measured = own.filter(({ isExpected }) => isExpected);
   const verdict = rowVerdict(row, own);
   const cells = [

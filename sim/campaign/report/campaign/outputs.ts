@@ -1,9 +1,10 @@
-import type { BaselineComparison } from "../../search/document/baseline.ts";
-import type { CampaignDocument } from "../../search/document/document.ts";
+import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
+import type { CampaignDocument, ListedFinding } from "../../search/document/document.ts";
 import { documentText } from "../../search/document/document-text.ts";
+import { groupFingerprints } from "../../search/finding-groups.ts";
 import { githubAnnotations } from "./annotations.ts";
-import { indexPage } from "./index-page.ts";
-import { listedFindings } from "./listed-findings.ts";
+import { findingCommand, scenarioFileOf } from "./cases.ts";
+import { indexPage, type IndexPageOptions } from "./index-page.ts";
 import { junitXml } from "./junit.ts";
 import { markdownSummary } from "./markdown.ts";
 import type { OutputFormat } from "./output-formats.ts";
@@ -12,16 +13,11 @@ import { tapText } from "./tap.ts";
 import { listedWarnings } from "./check-warnings.ts";
 import { lcovText } from "./code-coverage.ts";
 
-export interface OutputOptions {
-  /** Where the page of a run is, from where the report is; null where there is none. */
-  readonly linkOf: (name: string) => string | null;
-}
-
 export function renderOutput(
   format: OutputFormat,
   document: CampaignDocument,
   comparison: BaselineComparison,
-  options: OutputOptions,
+  options: IndexPageOptions,
 ): string {
   switch (format) {
     case "json": {
@@ -47,4 +43,43 @@ export function renderOutput(
     case "html":
       return indexPage(document, comparison, options);
   }
+}
+
+/** The failures of a campaign for programs to read: what is new first, each defect once, with the ways it shows in. */
+function listedFindings(document: CampaignDocument, comparison: BaselineComparison): ListedFinding[] {
+  const { news, known } = groupCompared(comparison);
+
+  return [false, true].flatMap((isKnown) =>
+    (isKnown ? known : news).map(({ id, finding, findings, seedCount }) => {
+      const { kind, name, policy, shape, scenario, seed, summary } = finding;
+      const scenarios = [...new Set(findings.map((each) => each.scenario))];
+      const subjects = [...new Set(findings.map((each) => each.policy))];
+      const fingerprints = groupFingerprints(findings).map((way) => ({
+        id: way.id,
+        name: way.finding.name,
+        policy: way.finding.policy,
+        shape: way.finding.shape,
+        seedCount: way.seedCount,
+        scenario: way.finding.scenario,
+        seed: way.finding.seed,
+      }));
+      const replay = findingCommand(finding, scenarioFileOf(document, finding));
+      return {
+        id,
+        kind,
+        name,
+        policy,
+        shape,
+        seedCount,
+        scenarios,
+        scenario,
+        seed,
+        summary,
+        isKnown,
+        replay,
+        policies: subjects,
+        fingerprints,
+      };
+    }),
+  );
 }

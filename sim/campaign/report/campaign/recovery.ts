@@ -1,13 +1,12 @@
 import type { CampaignRow } from "../../search/ledger.ts";
 import { mergeRecoveries, recoveryQuantileUs, type RecoveryTally } from "../../search/recovery-tally.ts";
-import { alignedLines, type Cell } from "../text/columns.ts";
+import { type Cell, titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { count } from "../text/units.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { visible } from "../text/visible.ts";
-import { indented, wrap } from "../text/wrap.ts";
+import { INDENT, indented, wrap } from "../text/wrap.ts";
 
-const INDENT = "  ";
 /** Kinds that have a line of their own; the others share one. */
 const KINDS_SHOWN_MAX = 10;
 /** What the name of a kind takes, and what the times of one subject take at least. */
@@ -96,17 +95,14 @@ function bySlowness(a: readonly number[], b: readonly number[]): number {
   return b.length - a.length;
 }
 
-function tableOf(subjects: readonly string[], kinds: readonly KindRow[], { style }: Page): string[] {
-  const titles = ["fault", ...subjects.map((subject) => visible(subjectName(subject)))].map((text) => ({
-    text,
-    set: style.faint,
-  }));
+function tableOf(subjects: readonly string[], kinds: readonly KindRow[], page: Page): string[] {
+  const titles = ["fault", ...subjects.map((subject) => visible(subjectName(subject)))];
   const time = (us: number): string => (us === Infinity ? "never" : count(us / 1000));
   const cellOf = (times: Times | null): Cell => {
     if (times === null) return { text: "-" };
     const text = `${time(times.halfUs)} / ${time(times.mostUs)}`;
-    return times.mostUs === Infinity ? { text, set: style.bad } : { text };
+    return times.mostUs === Infinity ? { text, set: page.style.bad } : { text };
   };
-  const lines = kinds.map(({ label, times }) => [{ text: visible(label) }, ...times.map(cellOf)]);
-  return alignedLines([titles, ...lines], ["left", ...subjects.map(() => "right" as const)]);
+  const lines = kinds.map(({ label, times }) => [visible(label), ...times.map(cellOf)]);
+  return titledLines(titles, lines, page, ["left", ...subjects.map(() => "right" as const)]);
 }

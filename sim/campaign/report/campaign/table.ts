@@ -6,7 +6,7 @@ import type { Page } from "../text/page.ts";
 import { count, counted, rate, span } from "../text/units.ts";
 import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
 import { cut, visible } from "../text/visible.ts";
-import { indented, wrap, wrapList } from "../text/wrap.ts";
+import { hanging, indented, wrap, wrapList } from "../text/wrap.ts";
 
 /** The table of a campaign. */
 export interface CampaignTable {
@@ -43,29 +43,43 @@ const INDENT = "    ";
  * @param isShort leaves out what is expected and comes with something else that is
  */
 export function createCampaignTable(shape: TableShape, page: Page, isShort = false): CampaignTable {
-  const table = tableOf(shape, isShort ? inShort : seedsByName, page);
+  const names = nameColumns(shape);
+  const shapes = [
+    [...FIGURES, VERDICT, VIOLATIONS],
+    [...FIGURES, VERDICT],
+  ].map((others) => [...names, ...others]);
+  const columns = shapes.find((each) => tableWidth(each) <= page.width) ?? [...names, VERDICT];
+  const hasFigures = shapes.includes(columns);
+  const isOneLine = columns.includes(VIOLATIONS);
+  const margin = isOneLine ? " ".repeat(tableWidth(columns.slice(0, -1)) + 2) : INDENT;
+  const room = page.width - margin.length;
+  const titles = columns.map(({ title }) => ({ text: title }));
   return {
-    header: () => table.header(),
-    row: (row, timing, findings) => [
-      ...table.row(row, timing, findings),
-      ...unseenLines(row, findings, page),
-    ],
+    header: () => [page.style.strong(tableLine(titles, columns))],
+    row(row, timing, findings) {
+      const figures = figureCells(row, timing);
+      const cells = [
+        ...nameCells(row, page),
+        ...(hasFigures ? figures : []),
+        verdictCell(row, findings, page),
+      ];
+      const named = hasFigures ? [] : figures.map(({ text }, index) => `${text} ${FIGURES[index]?.title}`);
+      const below = [
+        ...wrapList(named, room).map(page.style.faint),
+        ...findingLines(isShort ? inShort(findings) : seedsByName(findings), room, page),
+      ];
+      const line = isOneLine
+        ? tableLine([...cells, { text: below.shift() ?? "" }], columns).trimEnd()
+        : tableLine(cells, columns);
+      return [line, ...indented(below, margin), ...unseenLines(row, findings, page)];
+    },
   };
 }
 
-function tableOf(shape: TableShape, describe: DescribeFindings, page: Page): CampaignTable {
-  const names = nameColumns(shape);
-  const oneLine = [...names, ...FIGURES, VERDICT, VIOLATIONS];
-  const twoLines = [...names, ...FIGURES, VERDICT];
-  if (tableWidth(oneLine) <= page.width) return wideTable(names, describe, page);
-  if (tableWidth(twoLines) <= page.width) return mediumTable(names, describe, page);
-  return narrowTable(names, describe, page);
-}
-
 /** What of a row's findings is shown. */
-type DescribeFindings = typeof seedsByName;
+type ShownFindings = ReturnType<typeof seedsByName>;
 
-function inShort(findings: readonly Finding[]): ReturnType<DescribeFindings> {
+function inShort(findings: readonly Finding[]): ShownFindings {
   const expected = groupFindings(findings.filter(({ isExpected }) => isExpected));
   return [
     ...seedsByName(findings.filter(({ isExpected }) => !isExpected)),
@@ -82,59 +96,6 @@ function nameColumns({ scenarios, subjects, seedCount }: TableShape): readonly T
     { title, width: widest(title, subjects.map(subjectName)), align: "left" },
     { title: "seeds", width: Math.max("seeds".length, count(seedCount).length), align: "right" },
   ];
-}
-
-function wideTable(names: readonly TitledColumn[], describe: DescribeFindings, page: Page): CampaignTable {
-  const before = [...names, ...FIGURES, VERDICT];
-  const columns = [...before, VIOLATIONS];
-  const margin = tableWidth(before) + 2;
-  return {
-    header: () => [headerLine(columns, page)],
-    row(row, timing, findings) {
-      const [first = "", ...others] = findingLines(describe(findings), page.width - margin, page);
-      const cells = [...nameCells(row, page), ...figureCells(row, timing), verdictCell(row, findings, page)];
-      return [
-        tableLine([...cells, { text: first }], columns).trimEnd(),
-        ...indented(others, " ".repeat(margin)),
-      ];
-    },
-  };
-}
-
-function mediumTable(names: readonly TitledColumn[], describe: DescribeFindings, page: Page): CampaignTable {
-  const columns = [...names, ...FIGURES, VERDICT];
-  return {
-    header: () => [headerLine(columns, page)],
-    row(row, timing, findings) {
-      const cells = [...nameCells(row, page), ...figureCells(row, timing), verdictCell(row, findings, page)];
-      return [tableLine(cells, columns), ...linesBelow(describe(findings), page)];
-    },
-  };
-}
-
-function narrowTable(names: readonly TitledColumn[], describe: DescribeFindings, page: Page): CampaignTable {
-  const columns = [...names, VERDICT];
-  return {
-    header: () => [headerLine(columns, page)],
-    row(row, timing, findings) {
-      const cells = [...nameCells(row, page), verdictCell(row, findings, page)];
-      const figures = figureCells(row, timing).map(({ text }, index) => `${text} ${FIGURES[index]?.title}`);
-      return [
-        tableLine(cells, columns),
-        ...indented(wrapList(figures, page.width - INDENT.length).map(page.style.faint), INDENT),
-        ...linesBelow(describe(findings), page),
-      ];
-    },
-  };
-}
-
-function headerLine(columns: readonly TitledColumn[], { style }: Page): string {
-  return style.strong(
-    tableLine(
-      columns.map(({ title }) => ({ text: title })),
-      columns,
-    ),
-  );
 }
 
 function nameCells({ scenario, policy, tally }: CampaignRow, { style }: Page): Cell[] {
@@ -157,10 +118,6 @@ function verdictCell(row: CampaignRow, findings: readonly Finding[], { style }: 
   const verdict = rowVerdict(row, findings);
   if (verdict === "failed") return { text: "FAILED", set: style.bad };
   return { text: verdict, set: verdict === "clean" ? style.good : style.notable };
-}
-
-function linesBelow(findings: ReturnType<DescribeFindings>, page: Page): string[] {
-  return indented(findingLines(findings, page.width - INDENT.length, page), INDENT);
 }
 
 /** What the checks did not get to see. */
@@ -193,7 +150,7 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
 }
 
 /** "linearizable 180, replicas-converge 3!" */
-function findingLines(findings: ReturnType<DescribeFindings>, width: number, { style }: Page): string[] {
+function findingLines(findings: ShownFindings, width: number, { style }: Page): string[] {
   const items = findings.map(
     ({ name, seedCount, isExpected }) => `${visible(name)} ${count(seedCount)}${isExpected ? "" : "!"}`,
   );
@@ -211,8 +168,7 @@ export function campaignLegend(isPartial: boolean, { width, style }: Page): stri
     ...(isPartial ? [["partial", "stopped before the last seed, with nothing unexpected until then"]] : []),
   ] as const;
   const nameWidth = Math.max(...entries.map(([name = ""]) => name.length)) + 2;
-  return entries.flatMap(([name = "", meaning = ""]) => {
-    const [first = "", ...others] = wrap(meaning, width - nameWidth);
-    return [name.padEnd(nameWidth) + first, ...indented(others, " ".repeat(nameWidth))].map(style.faint);
-  });
+  return entries.flatMap(([name = "", meaning = ""]) =>
+    hanging(name.padEnd(nameWidth), wrap(meaning, width - nameWidth)).map(style.faint),
+  );
 }

@@ -1,4 +1,5 @@
 /** The report of a campaign in a terminal, without its last lines. */
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import { countSeeds } from "../../../engine/registry/job.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import { type CampaignDocument, documentFindings } from "../../search/document/document.ts";
@@ -9,7 +10,7 @@ import { commandLine, releaseFlags, strategyFlag, subjectFlags } from "../text/c
 import type { Page } from "../text/page.ts";
 import { count, counted } from "../text/units.ts";
 import { renderAimedSteps } from "./aimed-steps.ts";
-import { findingCommand } from "./cases.ts";
+import { findingCommand, scenarioFileOf } from "./cases.ts";
 import { renderComparison } from "./comparison.ts";
 import { renderCoverage } from "./coverage.ts";
 import { renderExpectations } from "./expectations.ts";
@@ -37,8 +38,7 @@ export function renderCampaign(
 ): string[] {
   const { rows, campaign, isComplete } = document;
   const findings = documentFindings(document);
-  const fileOf = ({ scenario }: Finding): string =>
-    rows.find((row) => row.scenario === scenario)?.file ?? scenario;
+  const fileOf = (finding: Finding): string => scenarioFileOf(document, finding);
   const commandOf = (finding: Finding): string => findingCommand(finding, fileOf(finding), invariantFiles);
   const details = (): string[] => [
     "",
@@ -103,14 +103,13 @@ interface TimedRow {
 }
 
 function bySubject(timed: readonly TimedRow[]): TimedRow[] {
-  return [...new Set(timed.map(({ row }) => row.policy))].map((subject) => {
-    const own = timed.filter(({ row }) => row.policy === subject);
+  return [...groupBy(timed, ({ row }) => row.policy).values()].map((own) => {
     // Scenarios have different bounds, and some are quiet by design.
     const tally = own
       .map(({ row }) => ({ ...row.tally, gates: [] }))
       .reduce<CampaignRow["tally"]>(mergeTallies, emptyTally);
     const row = {
-      ...(own[0] as TimedRow).row,
+      ...own[0].row,
       scenario: counted(own.length, "scenario"),
       tally: { ...tally, operations: { ...tally.operations, quietRuns: 0 } },
       isComplete: own.every((each) => each.row.isComplete),

@@ -1,6 +1,7 @@
 /** What a campaign of services has tested, and what not. Every format has it beside its verdict. */
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { mergeTested } from "../../../engine/contract/tested.ts";
+import { groupBy, pushTo } from "../../../engine/kernel/collections.ts";
 import { BUG_KINDS } from "../../../services/machine-file/tested/bug-kinds.ts";
 import type { ListedTested } from "../../search/document/document.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
@@ -10,8 +11,7 @@ const NAMES_MAX = 8;
 
 /** For each variant, over all scenarios. Nothing for other systems than services. */
 export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
-  return [...new Set(rows.map(({ policy }) => policy))].flatMap((subject) => {
-    const own = rows.filter((row) => row.policy === subject);
+  return [...groupBy(rows, ({ policy }) => policy)].flatMap(([subject, own]) => {
     const tested = own.map(({ tally }) => tally.tested).reduce(mergeTested);
     if (tested === undefined) return [];
     const { operations, writes, bugKinds, invariants } = tested;
@@ -38,7 +38,7 @@ export function testedLines(rows: readonly CampaignRow[]): string[] {
     const subjects = new Map<string, string[]>();
     for (const each of all) {
       const line = part(each);
-      if (line !== null) subjects.set(line, [...(subjects.get(line) ?? []), subjectName(each.policy)]);
+      if (line !== null) pushTo(subjects, line, subjectName(each.policy));
     }
     return [...subjects].map(([line, names]) =>
       names.length === all.length ? line : `${line} (${some(names)})`,

@@ -1,3 +1,4 @@
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import { isAssertionFeature, neverHappened } from "../../search/assertion-tally.ts";
 import { FEATURES_KEPT } from "../../search/behaviour-tally.ts";
 import { untestedFindings } from "../../search/findings.ts";
@@ -18,8 +19,7 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
   // The finding of a subject that tested nothing says all this.
   const failed = new Set(untestedFindings(all).map(({ policy }) => policy));
   const rows = all.filter(({ policy }) => !failed.has(policy));
-  const unanswered = [...new Set(rows.map(({ policy }) => policy))].flatMap((subject) => {
-    const own = rows.filter((row) => row.policy === subject);
+  const unanswered = [...groupBy(rows, ({ policy }) => policy)].flatMap(([subject, own]) => {
     const answered = namesOf("answered", own);
     const {
       refused = [],

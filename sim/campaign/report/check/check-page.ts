@@ -1,7 +1,6 @@
 import type { Drawing } from "../../../engine/check/drawing.ts";
 import type { TransactionFinding } from "../../../engine/check/transactions/transaction-report.ts";
-import { htmlDocument } from "../html/document.ts";
-import { escapeHtml } from "../html/skeleton.ts";
+import { escapeHtml, htmlDocument } from "../html/document.ts";
 import { plainPage } from "../text/page.ts";
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";

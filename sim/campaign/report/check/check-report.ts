@@ -2,12 +2,12 @@ import type { CheckedRecording, RecordedVerdict } from "../../../engine/check/ch
 import type { HistoryFinding } from "../../../engine/check/check-history.ts";
 import type { Data, RecordedOperation } from "../../../engine/check/formats/recorded-history.ts";
 import type { Remedy } from "../../../engine/check/remedies.ts";
-import { alignedLines, type Cell } from "../text/columns.ts";
+import { namedLines, titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { commandLine } from "../text/command-line.ts";
 import { count, counted, span } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
-import { indented, wrap } from "../text/wrap.ts";
+import { bulleted, INDENT, indented, paragraph } from "../text/wrap.ts";
 import { renderTransactions } from "./transactions-text.ts";
 
 /** One history that was checked, or why it could not be. */
@@ -21,7 +21,6 @@ export interface CheckedFile {
   readonly ms: number;
 }
 
-const INDENT = "  ";
 const VALUE_LENGTH_MAX = 40;
 const FINDINGS_SHOWN_MAX = 10;
 const OPERATIONS_SHOWN_MAX = 30;
@@ -58,10 +57,7 @@ export function renderCheck({ file, checked, ms }: CheckedFile, page: Page): str
   ];
   return [
     `${page.style.strong(visible(file))}  ${verdictText(report.verdict, page)}`,
-    ...alignedLines(
-      facts.map(([name = "", text = ""]) => [{ text: name, set: page.style.faint }, { text }]),
-      ["left", "left"],
-    ),
+    ...namedLines(facts, page),
     ...shown.flatMap((finding) => ["", ...renderFinding(finding, page)]),
     ...(hidden > 0 ? ["", page.style.faint(`… and ${counted(hidden, "more key")}`)] : []),
   ];
@@ -70,27 +66,18 @@ export function renderCheck({ file, checked, ms }: CheckedFile, page: Page): str
 /** Many histories, a row each, and what is not as a verdict table says. */
 export function renderChecks(files: readonly CheckedFile[], page: Page): string[] {
   const { style } = page;
-  const header = ["history", "format", "model", "operations", "keys", "steps", "ms", "verdict"].map(
-    (text) => ({
-      text,
-      set: style.faint,
-    }),
-  );
-  const rows = files.map((each): Cell[] => {
+  const titles = ["history", "format", "model", "operations", "keys", "steps", "ms", "verdict"];
+  const rows = files.map((each) => {
     const { file, checked, ms } = each;
-    const name = { text: visible(file) };
-    if (checked === null)
-      return [name, ...Array.from({ length: 6 }, () => ({ text: "" })), { text: "not read" }];
+    if (checked === null) return [visible(file), ...titles.slice(2).fill(""), "not read"];
     const { report, format, model } = checked;
     const wrong = disagrees(each) ? `, but ${each.expected ?? ""} by the table` : "";
     return [
-      name,
-      { text: format },
-      { text: model },
-      { text: count(report.operationCount) },
-      { text: count(report.keyCount) },
-      { text: count(report.steps) },
-      { text: ms.toFixed(1) },
+      visible(file),
+      format,
+      model,
+      ...[report.operationCount, report.keyCount, report.steps].map(count),
+      ms.toFixed(1),
       { text: report.verdict + anomaliesText(checked) + wrong, set: setterOf(report.verdict, page) },
     ];
   });
@@ -100,7 +87,7 @@ export function renderChecks(files: readonly CheckedFile[], page: Page): string[
   );
   const isTabled = files.some(({ expected }) => expected !== null);
   return [
-    ...alignedLines([header, ...rows], ["left", "left", "left", "right", "right", "right", "right", "left"]),
+    ...titledLines(titles, rows, page, ["left", "left", "left", "right", "right", "right", "right"]),
     "",
     `${counted(files.length, "histor").replace(/histors?$/, files.length === 1 ? "history" : "histories")}: ` +
       VERDICTS.filter((verdict) => verdict !== "valid" || countOf(files, verdict) > 0)
@@ -172,26 +159,22 @@ function setterOf(verdict: RecordedVerdict, { style }: Page) {
 function renderFinding(finding: HistoryFinding, page: Page): string[] {
   const { verdict, key, summary, operations, remedies = [] } = finding;
   const notes = [...finding.notes, ...remedies.map(remedyText)];
-  const { style, width } = page;
+  const { style } = page;
   const title = key === null ? verdict : `${verdict}, key ${visibleAtMost(key, VALUE_LENGTH_MAX)}`;
   const shown = operations.slice(0, OPERATIONS_SHOWN_MAX);
   const hidden = operations.length - shown.length;
-  const header = ["line", "process", "what", "result"].map((text) => ({ text, set: style.faint }));
   const rows = shown.map((operation) => [
-    { text: String(operation.line) },
-    { text: visible(operation.process) },
-    { text: `${visible(operation.f)}${dataText(operation.input)}` },
-    { text: answerText(operation) },
+    String(operation.line),
+    visible(operation.process),
+    visible(operation.f) + dataText(operation.input),
+    answerText(operation),
   ]);
   return [
     setterOf(verdict, page)(title),
-    ...indented(wrap(visible(summary), width - INDENT.length), INDENT),
-    ...indented(alignedLines([header, ...rows], ["right", "left", "left", "left"]), INDENT),
+    ...paragraph(summary, page),
+    ...indented(titledLines(["line", "process", "what", "result"], rows, page, ["right"]), INDENT),
     ...(hidden > 0 ? [style.faint(`${INDENT}… and ${count(hidden)} more`)] : []),
-    ...notes.flatMap((note) => {
-      const [first = "", ...others] = wrap(visible(note), width - 2 * INDENT.length);
-      return [`${INDENT}- ${first}`, ...indented(others, INDENT + INDENT)];
-    }),
+    ...notes.flatMap((note) => bulleted(note, page)),
   ];
 }
 
@@ -214,4 +197,21 @@ function dataText(value: Data): string {
 function answerText({ result, output, returnAt, isAbsent }: RecordedOperation): string {
   if (result !== "ok") return returnAt === Number.POSITIVE_INFINITY ? `${result}, never returned` : result;
   return isAbsent === true ? "ok, found nothing" : `ok${dataText(output)}`;
+}
+
+/** What `check --json` prints: the same as the text, for programs. */
+export function checkJson(files: readonly CheckedFile[]): object {
+  return {
+    files: files.map((each) => {
+      const { file, expected, checked, problems, ms } = each;
+      const base = {
+        file,
+        ...(expected !== null && { expected, agrees: !disagrees(each) }),
+        ms: Math.round(ms),
+      };
+      if (checked === null) return { ...base, verdict: null, problems };
+      const { report, drawings: _, ...how } = checked;
+      return { ...base, ...how, ...report };
+    }),
+  };
 }

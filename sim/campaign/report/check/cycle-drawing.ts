@@ -1,5 +1,5 @@
 import type { ShownCycle } from "../../../engine/check/transactions/transaction-report.ts";
-import { escapeHtml } from "../html/skeleton.ts";
+import { escapeHtml } from "../html/document.ts";
 
 const RADIUS = 110;
 const NODE_RADIUS = 20;

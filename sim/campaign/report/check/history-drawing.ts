@@ -1,5 +1,5 @@
 import type { DrawnOperation, Drawing } from "../../../engine/check/drawing.ts";
-import { escapeHtml } from "../html/skeleton.ts";
+import { escapeHtml } from "../html/document.ts";
 import { cut, visible } from "../text/visible.ts";
 
 const LANE_HEIGHT = 34;

@@ -3,18 +3,16 @@ import { cycleSentences } from "../../../engine/check/transactions/cycle-sentenc
 import { strongest, weakest } from "../../../engine/check/transactions/isolation-levels.ts";
 import type {
   LevelVerdict,
-  ShownCycle,
   TransactionFinding,
   TransactionReport,
 } from "../../../engine/check/transactions/transaction-report.ts";
-import { alignedLines } from "../text/columns.ts";
+import { namedLines, titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { counted, span } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
-import { indented, wrap } from "../text/wrap.ts";
+import { bulleted, INDENT, indented, paragraph } from "../text/wrap.ts";
 import type { CheckedFile } from "./check-report.ts";
 
-const INDENT = "  ";
 const FINDINGS_SHOWN_MAX = 10;
 const DID_LENGTH_MAX = 120;
 
@@ -69,10 +67,7 @@ export function renderTransactions(
   const hidden = findings.length - FINDINGS_SHOWN_MAX;
   return [
     `${style.strong(visible(file))}  ${verdict}`,
-    ...alignedLines(
-      facts.map(([name = "", text = ""]) => [{ text: name, set: style.faint }, { text }]),
-      ["left", "left"],
-    ),
+    ...namedLines(facts, page),
     ...findings.slice(0, FINDINGS_SHOWN_MAX).flatMap((finding) => ["", ...renderFinding(finding, page)]),
     ...(hidden > 0 ? ["", style.faint(`… and ${counted(hidden, "more finding")}`)] : []),
   ];
@@ -82,31 +77,23 @@ function renderFinding(
   { anomaly, breaks, isForbidden, summary, transactions, cycles, notes }: TransactionFinding,
   page: Page,
 ): string[] {
-  const { style, width } = page;
-  const header = ["", "line", "process", "result", "what"].map((text) => ({ text, set: style.faint }));
+  const { style } = page;
+  const titles = ["", "line", "process", "result", "what"];
   const rows = transactions.map(({ name, line, process, result, did }) => [
-    { text: name },
-    { text: line === 0 ? "" : String(line) },
-    { text: visible(process) },
-    { text: result },
-    { text: visibleAtMost(did, DID_LENGTH_MAX) },
+    name,
+    line === 0 ? "" : String(line),
+    visible(process),
+    result,
+    visibleAtMost(did, DID_LENGTH_MAX),
   ]);
   return [
     `${(isForbidden ? style.bad : style.notable)(anomaly)}, which breaks ${breaks}`,
-    ...indented(wrap(visible(summary), width - INDENT.length), INDENT),
-    ...indented(alignedLines([header, ...rows], ["left", "right", "left", "left", "left"]), INDENT),
-    ...cycles.flatMap((cycle) => renderCycle(cycle, width)),
-    ...notes.flatMap((note) => indented(wrap(visible(note), width - INDENT.length), INDENT)),
-  ];
-}
-
-function renderCycle(cycle: ShownCycle, width: number): string[] {
-  const { condition } = cycle;
-  return [
-    ...(condition === null ? [] : indented(wrap(visible(`${condition}:`), width - INDENT.length), INDENT)),
-    ...cycleSentences(cycle).flatMap((sentence) => {
-      const [first = "", ...others] = wrap(visible(sentence), width - 2 * INDENT.length);
-      return [`${INDENT}- ${first}`, ...indented(others, INDENT + INDENT)];
-    }),
+    ...paragraph(summary, page),
+    ...indented(titledLines(titles, rows, page, ["left", "right"]), INDENT),
+    ...cycles.flatMap((cycle) => [
+      ...(cycle.condition === null ? [] : paragraph(`${cycle.condition}:`, page)),
+      ...cycleSentences(cycle).flatMap((sentence) => bulleted(sentence, page)),
+    ]),
+    ...notes.flatMap((note) => paragraph(note, page)),
   ];
 }

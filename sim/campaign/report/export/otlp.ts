@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
-import type { Call } from "../../../engine/contract/call.ts";
+import type { Call, CallProtocol } from "../../../engine/contract/call.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import { sendOf } from "../../../engine/trace/causality.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { requestText, resultText } from "../run/certificate.ts";
@@ -8,7 +9,6 @@ import { eventText } from "../run/event-text.ts";
 import type { Writer } from "../run/trace-lines.ts";
 import { outcomeText } from "../calls/call-text.ts";
 import { hasFailed, isRemote } from "../../explain/calls/patterns.ts";
-import { type Attributes, callAttributes, sourceAttributes } from "./call-attributes.ts";
 import { jsonDocument } from "./json-document.ts";
 
 /**
@@ -37,12 +37,7 @@ interface Span {
 }
 
 export function otlpLines(replay: Replay, { code }: Writer): Iterable<string> {
-  const byService = new Map<string, Span[]>();
-  for (const span of spansOf(replay)) {
-    const spans = byService.get(span.service);
-    if (spans === undefined) byService.set(span.service, [span]);
-    else spans.push(span);
-  }
+  const byService = groupBy(spansOf(replay), ({ service }) => service);
   const resources = [...byService].map(([service, spans]) => ({
     resource: { attributes: attributes({ "service.name": service }) },
     scopeSpans: [{ scope: { name: "cache-sim", version: code }, spans: spans.map(encode) }],
@@ -145,17 +140,8 @@ function operationSpan(operation: Operation, traceId: string, spanId: string, en
   };
 }
 
-function encode({
-  traceId,
-  spanId,
-  parentSpanId,
-  name,
-  kind,
-  startUs,
-  endUs,
-  status,
-  ...span
-}: Span): object {
+function encode(span: Span): object {
+  const { traceId, spanId, parentSpanId, name, kind, startUs, endUs, status } = span;
   return {
     traceId,
     spanId,
@@ -184,4 +170,55 @@ function attributes(values: Attributes): object[] {
 
 function idOf(text: string, length: number): string {
   return createHash("sha256").update(text).digest("hex").slice(0, length);
+}
+
+type Attributes = Readonly<Record<string, string | number | null | undefined>>;
+
+const DATABASES: Partial<Record<CallProtocol, string>> = {
+  postgres: "postgresql",
+  mysql: "mysql",
+  mongodb: "mongodb",
+  redis: "redis",
+};
+
+/**
+ * Describes a call with the attributes of OpenTelemetry's semantic conventions.
+ * Those that both sides have.
+ */
+function callAttributes(call: Call): Attributes {
+  return {
+    ...protocolAttributes(call),
+    "server.address": call.to,
+    "cache_sim.call": call.id,
+    "cache_sim.fate": call.fate,
+    "cache_sim.request": call.request.summary,
+    "cache_sim.answer": call.answer?.summary,
+  };
+}
+
+function sourceAttributes({ source, stack }: Call): Attributes {
+  if (source === null) return {};
+  return {
+    "code.file.path": source.file,
+    "code.line.number": source.line,
+    "code.function.name": source.function,
+    "code.stacktrace": stack.map(({ file, line, column }) => `at ${file}:${line}:${column}`).join("\n"),
+  };
+}
+
+function protocolAttributes({ protocol, kind, request, answer, isEncrypted }: Call): Attributes {
+  if (protocol === "grpc")
+    return { "rpc.system.name": "grpc", "rpc.method": kind, "rpc.response.status_code": answer?.status };
+  if (protocol === "http" || protocol === "http2") {
+    const [method, target = ""] = request.summary.split(" ");
+    return {
+      "http.request.method": method,
+      "http.response.status_code": Number(answer?.status) || null,
+      "url.full": /^https?:\/\//.test(target) ? target : `${isEncrypted ? "https" : "http"}://${target}`,
+    };
+  }
+  const system = DATABASES[protocol];
+  return system === undefined
+    ? { "network.protocol.name": protocol }
+    : { "db.system.name": system, "db.query.text": request.body };
 }

@@ -4,9 +4,7 @@ import { outputText } from "../../../engine/files/output.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { withoutSecrets } from "../../../engine/trace/without-secrets.ts";
 import { pagePayload, type PageOptions } from "./page-payload.ts";
-import { pageScript, sourceHash } from "./page-script.ts";
-import { escapeHtml, skeleton } from "./skeleton.ts";
-import { pageStyle } from "./style.ts";
+import { skeleton } from "./skeleton.ts";
 
 export { type PageOptions } from "./page-payload.ts";
 
@@ -27,19 +25,5 @@ export function htmlPage(replay: Replay, options: PageOptions): string {
       ];
   const data = outputText(JSON.stringify(pagePayload(shown, { ...options, facts, explanation })));
   const payload = gzipSync(data, { level: 9 }).toString("base64");
-  const script = pageScript("run");
-  const policyText = [
-    "default-src 'none'",
-    `script-src ${sourceHash(script)}`,
-    `style-src ${sourceHash(pageStyle)}`,
-    "base-uri 'none'",
-    "form-action 'none'",
-  ].join("; ");
-  return skeleton({
-    title: escapeHtml(`${scenario}, ${policy}, seed ${seed}`),
-    contentPolicy: policyText,
-    script,
-    style: pageStyle,
-    payload,
-  });
+  return skeleton(`${scenario}, ${policy}, seed ${seed}`, payload);
 }

@@ -2,6 +2,7 @@ import { byKey } from "../../../engine/check/by-key.ts";
 import { expiryAllowanceUs } from "../../../engine/check/operation-times.ts";
 import { findLinearization } from "../../../engine/check/register/linearization.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { Outcome } from "../../../engine/run/outcome.ts";
 import type { KeyHistory } from "../page/payload.ts";
 
@@ -49,10 +50,8 @@ function callsByKey(
   calls: readonly Operation[],
   placesOf: (operations: readonly Operation[]) => number[],
 ): KeyHistory[] {
-  const keys = [...new Set(calls.map(({ key }) => key))];
-  return keys.slice(0, KEYS_MAX).map((key) => {
-    const operations = placesOf(calls.filter((call) => call.key === key));
-    return { key, operations, verdict: "none", isOfProof: false, points: [], blocked: [] };
+  return [...groupBy(calls, ({ key }) => key)].slice(0, KEYS_MAX).map(([key, own]) => {
+    return { key, operations: placesOf(own), verdict: "none", isOfProof: false, points: [], blocked: [] };
   });
 }
 

@@ -55,6 +55,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   const places = (operations: readonly Operation[]): number[] =>
     operations.map(({ id }) => placeOf.get(id)).filter((place) => place !== undefined);
   const programs = pagePrograms(replay);
+  // Every operation has a key, even if the system has no use for it.
   const hasKeys = programs === null || record.isKeyed !== false;
   return {
     format: PAGE_FORMAT,
@@ -99,7 +100,6 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   };
 }
 
-/** Every operation has a key, even if the system has no use for it. */
 /** Converts the indices of the plan's lists to those of the page. */
 function pageExplanation(
   { invariant, key, necessary, ...others }: Explanation,

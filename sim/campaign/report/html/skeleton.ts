@@ -1,41 +1,14 @@
-/** Escapes text for HTML elements and quoted attributes. */
-export function escapeHtml(text: string): string {
-  const entities: Readonly<Record<string, string>> = {
-    "&": "&amp;",
-    "<": "&lt;",
-    ">": "&gt;",
-    '"': "&quot;",
-    "'": "&#39;",
-  };
-  return text.replaceAll(/[&<>"']/g, (sign) => entities[sign] ?? sign);
-}
+import { escapeHtml, wholePage } from "./document.ts";
 
-export interface SkeletonParts {
-  /** Already escaped. */
-  readonly title: string;
-  readonly contentPolicy: string;
-  readonly script: string;
-  readonly style: string;
-  /** In Base64, which needs no escaping. */
-  readonly payload: string;
-}
-
-/** The page before its script runs. The script fills the elements with ids. */
-export function skeleton({ title, contentPolicy, script, style, payload }: SkeletonParts): string {
-  return `<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="${contentPolicy}">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<meta name="referrer" content="no-referrer">
-<title>${title} · cache-sim</title>
-<style>${style}</style>
-</head>
-<body>
-<a class="skip" href="#diagram">Skip to the diagram</a>
+/**
+ * The page of a run before its script runs. The script fills the elements with ids.
+ *
+ * @param payload in Base64, which needs no escaping
+ */
+export function skeleton(title: string, payload: string): string {
+  const body = `<a class="skip" href="#diagram">Skip to the diagram</a>
 <header id="top">
-  <div class="name"><p class="brand">cache-sim</p><h1 id="name">${title}</h1></div>
+  <div class="name"><p class="brand">cache-sim</p><h1 id="name">${escapeHtml(title)}</h1></div>
   <p id="verdict" class="verdict" role="status">Unpacking the run…</p>
   <button id="theme" type="button" aria-label="Change between light and dark">◐</button>
 </header>
@@ -99,8 +72,6 @@ export function skeleton({ title, contentPolicy, script, style, payload }: Skele
   </section>
 </main>
 <script type="text/plain" id="payload">${payload}</script>
-<script>${script}</script>
-</body>
-</html>
 `;
+  return wholePage({ title, script: "run" }, body);
 }

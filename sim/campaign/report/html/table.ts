@@ -1,4 +1,5 @@
-import { escapeHtml } from "./skeleton.ts";
+import { visible } from "../text/visible.ts";
+import { escapeHtml } from "./document.ts";
 
 export interface HtmlColumn {
   readonly title: string;
@@ -63,4 +64,9 @@ export function htmlTable({ label, columns, rows, isSortable = false }: HtmlTabl
 /** A name that may be broken after its commas, because policies have parameters. */
 export function nameHtml(name: string): string {
   return escapeHtml(name).replaceAll(",", ",<wbr>");
+}
+
+/** Text of a stranger, as markup. */
+export function textHtml(text: string): string {
+  return escapeHtml(visible(text));
 }

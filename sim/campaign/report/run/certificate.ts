@@ -1,19 +1,18 @@
+import { isTransaction, transactionOf } from "../../../engine/check/formats/transaction-parts.ts";
+import { shownData } from "../../../engine/check/transactions/shown.ts";
 import type { Data, Operation } from "../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
-import { alignedLines } from "../text/columns.ts";
+import { titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { exactSpan, intervals } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
-import { indented, wrap } from "../text/wrap.ts";
-import { readText, transactionText } from "./transaction-text.ts";
+import { bulleted, INDENT, indented, paragraph } from "../text/wrap.ts";
 
 const KEY_LENGTH_MAX = 40;
 const VALUE_LENGTH_MAX = 60;
 const TRANSACTION_LENGTH_MAX = 90;
 const OPERATIONS_SHOWN_MAX = 50;
-const INDENT = "  ";
-const BULLET = "- ";
 
 /**
  * A violation with what proves it: the operations that cannot all be right, in time order, and the notes.
@@ -21,20 +20,17 @@ const BULLET = "- ";
  * @param whyExpected null when it was not
  */
 export function renderViolation(violation: Violation, whyExpected: string | null, page: Page): string[] {
-  const { style, width } = page;
+  const { style } = page;
   const key = violation.key === null ? "" : `, key ${visibleAtMost(violation.key, KEY_LENGTH_MAX)}`;
   const title = `${visible(violation.invariant)}${key}`;
-  const paragraph = (text: string): string[] => indented(wrap(visible(text), width - INDENT.length), INDENT);
+
   return [
     whyExpected === null
       ? style.bad(`${title}  UNEXPECTED`)
       : `${style.notable(title)}  ${style.faint(`expected: ${whyExpected}`)}`,
-    ...paragraph(violation.summary),
+    ...paragraph(violation.summary, page),
     ...indented(operationLines(violation.operations, page), INDENT),
-    ...violation.notes.flatMap((note) => {
-      const [first = "", ...others] = wrap(visible(note), width - INDENT.length - BULLET.length);
-      return indented([BULLET + first, ...indented(others, " ".repeat(BULLET.length))], INDENT);
-    }),
+    ...violation.notes.flatMap((note) => bulleted(note, page)),
   ];
 }
 
@@ -50,22 +46,21 @@ export function failuresFirst(
 }
 
 /** Operations in time order: who, where, when, what, and how it ended. */
-export function operationLines(operations: readonly Operation[], { style }: Page): string[] {
+export function operationLines(operations: readonly Operation[], page: Page): string[] {
   if (operations.length === 0) return [];
   const inOrder = [...operations].sort((a, b) => a.callUs - b.callUs || a.returnUs - b.returnUs);
   const shown = inOrder.slice(0, OPERATIONS_SHOWN_MAX);
   const times = intervals(shown.map(({ callUs, returnUs }) => ({ fromUs: callUs, toUs: returnUs })));
   const rows = shown.map((operation, index) => [
-    { text: visible(operation.id) },
-    { text: visible(operation.machine) },
-    { text: times[index] ?? "" },
-    { text: requestText(operation) },
-    { text: resultText(operation) },
+    visible(operation.id),
+    visible(operation.machine),
+    times[index] ?? "",
+    requestText(operation),
+    resultText(operation),
   ]);
-  const header = ["operation", "machine", "ms", "what", "result"].map((text) => ({ text, set: style.faint }));
-  const lines = alignedLines([header, ...rows], ["left", "left", "left", "left", "left"]);
+  const lines = titledLines(["operation", "machine", "ms", "what", "result"], rows, page);
   const hidden = inOrder.length - shown.length;
-  return hidden === 0 ? lines : [...lines, style.faint(`… and ${hidden} more`)];
+  return hidden === 0 ? lines : [...lines, page.style.faint(`… and ${hidden} more`)];
 }
 
 /** "set k1 = c1:7, ttl 500 ms" */
@@ -141,4 +136,28 @@ export function valueText(value: string): string {
 export function renderWarning(warning: Violation, page: Page): string[] {
   const [, ...lines] = renderViolation({ ...warning, operations: [] }, null, page);
   return [page.style.notable(`Warning: ${warning.invariant}`), ...lines];
+}
+
+/** How many elements to show of a list. The last ones say the most. */
+const ELEMENTS_SHOWN_MAX = 3;
+
+/** For example "read x, append c1:7 to y". Null if the input is no transaction. */
+function transactionText(input: Data | undefined): string | null {
+  if (input === undefined || !isTransaction(input)) return null;
+  const parts = transactionOf(input)?.parts ?? [];
+  return parts
+    .map(({ f, key, value = null }) =>
+      f === "read" ? `read ${shownData(key)}` : `${f} ${shownData(value)} to ${shownData(key)}`,
+    )
+    .join(", ");
+}
+
+/** The values that a transaction read: "x = [c1:7 c2:4], y = nil". Null if the output is no transaction. */
+function readText(output: Data | undefined): string | null {
+  if (output === undefined || !isTransaction(output)) return null;
+  const parts = transactionOf(output)?.parts ?? [];
+  return parts
+    .filter(({ f }) => f === "read")
+    .map(({ key, value = null }) => `${shownData(key)} = ${shownData(value, ELEMENTS_SHOWN_MAX)}`)
+    .join(", ");
 }

@@ -1,14 +1,14 @@
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
+import type { RecordedTwice } from "../../../engine/trace/determinism.ts";
 import type { Divergence } from "../../../engine/trace/divergence.ts";
-import { alignedLines } from "../text/columns.ts";
+import { titledLines } from "../text/columns.ts";
 import { renderEvents } from "./event-log.ts";
 import type { Page } from "../text/page.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { count, counted } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
-import { indented } from "../text/wrap.ts";
+import { INDENT, indented, innerPage, wrap } from "../text/wrap.ts";
 
-const INDENT = "  ";
 /** Of two payloads that have little in common, the first fields tell as much as all of them. */
 const FIELDS_SHOWN_MAX = 12;
 const PAYLOAD_LENGTH_MAX = 600;
@@ -16,18 +16,18 @@ const CELL_WIDTH_MIN = 12;
 
 /** Where two runs of one plan part: what they have in common until then, and the first event that differs. */
 export function renderDivergence({ commonCount, before, first, second }: Divergence, page: Page): string[] {
-  const { style, width } = page;
+  const { style } = page;
   const common =
     before.length === 0
       ? ["nothing in common"]
       : [
           `${counted(commonCount, "event")} in common, the last of them:`,
-          ...indented(renderEvents(before, [], { ...page, width: width - INDENT.length }), INDENT),
+          ...indented(renderEvents(before, [], innerPage(page)), INDENT),
         ];
   return [
     ...common,
     style.bad(`event #${count(commonCount)} is the first that differs:`),
-    ...indented(comparison(first, second, width - INDENT.length, page), INDENT),
+    ...indented(comparison(first, second, innerPage(page)), INDENT),
     ...[first, second].map((event, index) => {
       const name = index === 0 ? "first " : "second";
       const payload = event === null ? "the run had ended" : JSON.stringify(event.data ?? null);
@@ -37,12 +37,8 @@ export function renderDivergence({ commonCount, before, first, second }: Diverge
 }
 
 /** The fields of both events beside each other; those of their data only where they differ. */
-function comparison(
-  first: TraceEvent | null,
-  second: TraceEvent | null,
-  width: number,
-  { style }: Page,
-): string[] {
+function comparison(first: TraceEvent | null, second: TraceEvent | null, page: Page): string[] {
+  const { style, width } = page;
   const [left, right] = [fieldsOf(first), fieldsOf(second)];
   const names = [...new Set([...left.keys(), ...right.keys()])];
   const shown = names.filter((name) => !name.startsWith("data") || left.get(name) !== right.get(name));
@@ -57,9 +53,9 @@ function comparison(
     const [a, b] = [left.get(name), right.get(name)];
     return [{ text: visible(name), set: style.faint }, cell(a, a !== b), cell(b, a !== b)];
   });
-  const header = ["", "first run", "second run"].map((text) => ({ text, set: style.faint }));
+
   return [
-    ...alignedLines([header, ...rows], ["left", "left", "left"]),
+    ...titledLines(["", "first run", "second run"], rows, page),
     ...(hidden > 0 ? [style.faint(`… and ${counted(hidden, "more field")}`)] : []),
   ];
 }
@@ -83,4 +79,17 @@ function addLeaves(fields: Map<string, string>, path: string, data: unknown): vo
     return;
   }
   for (const [name, value] of Object.entries(data)) addLeaves(fields, `${path}.${name}`, value);
+}
+
+/** Whether two runs of one plan were the same, and if not, from where on. */
+export function renderTwice({ eventCount, traceHash, mismatch }: RecordedTwice, page: Page): string[] {
+  const { style, width } = page;
+  if (mismatch === null) {
+    return [style.good(`two runs are identical: ${counted(eventCount, "event")}, trace hash ${traceHash}`)];
+  }
+  const { summary, divergence } = mismatch;
+  return [
+    ...wrap(`NOT DETERMINISTIC: ${visible(summary)}`, width).map(style.bad),
+    ...(divergence === null ? [] : renderDivergence(divergence, page)),
+  ];
 }

@@ -11,7 +11,7 @@ import type { LatencyModel } from "../../../engine/world/network/latency.ts";
 import type { Page } from "../text/page.ts";
 import { count, counted, exactSpan, intervals, percent } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
-import { indented, wrapPhrases } from "../text/wrap.ts";
+import { hanging, wrapPhrases } from "../text/wrap.ts";
 
 const MACHINES_SHOWN_MAX = 9;
 
@@ -112,11 +112,7 @@ function settingFacts({ timing = {}, thresholds = {} }: Plan): Facts {
 const FACT_WIDTH = 9;
 
 function factLines(name: string, lines: readonly string[], { style }: Page): string[] {
-  const [first = "none", ...others] = lines;
-  return [
-    style.faint(name.padEnd(FACT_WIDTH)) + visible(first),
-    ...indented(others.map(visible), " ".repeat(FACT_WIDTH)),
-  ];
+  return hanging(name.padEnd(FACT_WIDTH), lines.length === 0 ? ["none"] : lines.map(visible), style.faint);
 }
 
 /** @returns one line a fault, in the order of their beginnings */

@@ -2,7 +2,7 @@ import type { RegressionResult } from "../../../engine/regressions/regressions.t
 import type { Page } from "../text/page.ts";
 import { count, counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
-import { indented, wrap } from "../text/wrap.ts";
+import { paragraph, wrap } from "../text/wrap.ts";
 
 export interface RegressionRow {
   readonly name: string;
@@ -23,9 +23,7 @@ export function renderRegressions(rows: readonly RegressionRow[], total: number,
     wrong.length === 0 ? style.good(summary) : style.bad(summary),
     ...wrong.flatMap(({ name, command, result }) => [
       ...wrap(visible(`${name} ${result.summary}`), width).map(style.bad),
-      ...(result.violation === null
-        ? []
-        : indented(wrap(visible(result.violation.summary), width - 2), "  ")),
+      ...paragraph(result.violation?.summary ?? "", page),
       `  ${style.command(command)}`,
     ]),
     ...changed.map(({ name, result: { appliedCount, notApplied } }) =>

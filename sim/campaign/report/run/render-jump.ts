@@ -14,14 +14,10 @@ const CHOICES_SHOWN_MAX = 3;
 
 /** What decided that the run fails, in a sentence or two. */
 export function describeDecision(
-  {
-    noReturn,
-    jumpEvent,
-    plan,
-    callStory,
-  }: Pick<FailureExplanation, "noReturn" | "jumpEvent" | "plan" | "callStory">,
+  explained: Pick<FailureExplanation, "noReturn" | "jumpEvent" | "plan" | "callStory">,
   describe: DescribeEvent,
 ): string {
+  const { noReturn, jumpEvent, plan, callStory } = explained;
   const { odds, jump } = noReturn;
   if (jump !== null)
     return jumpText(
@@ -69,44 +65,35 @@ function jumpText({ atUs, before, after, choices, decisive }: Jump, where: strin
 }
 
 /** What a choice of the world is about, by the name of its place; see `sim/engine/world`. */
-const SUBJECTS: readonly (readonly [place: RegExp, subject: (...names: string[]) => string])[] = [
-  [/^net\/(.+)>(.+)\/loss$/, (from, to) => `whether a message from ${from} to ${to} is lost`],
-  [/^net\/(.+)>(.+)\/delay$/, (from, to) => `how long a message from ${from} to ${to} takes`],
-  [/^net\/(.+)>(.+)\/reorder$/, (from, to) => `whether a message from ${from} to ${to} may overtake others`],
-  [/^net\/(.+)>(.+)\/duplicate$/, (from, to) => `whether a message from ${from} to ${to} comes twice`],
-  [/^net\/(.+)>(.+)\/copy-delay$/, (from, to) => `how long a second copy from ${from} to ${to} takes`],
-  [/^net\/(.+)>(.+)\/reset$/, (from, to) => `when ${to} learns that ${from} is down`],
-  [/^net\/(.+)>(.+)\/corrupt$/, (from, to) => `whether a message from ${from} to ${to} is damaged`],
-  [/^net\/(.+)>(.+)\/corrupt-/, (from, to) => `how a message from ${from} to ${to} is damaged`],
-  [
-    /^net\/(.+)>(.+)\/jitter$/,
-    (from, to) => `how much longer than others a message from ${from} to ${to} takes`,
-  ],
-  [/^net\/(.+)>(.+)\/cut$/, (from, to) => `in which pieces ${to} reads what ${from} has written`],
-  [/^net\/(.+)>(.+)\/break$/, (from, to) => `whether the connection from ${from} to ${to} breaks`],
-  [/^net\/near$/, () => "which machine is near"],
-  [/^name\/(.+)\/delay$/, (machine) => `how long ${machine} looks for a name`],
-  [/^name\/(.+)\/failure$/, (machine) => `whether ${machine} finds a name`],
-  [/^port\/(.+)$/, (machine) => `from which port ${machine} connects`],
-  [/^random\/(.+)$/, (machine) => `a random number that ${machine} draws for itself`],
-  [/^kill\/(.+)$/, (machine) => `which process of ${machine} fails`],
-  [/^detour\/([^/]+)\/(.+)$/, (machine, detour) => `whether ${machine} takes the detour ${detour}`],
-  [/^disk\/(.+)\/latency$/, (machine) => `how long the disk of ${machine} takes`],
-  [/^disk\/(.+)\/failure$/, (machine) => `whether the disk of ${machine} fails`],
-  [
-    /^disk\/(.+)\/(?:loss|tree|replaced|power)$/,
-    (machine) => `what a crash leaves on the disk of ${machine}`,
-  ],
-  [/^disk\/(.+)\/parts$/, (machine) => `how much of a new file the disk of ${machine} takes at once`],
-  [/^disk\/(.+)\/rot$/, (machine) => `which bit on the disk of ${machine} flips`],
+const CHOICES: readonly (readonly [place: RegExp, words: string])[] = [
+  [/^net\/(.+)>(.+)\/loss$/, "whether a message from $1 to $2 is lost"],
+  [/^net\/(.+)>(.+)\/delay$/, "how long a message from $1 to $2 takes"],
+  [/^net\/(.+)>(.+)\/reorder$/, "whether a message from $1 to $2 may overtake others"],
+  [/^net\/(.+)>(.+)\/duplicate$/, "whether a message from $1 to $2 comes twice"],
+  [/^net\/(.+)>(.+)\/copy-delay$/, "how long a second copy from $1 to $2 takes"],
+  [/^net\/(.+)>(.+)\/reset$/, "when $2 learns that $1 is down"],
+  [/^net\/(.+)>(.+)\/corrupt$/, "whether a message from $1 to $2 is damaged"],
+  [/^net\/(.+)>(.+)\/corrupt-.*$/, "how a message from $1 to $2 is damaged"],
+  [/^net\/(.+)>(.+)\/jitter$/, "how much longer than others a message from $1 to $2 takes"],
+  [/^net\/(.+)>(.+)\/cut$/, "in which pieces $2 reads what $1 has written"],
+  [/^net\/(.+)>(.+)\/break$/, "whether the connection from $1 to $2 breaks"],
+  [/^net\/near$/, "which machine is near"],
+  [/^name\/(.+)\/delay$/, "how long $1 looks for a name"],
+  [/^name\/(.+)\/failure$/, "whether $1 finds a name"],
+  [/^port\/(.+)$/, "from which port $1 connects"],
+  [/^random\/(.+)$/, "a random number that $1 draws for itself"],
+  [/^kill\/(.+)$/, "which process of $1 fails"],
+  [/^detour\/([^/]+)\/(.+)$/, "whether $1 takes the detour $2"],
+  [/^disk\/(.+)\/latency$/, "how long the disk of $1 takes"],
+  [/^disk\/(.+)\/failure$/, "whether the disk of $1 fails"],
+  [/^disk\/(.+)\/(?:loss|tree|replaced|power)$/, "what a crash leaves on the disk of $1"],
+  [/^disk\/(.+)\/parts$/, "how much of a new file the disk of $1 takes at once"],
+  [/^disk\/(.+)\/rot$/, "which bit on the disk of $1 flips"],
 ];
 
 function whatIsChosen({ site }: TakenChoice): string {
-  for (const [place, subject] of SUBJECTS) {
-    const names = place.exec(site);
-    if (names !== null) return subject(...names.slice(1));
-  }
-  return site;
+  const found = CHOICES.find(([place]) => place.test(site));
+  return found === undefined ? site : site.replace(...found);
 }
 
 function shareOf({ failures, runs }: FailureOdds): number {

@@ -1,5 +1,6 @@
 import type { Plan } from "../../../engine/contract/plan.ts";
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { StoryStep } from "../../explain/causal-past.ts";
 import { requestText } from "./certificate.ts";
 import { eventText } from "./event-text.ts";
@@ -48,13 +49,7 @@ export function describeStep(step: StoryStep, plan: Plan, describe: DescribeEven
 
 /** A message that is repeated and lost each time is mentioned only once. */
 function withoutRepeats(described: readonly DescribedStep[]): DescribedStep[] {
-  const repeats = new Map<string, DescribedStep[]>();
-  for (const each of described) {
-    if (each.step.kind !== "net.drop") continue;
-    const same = repeats.get(each.text);
-    if (same === undefined) repeats.set(each.text, [each]);
-    else same.push(each);
-  }
+  const repeats = groupBy(described, ({ step, text }) => (step.kind === "net.drop" ? text : null));
   return described.flatMap((each) => {
     const same = repeats.get(each.text);
     if (same === undefined) return [each];
@@ -100,6 +95,11 @@ function stepText(step: StoryStep, requests: Requests, describe: DescribeEvent):
   const { kind, machine, activity } = step;
   const data = dataOf(step);
   const who = machine === null ? "" : `${machine} `;
+  const from = String(data["from"]);
+  const ofMessage = (sentence: (words: string) => string): string | null => {
+    const words = describe({ kind: "message", data: data["message"] });
+    return words === null ? null : sentence(words);
+  };
   switch (kind) {
     case "client.call":
       return `${String(data["client"])} asks ${machine ?? "nobody, since all are down"}: ${requestText(data as never)} (${activity})`;
@@ -107,22 +107,17 @@ function stepText(step: StoryStep, requests: Requests, describe: DescribeEvent):
       return `${answerText(step, requests)}${reachedText(step, requests)}`;
     case "net.send":
       return null;
-    case "net.deliver": {
-      const words = describe({ kind: "message", data: data["message"] });
-      return words === null ? null : `${who}receives from ${String(data["from"])} ${words} (${activity})`;
-    }
-    case "net.drop": {
-      const words = describe({ kind: "message", data: data["message"] });
-      if (words === null) return null;
-      return `LOST on the way from ${String(data["from"])} to ${who}(${String(data["reason"])}): ${words} (${activity})`;
-    }
-    case "net.hold": {
-      const words = describe({ kind: "message", data: data["message"] });
-      if (words === null) return null;
-      return `HELD UP on the way from ${String(data["from"])} to ${who}(${activity}): ${words}`;
-    }
+    case "net.deliver":
+      return ofMessage((words) => `${who}receives from ${from} ${words} (${activity})`);
+    case "net.drop":
+      return ofMessage(
+        (words) =>
+          `LOST on the way from ${from} to ${who}(${String(data["reason"])}): ${words} (${activity})`,
+      );
+    case "net.hold":
+      return ofMessage((words) => `HELD UP on the way from ${from} to ${who}(${activity}): ${words}`);
     case "net.corrupt":
-      return `DAMAGED on the way from ${String(data["from"])} to ${who}(${activity}): ${bitsText(data["bits"])}`;
+      return `DAMAGED on the way from ${from} to ${who}(${activity}): ${bitsText(data["bits"])}`;
     case "journal": {
       const words = describe({ kind: "journal", data });
       return words === null ? null : `${who}${words} (${activity})`;

@@ -1,6 +1,7 @@
 import { untestedIn } from "../../../engine/check/untested.ts";
 import { warningsOf } from "../../../engine/contract/built-in-checks.ts";
 import type { HandSetChoices } from "../../../engine/kernel/choices.ts";
+import { countEach } from "../../../engine/kernel/collections.ts";
 import type { DiskStatistics } from "../../../engine/world/disks/disk.ts";
 import type { RunStatistics } from "../../../engine/run/outcome.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
@@ -9,12 +10,12 @@ import type { Replay } from "../../../engine/trace/replay.ts";
 import { renderStoryOf } from "../calls/render-calls.ts";
 import { shownViolation, showsKeys, withoutKey } from "./without-keys.ts";
 import { failuresFirst, renderViolation, renderWarning } from "./certificate.ts";
-import { alignedLines } from "../text/columns.ts";
+import { namedLines } from "../text/columns.ts";
 import { eventsAround, LOG_EVENTS_MAX, mostRelevant, renderEvents } from "./event-log.ts";
 import { faultTimes, waitsForStep } from "./fault-times.ts";
 import type { Page } from "../text/page.ts";
 import { renderPlan } from "./plan-summary.ts";
-import { count, counted, exactSpan } from "../text/units.ts";
+import { amountTexts, count, counted, exactSpan } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { indented, wrap, wrapList } from "../text/wrap.ts";
 
@@ -68,12 +69,7 @@ export function renderReplay(
     "",
     ...facts,
     "",
-    ...alignedLines(
-      [["trace hash", traceHash], ["digest", digest], ...statisticsFacts(statistics)].map(
-        ([name = "", text = ""]) => [{ text: name, set: style.faint }, { text }],
-      ),
-      ["left", "left"],
-    ),
+    ...namedLines([["trace hash", traceHash], ["digest", digest], ...statisticsFacts(statistics)], page),
     ...handSetLines(outcome.choices, page),
     ...waitedLines(replay, page),
     // For programs, the story of their calls takes the place of the events around the violation.
@@ -84,8 +80,7 @@ export function renderReplay(
 /** Counts the violations that are not shown, by invariant. */
 function hiddenLines(hidden: readonly Violation[], isFull: boolean, { style, width }: Page): string[] {
   if (hidden.length === 0) return [];
-  const counts = new Map<string, number>();
-  for (const { invariant } of hidden) counts.set(invariant, (counts.get(invariant) ?? 0) + 1);
+  const counts = countEach(hidden.map(({ invariant }) => invariant));
   const names = [...counts].map(([invariant, number]) => `${invariant} ${count(number)}`).join(", ");
   const text = `… and ${counted(hidden.length, "more violation")}${isFull ? "" : " (--full shows more)"}: ${names}`;
   return ["", ...wrap(visible(text), width).map(style.faint)];
@@ -168,7 +163,7 @@ function logLines(
 function statisticsFacts(statistics: RunStatistics): [string, string][] {
   const { operations, network, disk, eventCount, virtualMs, crashCount, ghostCount } = statistics;
   const { sent, delivered, lost, blocked, overflowed, refused, duplicated, corrupted, held, bytes } = network;
-  const fates: readonly (readonly [number, string])[] = [
+  const fates = amountTexts([
     [delivered, "delivered"],
     [lost, "lost"],
     [blocked, "cut off"],
@@ -177,11 +172,8 @@ function statisticsFacts(statistics: RunStatistics): [string, string][] {
     [duplicated, "repeated"],
     [corrupted, "damaged"],
     [held, "held up"],
-  ];
-  const messages = [
-    `${count(sent)} sent (${count(bytes)} bytes)`,
-    ...fates.filter(([number]) => number > 0).map(([number, what]) => `${count(number)} ${what}`),
-  ];
+  ]);
+  const messages = [`${count(sent)} sent (${count(bytes)} bytes)`, ...fates];
   const crashes = crashCount === 0 ? "" : `, ${count(crashCount)} crash${crashCount === 1 ? "" : "es"}`;
   const ghosts = ghostCount === 0 ? "" : `, ${counted(ghostCount, "effect")} of crashed processes dropped`;
   return [
@@ -200,23 +192,14 @@ function unaskedText({ unasked = 0 }: RunStatistics["operations"]): string {
   return unasked === 0 ? "" : `; ${count(unasked)} more were planned, and the run ended before`;
 }
 
-function diskText({
-  syncs,
-  bytesWritten,
-  bytesLost,
-  failures,
-  refused,
-  bitsFlipped,
-}: DiskStatistics): string {
-  const mishaps: readonly (readonly [number, string])[] = [
-    [bytesLost, "of them lost before they were synced"],
-    [failures, "failed"],
-    [refused, "refused by a full disk"],
-    [bitsFlipped, bitsFlipped === 1 ? "bit flipped" : "bits flipped"],
-  ];
-  return [
-    counted(syncs, "sync"),
-    `${counted(bytesWritten, "byte")} written`,
-    ...mishaps.filter(([number]) => number > 0).map(([number, what]) => `${count(number)} ${what}`),
-  ].join(", ");
+function diskText(disk: DiskStatistics): string {
+  const mishaps = amountTexts([
+    [disk.bytesLost, "of them lost before they were synced"],
+    [disk.failures, "failed"],
+    [disk.refused, "refused by a full disk"],
+    [disk.bitsFlipped, disk.bitsFlipped === 1 ? "bit flipped" : "bits flipped"],
+  ]);
+  return [counted(disk.syncs, "sync"), `${counted(disk.bytesWritten, "byte")} written`, ...mishaps].join(
+    ", ",
+  );
 }

@@ -9,12 +9,11 @@ import type { Page } from "../text/page.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { count, counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
-import { indented } from "../text/wrap.ts";
+import { INDENT, indented, innerPage } from "../text/wrap.ts";
 
 /** How many events to show before and after the requested one. */
 const AROUND = 20;
 const TEXT_LENGTH_MIN = 300;
-const INDENT = "  ";
 
 /** One line that identifies the run, above all parts of it. */
 export function runTitle({ outcome, events, traceHash }: Replay, { style }: Page): string {
@@ -43,7 +42,7 @@ export function renderAround({ events, outcome }: Replay, event: number, page: P
   const shown = events.slice(Math.max(0, event - AROUND), event + AROUND + 1);
   const chain = causeChain(events, event);
   const isOfChain = new Set(chain.map(({ index }) => index));
-  const inner = { ...page, width: page.width - INDENT.length };
+  const inner = innerPage(page);
   const lines = renderEvents(shown, machines, inner).map((line, place) => {
     const index = shown[place]?.index ?? -1;
     const mark = index === event ? "> " : isOfChain.has(index) ? "| " : INDENT;
@@ -73,7 +72,7 @@ export function renderState(
   if (snapshot === null) return [title, `${INDENT}none: the machine is down, or its system shows no state`];
   const state = snapshot.describe();
   const before = states.after(machine, event - 1);
-  const inner = { ...page, width: page.width - INDENT.length };
+  const inner = innerPage(page);
   const changes = diffJson(before?.describe(), state);
   const changed =
     before === null

@@ -5,10 +5,10 @@ import { planSize } from "../../../engine/shrink/plan-size.ts";
 import type { Shrunk, ShrinkProgress } from "../../../engine/shrink/shrink.ts";
 import { renderViolation } from "./certificate.ts";
 import { shownViolation } from "./without-keys.ts";
-import { alignedLines } from "../text/columns.ts";
+import { titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { renderPlan } from "./plan-summary.ts";
-import { count, counted, exactSpan, span } from "../text/units.ts";
+import { amountTexts, count, counted, exactSpan, span } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
 
@@ -44,47 +44,33 @@ const ENDED: Readonly<Record<Shrunk["ended"], string | null>> = {
   interrupted: "NOT MINIMAL: interrupted; this is the best so far",
 };
 
-function sizeLines(before: Shrunk["original"], after: Shrunk["plan"], { style }: Page): string[] {
+function sizeLines(before: Shrunk["original"], after: Shrunk["plan"], page: Page): string[] {
   const [from, to] = [planSize(before), planSize(after)];
   const rows = (["operations", "faults", "changes", "machines", "clients", "detours"] as const)
     .filter((part) => from[part] > 0)
     .map((part) => [part, count(from[part]), count(to[part])] as const);
   const choices = (size: typeof from): string => (size.choices === null ? "drawn" : count(size.choices));
-  return alignedLines(
-    [
-      ["", "before", "after"].map((text) => ({ text, set: style.faint })),
-      ...[
-        ...rows,
-        ["end", exactSpan(from.endMs), exactSpan(to.endMs)],
-        ["network choices", choices(from), choices(to)],
-      ].map((row) => row.map((text) => ({ text }))),
-    ],
-    ["left", "right", "right"],
-  );
+  const others = [
+    ["end", exactSpan(from.endMs), exactSpan(to.endMs)],
+    ["network choices", choices(from), choices(to)],
+  ];
+  return titledLines(["", "before", "after"], [...rows, ...others], page, ["left", "right", "right"]);
 }
 
 function countsText(counts: AttemptCounts): string {
   const { tried, kept, passed, failedOtherwise, unfinished, broken, firstError, invalid, unfair } = counts;
-  const refused = [
+  const refused = amountTexts([
     [passed, "passed"],
     [failedOtherwise, "failed in another way"],
     [unfinished, "did not end"],
     [broken, `ended with an error (first: ${firstError ?? ""})`],
-  ] as const;
-  const unrun = [
+  ]);
+  const notRun = amountTexts([
     [invalid, "invalid"],
     [unfair, "too hard for any correct system"],
-  ] as const;
-  const list = (parts: readonly (readonly [number, string])[]): string =>
-    parts
-      .filter(([number]) => number > 0)
-      .map(([number, what]) => `, ${count(number)} ${what}`)
-      .join("");
-  const notRun = list(unrun).slice(2);
-  return (
-    `${counted(tried, "candidate")} run: ${count(kept)} kept${list(refused)}` +
-    (notRun === "" ? "" : `; refused without a run: ${notRun}`)
-  );
+  ]);
+  const ran = [`${counted(tried, "candidate")} run: ${count(kept)} kept`, ...refused].join(", ");
+  return notRun.length === 0 ? ran : `${ran}; refused without a run: ${notRun.join(", ")}`;
 }
 
 /** One line for a terminal. */

@@ -10,11 +10,10 @@ import type { Page } from "../text/page.ts";
 import type { Writer } from "./trace-lines.ts";
 import { count, counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
-import { indented, wrap } from "../text/wrap.ts";
+import { INDENT, indented, innerPage, wrap } from "../text/wrap.ts";
 
 const BEFORE_MAX = 5;
 const CONSEQUENCES_MAX = 20;
-const INDENT = "  ";
 
 /** A recorded trace and its name. */
 export interface NamedTrace {
@@ -100,7 +99,7 @@ function followUp({ name, trace: { events, plan } }: NamedTrace, index: number, 
   const shown = followed.slice(0, CONSEQUENCES_MAX);
   const title = `In ${visible(name)} ${counted(followed.length, "event")} followed from #${count(index)}`;
   const hidden = followed.length - shown.length;
-  const inner = { ...page, width: page.width - INDENT.length };
+  const inner = innerPage(page);
   return [
     "",
     page.style.strong(

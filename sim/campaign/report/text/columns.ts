@@ -1,3 +1,5 @@
+import type { Page } from "./page.ts";
+
 /** One cell: its text, and how it is set off once it has its width. */
 export interface Cell {
   readonly text: string;
@@ -30,14 +32,35 @@ export function tableWidth(columns: readonly Column[]): number {
 }
 
 /** Lines of cells, each column as wide as its widest cell. */
-export function alignedLines(
-  rows: readonly (readonly Cell[])[],
-  aligns: readonly Column["align"][],
+type Row = readonly (Cell | string)[];
+type Aligns = readonly Column["align"][];
+
+/** Lines of cells, each column as wide as its widest cell. Columns without an alignment are on the left. */
+export function alignedLines(rows: readonly Row[], aligns: Aligns = []): string[] {
+  const cells = rows.map((row) => row.map((cell) => (typeof cell === "string" ? { text: cell } : cell)));
+  const columns = (cells[0] ?? []).map((_, index): Column => ({
+    align: aligns[index] ?? "left",
+    width: Math.max(0, ...cells.map((row) => row[index]?.text.length ?? 0)),
+  }));
+  return cells.map((row) => tableLine(row, columns).trimEnd());
+}
+
+/** The same, below a line of titles. */
+export function titledLines(
+  titles: readonly string[],
+  rows: readonly Row[],
+  page: Page,
+  aligns?: Aligns,
 ): string[] {
-  const columns = aligns.map((align, index): Column => {
-    return { align, width: Math.max(0, ...rows.map((row) => row[index]?.text.length ?? 0)) };
-  });
-  return rows.map((row) => tableLine(row, columns).trimEnd());
+  return alignedLines([titles.map((text) => ({ text, set: page.style.faint })), ...rows], aligns);
+}
+
+/** Pairs of a name and a text. */
+export function namedLines(pairs: readonly (readonly string[])[], page: Page, aligns?: Aligns): string[] {
+  return alignedLines(
+    pairs.map(([name = "", text = ""]) => [{ text: name, set: page.style.faint }, text]),
+    aligns,
+  );
 }
 
 function pad(text: string, { width, align }: Column, isLast: boolean): string {

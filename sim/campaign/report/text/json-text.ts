@@ -1,8 +1,7 @@
 import type { JsonChange } from "../../../engine/trace/json-diff.ts";
 import type { Page } from "./page.ts";
 import { visible, visibleAtMost } from "./visible.ts";
-
-const INDENT = "  ";
+import { INDENT } from "./wrap.ts";
 
 /** Plain data as an outline: one line for each mapping and each value, values that fit on their line. */
 export function outline(value: unknown, { width, style }: Page, indent = ""): string[] {

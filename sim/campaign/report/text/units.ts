@@ -60,3 +60,8 @@ export function exactSpan(ms: number): string {
 export function percent(share: number): string {
   return `${Number((share * 100).toPrecision(3))} %`;
 }
+
+/** For example "3 lost", "1 damaged": the amounts that are not zero. */
+export function amountTexts(amounts: readonly (readonly [amount: number, what: string])[]): string[] {
+  return amounts.filter(([amount]) => amount > 0).map(([amount, what]) => `${count(amount)} ${what}`);
+}

@@ -1,6 +1,7 @@
 import { AGE_BINS, type Curves, TIME_BINS } from "../../study/cell.ts";
 import { LATENCY_QUANTILES, type StudyReport, type StudyRow } from "../../study/explore.ts";
 import { type Chart, chartFigure } from "./draw-chart.ts";
+import { percent } from "./figures.ts";
 
 /** The charts of one condition. */
 export function chartsOf(report: StudyReport, condition: string): string {
@@ -9,7 +10,8 @@ export function chartsOf(report: StudyReport, condition: string): string {
     latencyChart("Latency of reads", rows, ({ readMs }) => readMs),
     latencyChart("Latency of writes", rows, ({ writeMs }) => writeMs),
     visibilityChart(rows),
-    ...duringRun(rows),
+    shareDuringRun("Answered operations during the run", rows, "called", "answered", "answered operations"),
+    shareDuringRun("Stale hits during the run", rows, "found", "foundStale", "stale hits"),
   ]
     .map(chartFigure)
     .join("\n");
@@ -62,25 +64,12 @@ function visibilityChart(rows: readonly StudyRow[]): Chart {
 }
 
 /** What happened by when in the run it was called; behind it when faults were. */
-function duringRun(rows: readonly StudyRow[]): Chart[] {
-  return [
-    shareDuringRun(
-      "Answered operations during the run",
-      "answered operations (%)",
-      rows,
-      "called",
-      "answered",
-    ),
-    shareDuringRun("Stale hits during the run", "stale hits (%)", rows, "found", "foundStale"),
-  ];
-}
-
 function shareDuringRun(
   title: string,
-  yLabel: string,
   rows: readonly StudyRow[],
   whole: keyof Curves,
   part: keyof Curves,
+  what: string,
 ): Chart {
   const faulty = rows[0]?.curves.faulty ?? [];
   const durationMs = rows[0]?.durationMs;
@@ -94,7 +83,7 @@ function shareDuringRun(
   return {
     title,
     xLabel: `time (${durationMs === undefined ? "% of the run" : "s"}); faults are shaded, darker in more runs`,
-    yLabel,
+    yLabel: `${what} (%)`,
     lines: rows.map(({ policy }, row) => ({
       name: policy,
       points: (shares[row] ?? []).map((share, bin) =>
@@ -110,10 +99,6 @@ function shareDuringRun(
 /** The end of an axis for shares, none of which is beyond it. */
 function roundAbove(share: number): number {
   return [0.01, 0.02, 0.04, 0.1, 0.2, 0.4, 0.6].find((end) => share <= end) ?? 1;
-}
-
-function percent(share: number): string {
-  return `${Number((share * 100).toPrecision(3))}%`;
 }
 
 const SHARES: Chart["yTicks"] = [0, 0.25, 0.5, 0.75, 1].map((share) => [share, `${share * 100}%`] as const);

@@ -1,3 +1,4 @@
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import { type Conduct, lossesOf } from "../../study/conduct.ts";
 import { type Dominance, dominancesOf } from "../../study/dominance.ts";
 import type { StudyReport } from "../../study/explore.ts";
@@ -64,35 +65,26 @@ function withoutFollowing(dominances: readonly Dominance[], lossOf: LossOf): Dom
 
 /** One better and one worse policy each, with all conditions under which that is so. */
 function pairsOf(dominances: readonly Dominance[], lossOf: LossOf): Beaten[] {
-  const pairs = new Map<string, Beaten>();
-  for (const { better, worse, by, condition } of dominances) {
-    const pair = JSON.stringify([better, worse]);
-    const known = pairs.get(pair);
-    pairs.set(pair, {
-      better: [better],
-      worse: [worse],
-      by: [...(known?.by ?? []), ...by],
-      conditions: [...(known?.conditions ?? []), condition],
-      loss: known?.loss ?? lossOf({ better, worse }),
-    });
-  }
-  return [...pairs.values()];
+  return [...groupBy(dominances, ({ better, worse }) => JSON.stringify([better, worse])).values()].map(
+    (own) => ({
+      better: [own[0].better],
+      worse: [own[0].worse],
+      by: own.flatMap(({ by }) => by),
+      conditions: own.map(({ condition }) => condition),
+      loss: lossOf(own[0]),
+    }),
+  );
 }
 
 /** Those that fit in one sentence: first all that beat the same policy, then all that the same ones beat. */
 function merged(pairs: readonly Beaten[]): Beaten[] {
   const join = (all: readonly Beaten[], same: "better" | "worse", other: "better" | "worse"): Beaten[] => {
-    const groups = new Map<string, Beaten>();
-    for (const each of all) {
-      const group = JSON.stringify([each[same], each.conditions, each.loss]);
-      const known = groups.get(group);
-      groups.set(group, {
-        ...each,
-        [other]: [...(known?.[other] ?? []), ...each[other]],
-        by: [...(known?.by ?? []), ...each.by],
-      });
-    }
-    return [...groups.values()];
+    const groups = groupBy(all, (each) => JSON.stringify([each[same], each.conditions, each.loss]));
+    return [...groups.values()].map((own) => ({
+      ...own[0],
+      [other]: own.flatMap((each) => each[other]),
+      by: own.flatMap(({ by }) => by),
+    }));
   };
   return join(join(pairs, "worse", "better"), "better", "worse");
 }

@@ -1,5 +1,5 @@
 /** Draws a chart as SVG, for a page or as a file. All coordinates of a `Chart` go from 0 to 1. */
-import { escapeHtml } from "../../../campaign/report/html/skeleton.ts";
+import { escapeHtml } from "../../../campaign/report/html/document.ts";
 
 /** `low` and `high` are the ends of the interval of y. `text` is shown on hover. */
 export type Point = readonly [x: number, y: number, mark?: { low: number; high: number; text: string }];

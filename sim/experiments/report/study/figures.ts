@@ -76,3 +76,7 @@ function signed(name: string, value: number): string {
 function digits(value: number): string {
   return String(Number(value.toPrecision(3)));
 }
+
+export function percent(share: number): string {
+  return `${digits(share * 100)}%`;
+}

@@ -1,8 +1,7 @@
 import { measureByName } from "../../../engine/check/measures/index.ts";
 import { type Conduct, conductsOf } from "../../study/conduct.ts";
 import type { StudyReport, StudyRow } from "../../study/explore.ts";
-import { htmlDocument } from "../../../campaign/report/html/document.ts";
-import { escapeHtml } from "../../../campaign/report/html/skeleton.ts";
+import { escapeHtml, htmlDocument } from "../../../campaign/report/html/document.ts";
 import { type HtmlCell, type HtmlColumn, htmlTable, nameHtml } from "../../../campaign/report/html/table.ts";
 import { chartsOf } from "./charts.ts";
 import { CHART_STYLE, chartFigure } from "./draw-chart.ts";
@@ -70,12 +69,7 @@ function promisesSection(conducts: readonly Conduct[]): string {
   const { title, lines, remarks } = promiseTexts(conducts);
   const table = htmlTable({
     label: title,
-    columns: [
-      { title: "policy", kind: "text" },
-      { title: "promises", kind: "text" },
-      { title: "verdict", kind: "text" },
-      { title: OUTSIDE, kind: "text" },
-    ],
+    columns: ["policy", "promises", "verdict", OUTSIDE].map((name) => ({ title: name, kind: "text" })),
     rows: lines.map(({ policy, promises, verdict, isBroken, others }) => [
       nameHtml(policy),
       escapeHtml(promises),

@@ -1,3 +1,4 @@
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import { alternatives } from "../../../engine/text/suggest.ts";
 import type { Broken, Commitment, Conduct, Loss } from "../../study/conduct.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
@@ -112,12 +113,9 @@ function grouped<Each extends { readonly invariant: string }>(
   all: readonly Each[],
   limits: (each: Each) => string,
 ): string {
-  const groups = new Map<string, string[]>();
-  for (const each of all) {
-    const limit = limits(each);
-    groups.set(limit, [...(groups.get(limit) ?? []), each.invariant]);
-  }
-  const texts = [...groups].map(([limit, names]) => `${and(names)} ${limit}`.trimEnd());
+  const texts = [...groupBy(all, limits)].map(([limit, own]) =>
+    `${and(own.map(({ invariant }) => invariant))} ${limit}`.trimEnd(),
+  );
   return texts.length <= 1 ? texts.join() : `${texts.slice(0, -1).join("; ")}; and ${texts.at(-1) ?? ""}`;
 }
 

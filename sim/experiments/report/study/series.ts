@@ -1,4 +1,5 @@
 /** Figures of each policy along one axis: the points of a sweep, or the regions of a network. All formats show them. */
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import type { Estimate } from "../../study/statistics.ts";
 import { conditionName } from "../../study/study.ts";
@@ -20,22 +21,21 @@ export function seriesOf(report: StudyReport): Series[] {
 
 /** One for each combination of the study's other axes. */
 function alongSweep({ rows, policies, measures }: StudyReport, sweep: Sweep): Series[] {
-  const named = rows
-    .filter(({ parts }) => parts.sweep === sweep.name)
-    .map((row) => ({ row, name: conditionName({ ...row.parts, point: "" }).trimEnd() }));
-  return [...new Set(named.map(({ name }) => name))].map((name) => {
-    const own = named.filter((each) => each.name === name).map(({ row }) => row);
-    return {
-      ...sweep,
-      name,
-      policies,
-      points: [...new Set(own.flatMap(({ parts }) => parts.point ?? []))],
-      at: (measure, policy, point) =>
-        own.find((row) => row.policy === policy && row.parts.point === point)?.estimates[
-          measures.indexOf(measure)
-        ],
-    };
-  });
+  const swept = rows.filter(({ parts }) => parts.sweep === sweep.name);
+  return [...groupBy(swept, ({ parts }) => conditionName({ ...parts, point: "" }).trimEnd())].map(
+    ([name, own]) => {
+      return {
+        ...sweep,
+        name,
+        policies,
+        points: [...new Set(own.flatMap(({ parts }) => parts.point ?? []))],
+        at: (measure, policy, point) =>
+          own.find((row) => row.policy === policy && row.parts.point === point)?.estimates[
+            measures.indexOf(measure)
+          ],
+      };
+    },
+  );
 }
 
 function byRegion({ rows, policies }: StudyReport, condition: string): Series[] {

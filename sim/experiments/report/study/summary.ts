@@ -1,8 +1,10 @@
-import type { Conduct } from "../../study/conduct.ts";
+import type { JudgedCandidate } from "../../study/cheapest.ts";
+import { type Conduct, lossesOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
-import { cheapestTexts } from "./cheapest.ts";
 import { dominatedTexts } from "./dominated.ts";
+import { endlessText, measured, percent } from "./figures.ts";
+import { lossText } from "./promises.ts";
 import { saturationTexts, seriesOf } from "./series.ts";
 
 /** Conclusions from the figures, in sentences that are made from them; how far they can be relied on comes first. */
@@ -58,6 +60,48 @@ function precisionText({ precision, seeds }: StudyReport): string[] {
       ];
 }
 
-function percent(share: number): string {
-  return `${Number((share * 100).toPrecision(3))}%`;
+/** The cheapest policy that meets all bounds, and what became of the others; each with what it gives up. */
+function cheapestTexts(report: StudyReport, conducts: readonly Conduct[]): string[] {
+  const { search, conditions, seeds } = report;
+  if (search === null) return [];
+  const { cheapest, candidates, cost, unseen } = search;
+  const losses = new Map(conducts.map((conduct) => [conduct.policy, lossText(lossesOf(conduct, conducts))]));
+  const isSame = [...losses.values()].every((loss) => loss === "");
+  const givenUp = (policy: string): string => {
+    if (isSame) return "";
+    const loss = losses.get(policy) ?? "";
+    return loss === "" ? " It gives up nothing that another one promises." : ` It gives up ${loss}.`;
+  };
+  const mean = conditions.length > 1 ? ", the mean over the conditions" : "";
+  const chosen = candidates.find(({ policy }) => policy === cheapest);
+  const rest = unseen.map(
+    ({ bound, measure, atMost }) =>
+      ` As for "${bound}": none in ${counted(seeds, "run")}, so at most ${measured(measure, atMost)} with 95% confidence.`,
+  );
+  const first =
+    chosen === undefined
+      ? "No policy meets all bounds."
+      : `${chosen.policy} is the cheapest that meets all bounds: ${measured(cost, chosen.cost)} ${cost}${mean}.${givenUp(chosen.policy)}${rest.join("")}`;
+  const others = candidates
+    .filter(({ policy }) => policy !== cheapest)
+    .map((candidate) =>
+      candidate.eliminatedBy === null
+        ? `${candidate.policy} meets them too, for ${measured(cost, candidate.cost)} ${cost}.${givenUp(candidate.policy)}`
+        : eliminatedText(candidate.policy, candidate.eliminatedBy, report.seeds),
+    );
+  return [first, ...others];
+}
+
+function eliminatedText(
+  policy: string,
+  { bound, condition, value, endlessCount, isCertain }: NonNullable<JudgedCandidate["eliminatedBy"]>,
+  seeds: number,
+): string {
+  if (bound === null)
+    return `${policy} is out: it could not finish ${counted(value ?? 0, "run")} (${condition}).`;
+  const name = bound.split(/\s|[<>=]/)[0] ?? "";
+  const found = `${endlessCount === undefined ? measured(name, value) : endlessText(endlessCount)} (${condition})`;
+  return isCertain
+    ? `${policy} misses "${bound}": ${found}.`
+    : `${policy} may miss "${bound}": ${found}, but its interval from ${counted(seeds, "seed")} crosses the bound.`;
 }

@@ -1,14 +1,15 @@
 /** Calls and their stories, as the page wants them. */
-import type { Call, CallMessage } from "../../../../engine/contract/call.ts";
+import type { Call, CallMessage, RecordedCalls } from "../../../../engine/contract/call.ts";
 import type { Violation } from "../../../../engine/contract/invariant.ts";
+import { shortened } from "../../../../engine/text/shortened.ts";
+import { linesWithoutSecrets } from "../../../../services/calls/source-secrets.ts";
 import { callStory } from "../../../explain/calls/call-story.ts";
 import { hasFailed } from "../../../explain/calls/patterns.ts";
 import type { Replay } from "../../../../engine/trace/replay.ts";
 import { askedText, outcomeText } from "../../calls/call-text.ts";
 import { describeCalls } from "../../calls/described-calls.ts";
-import type { PageCall, PagePrograms, PageStory } from "../../page/calls/payload.ts";
+import { LINES_AROUND, type PageCall, type PagePrograms, type PageStory } from "../../page/calls/payload.ts";
 import { pageRace } from "./page-race.ts";
-import { sourceExcerpts } from "./source-excerpts.ts";
 
 /** Null unless the machines ran programs. */
 export function pagePrograms(replay: Replay): PagePrograms | null {
@@ -66,4 +67,23 @@ export function pageStory(replay: Replay, violation: Violation, all: readonly Vi
     call: observation?.calls.at(-1) ?? race?.crossing ?? last?.id ?? null,
     race,
   };
+}
+
+/** Minified code has one line. */
+const LINE_LENGTH_MAX = 240;
+
+/** The user's code around the lines that made calls, without the secrets that are written in it. */
+function sourceExcerpts({ calls, hideSecrets }: RecordedCalls): PagePrograms["sources"] {
+  if (hideSecrets === undefined) return {};
+  const wanted = new Map<string, Set<number>>();
+  for (const { file, line } of calls.flatMap(({ stack }) => stack))
+    wanted.set(file, (wanted.get(file) ?? new Set<number>()).add(line));
+  return Object.fromEntries(
+    [...wanted].map(([file, [...numbers]]) => {
+      const lines = linesWithoutSecrets(file, hideSecrets)
+        .map((text, index) => [index + 1, shortened(text, LINE_LENGTH_MAX)] as const)
+        .filter(([line]) => numbers.some((each) => Math.abs(each - line) <= LINES_AROUND));
+      return [file, Object.fromEntries(lines)];
+    }),
+  );
 }

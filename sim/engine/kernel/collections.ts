@@ -1,0 +1,47 @@
+/** Helpers for lists and maps that Node.js 20 lacks. */
+
+/** Appends an item to the list of a key. */
+export function pushTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
+  if (lists.get(key)?.push(item) === undefined) lists.set(key, [item]);
+}
+
+/** Groups are in the order of their first items. Items whose key is null are left out. */
+export function groupBy<Item, Key>(
+  items: Iterable<Item>,
+  keyOf: (item: Item) => Key | null,
+): Map<Key, [Item, ...Item[]]> {
+  const groups = new Map<Key, [Item, ...Item[]]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    if (key !== null) pushTo<Key, Item>(groups, key, item);
+  }
+  return groups;
+}
+
+/** How often each item occurs, in the order of first occurrence. */
+export function countEach<Item>(items: Iterable<Item>): Map<Item, number> {
+  const counts = new Map<Item, number>();
+  for (const item of items) counts.set(item, (counts.get(item) ?? 0) + 1);
+  return counts;
+}
+
+export function sumOf<Item>(items: readonly Item[], amountOf: (item: Item) => number): number {
+  return items.reduce((sum, item) => sum + amountOf(item), 0);
+}
+
+export type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
+
+/** Orders by UTF-16 code units, whatever the locale. */
+export function compareTexts(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}
+
+/** A copy without these fields. */
+export function without<T extends object, Field extends keyof T>(
+  object: T,
+  ...fields: Field[]
+): Omit<T, Field> {
+  return Object.fromEntries(
+    Object.entries(object).filter(([name]) => !fields.includes(name as Field)),
+  ) as Omit<T, Field>;
+}
