@@ -1,10 +1,12 @@
 import { compareByTime } from "../../engine/check/certificate.ts";
 import { effectEndUs } from "../../engine/check/operation-times.ts";
 import type { Operation } from "../../engine/contract/history.ts";
-import type { Invariant, RunRecord, Violation } from "../../engine/contract/invariant.ts";
+import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
 import { time } from "../../engine/text/time-text.ts";
 import { evicts, NEAR_STALE_MS, OUTSIDE_STALE_CALM_MS, OUTSIDE_STALE_MS } from "../adapter/cache-settings.ts";
 import { isCalm } from "../adapter/uses.ts";
+import { defineInvariant, type Counterexample } from "../../engine/check/counterexample.ts";
+import { hasReplaced } from "./quiet-operations.ts";
 
 /** The clocks of machines may run slow, by a fifth at most. */
 const SLOW = 1.25;
@@ -35,7 +37,7 @@ type Knows = (fromUs: number) => boolean;
  * One violation for each key: the first wrong read.
  */
 function boundedCopies(given: Copies): Invariant {
-  return {
+  return defineInvariant({
     name: given.name,
     summary: given.summary,
     isUnconditional: true,
@@ -43,7 +45,7 @@ function boundedCopies(given: Copies): Invariant {
     check(run) {
       const { history, excuses = [], plan } = run;
       const copies = isCalm(plan) ? { ...given, staleMs: given.calmStaleMs } : given;
-      const wrong = new Map<string, Violation>();
+      const wrong = new Map<string, Counterexample>();
       // What a failover loses may bring back what had been replaced.
       const judgedUntilUs = Math.min(...excuses.map(({ atUs }) => atUs));
       const reads = history.filter(
@@ -60,7 +62,7 @@ function boundedCopies(given: Copies): Invariant {
       }
       return [...wrong.values()];
     },
-  };
+  });
 }
 
 export const nearCopies: Invariant = boundedCopies({
@@ -97,7 +99,7 @@ function judge(
   copies: Copies,
   knows: Knows,
   hasMet: (write: Operation) => boolean,
-): Violation | null {
+): Counterexample | null {
   const { key, output = null, callUs } = read;
   if (output === null) {
     const missed = others.find((other) => isThereSince(other, knows, read, others));
@@ -151,18 +153,13 @@ function isThereSince(
   );
 }
 
-function hasReplaced({ kind, result, effect }: Operation): boolean {
-  return result === "ok" && (kind === "set" || kind === "delete" || effect === "wrote");
-}
-
 function violationOf(
   read: Operation,
   others: readonly Operation[],
-  { name, staleMs }: Copies,
+  { staleMs }: Copies,
   what: string,
-): Violation {
+): Counterexample {
   return {
-    invariant: name,
     key: read.key,
     summary: `${read.id} read ${what}`,
     operations: [...others, read].sort(compareByTime),

@@ -1,9 +1,10 @@
 import { compareByTime } from "../../engine/check/certificate.ts";
 import type { Operation } from "../../engine/contract/history.ts";
-import type { Invariant, Violation } from "../../engine/contract/invariant.ts";
 import { time } from "../../engine/text/time-text.ts";
 import { clockDriftPpmMax } from "../../engine/plan/clock-band.ts";
 import type { Held } from "../workload/api/locks.ts";
+import { defineInvariant, type Counterexample } from "../../engine/check/counterexample.ts";
+import { pushTo } from "../../engine/kernel/collections.ts";
 
 /** Clocks round. */
 const TICK_US = 10;
@@ -22,7 +23,7 @@ interface Holding {
  *
  * One violation for each lock: the first that a client held too early.
  */
-export const exclusiveLocks: Invariant = {
+export const exclusiveLocks = defineInvariant({
   name: "exclusive-locks",
   summary: "No two clients hold a lock at the same time, and tokens grow.",
   isUnconditional: true,
@@ -38,13 +39,13 @@ export const exclusiveLocks: Invariant = {
       const fromUs = operation.returnUs - ((heldMs + agoMs) * 1000) / (1 + drift) + TICK_US;
       const untilUs = operation.returnUs - (agoMs * 1000) / (1 - drift) - TICK_US;
       if (fromUs > untilUs) continue;
-      byKey.set(key, [...(byKey.get(key) ?? []), { operation, token, fromUs, untilUs }]);
+      pushTo(byKey, key, { operation, token, fromUs, untilUs });
     }
     return [...byKey.values()].flatMap((holdings) => judge(holdings) ?? []);
   },
-};
+});
 
-function judge(holdings: readonly Holding[]): Violation | null {
+function judge(holdings: readonly Holding[]): Counterexample | null {
   const byToken = holdings.toSorted((one, other) => one.token - other.token);
   for (const [index, later] of byToken.entries()) {
     const earlier = byToken
@@ -53,13 +54,11 @@ function judge(holdings: readonly Holding[]): Violation | null {
     if (earlier === undefined) continue;
     const { operation, fromUs, token } = later;
     return {
-      invariant: "exclusive-locks",
       key: operation.key,
       summary:
         `${operation.id} held the lock by token ${token} at ${time(fromUs)}, and ${earlier.operation.id} held it ` +
         `by token ${earlier.token} until ${time(earlier.untilUs)}`,
       operations: [earlier.operation, operation].sort(compareByTime),
-      notes: [],
     };
   }
   return null;

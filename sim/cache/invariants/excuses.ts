@@ -1,8 +1,8 @@
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { disturbancesOf } from "../../engine/check/disturbances.ts";
 import { time } from "../../engine/text/time-text.ts";
-import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { defineInvariant } from "../../engine/check/counterexample.ts";
 
 /**
  * A policy may make promises until something happens to it, such as a failover. That must have a cause: a policy that
@@ -10,7 +10,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
  *
  * One violation for each excuse that came before any fault.
  */
-export const excuses: Invariant = {
+export const excuses = defineInvariant({
   name: "excuses",
   summary: "A policy gives up a promise only after something went wrong.",
   isUnconditional: true,
@@ -22,14 +22,10 @@ export const excuses: Invariant = {
     return given
       .filter(({ atUs }) => atUs < firstUs && atUs >= startingUs(plan))
       .map(({ probe, atUs }) => ({
-        invariant: "excuses",
-        key: null,
         summary: `${plan.policy} gave up promises at ${time(atUs)} ("${probe}"), and nothing had gone wrong before`,
-        operations: [],
-        notes: [],
       }));
   },
-};
+});
 
 /** A node hears nothing while it opens its journal. Where one lost ping is enough, others suspect it until it has answered some. */
 function startingUs({ cluster, thresholds, timing }: Plan): number {

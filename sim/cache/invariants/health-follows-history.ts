@@ -1,7 +1,8 @@
 import type { HealthNote, IncarnationHealth } from "../../engine/contract/health-ledger.ts";
-import type { Invariant, Violation } from "../../engine/contract/invariant.ts";
 import { movesMachines } from "../../engine/contract/members.ts";
 import { time } from "../../engine/text/time-text.ts";
+import { defineInvariant, type Counterexample } from "../../engine/check/counterexample.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
 
 /** How many checks in a row change the status of a peer, unless the plan says otherwise. */
 const USUAL = { degradedAfter: 1, unhealthyAfter: 4, healthyAfter: 2 };
@@ -30,7 +31,7 @@ const AT_FIRST: Opinion = { status: "healthy", errors: 0, answers: 0, meanMs: nu
  *
  * There is at most one violation for each incarnation and peer: the first wrong conclusion.
  */
-export const healthFollowsHistory: Invariant = {
+export const healthFollowsHistory = defineInvariant({
   name: "health-follows-history",
   looksInside: true,
   summary: "A machine's view of a peer's health follows from the health checks that it recorded.",
@@ -41,20 +42,14 @@ export const healthFollowsHistory: Invariant = {
     const mayForget = movesMachines(plan);
     return health.flatMap((incarnation) => checkIncarnation(incarnation, thresholds, mayForget));
   },
-};
+});
 
 function checkIncarnation(
   incarnation: IncarnationHealth,
   thresholds: Thresholds,
   mayForget: boolean,
-): Violation[] {
-  const byPeer = new Map<string, HealthNote[]>();
-  for (const note of incarnation.notes) {
-    const notes = byPeer.get(note.peer);
-    if (notes === undefined) byPeer.set(note.peer, [note]);
-    else notes.push(note);
-  }
-  return [...byPeer].flatMap(
+): Counterexample[] {
+  return [...groupBy(incarnation.notes, ({ peer }) => peer)].flatMap(
     ([peer, notes]) => checkPeer(incarnation, peer, notes, thresholds, mayForget) ?? [],
   );
 }
@@ -65,7 +60,7 @@ function checkPeer(
   notes: readonly HealthNote[],
   thresholds: Thresholds,
   mayForget: boolean,
-): Violation | null {
+): Counterexample | null {
   /** Several, where the machine may have forgotten the peer in between. */
   let opinions: readonly Opinion[] = [AT_FIRST];
   for (const [index, note] of notes.entries()) {
@@ -111,15 +106,12 @@ function describe(
   peer: string,
   notes: readonly HealthNote[],
   { status, meanMs }: Opinion,
-): Violation {
+): Counterexample {
   const last = notes.at(-1) as HealthNote;
   return {
-    invariant: "health-follows-history",
-    key: null,
     summary:
       `at ${time(last.atUs)} ${machine}, life ${incarnation}, counts ${peer} as ${opinionText(last.status, last.meanMs)}; ` +
       `its checks make it ${opinionText(status, meanMs)}`,
-    operations: [],
     notes: notes
       .slice(-SHOWN_MAX)
       .map(({ atUs, latencyMs }) =>

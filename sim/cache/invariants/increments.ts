@@ -1,6 +1,7 @@
 import { compareByTime } from "../../engine/check/certificate.ts";
 import type { Operation } from "../../engine/contract/history.ts";
-import type { Invariant, Violation } from "../../engine/contract/invariant.ts";
+import { defineInvariant, type Counterexample } from "../../engine/check/counterexample.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
 
 /**
  * Each increment counts once: no two return the same sum, one that begins after another has ended returns a higher one, and no
@@ -8,29 +9,25 @@ import type { Invariant, Violation } from "../../engine/contract/invariant.ts";
  *
  * One violation for each key: the first wrong sum.
  */
-export const increments: Invariant = {
+export const increments = defineInvariant({
   name: "increments",
   summary: "Every increment of a number counts exactly once.",
   isUnconditional: true,
   isPrefixClosed: true,
   check({ history }) {
-    const byKey = new Map<string, Operation[]>();
-    for (const operation of history) {
-      if (operation.f !== "increment") continue;
-      byKey.set(operation.key, [...(byKey.get(operation.key) ?? []), operation]);
-    }
+    const byKey = groupBy(history, ({ f, key }) => (f === "increment" ? key : null));
     return [...byKey.values()].flatMap((operations) => judge(operations) ?? []);
   },
-};
+});
 
-function judge(operations: readonly Operation[]): Violation | null {
+function judge(operations: readonly Operation[]): Counterexample | null {
   const counted = operations.filter(({ result }) => result === "ok");
   for (const [index, later] of counted.entries()) {
     const sum = Number(later.output);
     const begun = operations.filter(({ callUs }) => callUs <= later.returnUs);
     if (sum > begun.length) {
       const summary = `${later.id} counted to ${sum}, though only ${begun.length} increments had begun`;
-      return violation(later.key, summary, begun);
+      return { key: later.key, summary, operations: begun.sort(compareByTime) };
     }
     const earlier = counted
       .slice(0, index)
@@ -40,11 +37,7 @@ function judge(operations: readonly Operation[]): Violation | null {
       );
     if (earlier === undefined) continue;
     const summary = `${later.id} counted to ${sum}, and ${earlier.id} had counted to ${Number(earlier.output)}`;
-    return violation(later.key, summary, [earlier, later]);
+    return { key: later.key, summary, operations: [earlier, later].sort(compareByTime) };
   }
   return null;
-}
-
-function violation(key: string, summary: string, operations: readonly Operation[]): Violation {
-  return { invariant: "increments", key, summary, operations: operations.toSorted(compareByTime), notes: [] };
 }

@@ -12,7 +12,7 @@ import { nearCopies, outsideCopies } from "./bounded-copies.ts";
 import { linearizable } from "../../engine/check/invariants/linearizable.ts";
 import { createNoExpiredHit } from "../../engine/check/invariants/no-expired-hit.ts";
 import { monotonicReads } from "../../engine/check/sessions/monotonic-reads.ts";
-import { monotonicWrites } from "../../engine/check/sessions/monotonic-writes.ts";
+import { monotonicWrites, writesFollowReads } from "../../engine/check/sessions/write-order.ts";
 import { membersAgree } from "../../engine/check/invariants/members-agree.ts";
 import { noContradiction } from "./no-contradiction.ts";
 import { noEarlyFailures } from "./no-early-failures.ts";
@@ -30,7 +30,6 @@ import { spreadOverZones } from "../../engine/check/invariants/spread-over-zones
 import { singleFlight } from "./single-flight.ts";
 import { replicationFactor } from "../../engine/check/invariants/replication-factor.ts";
 import { statisticsAddUp } from "../../engine/check/invariants/statistics-add-up.ts";
-import { writesFollowReads } from "../../engine/check/sessions/writes-follow-reads.ts";
 
 /** All invariants of the cache. To add one, write its file and name it here. */
 export const invariants: readonly Invariant[] = [

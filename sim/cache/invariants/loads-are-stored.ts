@@ -1,11 +1,10 @@
 import { disturbancesOf, isServed } from "../../engine/check/disturbances.ts";
 import { counted } from "../../engine/check/wording.ts";
 import type { History, Operation } from "../../engine/contract/history.ts";
-import type { Invariant } from "../../engine/contract/invariant.ts";
+import { defineInvariant, firstFew } from "../../engine/check/counterexample.ts";
 
 /** So many loads in vain may be chance: the replicas of a key may just have forgotten that it was deleted. */
 const CHANCE_MAX = 2;
-const SHOWN_MAX = 3;
 
 /**
  * A value that a loader gave is stored, so that the next caller finds it. If the replicas of a key cannot be reached, the
@@ -14,7 +13,7 @@ const SHOWN_MAX = 3;
  *
  * One violation for a run in which loads met no disturbance, and not one value was stored.
  */
-export const loadsAreStored: Invariant = {
+export const loadsAreStored = defineInvariant({
   name: "loads-are-stored",
   dependsOnDelivery: true,
   summary: "Values that loaders give are stored for the next caller.",
@@ -26,17 +25,10 @@ export const loadsAreStored: Invariant = {
       load.effect === "loaded" && isServed(load, disturbances, run) && !isOvertaken(load, run.history);
     const inVain = loads.filter(isInVain);
     if (inVain.length <= CHANCE_MAX) return [];
-    return [
-      {
-        invariant: "loads-are-stored",
-        key: null,
-        summary: `The cache stored none of the ${counted(inVain.length, "value")} that it loaded while nothing was wrong`,
-        operations: inVain.slice(0, SHOWN_MAX),
-        notes: inVain.length > SHOWN_MAX ? [`The first ${SHOWN_MAX} of ${inVain.length} are shown.`] : [],
-      },
-    ];
+    const summary = `The cache stored none of the ${counted(inVain.length, "value")} that it loaded while nothing was wrong`;
+    return [{ summary, ...firstFew(inVain) }];
   },
-};
+});
 
 /**
  * Whether somebody else may have changed the key meanwhile. The loaded value is then older, and not stored. Calls only write to

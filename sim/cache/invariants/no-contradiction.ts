@@ -1,7 +1,7 @@
-import type { Invariant } from "../../engine/contract/invariant.ts";
+import { defineInvariant } from "../../engine/check/counterexample.ts";
 
 /** One violation for each thing that cannot be. */
-export const noContradiction: Invariant = {
+export const noContradiction = defineInvariant({
   name: "no-contradiction",
   isUnconditional: true,
   isPrefixClosed: true,
@@ -10,11 +10,7 @@ export const noContradiction: Invariant = {
     "Cross-replica assertions: the nodes' states are consistent, so no client can get a wrong answer later.",
   check({ contradictions = [] }) {
     return [...new Set(contradictions)].map((summary) => ({
-      invariant: "no-contradiction",
-      key: null,
       summary: `${summary.charAt(0).toUpperCase()}${summary.slice(1)}`,
-      operations: [],
-      notes: [],
     }));
   },
-};
+});

@@ -1,11 +1,9 @@
 import { compareByTime } from "../../engine/check/certificate.ts";
 import { counted, placed, quoted } from "../../engine/check/wording.ts";
 import type { Operation, OperationKind } from "../../engine/contract/history.ts";
-import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { time } from "../../engine/text/time-text.ts";
-
-/** How many operations a violation shows. */
-const SHOWN_MAX = 3;
+import { defineInvariant, firstFew } from "../../engine/check/counterexample.ts";
 
 /** A load need not wait for replicas: it has its source. */
 const KINDS: ReadonlySet<OperationKind> = new Set(["get", "set", "delete", "touch", "compareAndSet"]);
@@ -19,7 +17,7 @@ const ROUNDED_US = 2000;
  *
  * Whoever has no room says so at once.
  */
-export const noEarlyFailures: Invariant = {
+export const noEarlyFailures = defineInvariant({
   name: "no-early-failures",
   isUnconditional: true,
   isPrefixClosed: true,
@@ -34,19 +32,12 @@ export const noEarlyFailures: Invariant = {
       .sort(compareByTime);
     const [first] = early;
     if (first === undefined) return [];
-    return [
-      {
-        invariant: "no-early-failures",
-        key: null,
-        summary:
-          `${counted(early.length, "operation")} ended for want of answers before the deadline; the first was ` +
-          `${placed(first)} of ${quoted(first.key)}, which had time until ${time(first.deadlineUs)}`,
-        operations: early.slice(0, SHOWN_MAX),
-        notes: early.length > SHOWN_MAX ? [`The first ${SHOWN_MAX} of ${early.length} are shown.`] : [],
-      },
-    ];
+    const summary =
+      `${counted(early.length, "operation")} ended for want of answers before the deadline; the first was ` +
+      `${placed(first)} of ${quoted(first.key)}, which had time until ${time(first.deadlineUs)}`;
+    return [{ summary, ...firstFew(early) }];
   },
-};
+});
 
 function isGivenUpEarly(
   { kind, error, machine, callUs, returnUs, deadlineUs }: Operation,

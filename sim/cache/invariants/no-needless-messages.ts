@@ -1,9 +1,10 @@
 import { counted, listed } from "../../engine/check/wording.ts";
 import type { Operation } from "../../engine/contract/history.ts";
-import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { steadyLoss } from "../../engine/run/loss-budget.ts";
 import { hasApiOperations } from "../adapter/uses.ts";
 import { DEFAULT_TIMING } from "../../../src/index.ts";
+import { defineInvariant } from "../../engine/check/counterexample.ts";
 
 /** The messages that operations need. All others belong to background work. */
 const REQUESTS = ["read", "store", "policy"] as const;
@@ -16,7 +17,7 @@ const REQUESTS = ["read", "store", "policy"] as const;
  * time of its value is over. Runs in which several clients read a key at the same time are left out: they may get in each
  * other's way. So are those in which clients do more than read and write single keys, since that may go on in the background.
  */
-export const noNeedlessMessages: Invariant = {
+export const noNeedlessMessages = defineInvariant({
   name: "no-needless-messages",
   isUnconditional: true,
   looksInside: true,
@@ -50,19 +51,12 @@ export const noNeedlessMessages: Invariant = {
     const sent = counts.reduce((sum, { count }) => sum + count, 0);
     if (sent <= needed) return [];
     const kinds = counts.filter(({ count }) => count > 0).map(({ kind, count }) => `${count} of "${kind}"`);
-    return [
-      {
-        invariant: "no-needless-messages",
-        key: null,
-        summary:
-          `After the run had settled, nodes sent ${counted(sent, "request")} for ${counted(reads.length, "read")}, which need ` +
-          `${needed} at most`,
-        operations: [],
-        notes: [`They sent ${listed(kinds)}.`],
-      },
-    ];
+    const summary =
+      `After the run had settled, nodes sent ${counted(sent, "request")} for ${counted(reads.length, "read")}, which need ` +
+      `${needed} at most`;
+    return [{ summary, notes: [`They sent ${listed(kinds)}.`] }];
   },
-};
+});
 
 /** How many other machines own the key; null if that is not known. */
 function othersOf({ key, machine }: Operation, { owners }: RunRecord): number | null {

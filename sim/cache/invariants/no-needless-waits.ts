@@ -1,12 +1,10 @@
 import { compareByTime } from "../../engine/check/certificate.ts";
 import { counted, placed, quoted } from "../../engine/check/wording.ts";
 import type { Operation } from "../../engine/contract/history.ts";
-import type { Invariant, RoundTrips, RunRecord, Violation } from "../../engine/contract/invariant.ts";
+import type { RoundTrips, RunRecord } from "../../engine/contract/invariant.ts";
 import { time } from "../../engine/text/time-text.ts";
+import { defineInvariant, type Counterexample, firstFew } from "../../engine/check/counterexample.ts";
 import { quietOperationsOf } from "./quiet-operations.ts";
-
-/** How many operations a violation shows. */
-const SHOWN_MAX = 3;
 
 /**
  * While nothing is wrong, an operation only waits for as many round trips as its policy needs, and for its loader. Whoever
@@ -15,7 +13,7 @@ const SHOWN_MAX = 3;
  *
  * An operation is late if it takes the time of one more message, or longer. At most one violation for each kind of operation.
  */
-export const noNeedlessWaits: Invariant = {
+export const noNeedlessWaits = defineInvariant({
   name: "no-needless-waits",
   isUnconditional: true,
   isPrefixClosed: true,
@@ -44,7 +42,7 @@ export const noNeedlessWaits: Invariant = {
     }
     return [...late.values()].map((group) => describe(group.operations, group.needed, journeyUs));
   },
-};
+});
 
 /** The changes of a key that was changed last through the same machine, and no other at that time. Reads may come in between. */
 function followingOwn(history: RunRecord["history"]): ReadonlySet<string> {
@@ -110,16 +108,12 @@ function waitsForOthers(input: Operation["input"]): boolean {
   return typeof input === "object" && input !== null && "waitForOthersMs" in input;
 }
 
-function describe(operations: readonly Operation[], needed: number, journeyUs: number): Violation {
+function describe(operations: readonly Operation[], needed: number, journeyUs: number): Counterexample {
   const first = operations[0] as Operation;
-  const { length } = operations;
   return {
-    invariant: "no-needless-waits",
-    key: null,
     summary:
-      `${counted(length, "operation")} took longer than ${counted(needed, "round trip")} of ${time(2 * journeyUs)} ` +
+      `${counted(operations.length, "operation")} took longer than ${counted(needed, "round trip")} of ${time(2 * journeyUs)} ` +
       `while nothing was wrong; the first was ${placed(first)} of ${quoted(first.key)}`,
-    operations: operations.slice(0, SHOWN_MAX),
-    notes: length > SHOWN_MAX ? [`The first ${SHOWN_MAX} of ${length} are shown.`] : [],
+    ...firstFew(operations),
   };
 }

@@ -1,8 +1,9 @@
 import { compareByTime } from "../../engine/check/certificate.ts";
 import { disturbancesOf } from "../../engine/check/disturbances.ts";
-import type { History, Operation } from "../../engine/contract/history.ts";
+import type { Operation } from "../../engine/contract/history.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
 
 /** The operations that nothing and nobody held up, of a run in which every message takes a known time. */
 export interface QuietOperations {
@@ -35,8 +36,8 @@ export function quietOperationsOf({ plan, history }: RunRecord): QuietOperations
   const isInTime = ({ callUs, returnUs }: Operation): boolean => callUs >= fromUs && returnUs < untilUs;
   return {
     journeyUs,
-    operations: operationsByKey(history).flatMap((operations) =>
-      aloneAmong(operations, 2 * journeyUs, skewUs).filter(isInTime),
+    operations: [...groupBy(history, ({ key }) => key).values()].flatMap((operations) =>
+      aloneAmong(operations.sort(compareByTime), 2 * journeyUs, skewUs).filter(isInTime),
     ),
   };
 }
@@ -57,16 +58,6 @@ function journeyUsOf(network: Plan["network"]): number | null {
   return Math.round((longestMs + (near?.awayMs ?? 0)) * 1000);
 }
 
-function operationsByKey(history: History): readonly (readonly Operation[])[] {
-  const groups = new Map<string, Operation[]>();
-  for (const operation of history) {
-    const group = groups.get(operation.key);
-    if (group === undefined) groups.set(operation.key, [operation]);
-    else group.push(operation);
-  }
-  return [...groups.values()].map((group) => group.sort(compareByTime));
-}
-
 /**
  * The operations of a key that met no other one, and no value whose time may have ended since it was written: whoever
  * finds that may have more to do.
@@ -82,7 +73,7 @@ function aloneAmong(operations: readonly Operation[], restUs: number, skewUs: nu
     const nextUs = operations[place + 1]?.callUs ?? Number.POSITIVE_INFINITY;
     const isFree = callUs >= freeFromUs;
     if (isFree && returnUs <= nextUs && returnUs < endsUs) alone.push(operation);
-    if (writes(operation)) {
+    if (hasReplaced(operation)) {
       const ownEndUs = ttlMs === null ? Number.POSITIVE_INFINITY : callUs + ttlMs * 1000 - skewUs;
       // Of writes at the same time either may have won.
       endsUs = isFree ? ownEndUs : Math.min(endsUs, ownEndUs);
@@ -97,6 +88,6 @@ function isSettled({ result, effect }: Operation): boolean {
   return result !== "indeterminate" && effect !== "loaded";
 }
 
-function writes({ kind, result, effect }: Operation): boolean {
+export function hasReplaced({ kind, result, effect }: Operation): boolean {
   return result === "ok" && (kind === "set" || kind === "delete" || effect === "wrote");
 }

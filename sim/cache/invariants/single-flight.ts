@@ -1,9 +1,11 @@
 import type { Operation } from "../../engine/contract/history.ts";
-import type { Invariant, Load, RunRecord, Violation } from "../../engine/contract/invariant.ts";
+import type { Load } from "../../engine/contract/invariant.ts";
 import { inTimeOrder } from "../../engine/check/certificate.ts";
 import { effectEndUs, expiryAllowanceUs, ttlUs } from "../../engine/check/operation-times.ts";
 import { time } from "../../engine/text/time-text.ts";
 import { placed, quoted } from "../../engine/check/wording.ts";
+import { defineInvariant, type Counterexample } from "../../engine/check/counterexample.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
 
 /**
  * However many clients want a missing key, a machine calls one loader at a time for it. So two loads of one
@@ -18,7 +20,7 @@ import { placed, quoted } from "../../engine/check/wording.ts";
  *
  * There is at most one violation for each key and machine: the first two loads.
  */
-export const singleFlight: Invariant = {
+export const singleFlight = defineInvariant({
   name: "single-flight",
   looksInside: true,
   isPrefixClosed: true,
@@ -30,29 +32,17 @@ export const singleFlight: Invariant = {
     if (run.loads.length === 0) return [];
     const operations = new Map(run.history.map((operation) => [operation.id, operation]));
     const changes = run.history.filter(mayChange);
-    return byPlace(run).flatMap((loads) => {
-      const key = (loads[0] as Load).key;
+    const places = groupBy(run.loads, ({ machine, key }) => `${machine} ${key}`);
+    return [...places.values()].flatMap((loads) => {
       const pair = firstOverlap(loads, operations, changes, expiryAllowanceUs(run));
-      return pair === null ? [] : [describe(key, pair)];
+      return pair === null ? [] : [describe(loads[0].key, pair)];
     });
   },
-};
+});
 
 interface Pair {
   readonly loads: readonly [Load, Load];
   readonly operations: readonly [Operation, Operation];
-}
-
-/** The loads of each machine and key. */
-function byPlace({ loads }: RunRecord): readonly (readonly Load[])[] {
-  const places = new Map<string, Load[]>();
-  for (const load of loads) {
-    const place = `${load.machine} ${load.key}`;
-    const others = places.get(place);
-    if (others === undefined) places.set(place, [load]);
-    else others.push(load);
-  }
-  return [...places.values()];
 }
 
 /** Whether the operation may have changed the version of its key. Calls only write to keys of their own. */
@@ -97,9 +87,8 @@ function firstOverlap(
   return null;
 }
 
-function describe(key: string, { loads: [first, second], operations }: Pair): Violation {
+function describe(key: string, { loads: [first, second], operations }: Pair): Counterexample {
   return {
-    invariant: "single-flight",
     key,
     summary:
       `${first.machine} called a second loader for ${quoted(key)} at ${time(second.fromUs)}, while that of ` +

@@ -1,4 +1,5 @@
-import type { History, Operation } from "../contract/history.ts";
+import type { History } from "../contract/history.ts";
+import { groupBy } from "../kernel/collections.ts";
 import { asRegister } from "./register/as-register.ts";
 import type { RegisterOperation } from "./register/register-operation.ts";
 
@@ -8,11 +9,6 @@ import type { RegisterOperation } from "./register/register-operation.ts";
  * Linearizability is local (Herlihy and Wing 1990): a history is right when it is right key by key.
  */
 export function byKey(history: History): ReadonlyMap<string, readonly RegisterOperation[]> {
-  const groups = new Map<string, Operation[]>();
-  for (const operation of history) {
-    const group = groups.get(operation.key);
-    if (group === undefined) groups.set(operation.key, [operation]);
-    else group.push(operation);
-  }
+  const groups = groupBy(history, ({ key }) => key);
   return new Map(Array.from(groups, ([key, operations]) => [key, asRegister(operations)]));
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { auditComplete, createAuditComplete } from "../../../sim/engine/check/invariants/audit-complete.ts";
+import { auditComplete } from "../../../sim/engine/check/invariants/audit-complete.ts";
 import type { AuditEvent } from "../../../sim/engine/contract/audit-ledger.ts";
 import { record, type RecordParts } from "./history-builder.ts";
 
@@ -19,8 +19,8 @@ function audit(...lines: readonly string[]): AuditEvent[] {
   });
 }
 
-function check(lines: readonly string[], parts: RecordParts = {}, invariant = auditComplete) {
-  return invariant.check(record([], { endMs: 10_000, audit: audit(...lines), ...parts }));
+function check(lines: readonly string[], parts: RecordParts = {}) {
+  return auditComplete.check(record([], { endMs: 10_000, audit: audit(...lines), ...parts }));
 }
 
 test("one start and one end for each operation is complete", () => {
@@ -87,6 +87,5 @@ describe("a missing end is excused", () => {
   test("when the run ended before its deadline + the allowance", () => {
     expect(check(["start g1 9450.001"])).toEqual([]);
     expect(check(["start g1 9450"])).toHaveLength(1);
-    expect(check(["start g1 9450"], {}, createAuditComplete({ allowanceMs: 51 }))).toEqual([]);
   });
 });

@@ -25,15 +25,6 @@ test("a later hit is wrong, and the first one is shown with its write", () => {
   });
 });
 
-test("the allowance is on top", () => {
-  const generous = createNoExpiredHit({ allowanceMs: 50 });
-  expect(violationsOf(generous, "c1 set a 0..10 ttl=100", "c2 get a 160..161")).toEqual([]);
-  const violations = violationsOf(generous, "c1 set a 0..10 ttl=100", "c2 get a 161..162");
-  expect(violations[0]?.summary).toMatch(
-    /expired by 110.000 ms, 51.000 ms before \(50.000 ms later would be allowed\)$/,
-  );
-});
-
 test("a value without a ttl never expires", () => {
   expect(violationsOf(noExpiredHit, "c1 set a 0..10", "c2 get a 99999..99999")).toEqual([]);
 });

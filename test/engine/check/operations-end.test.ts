@@ -40,12 +40,6 @@ describe("before the system must have settled", () => {
     ]);
   });
 
-  test("the allowance can be changed", () => {
-    const lines = ["c1 get - 0..530!", "c2 get - 0..550? error=deadline"];
-    expect(check(lines, {}, createOperationsEnd({ allowanceMs: 10 }))).toHaveLength(2);
-    expect(check(lines, {}, createOperationsEnd({ allowanceMs: 100 }))).toHaveLength(1);
-  });
-
   test("hundreds of failures of a kind are one violation that shows the first three", () => {
     const lines = Array.from({ length: 300 }, (_, index) => `c${index} get - ${index}..`);
     const [violation, ...others] = check(lines);

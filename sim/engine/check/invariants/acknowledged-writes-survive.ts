@@ -1,11 +1,10 @@
 import type { Operation } from "../../contract/history.ts";
-import type { Invariant, Violation } from "../../contract/invariant.ts";
-import { byKey } from "../by-key.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
 import { effectEndUs, expiresFromUs, expiryAllowanceUs } from "../operation-times.ts";
-import { runningBest } from "../register/running-best.ts";
+import { runningBest, lastCalledOf } from "../register/running-best.ts";
 import { time } from "../../text/time-text.ts";
 import { named, placed, quoted } from "../wording.ts";
+import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 /**
  * Durability: what was acknowledged is still there when the system has recovered.
@@ -28,7 +27,7 @@ import { named, placed, quoted } from "../wording.ts";
  *
  * At most one violation a key: the first such read.
  */
-export const acknowledgedWritesSurvive: Invariant = {
+export const acknowledgedWritesSurvive = defineInvariant({
   name: "acknowledged-writes-survive",
   dependsOnClocks: true,
   summary:
@@ -36,18 +35,16 @@ export const acknowledgedWritesSurvive: Invariant = {
   check(run) {
     const settleUs = Math.round(run.plan.phases.settleMs * 1000);
     const allowanceUs = expiryAllowanceUs(run);
-    const violations: Violation[] = [];
-    for (const [key, operations] of byKey(run.history)) {
+    return checkKeys(run.history, (operations, key) => {
       const reads = operations.filter(
         ({ kind, result, callUs }) => kind === "get" && result === "ok" && callUs >= settleUs,
       );
-      if (reads.length === 0) continue;
+      if (reads.length === 0) return null;
       const loss = findLoss(operations, reads.sort(compareByTime), allowanceUs);
-      if (loss !== null) violations.push(describe(key, loss));
-    }
-    return violations;
+      return loss && describe(key, loss);
+    });
   },
-};
+});
 
 interface Loss {
   readonly write: Operation;
@@ -66,11 +63,7 @@ function findLoss(
   const writeOf = new Map<string | null, Operation>();
   for (const write of writes) if (found.has(write.value)) writeOf.set(write.value, write);
 
-  const lastCalled = runningBest(
-    writes,
-    ({ returnUs }) => returnUs,
-    ({ callUs }) => callUs,
-  );
+  const lastCalled = lastCalledOf(writes);
   const absentFrom = (operation: Operation): number => absentFromUs(operation, allowanceUs);
   const excuses = operations.filter((operation) => absentFrom(operation) < Number.POSITIVE_INFINITY);
   const lastExcuse = runningBest(excuses, absentFrom, effectEndUs);
@@ -92,11 +85,9 @@ function absentFromUs(operation: Operation, allowanceUs: number): number {
   return operation.kind === "delete" ? operation.callUs : expiresFromUs(operation, allowanceUs);
 }
 
-function describe(key: string, { write, read, older }: Loss): Violation {
+function describe(key: string, { write, read, older }: Loss): Counterexample {
   const found = older === null ? "nothing" : `the older ${quoted(older.value ?? "")}`;
   return {
-    invariant: "acknowledged-writes-survive",
-    key,
     summary:
       `${quoted(write.value ?? "")}, which ${named(write)} wrote to ${quoted(key)} and ${write.machine} ` +
       `acknowledged at ${time(write.returnUs)}, is lost: ${placed(read)} found ${found}`,

@@ -1,8 +1,8 @@
-import type { Invariant } from "../../contract/invariant.ts";
 import { time } from "../../text/time-text.ts";
+import { defineInvariant } from "../counterexample.ts";
 
 /** One violation for each assertion, at its first failure. The message is not quoted, since fingerprints drop quoted text. */
-export const assertionsHold: Invariant = {
+export const assertionsHold = defineInvariant({
   name: "assertions-hold",
   isUnconditional: true,
   isPrefixClosed: true,
@@ -11,10 +11,7 @@ export const assertionsHold: Invariant = {
     assertions
       .filter(({ status }) => status === "failed")
       .map(({ kind, message, machine, atUs, place, details }) => ({
-        invariant: "assertions-hold",
-        key: null,
         summary: `${machine} ${kind === "unreachable" ? "reached the unreachable" : "failed an assertion"}: ${message}${place === undefined ? "" : ` (${place})`}`,
-        operations: [],
         notes: [`First at ${time(atUs)}${details === undefined ? "" : `, with ${details}`}.`],
       })),
-};
+});

@@ -1,5 +1,5 @@
-import type { Invariant } from "../../contract/invariant.ts";
 import { time } from "../../text/time-text.ts";
+import { defineInvariant } from "../counterexample.ts";
 
 /**
  * Nothing grows beyond its bound: neither what a machine stores nor what it keeps for its own use. Each machine that
@@ -7,7 +7,7 @@ import { time } from "../../text/time-text.ts";
  *
  * One violation for each incarnation and bound, with the highest level that was seen.
  */
-export const bounds: Invariant = {
+export const bounds = defineInvariant({
   name: "bounds",
   looksInside: true,
   isPrefixClosed: true,
@@ -17,11 +17,7 @@ export const bounds: Invariant = {
       peaks
         .filter(({ level, max }) => !(level <= max))
         .map(({ name, level, max, atUs }) => ({
-          invariant: "bounds",
-          key: null,
           summary: `${machine}, in life ${incarnation}, had ${level} ${name} at ${time(atUs)}; its bound is ${max}`,
-          operations: [],
-          notes: [],
         })),
     ),
-};
+});

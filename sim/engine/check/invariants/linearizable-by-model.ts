@@ -4,6 +4,7 @@ import { checkHistory } from "../check-history.ts";
 import type { Dialect } from "../formats/history-format.ts";
 import { recordedRun } from "../formats/recorded-run.ts";
 import type { Model } from "../models/model.ts";
+import { defineInvariant } from "../counterexample.ts";
 
 /** A run records everything exactly: what was read was there, and an operation that failed did not happen. */
 const DIALECT: Dialect = { nilRead: "absent", failedCas: "ignored", initial: {} };
@@ -21,7 +22,7 @@ export class UndecidedError extends Error {
  * @param initial what each object is in the beginning; the model's own without it
  */
 export function createLinearizableByModel(model: Model, initial?: Data): Invariant {
-  return {
+  return defineInvariant({
     name: "linearizable",
     isPrefixClosed: true,
     summary: `Every key behaves as one ${model.name}, as if one operation followed the other.`,
@@ -31,7 +32,6 @@ export function createLinearizableByModel(model: Model, initial?: Data): Invaria
       return report.findings.map(({ verdict, key, summary, operations: certificate, notes }) => {
         if (verdict === "unknown") throw new UndecidedError(`key ${key ?? ""}: ${summary}`);
         return {
-          invariant: "linearizable",
           key,
           summary: withNames(summary, history),
           operations: certificate.map(({ line }) => history[line - 1] as Operation),
@@ -39,7 +39,7 @@ export function createLinearizableByModel(model: Model, initial?: Data): Invaria
         };
       });
     },
-  };
+  });
 }
 
 /** Findings speak of the lines of a file: here is none, but every operation has a name. */

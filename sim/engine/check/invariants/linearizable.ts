@@ -1,6 +1,5 @@
 import type { Operation } from "../../contract/history.ts";
-import type { Invariant, Violation } from "../../contract/invariant.ts";
-import { byKey } from "../by-key.ts";
+import type { Invariant } from "../../contract/invariant.ts";
 import { expiryAllowanceUs } from "../operation-times.ts";
 import { findRegisterConflict, type MissMode } from "../register/register-check.ts";
 import type { RegisterOperation } from "../register/register-operation.ts";
@@ -9,6 +8,7 @@ import { type Cluster, isForward, type RegisterConflict } from "../register/regi
 import { touchesOfNothing } from "../register/touches-of-nothing.ts";
 import { time } from "../../text/time-text.ts";
 import { listed, named, placed, quoted } from "../wording.ts";
+import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 export interface LinearizableOptions {
   /** `strict` without it. */
@@ -29,7 +29,7 @@ export interface LinearizableOptions {
  * first broken condition in the order thin air, read before write, two values at once, value came back, miss.
  */
 export function createLinearizable({ misses = "strict" }: LinearizableOptions = {}): Invariant {
-  return {
+  return defineInvariant({
     name: "linearizable",
     dependsOnClocks: true,
     isPrefixClosed: true,
@@ -45,39 +45,19 @@ export function createLinearizable({ misses = "strict" }: LinearizableOptions = 
     summary: "Every key behaves as a single register: no stale, lost, resurrected or invented value.",
     check(run) {
       const allowanceUs = expiryAllowanceUs(run);
-      const violations: Violation[] = [];
-      for (const [key, operations] of byKey(run.history)) {
-        const violation = checkKey(key, operations, misses, allowanceUs);
-        if (violation !== null) violations.push(violation);
-      }
-      return violations.length > 0 ? violations : touchesOfNothing(run.history, "linearizable");
+      const violations = checkKeys(run.history, (operations, key) => {
+        const conflict = findRegisterConflict(operations, misses, allowanceUs);
+        if (conflict === null) return null;
+        return "condition" in conflict ? describeZones(key, conflict) : describeMisses(key, conflict);
+      });
+      return violations.length > 0 ? violations : touchesOfNothing(run.history);
     },
-  };
+  });
 }
 
 export const linearizable: Invariant = createLinearizable();
 
-function checkKey(
-  key: string,
-  operations: readonly Operation[],
-  mode: MissMode,
-  allowanceUs: number,
-): Violation | null {
-  const conflict = findRegisterConflict(operations, mode, allowanceUs);
-  if (conflict === null) return null;
-  return "condition" in conflict ? describeZones(key, conflict) : describeMisses(key, conflict);
-}
-
-function violation(
-  key: string,
-  summary: string,
-  operations: readonly Operation[],
-  notes: readonly string[],
-): Violation {
-  return { invariant: "linearizable", key, summary, operations, notes };
-}
-
-function describeZones(key: string, { condition, clusters, operations }: RegisterConflict): Violation {
+function describeZones(key: string, { condition, clusters, operations }: RegisterConflict): Counterexample {
   const [first, second] = clusters;
   if (CHAINS[condition] !== undefined) return describeChain(key, CHAINS[condition], operations);
   if (first === undefined) {
@@ -86,29 +66,24 @@ function describeZones(key: string, { condition, clusters, operations }: Registe
     const failed = operations.find(({ kind }) => kind === "set");
     const origin =
       failed === undefined ? "which nobody wrote" : `though ${placed(failed)} failed to write it`;
-    return violation(
-      key,
-      `${placed(read)} found ${content(read)} in ${quoted(key)}, ${origin}`,
-      operations,
-      [],
-    );
+    return { summary: `${placed(read)} found ${content(read)} in ${quoted(key)}, ${origin}`, operations };
   }
   if (second === undefined) {
     const read = operations.find(({ kind }) => kind === "get") as Operation;
     const summary =
       `${placed(read)} found ${content(read)} in ${quoted(key)} before ` +
       `${named(first.write)} was called to write it at ${time(first.write.callUs)}`;
-    return violation(key, summary, operations, []);
+    return { summary, operations };
   }
   const notes = [held(first), held(second)];
   if (condition === "two-values-at-once") {
     const summary = `${quoted(key)} held two values at once: ${span(first)}, and ${span(second)}`;
-    return violation(key, summary, operations, notes);
+    return { summary, operations, notes };
   }
   const summary =
     `${content(first.write)} came back in ${quoted(key)}: it was there by ${time(first.earliestEndUs)}, ` +
     `then ${named(second.write)} ${effect(second.write)}, yet ${placed(first.latestCall)} still found it`;
-  return violation(key, summary, operations, notes);
+  return { summary, operations, notes };
 }
 
 /** What is wrong with compare-and-sets alone; see `compare-and-set.ts`. */
@@ -118,15 +93,15 @@ const CHAINS: Readonly<Partial<Record<RegisterConflict["condition"], string>>> =
   "replaced-too-early": "cannot all be right: a value had been replaced before it was last there",
 };
 
-function describeChain(key: string, what: string, operations: readonly RegisterOperation[]): Violation {
+function describeChain(key: string, what: string, operations: readonly RegisterOperation[]): Counterexample {
   const swaps = operations.filter(({ kind, replaces }) => kind === "set" && replaces !== undefined);
   const notes = swaps.map(
     (swap) => `${named(swap)} replaced ${quoted(swap.replaces ?? "")} by ${content(swap)}.`,
   );
-  return violation(key, `${listed(swaps.map(placed))} of ${quoted(key)} ${what}`, operations, notes);
+  return { summary: `${listed(swaps.map(placed))} of ${quoted(key)} ${what}`, operations, notes };
 }
 
-function describeMisses(key: string, { misses, sources, removed, operations }: MissConflict): Violation {
+function describeMisses(key: string, { misses, sources, removed, operations }: MissConflict): Counterexample {
   const notes = removed.map(held);
   const miss = misses[0] as Operation;
   const before = removed[0] as Cluster;
@@ -134,7 +109,7 @@ function describeMisses(key: string, { misses, sources, removed, operations }: M
     const summary =
       `${listed(misses.map(named))} found nothing in ${quoted(key)}, each after another value had been there, ` +
       `but only ${listed(sources.map(remover))} can have removed one`;
-    return violation(key, summary, operations, notes);
+    return { summary, operations, notes };
   }
   const isStillRead = before.latestCallUs > miss.returnUs;
   const reason = isStillRead
@@ -143,7 +118,7 @@ function describeMisses(key: string, { misses, sources, removed, operations }: M
   const summary =
     `${placed(miss)} found nothing in ${quoted(key)}, although ${content(before.write)} was there by ` +
     `${time(before.earliestEndUs)} and ${reason}`;
-  return violation(key, summary, operations, notes);
+  return { summary, operations, notes };
 }
 
 /** The value that a set wrote or a get returned, as a sentence names it. */

@@ -1,7 +1,8 @@
-import type { Invariant, MachineEnd, Violation } from "../../contract/invariant.ts";
+import type { MachineEnd } from "../../contract/invariant.ts";
 import { changeOf, type KnownMembers, latestMembers, membersAtLast } from "../../contract/members.ts";
 import type { Plan } from "../../contract/plan.ts";
 import { listed } from "../wording.ts";
+import { defineInvariant } from "../counterexample.ts";
 
 /**
  * When the run ends, the members of the cluster agree about who they are, and no change is under way: a change that has begun is
@@ -10,7 +11,7 @@ import { listed } from "../wording.ts";
  *
  * Machines that left long ago may not have heard of it. One violation a machine.
  */
-export const membersAgree: Invariant = {
+export const membersAgree = defineInvariant({
   name: "members-agree",
   isUnconditional: true,
   looksInside: true,
@@ -21,15 +22,15 @@ export const membersAgree: Invariant = {
     if (latest === null) return [];
     const wrong = machines.flatMap((machine) => {
       const problem = latest.members.includes(machine.machine) ? problemOf(machine, latest) : null;
-      return problem === null ? [] : [violation(`${machine.machine} ${problem} when the run ends`)];
+      return problem === null ? [] : [{ summary: `${machine.machine} ${problem} when the run ends` }];
     });
     if (wrong.length > 0 || mayResult(plan, latest.members)) return wrong;
     const wanted = listed(membersAtLast(plan));
     return [
-      violation(`the members are ${listed(latest.members)} when the run ends, and should be ${wanted}`),
+      { summary: `the members are ${listed(latest.members)} when the run ends, and should be ${wanted}` },
     ];
   },
-};
+});
 
 function problemOf({ members }: MachineEnd, latest: KnownMembers): string | null {
   if (members === undefined) return null;
@@ -56,8 +57,4 @@ function mayResult(plan: Plan, members: readonly string[]): boolean {
       return alone.every(isAsWanted) || !alone.some(isAsWanted);
     })
   );
-}
-
-function violation(summary: string): Violation {
-  return { invariant: "members-agree", key: null, summary, operations: [], notes: [] };
 }

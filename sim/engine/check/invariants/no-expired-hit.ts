@@ -1,16 +1,14 @@
 import type { Operation } from "../../contract/history.ts";
-import type { Invariant, RunRecord, Violation } from "../../contract/invariant.ts";
-import { byKey } from "../by-key.ts";
+import type { Invariant, RunRecord } from "../../contract/invariant.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
 import { ttlUs } from "../operation-times.ts";
 import type { RegisterOperation } from "../register/register-operation.ts";
 import { usedUntilUs } from "../register/touches.ts";
 import { time } from "../../text/time-text.ts";
 import { placed, quoted } from "../wording.ts";
+import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 export interface NoExpiredHitOptions {
-  /** How much longer than its time to live a value may be served, for example for the error of clocks. */
-  readonly allowanceMs?: number;
   /**
    * The name of the operation that reads copies, and returns a value or null. Copies expire by the monotonic clock of
    * the machine that has them, so they may live longer if that one runs slow.
@@ -20,7 +18,7 @@ export interface NoExpiredHitOptions {
 
 /**
  * No get returns a value that has certainly expired: wrong is a hit that is called after the end of the value's
- * write + its ttl + the allowance. The write's end is the latest moment from which an honest system can count.
+ * write + its ttl. The write's end is the latest moment from which an honest system can count.
  *
  * Of an indeterminate write that is the moment at which its client gave up, since a system fixes the expiry
  * when it takes the request, not when a copy arrives somewhere; or the moment at which a busy machine took the
@@ -30,32 +28,29 @@ export interface NoExpiredHitOptions {
  *
  * At most one violation a key: the first hit of all.
  */
-export function createNoExpiredHit({ allowanceMs = 0, copies }: NoExpiredHitOptions = {}): Invariant {
-  const allowanceUs = Math.round(allowanceMs * 1000);
-  return {
+export function createNoExpiredHit({ copies }: NoExpiredHitOptions = {}): Invariant {
+  return defineInvariant({
     name: "no-expired-hit",
     dependsOnClocks: true,
     isPrefixClosed: true,
     summary: "No get returns a value after its time to live has certainly passed.",
     check(run) {
-      const violations: Violation[] = [];
       const copiesRead = copies === undefined ? [] : run.history.filter(({ f }) => f === copies).map(asGet);
-      for (const [key, operations] of byKey(run.history)) {
+      return checkKeys(run.history, (operations, key) => {
         const writes = limitedWrites(operations);
-        if (writes.size === 0) continue;
+        if (writes.size === 0) return null;
         let first: { write: RegisterOperation; read: Operation } | null = null;
         for (const read of [...operations, ...copiesRead.filter((copy) => copy.key === key)]) {
           if (read.kind !== "get" || read.result !== "ok" || read.value === null) continue;
           const write = writes.get(read.value);
-          if (write === undefined || read.callUs <= usedUntilUs(write) + allowanceUs) continue;
+          if (write === undefined || read.callUs <= usedUntilUs(write)) continue;
           if (read.f === copies && copies !== undefined && !hasOutlived(read, write, run)) continue;
           if (first === null || compareByTime(read, first.read) < 0) first = { write, read };
         }
-        if (first !== null) violations.push(describe(key, first.write, first.read, allowanceMs));
-      }
-      return violations;
+        return first && describe(key, first.write, first.read);
+      });
     },
-  };
+  });
 }
 
 export const noExpiredHit: Invariant = createNoExpiredHit();
@@ -81,15 +76,12 @@ function limitedWrites(operations: readonly RegisterOperation[]): Map<string, Re
   return writes;
 }
 
-function describe(key: string, write: RegisterOperation, read: Operation, allowanceMs: number): Violation {
+function describe(key: string, write: RegisterOperation, read: Operation): Counterexample {
   const expiredUs = usedUntilUs(write);
-  const allowance = allowanceMs === 0 ? "" : ` (${time(allowanceMs * 1000)} later would be allowed)`;
   return {
-    invariant: "no-expired-hit",
-    key,
     summary:
       `${placed(read)} found ${quoted(read.value ?? "")} in ${quoted(key)}, which had expired by ` +
-      `${time(expiredUs)}, ${time(read.callUs - expiredUs)} before${allowance}`,
+      `${time(expiredUs)}, ${time(read.callUs - expiredUs)} before`,
     operations: inTimeOrder([write, ...(write.touches ?? []).map(({ operation }) => operation), read]),
     notes: [
       `The value was written by ${placed(write)} to live ${time(ttlUs(write))}.`,

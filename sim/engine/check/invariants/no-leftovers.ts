@@ -1,6 +1,7 @@
 import type { Gauge } from "../../contract/accounts.ts";
-import type { Invariant, RunRecord, Violation } from "../../contract/invariant.ts";
+import type { RunRecord } from "../../contract/invariant.ts";
 import { time } from "../../text/time-text.ts";
+import { defineInvariant, type Counterexample } from "../counterexample.ts";
 
 /** After so much time, nothing of an operation is under way any more. */
 const QUIET_US = 3_000_000;
@@ -25,7 +26,7 @@ interface Look {
  *
  * One violation for each machine and kind of thing.
  */
-export const noLeftovers: Invariant = {
+export const noLeftovers = defineInvariant({
   name: "no-leftovers",
   looksInside: true,
   dependsOnDelivery: true,
@@ -37,9 +38,9 @@ export const noLeftovers: Invariant = {
     const found = leftIn(record, { atUs: settleUs, quietFromUs: settleUs - QUIET_US, machines: settled });
     return [...found, ...leftIn(record, atEnd)];
   },
-};
+});
 
-function leftIn({ history }: RunRecord, { atUs, quietFromUs, machines }: Look): Violation[] {
+function leftIn({ history }: RunRecord, { atUs, quietFromUs, machines }: Look): Counterexample[] {
   return machines.flatMap(({ machine, leftovers = [] }) => {
     const late = history.filter(
       (operation) =>
@@ -51,11 +52,7 @@ function leftIn({ history }: RunRecord, { atUs, quietFromUs, machines }: Look): 
     return leftovers
       .filter(({ level, max }) => !(level <= max + late))
       .map(({ name, level, max }) => ({
-        invariant: "no-leftovers",
-        key: null,
         summary: `${machine} had ${level} ${name} at ${time(atUs)}, ${max} at most were expected`,
-        operations: [],
-        notes: [],
       }));
   });
 }

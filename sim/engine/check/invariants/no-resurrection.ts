@@ -1,11 +1,10 @@
 import type { Operation } from "../../contract/history.ts";
-import type { Invariant, Violation } from "../../contract/invariant.ts";
-import { byKey } from "../by-key.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
-import { runningBest } from "../register/running-best.ts";
 import { certainlyBefore, isHit } from "../sessions/session-reads.ts";
 import { time } from "../../text/time-text.ts";
 import { named, placed, quoted } from "../wording.ts";
+import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
+import { lastCalledOf } from "../register/running-best.ts";
 
 /**
  * What was deleted stays away: no get returns a value whose set had ended before a delete was called, when that delete
@@ -14,22 +13,19 @@ import { named, placed, quoted } from "../wording.ts";
  *
  * At most one violation a key: the first such get.
  */
-export const noResurrection: Invariant = {
+export const noResurrection = defineInvariant({
   name: "no-resurrection",
   summary: "No get returns a value that was there before a delete which was acknowledged in the meantime.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,
-  check({ history }) {
-    const violations: Violation[] = [];
-    for (const [key, operations] of byKey(history)) {
+  check: ({ history }) =>
+    checkKeys(history, (operations, key) => {
       const deletes = operations.filter(({ kind, result }) => kind === "delete" && result === "ok");
-      if (deletes.length === 0) continue;
+      if (deletes.length === 0) return null;
       const resurrection = findResurrection(operations, deletes);
-      if (resurrection !== null) violations.push(describe(key, resurrection));
-    }
-    return violations;
-  },
-};
+      return resurrection && describe(key, resurrection);
+    }),
+});
 
 interface Resurrection {
   readonly write: Operation;
@@ -45,11 +41,7 @@ function findResurrection(
   for (const operation of operations) {
     if (operation.kind === "set" && operation.result !== "fail") writes.set(operation.value, operation);
   }
-  const lastCalled = runningBest(
-    deletes,
-    ({ returnUs }) => returnUs,
-    ({ callUs }) => callUs,
-  );
+  const lastCalled = lastCalledOf(deletes);
   for (const read of operations.filter(isHit).sort(compareByTime)) {
     const removal = lastCalled.below(read.callUs);
     const write = writes.get(read.value);
@@ -59,10 +51,8 @@ function findResurrection(
   return null;
 }
 
-function describe(key: string, { write, removal, read }: Resurrection): Violation {
+function describe(key: string, { write, removal, read }: Resurrection): Counterexample {
   return {
-    invariant: "no-resurrection",
-    key,
     summary:
       `${placed(read)} found ${quoted(read.value ?? "")} in ${quoted(key)}, which ${named(removal)} had removed: ` +
       `that was acknowledged at ${time(removal.returnUs)}`,

@@ -1,10 +1,9 @@
 import type { Operation } from "../../contract/history.ts";
-import type { Invariant, Violation } from "../../contract/invariant.ts";
-import { byKey } from "../by-key.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
 import { isHit } from "../sessions/session-reads.ts";
 import { time } from "../../text/time-text.ts";
 import { named, placed, quoted } from "../wording.ts";
+import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 /**
  * Nothing comes from nowhere: every value that a get returns was written to that key, by a set that did not fail and
@@ -12,12 +11,11 @@ import { named, placed, quoted } from "../wording.ts";
  *
  * At most one violation a key: the first such get.
  */
-export const noThinAir: Invariant = {
+export const noThinAir = defineInvariant({
   name: "no-thin-air",
   summary: "Every value that is found was written to that key before, by a set that did not fail.",
-  check({ history }) {
-    const violations: Violation[] = [];
-    for (const [key, operations] of byKey(history)) {
+  check: ({ history }) =>
+    checkKeys(history, (operations, key) => {
       const writes = new Map<string | null, Operation>();
       for (const operation of operations)
         if (operation.kind === "set") writes.set(operation.value, operation);
@@ -27,20 +25,15 @@ export const noThinAir: Invariant = {
         const write = writes.get(read.value);
         if (write === undefined || write.result === "fail" || read.returnUs < write.callUs) first = read;
       }
-      if (first !== null) violations.push(describe(key, first, writes.get(first.value)));
-    }
-    return violations;
-  },
-};
+      return first && describe(key, first, writes.get(first.value));
+    }),
+});
 
-function describe(key: string, read: Operation, write: Operation | undefined): Violation {
+function describe(key: string, read: Operation, write: Operation | undefined): Counterexample {
   const found = `${placed(read)} found ${quoted(read.value ?? "")} in ${quoted(key)}`;
   return {
-    invariant: "no-thin-air",
-    key,
     summary: `${found}, ${originOf(write)}`,
     operations: inTimeOrder(write === undefined ? [read] : [write, read]),
-    notes: [],
   };
 }
 

@@ -1,17 +1,17 @@
 import { CLIENT_PATIENCE_MS } from "../../run/clients.ts";
 import { type Operation, REFUSABLE_KINDS, REFUSED } from "../../contract/history.ts";
-import type { Invariant, RunRecord, Violation } from "../../contract/invariant.ts";
+import type { Invariant, RunRecord } from "../../contract/invariant.ts";
 import { isGivenUp } from "../answered.ts";
 import { compareByTime } from "../certificate.ts";
 import { disturbancesOf, isServed, isUncontended } from "../disturbances.ts";
 import { countBelow } from "../register/sorted-search.ts";
 import { time } from "../../text/time-text.ts";
 import { counted, placed, quoted } from "../wording.ts";
+import { defineInvariant, type Counterexample, firstFew } from "../counterexample.ts";
+import { pushTo } from "../../kernel/collections.ts";
 import { programTroubles } from "./program-troubles.ts";
 
 export interface OperationsEndOptions {
-  /** How long after its deadline an answer may still come. */
-  readonly allowanceMs?: number;
   /** Whether operations must also succeed before, while nothing is wrong: see `disturbancesOf`. */
   readonly isServedWhenCalm?: boolean;
 }
@@ -21,8 +21,8 @@ const TIME_UP: ReadonlySet<string | null> = new Set(["unavailable", "indetermina
 
 const PATIENT_US = 3_000_000;
 
-/** How many operations of one kind of failure a violation shows. */
-const SHOWN_MAX = 3;
+/** How long after its deadline an answer may still come. */
+const ALLOWANCE_US = CLIENT_PATIENCE_MS * 1000;
 
 /**
  * Liveness, in two rules:
@@ -47,12 +47,8 @@ const SHOWN_MAX = 3;
  * One violation for each machine and kind of failure, with the first few operations as its certificate; in the
  * order of the first failures.
  */
-export function createOperationsEnd({
-  allowanceMs = CLIENT_PATIENCE_MS,
-  isServedWhenCalm = false,
-}: OperationsEndOptions = {}): Invariant {
-  const allowanceUs = Math.round(allowanceMs * 1000);
-  return {
+export function createOperationsEnd({ isServedWhenCalm = false }: OperationsEndOptions = {}): Invariant {
+  return defineInvariant({
     name: "operations-end",
     dependsOnDelivery: true,
     dependsOnSpeed: true,
@@ -76,9 +72,9 @@ export function createOperationsEnd({
             ? untilUs - callUs
             : run.ownTimeUs(machine, callUs, Math.min(untilUs, run.endUs));
         const kind =
-          failureOf(operation, allowanceUs, ownTimeUs) ??
+          failureOf(operation, ownTimeUs) ??
           (isImpatient(operation, run) ? null : shortfallOf(operation, settleUs, run.longJourneys, isCalm));
-        if (kind === null || isExcused(operation, run.endUs, allowanceUs, crashes)) continue;
+        if (kind === null || isExcused(operation, run.endUs, crashes)) continue;
         const group = `${operation.machine} ${kind}`;
         const failure = failures.get(group);
         if (failure === undefined) failures.set(group, { kind, operations: [operation] });
@@ -86,7 +82,7 @@ export function createOperationsEnd({
       }
       return [...failures.values()].map(({ kind, operations }) => describe(kind, operations, run));
     },
-  };
+  });
 }
 
 export const operationsEnd: Invariant = createOperationsEnd();
@@ -101,18 +97,14 @@ function isImpatient({ callUs, deadlineUs }: Operation, { plan }: RunRecord): bo
 }
 
 /** What is wrong with an operation, as the end of "n1 left 3 operations ..."; null when nothing is. */
-function failureOf(
-  operation: Operation,
-  allowanceUs: number,
-  ownTimeUs: (untilUs: number) => number,
-): string | null {
+function failureOf(operation: Operation, ownTimeUs: (untilUs: number) => number): string | null {
   const { returnUs, deadlineUs, callUs } = operation;
   const grantedUs = deadlineUs - callUs;
   if (returnUs === Number.POSITIVE_INFINITY || isGivenUp(operation)) {
     return ownTimeUs(returnUs) > grantedUs ? "without an answer" : null;
   }
-  if (returnUs > deadlineUs + allowanceUs) {
-    return ownTimeUs(returnUs) > grantedUs + allowanceUs ? "without an answer by the deadline" : null;
+  if (returnUs > deadlineUs + ALLOWANCE_US) {
+    return ownTimeUs(returnUs) > grantedUs + ALLOWANCE_US ? "without an answer by the deadline" : null;
   }
   return null;
 }
@@ -142,11 +134,10 @@ function shortfallOf(
 function isExcused(
   operation: Operation,
   endUs: number,
-  allowanceUs: number,
   crashes: ReadonlyMap<string, readonly number[]>,
 ): boolean {
   const { machine, callUs, returnUs, deadlineUs } = operation;
-  const dueUs = deadlineUs + allowanceUs;
+  const dueUs = deadlineUs + ALLOWANCE_US;
   if (returnUs === Number.POSITIVE_INFINITY && endUs < dueUs) return true;
   const times = crashes.get(machine) ?? [];
   const nextCrashUs = times[countBelow(times, callUs)];
@@ -158,15 +149,13 @@ function crashTimes(run: RunRecord): Map<string, number[]> {
   const times = new Map<string, number[]>();
   for (const [incarnationId, us] of run.crashedAtUs) {
     const machine = incarnationId.slice(0, incarnationId.lastIndexOf("@"));
-    const list = times.get(machine) ?? [];
-    list.push(us);
-    times.set(machine, list);
+    pushTo(times, machine, us);
   }
   for (const list of times.values()) list.sort((a, b) => a - b);
   return times;
 }
 
-function describe(kind: string, operations: readonly Operation[], run: RunRecord): Violation {
+function describe(kind: string, operations: readonly Operation[], run: RunRecord): Counterexample {
   const first = operations[0] as Operation;
   const subject = run.isKeyed !== false ? ` of ${quoted(first.key)}` : "";
   const place =
@@ -174,10 +163,7 @@ function describe(kind: string, operations: readonly Operation[], run: RunRecord
       ? `No machine was up for ${counted(operations.length, "operation")}: `
       : `${first.machine} left ${counted(operations.length, "operation")} ${kind}; the first was `;
   return {
-    invariant: "operations-end",
-    key: null,
     summary: `${place}${placed(first)}${subject}, due by ${time(first.deadlineUs)}${programTroubles(run, first)}`,
-    operations: operations.slice(0, SHOWN_MAX),
-    notes: operations.length > SHOWN_MAX ? [`The first ${SHOWN_MAX} of ${operations.length} are shown.`] : [],
+    ...firstFew(operations),
   };
 }

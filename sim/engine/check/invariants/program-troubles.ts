@@ -1,6 +1,7 @@
 import type { Operation } from "../../contract/history.ts";
 import type { ProgramEnding, RunRecord } from "../../contract/invariant.ts";
 import { counted, listed } from "../wording.ts";
+import { groupBy } from "../../kernel/collections.ts";
 
 /** A supervisor waits at most this long before it restarts a program. */
 const RECENT_US = 2_000_000;
@@ -23,11 +24,7 @@ function endedPrograms(
   { endings = [], machines }: RunRecord,
   { callUs, returnUs }: Pick<Operation, "callUs" | "returnUs">,
 ): string[] {
-  const byMachine = new Map<string, ProgramEnding[]>();
-  for (const ending of endings) {
-    if (ending.atUs <= returnUs)
-      byMachine.set(ending.machine, [...(byMachine.get(ending.machine) ?? []), ending]);
-  }
+  const byMachine = groupBy(endings, ({ machine, atUs }) => (atUs <= returnUs ? machine : null));
   const isDown = (name: string): boolean => machines.some(({ machine, isUp }) => machine === name && !isUp);
   return [...byMachine.values()].flatMap((own) => {
     const { machine, atUs, how, lastWords } = own.at(-1) as ProgramEnding;

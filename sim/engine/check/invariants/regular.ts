@@ -1,15 +1,15 @@
 import type { Operation } from "../../contract/history.ts";
-import type { Invariant, RunRecord, Violation } from "../../contract/invariant.ts";
-import { byKey } from "../by-key.ts";
+import type { RunRecord } from "../../contract/invariant.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
 import { effectEndUs, expiresFromUs, expiryAllowanceUs } from "../operation-times.ts";
 import { withoutConditions } from "../register/as-register.ts";
 import type { RegisterOperation } from "../register/register-operation.ts";
 import { gatherClusters } from "../register/register-zones.ts";
-import { type RunningBest, runningBest } from "../register/running-best.ts";
+import { type RunningBest, runningBest, lastCalledOf } from "../register/running-best.ts";
 import { touchesOfNothing } from "../register/touches-of-nothing.ts";
 import { time } from "../../text/time-text.ts";
 import { named, placed, quoted } from "../wording.ts";
+import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 /**
  * Every key behaves as a regular register: a get returns the last value that was written before it, or one whose
@@ -32,34 +32,26 @@ import { named, placed, quoted } from "../wording.ts";
  *
  * At most one violation a key: the first wrong get.
  */
-export const regular: Invariant = {
+export const regular = defineInvariant({
   name: "regular",
   dependsOnClocks: true,
   implies: ["read-your-writes", "monotonic-writes", "no-thin-air", "no-resurrection"],
   summary:
     "No get returns a value older than the last write acknowledged before it began, nor one never written.",
   check(run) {
-    const violations: Violation[] = [];
-    for (const [key, operations] of byKey(run.history)) {
-      const violation = checkKey(key, operations, run);
-      if (violation !== null) violations.push(violation);
-    }
-    return violations.length > 0 ? violations : touchesOfNothing(run.history, "regular");
+    const violations = checkKeys(run.history, (operations, key) => checkKey(key, operations, run));
+    return violations.length > 0 ? violations : touchesOfNothing(run.history);
   },
-};
+});
 
-function checkKey(key: string, all: readonly RegisterOperation[], run: RunRecord): Violation | null {
+function checkKey(key: string, all: readonly RegisterOperation[], run: RunRecord): Counterexample | null {
   const operations = withoutConditions(all);
   const register = gatherClusters(operations);
   if ("condition" in register) return neverThere(key, register.operations);
 
   const writes = operations.filter(({ kind, result }) => kind !== "get" && result !== "fail");
   const writeOf = new Map(writes.flatMap((write) => (write.kind === "set" ? [[write.value, write]] : [])));
-  const lastCalled = runningBest(
-    writes.filter(({ result }) => result === "ok"),
-    ({ returnUs }) => returnUs,
-    ({ callUs }) => callUs,
-  );
+  const lastCalled = lastCalledOf(writes.filter(({ result }) => result === "ok"));
   const lastAbsence = absencesOf(writes, expiryAllowanceUs(run));
   const gets = operations.filter(({ kind, result }) => kind === "get" && result === "ok");
   for (const get of gets.sort(compareByTime)) {
@@ -81,7 +73,7 @@ function absencesOf(writes: readonly Operation[], allowanceUs: number): RunningB
 }
 
 /** Thin air, or a read before its write. */
-function neverThere(key: string, operations: readonly Operation[]): Violation {
+function neverThere(key: string, operations: readonly Operation[]): Counterexample {
   const get = operations.find(({ kind }) => kind === "get") as Operation;
   const write = operations.find(({ kind }) => kind === "set");
   const origin =
@@ -91,20 +83,15 @@ function neverThere(key: string, operations: readonly Operation[]): Violation {
         ? `though ${placed(write)} failed to write it`
         : `before ${named(write)} was called to write it at ${time(write.callUs)}`;
   return {
-    invariant: "regular",
-    key,
     summary: `${placed(get)} found ${quoted(get.value ?? "")} in ${quoted(key)}, ${origin}`,
     operations: inTimeOrder(operations),
-    notes: [],
   };
 }
 
-function stale(key: string, get: Operation, found: Operation | null, before: Operation): Violation {
+function stale(key: string, get: Operation, found: Operation | null, before: Operation): Counterexample {
   const content = get.value === null ? "nothing" : quoted(get.value);
   const effect = before.kind === "delete" ? "deleted it" : `wrote ${quoted(before.value ?? "")}`;
   return {
-    invariant: "regular",
-    key,
     summary:
       `${placed(get)} found ${content} in ${quoted(key)}, although ${named(before)} ${effect}, ` +
       `acknowledged at ${time(before.returnUs)}`,

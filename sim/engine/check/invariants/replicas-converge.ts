@@ -1,9 +1,11 @@
 import type { Operation } from "../../contract/history.ts";
-import type { Invariant, MachineEnd, ReplicaEntry, RunRecord, Violation } from "../../contract/invariant.ts";
+import type { MachineEnd, ReplicaEntry, RunRecord } from "../../contract/invariant.ts";
 import { byKey } from "../by-key.ts";
 import { inTimeOrder } from "../certificate.ts";
 import { effectEndUs, expiresFromUs, expiryAllowanceUs } from "../operation-times.ts";
 import { listed, placed, quoted } from "../wording.ts";
+import { defineInvariant, type Counterexample } from "../counterexample.ts";
+import { groupBy } from "../../kernel/collections.ts";
 
 /**
  * When the run ends, the machines that are up agree on every key.
@@ -23,7 +25,7 @@ import { listed, placed, quoted } from "../wording.ts";
  *
  * One violation a key, in the order of the keys. The certificate is the sets of the values that differ.
  */
-export const replicasConverge: Invariant = {
+export const replicasConverge = defineInvariant({
   name: "replicas-converge",
   looksInside: true,
   dependsOnClocks: true,
@@ -50,7 +52,7 @@ export const replicasConverge: Invariant = {
     });
     return [...differing, ...before.filter(({ key }) => !known.has(key))];
   },
-};
+});
 
 interface Moment {
   /** The machines that were up. */
@@ -66,7 +68,7 @@ type Holder = Pick<MachineEnd, "machine" | "replicas">;
 function differencesIn(
   run: RunRecord,
   { holders, atUs, when, writtenUntilMs }: Moment,
-): readonly Violation[] {
+): readonly Counterexample[] {
   const held = new Map<string, Map<string, ReplicaEntry>>();
   for (const { machine, replicas } of holders) {
     for (const entry of replicas) {
@@ -76,7 +78,7 @@ function differencesIn(
   }
   const allowanceUs = expiryAllowanceUs(run);
   const writtenUntilUs = Math.round(writtenUntilMs * 1000);
-  const violations: Violation[] = [];
+  const violations: Counterexample[] = [];
   let history: ReadonlyMap<string, readonly Operation[]> | null = null;
   for (const key of [...held.keys()].sort()) {
     const copies = held.get(key) as ReadonlyMap<string, ReplicaEntry>;
@@ -148,25 +150,22 @@ function describe(
   states: readonly State[],
   sets: readonly Operation[],
   when: string,
-): Violation {
-  const groups = new Map<string | undefined, { machines: string[]; entry: ReplicaEntry | undefined }>();
-  for (const { machine, entry } of states) {
-    const group = groups.get(entry?.fingerprint);
-    if (group === undefined) groups.set(entry?.fingerprint, { machines: [machine], entry });
-    else group.machines.push(machine);
-  }
-  const parts = [...groups.values()].map(
+): Counterexample {
+  const groups = [...groupBy(states, ({ entry }) => entry?.fingerprint).values()].map((same) => ({
+    machines: same.map(({ machine }) => machine),
+    entry: same[0].entry,
+  }));
+  const parts = groups.map(
     ({ machines, entry }) =>
       `${listed(machines)} ${machines.length === 1 ? "holds" : "hold"} ${content(entry)}`,
   );
-  const values = new Set([...groups.values()].map(({ entry }) => entry?.value));
+  const values = new Set(groups.map(({ entry }) => entry?.value));
   const writes = sets.filter(({ value }) => value !== null && values.has(value));
   return {
-    invariant: "replicas-converge",
     key,
     summary: `The copies of ${quoted(key)} differ ${when}: ${parts.join("; ")}`,
     operations: inTimeOrder(writes),
-    notes: notesOn(writes, [...groups.values()]),
+    notes: notesOn(writes, groups),
   };
 }
 

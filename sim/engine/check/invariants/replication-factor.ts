@@ -1,8 +1,8 @@
 import type { Operation } from "../../contract/history.ts";
-import type { Invariant, RunRecord, Violation } from "../../contract/invariant.ts";
-import { byKey } from "../by-key.ts";
+import type { RunRecord } from "../../contract/invariant.ts";
 import { effectEndUs, expiresFromUs, expiryAllowanceUs } from "../operation-times.ts";
 import { listed, placed, quoted } from "../wording.ts";
+import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 /**
  * When the run ends, each key is on as many machines as it should be: on all its replicas that are up or, if the policy
@@ -12,7 +12,7 @@ import { listed, placed, quoted } from "../wording.ts";
  * Only keys that certainly have a value: some acknowledged set that no delete and no expiry may have followed. A set
  * proves that if it was called last of all acknowledged ones, or not at all.
  */
-export const replicationFactor: Invariant = {
+export const replicationFactor = defineInvariant({
   name: "replication-factor",
   looksInside: true,
   dependsOnClocks: true,
@@ -21,19 +21,17 @@ export const replicationFactor: Invariant = {
     const holders = holdersByKey(run);
     const up = run.machines.filter(({ isUp }) => isUp).map(({ machine }) => machine);
     const allowanceUs = expiryAllowanceUs(run);
-    const violations: Violation[] = [];
-    for (const [key, operations] of byKey(run.history)) {
+    return checkKeys(run.history, (operations, key) => {
       const write = certainWrite(operations, run.endUs, allowanceUs);
-      if (write === null) continue;
+      if (write === null) return null;
       const holding = holders.get(key) ?? new Set();
       const replicas = run.owners(key)?.filter((replica) => up.includes(replica)) ?? null;
       const wanted = replicas?.length ?? Math.min(run.plan.cluster.replication, up.length);
       const present = (replicas ?? up).filter((machine) => holding.has(machine));
-      if (present.length < wanted) violations.push(describe(key, write, present, wanted));
-    }
-    return violations;
+      return present.length < wanted ? describe(key, write, present, wanted) : null;
+    });
   },
-};
+});
 
 function holdersByKey({ machines }: RunRecord): ReadonlyMap<string, ReadonlySet<string>> {
   const holders = new Map<string, Set<string>>();
@@ -67,11 +65,9 @@ function certainWrite(
   return mayBeAbsent ? null : last;
 }
 
-function describe(key: string, write: Operation, present: readonly string[], wanted: number): Violation {
+function describe(key: string, write: Operation, present: readonly string[], wanted: number): Counterexample {
   const where = present.length === 0 ? "on no machine" : `only on ${listed(present)}`;
   return {
-    invariant: "replication-factor",
-    key,
     summary: `${quoted(key)} is ${where} when the run ends, but should be on ${wanted}`,
     operations: [write],
     notes: [`It has a value: ${placed(write)} was acknowledged, and nothing can have removed it since.`],

@@ -1,13 +1,13 @@
-import type { Invariant } from "../../contract/invariant.ts";
 import { latestMembers, membersAtLast, withMembers } from "../../contract/members.ts";
 import type { Plan } from "../../contract/plan.ts";
 import { listed, quoted } from "../wording.ts";
+import { defineInvariant } from "../counterexample.ts";
 
 /**
  * Fixed replicas of a key are in as many zones as possible: the loss of one zone must not be the loss of a key. That is so at any
  * time, whatever has happened and whatever the key holds.
  */
-export const spreadOverZones: Invariant = {
+export const spreadOverZones = defineInvariant({
   name: "spread-over-zones",
   isUnconditional: true,
   looksInside: true,
@@ -18,18 +18,15 @@ export const spreadOverZones: Invariant = {
     return [...new Set(run.history.map(({ key }) => key))].flatMap((key) => {
       const replicas = run.owners(key);
       if (replicas === null || isSpread(replicas, plan)) return [];
-      return [
-        {
-          invariant: "spread-over-zones",
-          key,
-          summary: `${quoted(key)} is on ${listed(replicas)}, which are in fewer zones than possible`,
-          operations: [],
-          notes: ["If one of these zones is lost, more copies than necessary are lost with it."],
-        },
-      ];
+      const summary = `${quoted(key)} is on ${listed(replicas)}, which are in fewer zones than possible`;
+      return {
+        key,
+        summary,
+        notes: ["If one of these zones is lost, more copies than necessary are lost with it."],
+      };
     });
   },
-};
+});
 
 /** Zones may have no members. */
 function isSpread(replicas: readonly string[], plan: Plan): boolean {

@@ -1,8 +1,10 @@
 import type { IncarnationAccount, Tally } from "../../contract/accounts.ts";
 import type { Operation } from "../../contract/history.ts";
-import type { Invariant, RunRecord, Violation } from "../../contract/invariant.ts";
+import type { RunRecord } from "../../contract/invariant.ts";
 import { isAnswered } from "../answered.ts";
 import { counted, listed } from "../wording.ts";
+import { defineInvariant, type Counterexample } from "../counterexample.ts";
+import { groupBy } from "../../kernel/collections.ts";
 
 /**
  * What a machine counts of its own doing is what it did, by two accounts:
@@ -16,22 +18,22 @@ import { counted, listed } from "../wording.ts";
  * One violation for each tally that is wrong: by incarnation, then by machine. There is no certificate: a count says how many
  * are missing, not which.
  */
-export const statisticsAddUp: Invariant = {
+export const statisticsAddUp = defineInvariant({
   name: "statistics-add-up",
   looksInside: true,
   summary: "Each machine's statistics match its audit log and the responses that its clients got.",
   check: (run) => [...run.accounts.flatMap(checkIncarnation), ...checkClients(run)],
-};
+});
 
-function checkIncarnation({ machine, incarnation, tallies, told }: IncarnationAccount): Violation[] {
+function checkIncarnation({ machine, incarnation, tallies, told }: IncarnationAccount): Counterexample[] {
   return tallies.flatMap(({ name, count, entries }) => {
     if (entries === undefined) return [];
     const journalled = entries.reduce((sum, type) => sum + (told.get(type) ?? 0), 0);
     if (count === journalled) return [];
-    return violation(
-      `${machine}, in life ${incarnation}, counted ${count} ${name}, but its journal tells of ${journalled}`,
-      entries.map((type) => `${type}: ${told.get(type) ?? 0}.`),
-    );
+    return {
+      summary: `${machine}, in life ${incarnation}, counted ${count} ${name}, but its journal tells of ${journalled}`,
+      notes: entries.map((type) => `${type}: ${told.get(type) ?? 0}.`),
+    };
   });
 }
 
@@ -41,7 +43,7 @@ interface Expected {
   count: number;
 }
 
-function checkClients({ accounts, history }: RunRecord): Violation[] {
+function checkClients({ accounts, history }: RunRecord): Counterexample[] {
   const byMachine = new Map<string, Map<string, Expected>>();
   for (const { machine, tallies } of accounts) {
     const expected = byMachine.get(machine) ?? new Map<string, Expected>();
@@ -54,12 +56,7 @@ function checkClients({ accounts, history }: RunRecord): Violation[] {
     }
   }
   if (byMachine.size === 0) return [];
-  const operations = new Map<string, Operation[]>();
-  for (const operation of history) {
-    const list = operations.get(operation.machine);
-    if (list === undefined) operations.set(operation.machine, [operation]);
-    else list.push(operation);
-  }
+  const operations = groupBy(history, ({ machine }) => machine);
   return [...byMachine].flatMap(([machine, expected]) =>
     [...expected.values()].flatMap((each) => compare(machine, each, operations.get(machine) ?? [])),
   );
@@ -69,7 +66,7 @@ function compare(
   machine: string,
   { name, count, answers }: Expected,
   operations: readonly Operation[],
-): Violation[] {
+): Counterexample[] {
   const { kinds, counts } = answers;
   let certain = 0;
   let possible = 0;
@@ -80,11 +77,7 @@ function compare(
     else if (isCounted) certain++;
   }
   if (certain <= count && count <= certain + possible) return [];
-  return violation(`${machine} counted ${count} ${name}, but gave its clients ${certain}`, [
-    `${counted(possible, "operation")} (${listed([...kinds])}) ended without an answer that tells, and may be counted besides.`,
-  ]);
-}
-
-function violation(summary: string, notes: readonly string[]): Violation[] {
-  return [{ invariant: "statistics-add-up", key: null, summary, operations: [], notes }];
+  const summary = `${machine} counted ${count} ${name}, but gave its clients ${certain}`;
+  const note = `${counted(possible, "operation")} (${listed([...kinds])}) ended without an answer that tells, and may be counted besides.`;
+  return [{ summary, notes: [note] }];
 }

@@ -1,3 +1,4 @@
+import type { Operation } from "../../contract/history.ts";
 import { countBelow, countUpTo } from "./sorted-search.ts";
 
 /** Answers, of the items placed before a limit, which one ranks highest. */
@@ -28,4 +29,13 @@ export function runningBest<T>(
     below: (limit) => best[countBelow(places, limit) - 1] ?? null,
     upTo: (limit) => best[countUpTo(places, limit) - 1] ?? null,
   };
+}
+
+/** Finds the operation that was called last among those that had returned by some time. */
+export function lastCalledOf<O extends Operation>(operations: readonly O[]): RunningBest<O> {
+  return runningBest(
+    operations,
+    ({ returnUs }) => returnUs,
+    ({ callUs }) => callUs,
+  );
 }

@@ -1,31 +1,31 @@
 import type { History, Operation } from "../../contract/history.ts";
-import type { Violation } from "../../contract/invariant.ts";
 import { byKey } from "../by-key.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
 import { effectEndUs } from "../operation-times.ts";
-import type { RegisterOperation } from "./register-operation.ts";
-import { runningBest } from "./running-best.ts";
-import { usedUntilUs } from "./touches.ts";
 import { placed, quoted } from "../wording.ts";
+import type { Counterexample } from "../counterexample.ts";
+import type { RegisterOperation } from "./register-operation.ts";
+import { usedUntilUs } from "./touches.ts";
+import { lastCalledOf } from "./running-best.ts";
 
 /**
  * The touches that say they found a value when there can have been none: each that was written had certainly expired, or a delete
  * had removed it. Each touch is judged alone. The first of each key.
  */
-export function touchesOfNothing(history: History, invariant: string): readonly Violation[] {
+export function touchesOfNothing(history: History): readonly Counterexample[] {
   const touches = history.filter(
     ({ kind, result, effect }) => kind === "touch" && result === "ok" && effect === "touched",
   );
   if (touches.length === 0) return [];
   const keys = byKey(history);
-  const violations = new Map<string, Violation>();
+  const violations = new Map<string, Counterexample>();
   for (const touch of touches.sort(compareByTime)) {
     const { key } = touch;
     if (violations.has(key)) continue;
     const operations = keys.get(key) ?? [];
     const removal = lastRemoval(touch, operations);
     if (operations.some((operation) => isThere(operation, touch, removal))) continue;
-    violations.set(key, describe(invariant, touch, removal));
+    violations.set(key, describe(touch, removal));
   }
   return [...violations.values()];
 }
@@ -33,11 +33,7 @@ export function touchesOfNothing(history: History, invariant: string): readonly 
 /** Of the deletes that had ended before the touch, the one that was called last. */
 function lastRemoval(touch: Operation, operations: readonly RegisterOperation[]): Operation | null {
   const deletes = operations.filter(({ kind, result }) => kind === "delete" && result === "ok");
-  return runningBest(
-    deletes,
-    ({ returnUs }) => returnUs,
-    ({ callUs }) => callUs,
-  ).below(touch.callUs);
+  return lastCalledOf(deletes).below(touch.callUs);
 }
 
 /** Whether the touch may have found what this wrote. */
@@ -47,12 +43,10 @@ function isThere(write: RegisterOperation, touch: Operation, removal: Operation 
   return removal === null || effectEndUs(write) >= removal.callUs;
 }
 
-function describe(invariant: string, touch: Operation, removal: Operation | null): Violation {
+function describe(touch: Operation, removal: Operation | null): Counterexample {
   return {
-    invariant,
     key: touch.key,
     summary: `${placed(touch)} says that it found a value in ${quoted(touch.key)}, which can have held none`,
     operations: inTimeOrder(removal === null ? [touch] : [removal, touch]),
-    notes: [],
   };
 }

@@ -1,9 +1,9 @@
 import type { Operation } from "../../contract/history.ts";
-import type { Invariant, Violation } from "../../contract/invariant.ts";
 import { inTimeOrder } from "../certificate.ts";
-import { certainlyBefore, isHit, keySessions, type KeySessions } from "./session-reads.ts";
 import { time } from "../../text/time-text.ts";
 import { named, placed, quoted } from "../wording.ts";
+import { defineInvariant, type Counterexample } from "../counterexample.ts";
+import { certainlyBefore, isHit, keySessions, type KeySessions } from "./session-reads.ts";
 
 /**
  * What a client finds never gets older: once it has found the value of one set, no later get of its own returns a value
@@ -11,20 +11,20 @@ import { named, placed, quoted } from "../wording.ts";
  *
  * At most one violation a key: the first of the first client.
  */
-export const monotonicReads: Invariant = {
+export const monotonicReads = defineInvariant({
   name: "monotonic-reads",
   summary: "No client finds a value that is older than one it has found in the key before.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,
   check: ({ history }) => [...keySessions(history)].flatMap((key) => findReversal(key) ?? []),
-};
+});
 
 interface Seen {
   readonly read: Operation;
   readonly write: Operation;
 }
 
-function findReversal({ key, sessions, writeOf }: KeySessions): Violation | null {
+function findReversal({ key, sessions, writeOf }: KeySessions): Counterexample | null {
   for (const session of sessions) {
     /** Of what was found so far, what was written last. */
     let newest: Seen | null = null;
@@ -47,10 +47,9 @@ function findReversal({ key, sessions, writeOf }: KeySessions): Violation | null
   return null;
 }
 
-function describe(key: string, newer: Seen, older: Seen): Violation {
+function describe(key: string, newer: Seen, older: Seen): Counterexample {
   const { read } = older;
   return {
-    invariant: "monotonic-reads",
     key,
     summary:
       `${placed(read)} found ${quoted(read.value ?? "")} in ${quoted(key)}, although ${read.client} had found the ` +

@@ -1,6 +1,8 @@
 import type { Operation } from "../../contract/history.ts";
-import type { Invariant, Violation } from "../../contract/invariant.ts";
 import { inTimeOrder } from "../certificate.ts";
+import { time } from "../../text/time-text.ts";
+import { named, placed, quoted } from "../wording.ts";
+import { defineInvariant, type Counterexample } from "../counterexample.ts";
 import {
   certainlyBefore,
   isAcknowledgedWrite,
@@ -8,8 +10,6 @@ import {
   keySessions,
   type KeySessions,
 } from "./session-reads.ts";
-import { time } from "../../text/time-text.ts";
-import { named, placed, quoted } from "../wording.ts";
 
 /**
  * A client finds what it wrote itself, or something newer: no get returns a value whose set had ended before the
@@ -17,15 +17,15 @@ import { named, placed, quoted } from "../wording.ts";
  *
  * At most one violation a key: the first of the first client.
  */
-export const readYourWrites: Invariant = {
+export const readYourWrites = defineInvariant({
   name: "read-your-writes",
   summary: "No client finds a value that is older than what it wrote to the key itself.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,
   check: ({ history }) => [...keySessions(history)].flatMap((key) => findStaleRead(key) ?? []),
-};
+});
 
-function findStaleRead({ key, sessions, writeOf }: KeySessions): Violation | null {
+function findStaleRead({ key, sessions, writeOf }: KeySessions): Counterexample | null {
   for (const session of sessions) {
     let own: Operation | null = null;
     /** Not yet certainly over: a client may call the next operation at the moment at which the last one ends. */
@@ -42,9 +42,8 @@ function findStaleRead({ key, sessions, writeOf }: KeySessions): Violation | nul
   return null;
 }
 
-function describe(key: string, found: Operation, own: Operation, read: Operation): Violation {
+function describe(key: string, found: Operation, own: Operation, read: Operation): Counterexample {
   return {
-    invariant: "read-your-writes",
     key,
     summary:
       `${placed(read)} found ${quoted(read.value ?? "")} in ${quoted(key)}, although ${read.client} itself had ` +

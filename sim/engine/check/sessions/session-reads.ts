@@ -2,6 +2,7 @@ import type { History, Operation } from "../../contract/history.ts";
 import { byKey } from "../by-key.ts";
 import { compareByTime } from "../certificate.ts";
 import { effectEndUs } from "../operation-times.ts";
+import { groupBy } from "../../kernel/collections.ts";
 
 /**
  * What the session guarantees have in common (D. Terry et al., "Session guarantees for weakly consistent replicated
@@ -22,13 +23,10 @@ export interface KeySessions {
 export function* keySessions(history: History): Generator<KeySessions> {
   for (const [key, operations] of byKey(history)) {
     const writes = new Map<string, Operation>();
-    const sessions = new Map<string, Operation[]>();
+    const sessions = groupBy(operations, ({ client }) => client);
     for (const operation of operations) {
-      const { kind, value, result, client } = operation;
+      const { kind, value, result } = operation;
       if (kind === "set" && result !== "fail" && value !== null) writes.set(value, operation);
-      const session = sessions.get(client);
-      if (session === undefined) sessions.set(client, [operation]);
-      else session.push(operation);
     }
     yield {
       key,

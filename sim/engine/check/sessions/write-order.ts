@@ -1,6 +1,9 @@
 import type { Operation } from "../../contract/history.ts";
-import type { RunRecord, Violation } from "../../contract/invariant.ts";
+import type { RunRecord } from "../../contract/invariant.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
+import { time } from "../../text/time-text.ts";
+import { named, placed, quoted } from "../wording.ts";
+import { type Counterexample, defineInvariant } from "../counterexample.ts";
 import { isAcknowledgedWrite, isHit, keySessions } from "./session-reads.ts";
 
 /**
@@ -13,11 +16,11 @@ import { isAcknowledgedWrite, isHit, keySessions } from "./session-reads.ts";
  * @param describe the violation; the earlier operation, the client's later write, the get that shows the reversal
  * @returns at most one violation a key: the first such get
  */
-export function findReversedWrites(
+function findReversedWrites(
   { history, plan }: Pick<RunRecord, "history" | "plan">,
   isEarlier: (operation: Operation) => boolean,
-  describe: (earlier: Operation, later: Operation, read: Operation) => Omit<Violation, "key" | "operations">,
-): Violation[] {
+  describe: (earlier: Operation, later: Operation, read: Operation) => string,
+): Counterexample[] {
   const settleUs = Math.round(plan.phases.settleMs * 1000);
   return [...keySessions(history)].flatMap(({ key, sessions, writeOf }) => {
     const finalReads = sessions.flat().filter((read) => isHit(read) && read.callUs >= settleUs);
@@ -39,7 +42,7 @@ export function findReversedWrites(
         found.later,
         read,
       ]);
-      return [{ ...describe(found.earlier, found.later, read), key, operations }];
+      return [{ key, summary: describe(found.earlier, found.later, read), operations }];
     }
     return [];
   });
@@ -71,3 +74,41 @@ function followedValues(
   }
   return followed;
 }
+
+/**
+ * A client's writes take effect in its own order: once the system has settled, no get finds the value of an
+ * acknowledged set that the same client replaced, by a set or a delete that was acknowledged as well.
+ */
+export const monotonicWrites = defineInvariant({
+  name: "monotonic-writes",
+  summary: "Once the system has settled, no value is there that its own writer has replaced since.",
+  // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
+  dependsOnClocks: true,
+  check: (run) =>
+    findReversedWrites(
+      run,
+      ({ kind, result }) => kind === "set" && result === "ok",
+      (earlier, later, read) =>
+        `${placed(read)} found ${quoted(read.value ?? "")}, which ${named(earlier)} wrote, although its own ` +
+        `client ${earlier.client} replaced it by ${named(later)}, acknowledged at ${time(later.returnUs)}`,
+    ),
+});
+
+/**
+ * A client's write comes after whatever the client had found: once the system has settled, no get finds a value that
+ * some client had found before its own set or delete of the key was called, if that was acknowledged.
+ */
+export const writesFollowReads = defineInvariant({
+  name: "writes-follow-reads",
+  summary: "Once the system has settled, no value is there that a client found and replaced since.",
+  // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
+  dependsOnClocks: true,
+  check: (run) =>
+    findReversedWrites(
+      run,
+      isHit,
+      (earlier, later, read) =>
+        `${placed(read)} found ${quoted(read.value ?? "")}, although ${earlier.client}, which had found it by ` +
+        `${named(earlier)}, replaced it by ${named(later)}, acknowledged at ${time(later.returnUs)}`,
+    ),
+});

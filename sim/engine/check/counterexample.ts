@@ -1,0 +1,49 @@
+import type { Violation, Invariant, RunRecord } from "../contract/invariant.ts";
+import type { History, Operation } from "../contract/history.ts";
+import type { RegisterOperation } from "./register/register-operation.ts";
+import { byKey } from "./by-key.ts";
+
+/** A violation without the name of its invariant. By default it has no key, no operations and no notes. */
+export type Counterexample = Pick<Violation, "summary"> &
+  Partial<Pick<Violation, "key" | "operations" | "notes">>;
+
+export function defineInvariant(
+  definition: Omit<Invariant, "check"> & { check(run: RunRecord): readonly Counterexample[] },
+): Invariant {
+  const invariant = definition.name;
+  return {
+    ...definition,
+    check: (run) =>
+      definition
+        .check(run)
+        .map(({ key = null, summary, operations = [], notes = [] }) => ({
+          invariant,
+          key,
+          summary,
+          operations,
+          notes,
+        })),
+  };
+}
+
+/** Checks each key as a register, for at most one counterexample. */
+export function checkKeys(
+  history: History,
+  check: (operations: readonly RegisterOperation[], key: string) => Counterexample | null,
+): Counterexample[] {
+  return [...byKey(history)].flatMap(([key, operations]) => {
+    const found = check(operations, key);
+    return found === null ? [] : [{ ...found, key }];
+  });
+}
+
+const SHOWN_MAX = 3;
+
+/** The certificate of many operations that are wrong in the same way. */
+export function firstFew(operations: readonly Operation[]): Pick<Violation, "operations" | "notes"> {
+  const { length } = operations;
+  return {
+    operations: operations.slice(0, SHOWN_MAX),
+    notes: length > SHOWN_MAX ? [`The first ${SHOWN_MAX} of ${length} are shown.`] : [],
+  };
+}
