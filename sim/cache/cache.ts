@@ -22,7 +22,7 @@ import type { Plan } from "../engine/contract/plan.ts";
 import { SubjectFileError } from "../engine/contract/subject-file.ts";
 import { subjectBaseName } from "../engine/contract/subject-text.ts";
 import type { System } from "../engine/contract/system.ts";
-import { PART } from "./adapter/many-operations.ts";
+import { PART, keyAmongFlushes } from "./adapter/protocols.ts";
 import { amongReleases, type Starts, startsOf, type StartsOn } from "./adapter/other-release.ts";
 import { createRelay } from "./adapter/joined.ts";
 import { createLinks } from "./adapter/links.ts";
@@ -36,7 +36,6 @@ import { cacheWorkload } from "./workload/index.ts";
 import { isJoining } from "./adapter/incarnation.ts";
 import { boot } from "./adapter/boot.ts";
 import { exchangeOf, watchMemory } from "./adapter/memory.ts";
-import { keyAmongFlushes } from "./adapter/flushed-operations.ts";
 
 const PROTOCOLS = {
   redis: "Clients have connections to the server for clients of Redis on their machine.",

@@ -1,7 +1,11 @@
 import { isSubjectFile } from "../engine/contract/subject-file.ts";
 import { type KnownNames, withoutOwn } from "../engine/plan/load/load-names.ts";
-import { isSameSubject, presentSubjects } from "../engine/contract/subject-names.ts";
-import { subjectBaseName, subjectProblem } from "../engine/contract/subject-text.ts";
+import {
+  isSameSubject,
+  presentSubjects,
+  subjectBaseName,
+  subjectProblem,
+} from "../engine/contract/subject-text.ts";
 import { readScenario } from "../engine/plan/load/load-file.ts";
 import { didYouMean, oneOf } from "../engine/text/suggest.ts";
 import { visible } from "../campaign/report/text/visible.ts";

@@ -1,7 +1,7 @@
 import { createControlledClock } from "@phyxius/clock";
 import { createJournal } from "@phyxius/journal";
 import { afterEach, describe, expect, test } from "vitest";
-import { presentSubjects } from "../../sim/engine/contract/subject-names.ts";
+import { presentSubjects } from "../../sim/engine/contract/subject-text.ts";
 import {
   type AuditEntry,
   type Cache,

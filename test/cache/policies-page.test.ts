@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { createControlledClock } from "@phyxius/clock";
-import { presentSubjects } from "../../sim/engine/contract/subject-names.ts";
+import { presentSubjects } from "../../sim/engine/contract/subject-text.ts";
 import {
   createCache,
   createInMemoryNetwork,

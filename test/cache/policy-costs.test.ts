@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { createControlledClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
-import { presentSubjects } from "../../sim/engine/contract/subject-names.ts";
+import { presentSubjects } from "../../sim/engine/contract/subject-text.ts";
 import {
   type Cache,
   createCache,

@@ -7,7 +7,7 @@ import * as product from "../../src/index.ts";
 import { outcomeOf, repeatedly } from "../support/api-runs.ts";
 import { runNamedFuzzer, NAMED_FUZZERS } from "./named-fuzzers.ts";
 import { DEFAULT_EDGES, FUZZER_NAMES } from "../../sim/cache/workload/fuzzer-names.ts";
-import { problemsOf } from "../../sim/cache/workload/problems.ts";
+import { problemsOf } from "../../sim/cache/workload/index.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
 
 afterEach(() => void vi.restoreAllMocks());

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { invariants } from "../../sim/cache/invariants/index.ts";
-import { presentSubjects } from "../../sim/engine/contract/subject-names.ts";
+import { presentSubjects } from "../../sim/engine/contract/subject-text.ts";
 import { readScenario } from "../../sim/engine/plan/load/load-file.ts";
 import type { Scenario } from "../../sim/engine/plan/scenario/scenario.ts";
 import { systems } from "../../sim/cache/index.ts";

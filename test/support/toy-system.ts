@@ -1,5 +1,4 @@
-import { inputOf } from "../../sim/cache/workload/cache-input.ts";
-import type { CacheAnswer } from "../../sim/cache/workload/cache-request.ts";
+import { inputOf, type CacheAnswer } from "../../sim/cache/workload/cache-input.ts";
 import { cacheWorkload } from "../../sim/cache/workload/index.ts";
 import type { System } from "../../sim/engine/contract/system.ts";
 

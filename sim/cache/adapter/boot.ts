@@ -9,34 +9,33 @@ import {
 } from "../../../src/index.ts";
 import type { ClusterCache } from "../../../src/cluster/member.ts";
 import { createValues } from "../../../src/storage/store/serializer.ts";
-import { type Contents, lateNode, nodeOf } from "./cache-node.ts";
-import { fingerprint, replicasOf } from "./cache-replicas.ts";
-import { knownMembers, membersOf } from "./cache-members.ts";
 import { membersAtFirst } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { SystemNode } from "../../engine/contract/system.ts";
+import { createHoldings } from "../monitors/holdings.ts";
+import { requireKept } from "../monitors/kept-records.ts";
+import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
+import { PRESENT } from "../../engine/world/machines/release.ts";
+import { type Watches, watchIncarnation } from "../monitors/watches.ts";
+import { type Contents, lateNode, nodeOf } from "./cache-node.ts";
+import { fingerprint, replicasOf } from "./cache-replicas.ts";
+import { knownMembers, membersOf } from "./cache-members.ts";
 import { withProcessClock } from "./process-clock.ts";
 import { serializerOf } from "./serializer.ts";
 import type { Starts } from "./other-release.ts";
 import { join } from "./joined.ts";
-import { createHoldings } from "../monitors/holdings.ts";
-import { withInnerFrames } from "./inner-frames.ts";
 import { sharedFiles } from "./shared-files.ts";
-import { requireKept } from "../monitors/kept-records.ts";
 import { createEnding } from "./ending.ts";
-import { wireFormatsOf } from "./later-release.ts";
+import { wireFormatsOf } from "./cache-frames.ts";
 import { createPerformers } from "./performers.ts";
-import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
-import { PRESENT } from "../../engine/world/machines/release.ts";
 import { forgetsEarly, nearCopiesOf } from "./cache-settings.ts";
 import {
-  isJoining,
-  JOURNAL_ENTRIES_MAX,
   type Incarnation,
   incarnationOf,
+  isJoining,
+  JOURNAL_ENTRIES_MAX,
   LOG_SLACK_BYTES,
 } from "./incarnation.ts";
-import { type Watches, watchIncarnation } from "../monitors/watches.ts";
 import { withLargeStore } from "./large-store.ts";
 
 /** The keys of a plan have up to 1024 characters of up to three bytes each. */
@@ -167,4 +166,33 @@ function openFromDisk(disk: Disk, number: number, options: CacheOptions, starts:
   // Whoever replaces a disk knows that the last one had a journal.
   const start = number === 1 ? {} : ({ start: "rejoin" } as const);
   return starts.openCache({ durability: "journal", disk, ...options, ...start });
+}
+
+const BEFORE = 3;
+const BEHIND = 5;
+const OTHER_BYTE = 0xa5;
+/** Small frames share a chunk of this size. Memory of its own for each one would take longer than to read it. */
+const CHUNK_BYTES = 4096;
+
+/** Frames as TCP brings them to a node: each is a part of what has arrived, with other bytes before and behind it. */
+function withInnerFrames(network: NetworkPort): NetworkPort {
+  let chunk = new Uint8Array();
+  let used = 0;
+
+  function inChunk(frame: Uint8Array): Uint8Array {
+    const length = BEFORE + frame.length + BEHIND;
+    if (used + length > chunk.length) {
+      chunk = new Uint8Array(Math.max(length, CHUNK_BYTES)).fill(OTHER_BYTE);
+      used = 0;
+    }
+    const start = used + BEFORE;
+    used += length;
+    chunk.set(frame, start);
+    return chunk.subarray(start, start + frame.length);
+  }
+
+  return {
+    ...network,
+    onFrame: (receive) => network.onFrame((from, frame) => receive(from, inChunk(frame))),
+  };
 }

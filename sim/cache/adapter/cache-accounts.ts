@@ -2,11 +2,11 @@
 import { type Cache, createPlacement } from "../../../src/index.ts";
 import { namedKeyOf } from "../../../src/base/key-names.ts";
 import type { Gauge, Tally } from "../../engine/contract/accounts.ts";
-import { type Keeping, refuses } from "./cache-settings.ts";
 import { type Operation, REFUSED } from "../../engine/contract/history.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineTimers } from "../../engine/world/clocks/machine-clock.ts";
 import type { Holdings } from "../monitors/holdings.ts";
+import { type Keeping, refuses } from "./cache-settings.ts";
 
 /** The answer of a node that has not read its disk yet. */
 export const STARTING = "starting";
@@ -21,6 +21,8 @@ const READS = ["get", "compareAndSet", "getOrLoad"] as const;
 const WRITES = ["set", "delete", "touch", "compareAndSet"] as const;
 
 const ASKED = [...new Set([...READS, ...WRITES])];
+/** Writes by their names in the audit log. */
+const WRITTEN = ["set", "delete", "touch", "compare_and_set", "update"];
 /** By kind of operation: the entries that report its end. */
 const TIMED = {
   get: ["cache.get.hit", "cache.get.miss", "cache.get.error"],
@@ -92,25 +94,13 @@ export function talliesOf(cache: Cache, { protocol }: Pick<Plan, "protocol"> = {
     {
       name: "writes and conflicts",
       count: stats.writes + (stats.conflicts ?? 0),
-      entries: [
-        "cache.set.completed",
-        "cache.delete.completed",
-        "cache.touch.completed",
-        "cache.compare_and_set.completed",
-        "cache.update.completed",
-      ],
+      entries: WRITTEN.map((write) => `cache.${write}.completed`),
     },
     { name: "writes", count: stats.writes, answers: { kinds: WRITES, counts: hasWritten } },
     {
       name: "writes that failed",
       count: stats.writeErrors,
-      entries: [
-        "cache.set.error",
-        "cache.delete.error",
-        "cache.touch.error",
-        "cache.compare_and_set.error",
-        "cache.update.error",
-      ],
+      entries: WRITTEN.map((write) => `cache.${write}.error`),
       answers: { kinds: WRITES, counts: failedToWrite },
     },
     { name: "records that expired", count: stats.expirations, entries: ["cache.cleanup.completed"] },
@@ -225,7 +215,7 @@ const UNREADABLE = ["truncated", "too-large", "version", "type", "checksum", "ma
 
 /** Counts what a node could not read, though it was sent whole, and by the same release. Earlier releases do not report it. */
 function unreadIn(
-  { rejectedFrames }: Partial<ReturnType<Cache["getStats"]>>,
+  { rejectedFrames }: Stats,
   { faults, releases }: Pick<Plan, "faults" | "releases">,
 ): number {
   const isReadable = releases === undefined && faults.every(({ kind }) => kind !== "corrupt");
@@ -233,10 +223,7 @@ function unreadIn(
 }
 
 /** A disk that is full, slow or without power has not failed. */
-function diskFailuresIn(
-  { disk }: Partial<ReturnType<Cache["getStats"]>>,
-  { faults }: Pick<Plan, "faults">,
-): number {
+function diskFailuresIn({ disk }: Stats, { faults }: Pick<Plan, "faults">): number {
   return faults.some(({ kind }) => kind === "sync-failure") ? 0 : (disk?.failures ?? 0);
 }
 
@@ -279,7 +266,7 @@ export function gaugesOf(
 /** The clock of a machine may run fast, but not so fast. */
 const FAST = 2;
 
-function longestIn({ latencies = {} }: Partial<ReturnType<Cache["getStats"]>>): number {
+function longestIn({ latencies = {} }: Stats): number {
   return Math.max(0, ...Object.values(latencies).map(({ maxMs }) => maxMs));
 }
 
@@ -304,3 +291,6 @@ const NAMES = {
   hints: "hints",
   nearCopies: "near copies",
 } as const;
+
+/** Other releases lack some. */
+type Stats = Partial<ReturnType<Cache["getStats"]>>;

@@ -3,6 +3,7 @@ import type { Cache, Member } from "../../../src/index.ts";
 import type { KnownMembers, MembersChange } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { ChangeWatch } from "../monitors/change-watch.ts";
+import { messageOf } from "../../../src/base/errors.ts";
 
 const CHANGE_DEADLINE_MS = 2500;
 
@@ -56,6 +57,6 @@ export async function administer(
     expectReported(await cache.changeMembers(change, { deadlineMs: Math.ceil(withinMs) }));
     return null;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }

@@ -9,7 +9,7 @@ import {
   UnavailableError,
 } from "../../../src/index.ts";
 import { type OperationKind, REFUSED } from "../../engine/contract/history.ts";
-import type { CacheAnswer, CacheRequest, Loader } from "../workload/cache-request.ts";
+import type { CacheAnswer, CacheRequest, Loader } from "../workload/cache-input.ts";
 
 /**
  * Performs an operation. Rejects only with what is no error of the cache, which no program expects.

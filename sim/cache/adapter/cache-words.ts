@@ -1,5 +1,6 @@
 import type { Message } from "../../../src/base/messages.ts";
 import type { SystemEvent } from "../../engine/contract/system.ts";
+import { counted } from "../../engine/check/wording.ts";
 
 /**
  * Describes the actions of the cache in plain words, for the explanation of a failure. Unknown messages of
@@ -13,7 +14,7 @@ type Data = Readonly<Record<string, unknown>>;
  * nothing.
  */
 export function describeCacheEvent(event: SystemEvent): string | null {
-  const data: Data = typeof event.data === "object" && event.data !== null ? (event.data as Data) : {};
+  const data = fieldsOf(event.data);
   if (data["garbage"] !== undefined) return "a message that is too damaged to read";
   const known: Readonly<Record<string, Words>> = event.kind === "message" ? MESSAGES : EVENTS;
   const type = String(data["type"]);
@@ -44,7 +45,8 @@ const MESSAGES: Readonly<Record<Message["type"], Words>> = {
   fetch: ({ keys }) =>
     `the request for what it holds of ${Array.isArray(keys) ? keys.join(", ") : "some keys"}`,
   pull: () => "the question what it missed",
-  "pull-reply": ({ records }) => `what it missed: ${counted(records)}`,
+  "pull-reply": ({ records }) =>
+    `what it missed: ${counted(Array.isArray(records) ? records.length : 0, "record")}`,
   watch: ({ key }) => `the request to be told when ${String(key)} changes, since it keeps a copy`,
   "watch-reply": ({ isWatched, remainingMs }) =>
     `the word that its copy may ${isWatched === true && typeof remainingMs === "number" ? "" : "not "}be served`,
@@ -94,15 +96,13 @@ const EVENTS: Readonly<Record<string, Words>> = {
 };
 
 function epochText(configuration: unknown): string {
-  const { epoch } =
-    typeof configuration === "object" && configuration !== null ? (configuration as Data) : {};
-  return `epoch ${String(epoch)}`;
+  return `epoch ${String(fieldsOf(configuration)["epoch"])}`;
 }
 
 /** The keys of records or of versions. */
 function listedKeys(entries: unknown): string {
   const keys = (Array.isArray(entries) ? entries : []).flatMap((entry: unknown) => {
-    const { key } = typeof entry === "object" && entry !== null ? (entry as Data) : {};
+    const { key } = fieldsOf(entry);
     return typeof key === "string" ? [key] : [];
   });
   return keys.length === 0 ? "nothing" : keys.join(", ");
@@ -119,7 +119,6 @@ function plain(value: unknown): string {
   return String(value).replace(/^"([\w:.-]*)"$/, "$1");
 }
 
-function counted(records: unknown): string {
-  const count = Array.isArray(records) ? records.length : 0;
-  return count === 1 ? "1 record" : `${count} records`;
+function fieldsOf(value: unknown): Data {
+  return typeof value === "object" && value !== null ? (value as Data) : {};
 }

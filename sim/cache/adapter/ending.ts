@@ -1,8 +1,8 @@
 /** How a program ends that is told to: it stops its cache, does other things, and exits. */
 import { ms } from "@phyxius/clock";
 import type { Cache } from "../../../src/index.ts";
-import type { SystemNote } from "../../engine/contract/system-note.ts";
 import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
+import { mistakeNote } from "../../engine/contract/system-note.ts";
 
 /** Writes that a stopped cache still confirmed in this time would be lost with its memory. */
 const OTHER_THINGS_MS = 200;
@@ -21,25 +21,16 @@ export function createEnding(machine: MachineEnv, hasConnections: boolean): Endi
 
   /** The run then breaks `no-unhandled-rejection`. */
   function report(survived: string): void {
-    machine.journal({
-      type: "ended",
-      operation: null,
-      edge: null,
-      data: { survived },
-      survived,
-    } satisfies SystemNote);
+    machine.journal({ ...mistakeNote(survived), type: "ended" });
   }
 
   return {
     network: {
-      self: network.self,
-      peers: network.peers,
+      ...network,
       send(to, frame) {
         if (isStopped) sent++;
         network.send(to, frame);
       },
-      onFrame: (receive) => network.onFrame(receive),
-      onReset: (callback) => network.onReset(callback),
     },
     async end(cache) {
       await cache.stop();

@@ -10,6 +10,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { SystemNote } from "../../engine/contract/system-note.ts";
 import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { createSimulatedSockets } from "./sockets.ts";
+import { zonesOf } from "./cache-members.ts";
 
 const PORT = 7400;
 
@@ -66,11 +67,10 @@ export function join(
   plan: Plan,
   disk: Disk | undefined,
 ): Promise<ClusterCache> {
-  const { replication, zones = {} } = plan.cluster;
+  const { replication } = plan.cluster;
   const comeAndGo = plan.changes !== undefined;
   const { transport: _, members: __, clock, ...cache } = options;
   const relay = machine.network as Relay;
-  const zone = Object.keys(zones).find((name) => zones[name]?.includes(machine.id) === true);
   const read = readClusterOptions(
     {
       ...cache,
@@ -82,7 +82,7 @@ export function join(
       expect: replication,
       replication,
       name: machine.id,
-      zone,
+      zone: zonesOf(plan).get(machine.id),
       secret: "simulated",
       sockets: createSimulatedSockets(machine.sockets),
       onProblem(problem) {

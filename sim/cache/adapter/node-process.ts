@@ -4,13 +4,12 @@
  * fault has begun.
  */
 import { readSync } from "node:fs";
-import process from "node:process";
 import { createSystemClock } from "@phyxius/clock";
 import { main } from "../../../src/command/main.ts";
 import { type FurtherOptions, startNode } from "../../../src/command/start-node.ts";
 import type { Cache } from "../../../src/index.ts";
 import { REFUSED } from "../../engine/contract/history.ts";
-import { stateName } from "../../engine/contract/system-note.ts";
+import { mistakeNote, stateName } from "../../engine/contract/system-note.ts";
 import type { OperationAnswer } from "../../engine/contract/workload.ts";
 import {
   type FromInside,
@@ -19,13 +18,14 @@ import {
   sendMessage,
   type ToProgram,
 } from "../../experiments/real/program/link.ts";
-import { perform } from "./cache-operations.ts";
-import { mistakeIn, stateIn } from "./cache-states.ts";
 import { loadFuzzEntry } from "../workload/api/fuzz-entry.ts";
 import { runApiOperation } from "../workload/api/run-api-operation.ts";
 import { answerPeers } from "../workload/api/peer-programs.ts";
+import type { CacheRequest } from "../workload/cache-input.ts";
+import { perform } from "./cache-operations.ts";
+import { mistakeIn, stateIn } from "./cache-states.ts";
 import type { InsideSettings } from "./inside.ts";
-import type { CacheRequest } from "../workload/cache-request.ts";
+import process from "node:process";
 
 /** Longer than any run. */
 const LEAVE_MS = 3_600_000;
@@ -124,8 +124,7 @@ async function answerTo(
   } catch (error) {
     // An answer of the cache was wrong.
     const survived = `an operation threw ${String(error)}`;
-    const note = { type: "mistake", operation: null, edge: null, data: {}, survived };
-    send({ kind: "note", note, waits: false });
+    send({ kind: "note", note: { ...mistakeNote(survived), data: {} }, waits: false });
     return { result: "indeterminate", error: survived };
   }
 }

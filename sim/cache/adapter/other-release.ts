@@ -2,7 +2,7 @@
 import * as present from "../../../src/index.ts";
 import { type Cache, CacheError, type CacheOptions, type Policy } from "../../../src/index.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
-import { isSameSubject } from "../../engine/contract/subject-names.ts";
+import { isSameSubject } from "../../engine/contract/subject-text.ts";
 import { ReleaseError } from "../../engine/contract/release.ts";
 import type { LoadedRelease } from "../../engine/contract/system.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";

@@ -6,18 +6,16 @@ import { disturbancesOf } from "../../engine/check/disturbances.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { SystemNode } from "../../engine/contract/system.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
-import { perform } from "./cache-operations.ts";
-import { nearCopiesOf } from "./cache-settings.ts";
 import { answerImports } from "../workload/api/backups.ts";
 import { answerPeers } from "../workload/api/peer-programs.ts";
 import { runApiOperation } from "../workload/api/run-api-operation.ts";
-import { createGroupedPerformer } from "./grouped-operations.ts";
-import { PART, performAmongMany } from "./many-operations.ts";
+import type { CacheAnswer, CacheRequest } from "../workload/cache-input.ts";
+import { perform } from "./cache-operations.ts";
+import { nearCopiesOf } from "./cache-settings.ts";
+import { createFlushingPerformer, createGroupedPerformer, PART, performAmongMany } from "./protocols.ts";
 import { serve } from "./redis-operations.ts";
 import { sharedInRun } from "./shared-in-run.ts";
 import { findsAll, hasApiOperations, isCalmAt, promisesNearCopies, usesNearCopies } from "./uses.ts";
-import type { CacheRequest } from "../workload/cache-request.ts";
-import { createFlushingPerformer } from "./flushed-operations.ts";
 
 /** The machines whose programs answer questions. One that has not read its disk yet loses them. */
 const startedOf = sharedInRun(() => new Set<string>());
@@ -48,26 +46,18 @@ export function createPerformers(
     0,
   );
 
-  function performerWithout(cache: Cache): SystemNode["perform"] {
+  function performerWithout(cache: Cache): (request: CacheRequest) => Promise<CacheAnswer> {
     if (plan.protocol === "redis")
       return serve(machine, cache, policy.name === "paxos" || policy.name === "raft");
-    if (plan.protocol === "groups") {
-      const performGrouped = createGroupedPerformer(cache, clock, hasNear);
-      return (request) => performGrouped(request as CacheRequest);
-    }
-    if (plan.protocol === "flushes") {
-      const performFlushing = createFlushingPerformer(cache, clock, hasNear);
-      return (request) => performFlushing(request as CacheRequest);
-    }
-    if (plan.protocol !== "many") {
-      return (request) => perform(cache, clock, request as CacheRequest, hasNear);
-    }
+    if (plan.protocol === "groups") return createGroupedPerformer(cache, clock, hasNear);
+    if (plan.protocol === "flushes") return createFlushingPerformer(cache, clock, hasNear);
+    if (plan.protocol !== "many") return (request) => perform(cache, clock, request, hasNear);
     const part = cache.namespace(PART);
-    return (request) => performAmongMany(part, clock, request as CacheRequest);
+    return (request) => performAmongMany(part, clock, request);
   }
 
   return (cache) => {
-    const others = performerWithout(cache);
+    const others = performerWithout(cache) as SystemNode["perform"];
     if (!hasApiOperations(plan)) return others;
     answerPeers(cache, clock);
     if (files !== null) answerImports(cache);

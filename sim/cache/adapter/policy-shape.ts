@@ -1,14 +1,14 @@
 import { z } from "zod";
 import type { Policy } from "../../../src/index.ts";
+import { aFunction, shapeProblem, smallName } from "../../engine/contract/module-shape.ts";
 
 /** Policy files are checked when they are loaded, because they may not have been compiled against the types. */
 const names = z.array(z.string().min(1).max(64)).max(100);
-const aFunction = z.custom((value) => typeof value === "function", "expected a function");
 
 const roundTrips = z.number().int().min(0).max(100);
 
 const policySchema = z.looseObject({
-  name: z.string().regex(/^[a-z][a-z0-9-]{0,63}$/, "expected a name of small letters, digits and '-'"),
+  name: smallName,
   summary: z.string().min(1).max(1000),
   promises: names,
   promisesUntil: z.record(z.string(), names).optional(),
@@ -75,14 +75,6 @@ export function checkPolicyModule(module: {
   if (exported === undefined) {
     return { problem: 'it exports no policy: write "export const policy: Policy = { ... }"' };
   }
-  const checked = policySchema.safeParse(exported);
-  if (checked.success && isPolicy(exported)) return { policy: exported };
-  const [issue] = checked.error?.issues ?? [];
-  const where = ["policy", ...(issue?.path ?? [])].map(String).join(".");
-  return { problem: `${where}: ${issue?.message ?? "expected a policy"}` };
-}
-
-/** The schema has checked the value. */
-function isPolicy(value: unknown): value is Policy {
-  return policySchema.safeParse(value).success;
+  const problem = shapeProblem(policySchema, "policy", exported);
+  return problem === null ? { policy: exported as Policy } : { problem };
 }

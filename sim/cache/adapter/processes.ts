@@ -1,14 +1,15 @@
 /** Runs the nodes of the cache as processes: its own server, and clients that speak the protocol of Redis. */
 import { join } from "node:path";
-import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { policyNamed, policyNames } from "../../../src/policies/index.ts";
 import { membersAtFirst } from "../../engine/contract/members.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
 import { builtModule } from "../../engine/files/package-files.ts";
-import { cacheInside, insideOf } from "./inside.ts";
 import { inputOf } from "../workload/cache-input.ts";
+import { cacheInside, insideOf } from "./inside.ts";
+import { zonesOf } from "./cache-members.ts";
+import process from "node:process";
 
 const CLUSTER_PORT = 7400;
 const SECRET = "known-to-this-run";
@@ -50,11 +51,10 @@ export const cachePrograms: Programs = {
     return { ...operation, input };
   },
   async start(incarnation, plan) {
-    const { replication, durability, zones = {} } = plan.cluster;
+    const { replication, durability } = plan.cluster;
     const members = membersAtFirst(plan);
     const { machine } = incarnation;
     const clusterPort = await incarnation.port("cluster");
-    const zone = Object.keys(zones).find((name) => zones[name]?.includes(machine) === true);
     const settings: Readonly<Record<string, string | number | undefined>> = {
       name: machine,
       port: await incarnation.port("clients"),
@@ -68,7 +68,7 @@ export const cachePrograms: Programs = {
       replication,
       policy: plan.policy,
       journal: durability === "journal" ? join(incarnation.folder, "journal") : undefined,
-      zone,
+      zone: zonesOf(plan).get(machine),
       log: "text",
     };
     const flags = Object.entries(settings).flatMap(([name, value]) =>

@@ -3,7 +3,7 @@ import { createNodeSockets } from "../../../src/cluster/node-sockets.ts";
 import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
 import { type AskRedis, ConnectionLost, createRedisClient, type RedisReply } from "./redis-client.ts";
 import { answerOf, wordsOf } from "./redis-operations.ts";
-import type { CacheAnswer, CacheRequest } from "../workload/cache-request.ts";
+import type { CacheAnswer, CacheRequest } from "../workload/cache-input.ts";
 
 /** @param port where the server listens on 127.0.0.1 */
 export function createRealClients(port: number): (request: OperationRequest) => Promise<OperationAnswer> {

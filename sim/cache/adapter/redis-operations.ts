@@ -1,7 +1,7 @@
 /** Performs the operations of clients through the cache's server for Redis clients. */
 import { type Cache, DEFAULT_LIMITS } from "../../../src/index.ts";
 import { startServer } from "../../../src/server/server.ts";
-import type { CacheAnswer, CacheRequest } from "../workload/cache-request.ts";
+import type { CacheAnswer, CacheRequest } from "../workload/cache-input.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { perform } from "./cache-operations.ts";
 import { type AskRedis, ConnectionLost, createRedisClient, type RedisReply } from "./redis-client.ts";

@@ -1,20 +1,18 @@
-import type { Bug } from "./bug.ts";
-import type { BugReport } from "./hunt-all.ts";
-import { scoreStrategies } from "./strategy-scores.ts";
-import { type BugTally, isFound, type Spread, tallyHunts } from "./tally-hunts.ts";
-import { alignedLines, type Column, tableLine } from "../../campaign/report/text/columns.ts";
+import { alignedLines, type Cell, type Column, tableLine } from "../../campaign/report/text/columns.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { count, counted, span } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { indented, wrap } from "../../campaign/report/text/wrap.ts";
+import type { Bug } from "./bug.ts";
+import type { BugReport } from "./hunt-all.ts";
+import { scoreStrategies } from "./strategy-scores.ts";
+import { type BugTally, isFound, type Spread, tallyHunts } from "./tally-hunts.ts";
 
 /** The table of a hunt. It is created row by row, because each row is printed when it is complete. */
 export interface BugsTable {
   header(): string[];
   row(report: BugReport): string[];
 }
-
-const TITLES = ["id", "bug", "found", "seeds", "p90", "time", "p90", "operations", "faults", "broken by"];
 
 /** @param strategies if there are several, each defect has a row for each */
 export function createBugsTable(
@@ -26,27 +24,20 @@ export function createBugsTable(
     strategies.length > 1 ? `${name}, ${strategy}` : name;
   const names = bugs.flatMap((bug) => ["", ...strategies].map((strategy) => nameOf(bug, strategy)));
   const nameWidth = Math.max(...names.map(({ length }) => length), "defect".length);
-  const columns: readonly Column[] = [
-    { width: 3, align: "right" },
-    { width: nameWidth, align: "left" },
-    { width: 9, align: "left" },
-    { width: 6, align: "right" },
-    { width: 6, align: "right" },
-    { width: 7, align: "right" },
-    { width: 7, align: "right" },
-    { width: 10, align: "right" },
-    { width: 6, align: "right" },
-    { width: 9, align: "left" },
+  const columns: readonly (Column & Cell)[] = [
+    { text: "id", width: 3, align: "right" },
+    { text: "bug", width: nameWidth, align: "left" },
+    { text: "found", width: 9, align: "left" },
+    { text: "seeds", width: 6, align: "right" },
+    { text: "p90", width: 6, align: "right" },
+    { text: "time", width: 7, align: "right" },
+    { text: "p90", width: 7, align: "right" },
+    { text: "operations", width: 10, align: "right" },
+    { text: "faults", width: 6, align: "right" },
+    { text: "broken by", width: 9, align: "left" },
   ];
   return {
-    header: () => [
-      style.faint(
-        tableLine(
-          TITLES.map((text) => ({ text })),
-          columns,
-        ),
-      ),
-    ],
+    header: () => [style.faint(tableLine(columns, columns))],
     row(report) {
       const { bug } = report;
       const tally = tallyHunts(report);

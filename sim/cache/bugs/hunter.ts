@@ -2,7 +2,7 @@ import { workerData } from "node:worker_threads";
 import { openControl } from "../../engine/threads/control.ts";
 import { hunt, type Hunt } from "./hunt.ts";
 import type { HunterSetup, HuntTask } from "./hunter-pool.ts";
-import { loadBank } from "./load-bank.ts";
+import { loadBank } from "./bug.ts";
 
 // The first element belongs to the thread pool.
 const [, setup] = workerData as [unknown, HunterSetup];

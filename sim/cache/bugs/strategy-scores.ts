@@ -1,4 +1,5 @@
 /** Compares strategies by the time that they take to find the same defects in the same ranges of seeds. */
+import { sumOf } from "../../engine/kernel/collections.ts";
 import type { BugReport } from "./hunt-all.ts";
 import type { Hunt } from "./hunt.ts";
 
@@ -37,8 +38,8 @@ export function scoreStrategies(reports: readonly BugReport[]): StrategyScore[] 
       strategy,
       hunts: pairs.length,
       found: pairs.filter(({ hunt }) => hunt.detection !== null).length,
-      seeds: sum(pairs.map(({ hunt }) => hunt.seedsRun)),
-      ms: sum(pairs.map(({ hunt }) => hunt.elapsedMs)),
+      seeds: sumOf(pairs, ({ hunt }) => hunt.seedsRun),
+      ms: sumOf(pairs, ({ hunt }) => hunt.elapsedMs),
       ratio: ratioOf(pairs.map(({ base, hunt }) => Math.log(hunt.elapsedMs / base.elapsedMs))),
     };
   });
@@ -55,13 +56,9 @@ function huntsByName(reports: readonly BugReport[]): Map<string, Hunt> {
 function ratioOf(logarithms: readonly number[]): Ratio | null {
   const count = logarithms.length;
   if (count === 0) return null;
-  const mean = sum(logarithms) / count;
+  const mean = sumOf(logarithms, (each) => each) / count;
   if (count < INTERVAL_HUNTS_MIN) return { mean: Math.exp(mean), interval: null };
-  const variance = sum(logarithms.map((each) => (each - mean) * (each - mean))) / (count - 1);
+  const variance = sumOf(logarithms, (each) => (each - mean) * (each - mean)) / (count - 1);
   const margin = 2 * Math.sqrt(variance / count);
   return { mean: Math.exp(mean), interval: [Math.exp(mean - margin), Math.exp(mean + margin)] };
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, each) => total + each, 0);
 }

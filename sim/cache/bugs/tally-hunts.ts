@@ -1,3 +1,4 @@
+import { countEach } from "../../engine/kernel/collections.ts";
 import type { BugReport } from "./hunt-all.ts";
 import type { Detection } from "./hunt.ts";
 
@@ -31,10 +32,7 @@ export interface BugTally {
 
 export function tallyHunts({ bug, hunts }: BugReport): BugTally {
   const detections = hunts.flatMap(({ detection }) => detection ?? []);
-  const counts = new Map<string, number>();
-  for (const { broken } of detections) {
-    for (const name of broken) counts.set(name, (counts.get(name) ?? 0) + 1);
-  }
+  const counts = countEach(detections.flatMap(({ broken }) => broken));
   const ifFound = (numberOf: (hunt: (typeof hunts)[number]) => number): Spread =>
     spreadOf(hunts.map((hunt) => (hunt.detection === null ? Number.POSITIVE_INFINITY : numberOf(hunt))));
   return {

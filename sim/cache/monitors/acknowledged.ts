@@ -6,6 +6,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { evicts, parametersOf, refuses } from "../adapter/cache-settings.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
+import { onResult, type Report, wrapped } from "./watching.ts";
 
 /** The incarnations of all nodes, with what they hold or held. */
 const incarnationsIn = sharedInRun((): Pick<PolicyKit, "state" | "membership">[] => []);
@@ -18,7 +19,7 @@ export function countingHolders(
   policy: Policy,
   machine: Pick<MachineEnv, "id" | "incarnation">,
   plan: Plan,
-  report: (contradiction: string) => void,
+  report: Report,
 ): Policy {
   const { replication } = plan.cluster;
   const needed = policy.acknowledgedBy?.(replication, parametersOf(plan, policy.parameters) ?? {}) ?? 0;
@@ -28,33 +29,26 @@ export function countingHolders(
   const incarnations = incarnationsIn(plan, machine);
   // Clients may have clusters of their own, with nodes of the same names.
   const keys = new Set(plan.operations.map(({ key }) => key));
-  return {
-    ...policy,
-    create(kit) {
-      const node = policy.create(kit);
-      incarnations.push(kit);
-      return {
-        ...node,
-        set(operation, value, ttlMs) {
-          const { epoch } = kit.membership;
-          const setting = node.set(operation, value, ttlMs);
-          if (!keys.has(operation.key)) return setting;
-          setting.then(
-            () => {
-              if (incarnations.some(({ membership }) => membership.isFlushed(operation.key, epoch))) return;
-              const count = holdersOf(incarnations, operation, value);
-              if (count === null || count >= needed) return;
-              report(
-                `${kit.self} confirmed a write of "${operation.key}" that ${count} of ${needed} owners store`,
-              );
-            },
-            () => {},
+  return wrapped(policy, (kit) => {
+    const node = policy.create(kit);
+    incarnations.push(kit);
+    return {
+      ...node,
+      set(operation, value, ttlMs) {
+        const { epoch } = kit.membership;
+        const setting = node.set(operation, value, ttlMs);
+        if (!keys.has(operation.key)) return setting;
+        return onResult(setting, () => {
+          if (incarnations.some(({ membership }) => membership.isFlushed(operation.key, epoch))) return;
+          const count = holdersOf(incarnations, operation, value);
+          if (count === null || count >= needed) return;
+          report(
+            `${kit.self} confirmed a write of "${operation.key}" that ${count} of ${needed} owners store`,
           );
-          return setting;
-        },
-      };
-    },
-  };
+        });
+      },
+    };
+  });
 }
 
 /** How many nodes hold this value, or something newer. Null if none has the value any more. */

@@ -127,22 +127,18 @@ export function createBacking(
   }
 
   return {
-    listenTo(network) {
-      return {
-        self: network.self,
-        peers: network.peers,
-        send(to, frame) {
-          read(frame, (message) => noteSent(to, message));
-          network.send(to, frame);
-        },
-        onFrame: (receive) =>
-          network.onFrame((from, frame) => {
-            read(frame, (message) => noteArrived(from, message));
-            receive(from, frame);
-          }),
-        onReset: (callback) => network.onReset(callback),
-      };
-    },
+    listenTo: (network) => ({
+      ...network,
+      send(to, frame) {
+        read(frame, (message) => noteSent(to, message));
+        network.send(to, frame);
+      },
+      onFrame: (receive) =>
+        network.onFrame((from, frame) => {
+          read(frame, (message) => noteArrived(from, message));
+          receive(from, frame);
+        }),
+    }),
     reliedOn(key) {
       const positions = new Map<string, Position>();
       for (const [name, since] of watches.get(key)?.backed ?? []) {

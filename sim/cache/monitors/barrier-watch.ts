@@ -4,7 +4,7 @@
  */
 import { isBarrier, readOver } from "../../../src/replication/repair/barrier.ts";
 import type { RequestMessage } from "../../../src/base/messages.ts";
-import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
+import { ask, type ClusterView, type SeenNode, standingOf } from "./cluster-view.ts";
 
 /** Notes the latest request of each peer's barriers. The first ones ask what is under way, and the last says what is over. */
 export function noteBarrier(
@@ -27,7 +27,7 @@ export function exemptsItself({ nodes }: ClusterView, peer: string, heard: Reque
   if (heard.type !== "policy" || !isBarrier(heard)) return null;
   const runner = nodes.get(peer);
   if (runner?.isUp !== true) return null;
-  if (ask(runner, ({ standing }) => standing?.())?.incarnation !== heard.incarnation) return null;
+  if (standingOf(runner)?.incarnation !== heard.incarnation) return null;
   const taken = readOver(heard.body)?.find(({ node, incarnation, request }) => {
     // Its own requests do not come over the network.
     if (node === peer) return false;
@@ -42,7 +42,7 @@ export function exemptsItself({ nodes }: ClusterView, peer: string, heard: Reque
 
 /** The node has passed a barrier. Returns what is wrong, if anything. */
 export function passedTooEarly({ barriers }: ClusterView, self: SeenNode): string | null {
-  const own = ask(self, ({ standing }) => standing?.());
+  const own = standingOf(self);
   const unreported = own?.others.find((id) => {
     const last = barriers.get(`${self.id} ${id}`);
     return last?.incarnation === own.incarnation && !last.isReported;

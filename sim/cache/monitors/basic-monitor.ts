@@ -5,14 +5,13 @@
  */
 import { formatVersion } from "../../../src/base/version.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { contradictionNote } from "../../engine/contract/system-note.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { enterView, noteConfirmed, viewOf } from "./cluster-view.ts";
-import { failedByItself } from "./failed-process.ts";
+import { failedByItself } from "./event-watches.ts";
 import { forgottenTooEarly } from "./forgetting.ts";
-import { votesTooEarly } from "./lost-memory.ts";
-import { missedRead, missedWrite } from "./missed-write.ts";
+import { missedRead, missedWrite, votesTooEarly } from "./missed-write.ts";
 import type { MonitorOptions, NodeMonitor } from "./node-monitor.ts";
+import { reporterOf } from "./watching.ts";
 
 export type BasicMonitor = Pick<NodeMonitor, "hooks" | "note" | "reached" | "end">;
 
@@ -24,10 +23,7 @@ export function createBasicMonitor(machine: MachineEnv, plan: Plan, options: Mon
   const { self, end } = enterView(view, machine, plan, isKept, null);
   /** These keys are checked at the node's next event, when its store is no longer in the middle of a change. */
   const dropped: string[] = [];
-
-  function report(contradiction: string | null): void {
-    if (contradiction !== null) machine.journal(contradictionNote(contradiction));
-  }
+  const report = reporterOf(machine);
 
   function lookAtAllKeys(): void {
     for (const key of view.confirmed.keys()) {

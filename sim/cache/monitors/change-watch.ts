@@ -4,9 +4,9 @@ import { FLUSH_EPOCHS } from "../../../src/base/configuration.ts";
 import { hasPart } from "../../../src/replication/membership/membership.ts";
 import { changeOf } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { contradictionNote } from "../../engine/contract/system-note.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
+import { reporterOf } from "./watching.ts";
 
 /** The caches of all machines that are up. */
 const cachesOf = sharedInRun(() => new Map<string, Cache>());
@@ -33,10 +33,7 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
   const caches = cachesOf(plan, machine);
   const stableEpochs = stableEpochsOf(plan, machine);
   const changes = (plan.changes ?? []).map(changeOf);
-
-  function report(contradiction: string): void {
-    machine.journal(contradictionNote(contradiction));
-  }
+  const report = reporterOf(machine);
 
   return {
     add: (cache) => void caches.set(machine.id, cache),

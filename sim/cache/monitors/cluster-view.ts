@@ -1,7 +1,7 @@
 import type { CacheRecord } from "../../../src/index.ts";
 import { compareVersions } from "../../../src/base/version.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import type { Insight } from "../../../src/base/witness.ts";
+import type { Insight, Standing, Vote } from "../../../src/base/witness.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 import type { Backing } from "./backing.ts";
@@ -98,7 +98,7 @@ export function enterView(
     self,
     end() {
       self.isUp = false;
-      const present = ask(self, ({ standing }) => standing?.());
+      const present = standingOf(self);
       if (present !== null) lastIncarnations.set(id, { epoch: present.epoch, disk: machine.disk.number });
       view.endedUs.set(id, machine.trueUs());
       if (!isKept) view.nodes.delete(id);
@@ -124,4 +124,21 @@ export function ask<Answer>(
     if (answer !== null) return answer;
   }
   return null;
+}
+
+export function standingOf(node: SeenNode): Standing | null {
+  return ask(node, ({ standing }) => standing?.());
+}
+
+/** The votes on a key of the nodes that are up and may vote on it. */
+export function votesOn(
+  nodes: ClusterView["nodes"],
+  key: string,
+): { readonly node: SeenNode; readonly vote: Vote }[] {
+  const votes = [];
+  for (const node of nodes.values()) {
+    const vote = node.isUp ? ask(node, ({ voteOn }) => voteOn?.(key)) : null;
+    if (vote !== null) votes.push({ node, vote });
+  }
+  return votes;
 }

@@ -1,6 +1,5 @@
 import { compareMaybeVersions, formatVersion } from "../../../src/base/version.ts";
-import type { Standing } from "../../../src/base/witness.ts";
-import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
+import { ask, type ClusterView, type SeenNode, standingOf } from "./cluster-view.ts";
 
 /**
  * Follows one incarnation of a node while it compares what it holds with others. When it is done, it has all that the other one held when
@@ -129,8 +128,4 @@ type Held = NonNullable<ReturnType<typeof heldBy>>;
 
 function heldBy(node: SeenNode) {
   return ask(node, ({ held }) => held?.());
-}
-
-function standingOf(node: SeenNode): Standing | null {
-  return ask(node, ({ standing }) => standing?.());
 }

@@ -5,6 +5,7 @@ import { epochOf } from "../../../src/policies/primary/epochs.ts";
 import { readAnswer, readEpoch, readFollowing } from "../../../src/policies/primary/messages.ts";
 import { leadersAmong } from "../../../src/policies/primary/rights.ts";
 import type { DataRequest, PolicyRequest, ReplyMessage } from "../../../src/base/messages.ts";
+import type { Report } from "./watching.ts";
 
 /** Watches whom a replica follows. */
 export interface FollowerWatch {
@@ -21,7 +22,7 @@ export interface FollowerWatch {
 /** A node that follows a primary no longer follows an earlier one, and answers no reads in its place. */
 export function watchFollowers(
   { self, hooks, membership, state }: Pick<PolicyKit, "self" | "hooks" | "membership" | "state">,
-  report: (contradiction: string) => void,
+  report: Report,
 ): FollowerWatch {
   /** By key: the highest epoch in which it has followed somebody, and in which it has led. */
   const followed = new Map<string, number>();

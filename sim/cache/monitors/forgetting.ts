@@ -1,7 +1,7 @@
 /** Replicas forget together what is past its use. These are the mistakes by which it comes back. */
 import type { CacheRecord } from "../../../src/index.ts";
 import { compareVersions, formatVersion, type Version } from "../../../src/base/version.ts";
-import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
+import { ask, type ClusterView, type SeenNode, standingOf } from "./cluster-view.ts";
 
 /** A replica forgets that a key was deleted only when no other replica has anything older. That would come back. */
 export function forgottenTooEarly(
@@ -41,7 +41,7 @@ export function createForgettingWatch({ firstHeld }: ClusterView, self: SeenNode
   let incarnation: number | null = null;
 
   function lastOf(key: string) {
-    const present = ask(self, ({ standing }) => standing?.())?.incarnation ?? null;
+    const present = standingOf(self)?.incarnation ?? null;
     if (present !== incarnation) forgotten.clear();
     incarnation = present;
     return forgotten.get(key);
@@ -77,7 +77,7 @@ export function watchForgottenCounter(
   self: SeenNode,
   peer: string,
 ): () => string | null {
-  const forgottenBy = (node: SeenNode): number => ask(node, ({ standing }) => standing?.())?.forgotten ?? 0;
+  const forgottenBy = (node: SeenNode): number => standingOf(node)?.forgotten ?? 0;
   const other = nodes.get(peer);
   const reported = other === undefined ? 0 : forgottenBy(other);
   return () => {

@@ -7,10 +7,10 @@ import type { Standing } from "../../../src/base/witness.ts";
 import { compareMaybeVersions } from "../../../src/base/version.ts";
 import type { Gauge } from "../../engine/contract/accounts.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { contradictionNote } from "../../engine/contract/system-note.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
-import type { SafeJournal } from "./synced-wal.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
+import type { SafeJournal } from "./synced-wal.ts";
+import { reporterOf } from "./watching.ts";
 
 interface Kept {
   /** Of the disk. */
@@ -30,6 +30,7 @@ export function watchKeptIncarnations(
 ): JournalWitness & { readonly leftovers: () => readonly Gauge[] } {
   const incarnations = keptIn(plan, machine);
   const { number } = machine.disk;
+  const report = reporterOf(machine);
   const mayBeDamaged = plan.faults.some(({ kind }) => kind === "bit-rot");
 
   /** What its journal should report the node. */
@@ -40,11 +41,8 @@ export function watchKeptIncarnations(
 
   function keep(incarnationState: IncarnationState): void {
     const before = incarnations.get(machine.id);
-    const isSame = before?.number === number;
-    incarnations.set(machine.id, {
-      number,
-      life: isSame ? newer(before.life, incarnationState) : incarnationState,
-    });
+    const life = before?.number === number ? newer(before.life, incarnationState) : incarnationState;
+    incarnations.set(machine.id, { number, life });
   }
 
   function requireIn(
@@ -52,16 +50,14 @@ export function watchKeptIncarnations(
     incarnationState: IncarnationState,
   ): void {
     const lost = lostOf(incarnationState, log);
-    if (lost !== null) {
-      machine.journal(contradictionNote(`the journal of ${machine.id} had to keep ${lost}`));
-    }
+    if (lost !== null) report(`the journal of ${machine.id} had to keep ${lost}`);
   }
 
   /** What its journal records binds the node from the beginning, even if the journal is damaged. */
   function requireTakenOver(owner: LogOwner): void {
     if (found === null || found.life === null) return;
     const lost = unknownOf(found.life, owner.life()) ?? unvotedOf(found, owner);
-    if (lost !== null) machine.journal(contradictionNote(`${machine.id} has read in its journal ${lost}`));
+    if (lost !== null) report(`${machine.id} has read in its journal ${lost}`);
   }
 
   function unknownOf(incarnationStateFound: IncarnationState, life: IncarnationState): string | null {

@@ -1,7 +1,7 @@
 import type { CacheRecord } from "../../../src/index.ts";
 import { compareVersions, formatVersion } from "../../../src/base/version.ts";
 import type { Vote } from "../../../src/base/witness.ts";
-import { ask, type ClusterView } from "./cluster-view.ts";
+import { ask, type ClusterView, votesOn } from "./cluster-view.ts";
 
 /**
  * A read asks so many replicas that one of them has what was confirmed. So there are never so many that would answer with
@@ -74,14 +74,12 @@ function enoughOf(
   needed: number,
   meets: (vote: Vote) => boolean,
 ): ReadonlyMap<string, Vote> | null {
-  const votes: (readonly [string, Vote])[] = [];
-  for (const node of nodes.values()) {
-    const vote = node.isUp ? ask(node, ({ voteOn }) => voteOn?.(key)) : null;
-    if (vote !== null && vote.owners.nodes.includes(node.id) && meets(vote)) votes.push([node.id, vote]);
-  }
+  const votes = votesOn(nodes, key).filter(
+    ({ node, vote }) => vote.owners.nodes.includes(node.id) && meets(vote),
+  );
   if (votes.length < needed) return null;
-  const byReplica = new Map(votes);
-  const byEpoch = new Map(votes.map(([, vote]) => [vote.epoch, vote.owners]));
+  const byReplica = new Map(votes.map(({ node, vote }) => [node.id, vote]));
+  const byEpoch = new Map(votes.map(({ vote }) => [vote.epoch, vote.owners]));
   for (const [epoch, { nodes: replicas, groups }] of byEpoch) {
     const meeting = new Map<string, Vote>();
     for (const replica of replicas) {
@@ -95,10 +93,39 @@ function enoughOf(
   return null;
 }
 
-export function isOutdated({ record, forgotten }: Vote, { version }: CacheRecord): boolean {
+function isOutdated({ record, forgotten }: Vote, { version }: CacheRecord): boolean {
   return record === null ? forgotten < version.counter : compareVersions(record.version, version) < 0;
 }
 
 function sayVote(replica: string, { record }: Vote): string {
   return `${replica} has ${record === null ? "nothing" : formatVersion(record.version)}`;
+}
+
+/**
+ * A node that has lost its memory votes on a key once it has taken over what the other replicas hold. Otherwise a read finds an old
+ * value if it asks this node, and the one that missed the write.
+ */
+export function votesTooEarly({ nodes, confirmed }: ClusterView, key: string): string | null {
+  const newest = confirmed.get(key);
+  if (newest === undefined) return null;
+  const { record, atUs } = newest;
+  const holds = (replica: string): boolean => {
+    const other = nodes.get(replica);
+    const held = other?.isUp === true ? ask(other, ({ heldOf }) => heldOf?.(key)) : null;
+    return held !== null && compareVersions(held.version, record.version) >= 0;
+  };
+  for (const { id, isUp, insights, emptied } of nodes.values()) {
+    if (!isUp || emptied === undefined || atUs >= emptied.atUs) continue;
+    const vote = ask({ insights }, ({ voteOn }) => voteOn?.(key));
+    if (vote === null || !isOutdated(vote, record)) continue;
+    const { nodes: asked, groups } = vote.owners;
+    // A new replica need not have everything: others have taken over what it owns. While members change, the old replicas count.
+    if (vote.epoch - emptied.epoch >= groups.length) continue;
+    const replicas = (groups[0] ?? []).map((place) => asked[place] as string);
+    if (!replicas.includes(id) || replicas.length === 1) continue;
+    if (replicas.every((replica) => replica === id || holds(replica))) {
+      return `${id} had lost its memory, and votes on "${key}" without ${formatVersion(record.version)}, which the others hold`;
+    }
+  }
+  return null;
 }

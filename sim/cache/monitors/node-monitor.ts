@@ -6,37 +6,25 @@ import { type CacheEvent, edgeOf } from "../../../src/index.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { Standing, Witness } from "../../../src/base/witness.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { contradictionNote } from "../../engine/contract/system-note.ts";
 import { clockDriftPpmMax } from "../../engine/plan/clock-band.ts";
 import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { NEAR_STALE_MS, refusesLonger } from "../adapter/cache-settings.ts";
-import { notingAuthors } from "./authors.ts";
+import { notingAuthors } from "./versions.ts";
 import { type Backing, createBacking } from "./backing.ts";
-import { passedTooEarly, exemptsItself, noteBarrier } from "./barrier-watch.ts";
-import { ask, enterView, noteConfirmed, viewOf, type ClusterView, type SeenNode } from "./cluster-view.ts";
-import { caughtUpUndecided, createVoteWatch, decidedTwice, votesUninformed } from "./decisions.ts";
-import { removedTooEarly } from "./early-removal.ts";
-import { failedByItself } from "./failed-process.ts";
+import { passedTooEarly } from "./barrier-watch.ts";
+import { ask, enterView, noteConfirmed, standingOf, viewOf } from "./cluster-view.ts";
+import { caughtUpUndecided, createVoteWatch, decidedTwice } from "./decisions.ts";
+import { beginsAnother, readyTooEarly, removedTooEarly, reportsOtherMembers } from "./member-events.ts";
+import { createRhythmWatch, failedByItself } from "./event-watches.ts";
 import { keepingPromises } from "./kept-promises.ts";
-import { votesTooEarly } from "./lost-memory.ts";
-import { missedRead, missedWrite, tooFarAhead } from "./missed-write.ts";
+import { missedRead, missedWrite, tooFarAhead, votesTooEarly } from "./missed-write.ts";
 import { placementOf } from "./placement-watch.ts";
-import { readyTooEarly } from "./readiness.ts";
-import { createRhythmWatch } from "./periods.ts";
 import { recordHooks } from "./record-hooks.ts";
 import { createRefusalWatch } from "./refusals.ts";
-import { beginsAnother } from "./second-cluster.ts";
 import { type Change, createWriteOrder, type Times } from "./write-order.ts";
-import { forgottenWatch } from "./forgotten-watch.ts";
-import { copiesOutdated } from "./outdated-copy.ts";
-import { outlivedLease } from "./outlived-lease.ts";
-import { reportsOtherMembers } from "./reported-members.ts";
-import { createAnswerWatch } from "./answered-requests.ts";
-import { createBallotWatch } from "./ballot-watch.ts";
-import { createGivenVoteWatch } from "./given-votes.ts";
-import { ignoredTooEarly } from "./ignored-requests.ts";
-import { oversized } from "./message-sizes.ts";
-import { sparedTheNearest } from "./nearest-replicas.ts";
+import { copiesOutdated, forgottenWatch, outlivedLease } from "./leases.ts";
+import { type ReportIfAny, reporterOf } from "./watching.ts";
+import { requestHooks } from "./request-hooks.ts";
 
 const MILLION = 1_000_000;
 const CHANGES: { readonly [Type in CacheEvent["type"]]?: Change } = {
@@ -74,7 +62,7 @@ export interface NodeMonitor {
   /** Compares what nodes know of a key. */
   readonly look: (key: string) => void;
   /** Notified of what cannot be. The run then breaks `no-contradiction`. */
-  readonly report: (contradiction: string | null) => void;
+  readonly report: ReportIfAny;
   /** Notified of each event of the node. */
   readonly note: (event: CacheEvent) => void;
   /** Notified of each probe that the node reaches. */
@@ -89,6 +77,7 @@ export interface NodeMonitor {
 
 export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: MonitorOptions): NodeMonitor {
   const { id } = machine;
+  const report = reporterOf(machine);
   const { readers, writers, holders, isKept, removeAfterMs, takesAll, recoversAll } = options;
   const { replication } = plan.cluster;
   const backing: Backing | null =
@@ -122,12 +111,7 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
   /** Whether the node has given up on what it may have forgotten. */
   let beginsWithout = false;
 
-  const standing = () => ask(self, (insight) => insight.standing?.());
-
-  function report(contradiction: string | null): void {
-    if (contradiction === null) return;
-    machine.journal(contradictionNote(contradiction));
-  }
+  const standing = () => standingOf(self);
 
   function lookAtMembers(): void {
     const unreported = ask(self, ({ untoldLives }) => untoldLives?.()) ?? 0;
@@ -206,33 +190,5 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
         look(record.key);
       },
     },
-  };
-}
-
-/** The hooks of a monitor that follow what a node is asked, and whom it asks. */
-function requestHooks(
-  view: ClusterView,
-  self: SeenNode,
-  plan: Plan,
-  report: (contradiction: string | null) => void,
-): Pick<Witness, "heard" | "answers" | "ignored" | "spared" | "asksInVain"> {
-  const { id } = self;
-  const answered = createAnswerWatch(id);
-  const lookAtBallot = createBallotWatch();
-  const votes = createGivenVoteWatch(self);
-  return {
-    heard(peer, request, epoch) {
-      votes.heard(peer, request, epoch);
-      report(oversized(peer, request, plan));
-      answered.heard(peer, request);
-      noteBarrier(view, self, peer, request);
-      report(lookAtBallot(peer, request) ?? votesUninformed(self) ?? exemptsItself(view, peer, request));
-    },
-    answers(peer, reply) {
-      report(answered.answers(peer, reply) ?? votes.answers(peer, reply) ?? oversized(id, reply, plan));
-    },
-    ignored: (peer, request) => report(ignoredTooEarly(view, self, peer, request)),
-    spared: (asked, others) => report(sparedTheNearest(self, asked, others)),
-    asksInVain: (peer, type) => report(`${id} sent a "${type}" to ${peer}, and nobody waited for the answer`),
   };
 }

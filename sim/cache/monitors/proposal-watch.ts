@@ -13,6 +13,7 @@ import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import { newestRecord } from "../../../src/replication/quorum/newest-answer.ts";
 import type { Granted, QuorumCall } from "../../../src/replication/quorum/quorum-call.ts";
 import type { ReplyMessage } from "../../../src/base/messages.ts";
+import type { Report } from "./watching.ts";
 
 /** Wall clocks are corrected by less all the time. */
 const STEP_BACK_MS = 11;
@@ -50,7 +51,7 @@ export function watchProposals(
   }: Pick<PolicyKit, "self" | "clock"> & {
     readonly membership: Pick<PolicyKit["membership"], "epoch">;
   },
-  report: (contradiction: string) => void,
+  report: Report,
 ): ProposalWatch {
   const operations = new WeakMap<Operation, Asked>();
   /** By key. */

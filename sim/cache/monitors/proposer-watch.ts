@@ -10,6 +10,7 @@ import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import { newestRecord } from "../../../src/replication/quorum/newest-answer.ts";
 import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts";
 import type { ReplyMessage } from "../../../src/base/messages.ts";
+import type { Report } from "./watching.ts";
 
 /** Those that may be refused for want of room. */
 const WRITES: ReadonlySet<OperationKind> = new Set(["set", "compareAndSet", "update"]);
@@ -36,7 +37,7 @@ interface Asked {
 /** Watches one incarnation of a node. */
 export function watchProposer(
   { self, gather, store, ttl }: Pick<PolicyKit, "self" | "gather" | "store" | "ttl">,
-  report: (contradiction: string) => void,
+  report: Report,
 ): ProposerWatch {
   const operations = new WeakMap<Operation, Asked>();
   /** By key, the last change of this node that its replicas were asked to accept. */

@@ -11,8 +11,7 @@ import { newestRecord } from "../../../src/replication/quorum/newest-answer.ts";
 import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts";
 import type { ReplyMessage } from "../../../src/base/messages.ts";
 import { overheard } from "./overheard.ts";
-
-type Report = (contradiction: string) => void;
+import { type Report, wrapped } from "./watching.ts";
 
 /** What replicas have said to one question, those that answered late included. */
 interface Question {
@@ -24,13 +23,7 @@ interface Question {
 
 /** The same policy, which reports nodes that leave a replica behind. */
 export function bringingUp(policy: Policy, report: Report): Policy {
-  return {
-    ...policy,
-    create(kit) {
-      const watch = watchReplicas(kit, report);
-      return policy.create({ ...kit, ...watch });
-    },
-  };
+  return wrapped(policy, (kit) => policy.create({ ...kit, ...watchReplicas(kit, report) }));
 }
 
 export function watchReplicas(

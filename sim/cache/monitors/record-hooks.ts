@@ -4,15 +4,15 @@ import { isLockKey, readLock } from "../../../src/base/lock-record.ts";
 import type { Witness } from "../../../src/base/witness.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
-import { namesAnother } from "./authors.ts";
-import { buriedTooEarly } from "./lost-keys.ts";
-import type { ClusterView, SeenNode } from "./cluster-view.ts";
+import { isGenerationKey } from "../../../src/base/key-names.ts";
+import { majorityOf } from "../../../src/replication/membership/placement.ts";
+import { namesAnother, revisedTwice } from "./versions.ts";
+import { ask, type ClusterView, type SeenNode, votesOn } from "./cluster-view.ts";
 import { createComparisonWatch, createTurnWatch } from "./comparisons.ts";
 import { createForgettingWatch, forgottenTooEarly, watchForgottenCounter } from "./forgetting.ts";
-import { endsTooSoon } from "./lasting-records.ts";
 import type { createRefusalWatch } from "./refusals.ts";
-import { revisedTwice } from "./versions.ts";
 import type { createWriteOrder } from "./write-order.ts";
+import type { ReportIfAny } from "./watching.ts";
 
 interface Watched {
   readonly machine: MachineEnv;
@@ -24,7 +24,7 @@ interface Watched {
   /** Whether nodes take every record that a peer names. */
   readonly takesAll: boolean;
   readonly nowMs: () => number;
-  readonly report: (contradiction: string | null) => void;
+  readonly report: ReportIfAny;
 }
 
 export function recordHooks(watched: Watched): Pick<Witness, "changed" | "compares" | "takesOver"> {
@@ -71,4 +71,48 @@ export function recordHooks(watched: Watched): Pick<Witness, "changed" | "compar
       return () => report(hasAll?.() ?? knowsAll());
     },
   };
+}
+
+/** More than any wall clock is wrong by. */
+const LOCK_MS = 600_000;
+/** The longest time to live. */
+const GENERATION_MS = 315_360_000_000;
+
+/**
+ * When a lock that somebody holds is forgotten, another one gets it. When the generation of a namespace or a tag is forgotten, what was
+ * deleted with it comes back. No run lasts so long, so this looks at the time that they are given.
+ *
+ * @param nowMs the time by which records of the node end
+ */
+export function endsTooSoon({ key, value, expireAtMs }: CacheRecord, nowMs: number): string | null {
+  const isLock = isLockKey(key);
+  if (isLock ? value === null : !isGenerationKey(key)) return null;
+  const leftMs = expireAtMs - nowMs;
+  if (leftMs >= (isLock ? LOCK_MS : GENERATION_MS)) return null;
+  return `${isLock ? "the lock" : "the generation"} ${JSON.stringify(key)} is forgotten in ${leftMs} ms`;
+}
+
+/** No operation has this number. */
+const NONE = 0;
+
+/**
+ * When a majority of the replicas of a key have lost their memory, one of them deletes what is left of it: nobody can tell whether
+ * that was replaced. Other values must stay. Clients cannot notice, since they do not know which keys have lost so many replicas.
+ */
+export function buriedTooEarly(
+  { nodes }: Pick<ClusterView, "nodes">,
+  self: SeenNode,
+  { key, value, operation, version, changes }: CacheRecord,
+): string | null {
+  if (value !== null || operation !== NONE || version.node !== self.id) return null;
+  // Later on, the same deletion is confirmed under other versions.
+  if (changes !== undefined) return null;
+  if (ask(self, ({ voteOn }) => voteOn?.(key)) !== null) {
+    return `${self.id} gave up the value of "${key}", though it had all that it needed to vote on it`;
+  }
+  const votes = votesOn(nodes, key);
+  const replicas = votes[0]?.vote.owners.nodes ?? [];
+  const able = votes.map(({ node }) => node.id).filter((id) => replicas.includes(id));
+  if (able.length < majorityOf(replicas.length)) return null;
+  return `${self.id} gave up the value of "${key}", which ${able.join(" and ")} had not lost`;
 }

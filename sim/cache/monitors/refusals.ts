@@ -1,4 +1,4 @@
-import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
+import { ask, type ClusterView, type SeenNode, votesOn } from "./cluster-view.ts";
 
 /**
  * Follows what one incarnation of a node refuses for want of room. Who holds a key has room for whatever comes to it; and for a new value
@@ -29,11 +29,8 @@ export function createRefusalWatch(
 
   /** Some replicas may be silent. They refuse nothing. */
   function hadRoom(key: string, sinceUs: number): boolean {
-    const replicas = [...view.nodes.values()].flatMap((node) => {
-      const vote = node.isUp ? ask(node, ({ voteOn }) => voteOn?.(key)) : null;
-      return vote === null ? [] : [{ node, record: vote.record }];
-    });
-    const hasRoom = ({ node, record }: (typeof replicas)[number]): boolean =>
+    const replicas = votesOn(view.nodes, key);
+    const hasRoom = ({ node, vote: { record } }: (typeof replicas)[number]): boolean =>
       record !== null && (record.value !== null || ((node.fullUs ?? -1) < sinceUs && !isFull(node)));
     return replicas.length > 0 && replicas.every(hasRoom);
   }

@@ -8,7 +8,7 @@ import type { Policy } from "../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { isPrompt } from "./waiting-reads.ts";
+import { isPrompt, type Report, wrapped } from "./watching.ts";
 
 /** How late timers may be on a machine that does not stand still. */
 const LATE_MS = 50;
@@ -16,31 +16,25 @@ const LATE_MS = 50;
 const SHORTEST = 1 / 2;
 
 /** The same policy, whose nodes are followed while they ask. */
-export function askingAgain(
-  policy: Policy,
-  plan: Pick<Plan, "faults">,
-  report: (contradiction: string) => void,
-): Policy {
+export function askingAgain(policy: Policy, plan: Pick<Plan, "faults">, report: Report): Policy {
   if (!isPrompt(plan)) return policy;
-  return {
-    ...policy,
-    create: (kit) =>
-      policy.create({
-        ...kit,
-        gather(operation, options) {
-          const call = kit.gather(operation, options);
-          if (!call.isOver) follow(call, operation, kit, report);
-          return call;
-        },
-      }),
-  };
+  return wrapped(policy, (kit) =>
+    policy.create({
+      ...kit,
+      gather(operation, options) {
+        const call = kit.gather(operation, options);
+        if (!call.isOver) follow(call, operation, kit, report);
+        return call;
+      },
+    }),
+  );
 }
 
 function follow(
   call: QuorumCall,
   operation: Operation,
   { self, clock, timing }: Pick<PolicyKit, "self" | "clock" | "timing">,
-  report: (contradiction: string) => void,
+  report: Report,
 ): void {
   const { retryMs, retryMsMax, graceMs } = timing;
   /** What is stored later may have been forgotten. */

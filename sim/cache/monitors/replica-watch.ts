@@ -14,6 +14,7 @@ import { nextBallot } from "../../../src/policies/paxos/promises.ts";
 import { readWriteVersion } from "../../../src/replication/policy-bodies.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { DataRequest, PolicyReply, PolicyRequest, ReplyMessage } from "../../../src/base/messages.ts";
+import type { Report } from "./watching.ts";
 
 /** What a replica has said of one key. */
 interface Word {
@@ -35,7 +36,7 @@ export interface ReplicaWatch {
 
 export function watchReplica(
   { self, membership, store }: Pick<PolicyKit, "self" | "membership" | "store">,
-  report: (contradiction: string) => void,
+  report: Report,
 ): ReplicaWatch {
   const words = new Map<string, Word>();
   /** By key: the highest ballot that it has promised, until it votes for that or a later one. */

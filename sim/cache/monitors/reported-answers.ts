@@ -9,28 +9,26 @@ import type { Policy } from "../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts";
 import type { ReplyMessage } from "../../../src/base/messages.ts";
+import { type Report, wrapped } from "./watching.ts";
 
 type Said = ReturnType<QuorumCall["answers"]>["replicas"][number]["said"];
 
 /** The same policy, which reports nodes that name answers nobody gave. */
-export function checkingAnswers(policy: Policy, report: (contradiction: string) => void): Policy {
-  return {
-    ...policy,
-    create(kit) {
-      /** By operation, what the replicas that it asked last have said. */
-      const heardBy = new Map<string, Heard>();
-      const note: Note = (operation, heard) => void heardBy.set(operation, heard);
-      return policy.create({
-        ...kit,
-        gather: watchAnswers(kit, report, note),
-        emit(event) {
-          const problem = problemOf(event, heardBy);
-          if (problem !== null) report(`${kit.self} wrote to its audit log ${problem}`);
-          kit.emit(event);
-        },
-      });
-    },
-  };
+export function checkingAnswers(policy: Policy, report: Report): Policy {
+  return wrapped(policy, (kit) => {
+    /** By operation, what the replicas that it asked last have said. */
+    const heardBy = new Map<string, Heard>();
+    const note: Note = (operation, heard) => void heardBy.set(operation, heard);
+    return policy.create({
+      ...kit,
+      gather: watchAnswers(kit, report, note),
+      emit(event) {
+        const problem = problemOf(event, heardBy);
+        if (problem !== null) report(`${kit.self} wrote to its audit log ${problem}`);
+        kit.emit(event);
+      },
+    });
+  });
 }
 
 /** Null until the replica has answered. */
@@ -55,7 +53,7 @@ function problemOf(event: CacheEvent, heardBy: ReadonlyMap<string, Heard>): stri
 /** Asks replicas as before, and compares the answers that the node names with those that have arrived. */
 export function watchAnswers(
   { self, gather, incarnations }: Pick<PolicyKit, "self" | "gather" | "incarnations">,
-  report: (contradiction: string) => void,
+  report: Report,
   note: Note = () => {},
 ): PolicyKit["gather"] {
   return (operation, options) => {
@@ -108,4 +106,40 @@ function isSaid(said: Said, reply: ReplyMessage, { request }: QuorumCall): boole
   const version = wantsRecord ? reply.record?.version : reply.version;
   const text = version === undefined || version === null ? null : formatVersion(version);
   return said !== null && typeof said === "object" && said.version === text;
+}
+
+/**
+ * The same policy, which reports answers that leave out a restart that the node knows of. Whoever asks may count the vote of a
+ * incarnation that is over.
+ */
+export function namingIncarnations(policy: Policy, report: Report): Policy {
+  return wrapped(policy, (kit) => {
+    const { self, incarnations } = kit;
+    function judge(to: string, reply: ReplyMessage | null): void {
+      if (reply === null || !("known" in reply)) return;
+      const missing = incarnations.restarted.find(
+        ({ node, incarnation }) =>
+          !reply.known.some((known) => known.node === node && known.incarnation >= incarnation),
+      );
+      if (missing === undefined) return;
+      report(
+        `${self} did not tell ${to} that ${missing.node} had restarted, as it answered with a "${reply.type}"`,
+      );
+    }
+    const node = policy.create({
+      ...kit,
+      reply(to, reply) {
+        judge(to, reply);
+        kit.reply(to, reply);
+      },
+    });
+    return {
+      ...node,
+      answer(from, request) {
+        const reply = node.answer(from, request);
+        judge(from, reply);
+        return reply;
+      },
+    };
+  });
 }

@@ -5,15 +5,16 @@ import type { Policy } from "../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts";
 import type { ReplyMessage } from "../../../src/base/messages.ts";
+import { type Report, wrapped } from "./watching.ts";
 
 /** The same policy, which reports nodes that write a value after a replica said that it has no room. They should refuse the write. */
-export function heedingRoom(policy: Policy, report: (contradiction: string) => void): Policy {
-  return { ...policy, create: (kit) => policy.create({ ...kit, gather: watchRoom(kit, report) }) };
+export function heedingRoom(policy: Policy, report: Report): Policy {
+  return wrapped(policy, (kit) => policy.create({ ...kit, gather: watchRoom(kit, report) }));
 }
 
 export function watchRoom(
   { self, gather }: Pick<PolicyKit, "self" | "gather">,
-  report: (contradiction: string) => void,
+  report: Report,
 ): PolicyKit["gather"] {
   /** What each operation has asked the replicas before it writes. */
   const questions = new WeakMap<Operation, QuorumCall>();

@@ -2,7 +2,7 @@ import { sizeOf } from "../../../src/base/hooks.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Message } from "../../../src/base/messages.ts";
-import { isPrompt } from "./waiting-reads.ts";
+import { isPrompt, type Report } from "./watching.ts";
 
 /** How late timers may be on a machine that does not stand still. */
 const LATE_MS = 50;
@@ -27,7 +27,7 @@ export interface StreamPace {
 export function watchPace(
   { self, clock, timing, hooks }: Pick<PolicyKit, "self" | "clock" | "timing" | "hooks">,
   plan: Pick<Plan, "faults">,
-  report: (contradiction: string) => void,
+  report: Report,
 ): StreamPace {
   const { retryMs, repairMs } = timing;
   const writes = new Map<number, Pace>();

@@ -2,6 +2,7 @@ import { formatVersion } from "../../../src/base/version.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import { readAnswer, readFollowing } from "../../../src/policies/primary/messages.ts";
 import type { DataRequest, Message, ReplyMessage } from "../../../src/base/messages.ts";
+import type { Report } from "./watching.ts";
 
 /** A write on its way to the other replicas. */
 interface Write {
@@ -24,7 +25,7 @@ export interface StreamWatch {
 /** All other replicas are sent what is acknowledged, until they have confirmed it. */
 export function watchStream(
   { self, membership }: Pick<PolicyKit, "self" | "membership">,
-  report: (contradiction: string) => void,
+  report: Report,
 ): StreamWatch {
   const writes = new Map<number, Write>();
   /** By key and version. */

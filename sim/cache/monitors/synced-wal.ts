@@ -3,11 +3,13 @@
  * compared with what the node holds and says at any time, and no crash has to come at the right moment.
  */
 import { tapped } from "../../../src/base/iterables.ts";
-import { type CacheRecord, type CacheState, type Disk } from "../../../src/index.ts";
+import type { CacheRecord, CacheState, Disk } from "../../../src/index.ts";
 import { createLogFormat, type IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import type { FoundLog } from "../../../src/storage/wal/read-log.ts";
 import { isNewer } from "../../../src/base/record.ts";
 import type { Gauge } from "../../engine/contract/accounts.ts";
+import type { Policy } from "../../../src/policies/policy.ts";
+import { onEnd, type Report, wrapped } from "./watching.ts";
 
 export interface SafeJournal {
   /** The same disk, with which this hears. */
@@ -49,18 +51,11 @@ export function watchSafeJournal(disk: Disk): SafeJournal {
   }
 
   /** Hears how the work ended before whoever asked for it, and changes nothing of when they hear. */
-  function heard(work: Promise<void>, report: (isDone: boolean) => void): Promise<void> {
-    work.then(
-      () => report(true),
-      () => report(false),
-    );
-    return work;
-  }
 
   function add(bytes: Uint8Array, work: Promise<void>): Promise<void> {
     const piece: Piece = { bytes, isThere: false };
     pieces.add(piece);
-    return heard(work, (isDone) => {
+    return onEnd(work, (isDone) => {
       piece.isThere = isDone;
       if (!isDone) pieces.delete(piece);
     });
@@ -74,7 +69,7 @@ export function watchSafeJournal(disk: Disk): SafeJournal {
       ...(appendFirst && { appendFirst: (bytes) => add(bytes, appendFirst(bytes)) }),
       sync() {
         const before = [...pieces];
-        return heard(disk.sync(), (isDone) => {
+        return onEnd(disk.sync(), (isDone) => {
           if (!isDone) isDoubtful = true;
           if (isDoubtful) return;
           for (const piece of before) if (piece.isThere && pieces.delete(piece)) take(piece.bytes);
@@ -84,7 +79,7 @@ export function watchSafeJournal(disk: Disk): SafeJournal {
         const before = [...pieces];
         const written: Uint8Array[] = [];
         const noted = tapped(parts, (part) => written.push(part));
-        return heard(disk.replace(noted), (isDone) => {
+        return onEnd(disk.replace(noted), (isDone) => {
           if (!isDone) return;
           for (const piece of before) pieces.delete(piece);
           isDoubtful = false;
@@ -107,4 +102,23 @@ export function watchSafeJournal(disk: Disk): SafeJournal {
       return [{ name: "records that its journal lacks", level, max: 0 }];
     },
   };
+}
+
+/**
+ * A promise that is sent before the disk has it does harm only if the machine crashes at that moment. This needs no crash.
+ * The same policy, which reports a promise that counts as kept while the disk reports a lower one.
+ */
+export function promisingSafely(policy: Policy, safe: Pick<SafeJournal, "life">, report: Report): Policy {
+  return wrapped(policy, (kit) =>
+    policy.create({
+      ...kit,
+      keepPromise: (counter, done) =>
+        kit.keepPromise(counter, () => {
+          const { promised = 0 } = safe.life() ?? {};
+          if (promised < counter)
+            report(`${kit.self} promised ${counter}, and its disk has promises up to ${promised}`);
+          done();
+        }),
+    }),
+  );
 }

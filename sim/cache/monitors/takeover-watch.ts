@@ -2,6 +2,7 @@ import { compareMaybeVersions, formatVersion } from "../../../src/base/version.t
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import { readEpoch, readFollowing } from "../../../src/policies/primary/messages.ts";
 import type { Message, PolicyReply, ReplyMessage } from "../../../src/base/messages.ts";
+import type { Report } from "./watching.ts";
 
 /** A silent replica is asked so often, unless it is suspected to be gone. The first wait may be short. */
 const WAITS = 4;
@@ -30,7 +31,7 @@ export interface TakeoverWatch {
  */
 export function watchTakeovers(
   { self, state, clock, timing }: Pick<PolicyKit, "self" | "state" | "clock" | "timing">,
-  report: (contradiction: string) => void,
+  report: Report,
 ): TakeoverWatch {
   /** By key and epoch. */
   const takeovers = new Map<string, Takeover>();

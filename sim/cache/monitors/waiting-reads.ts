@@ -6,24 +6,7 @@
 import type { Operation } from "../../../src/replication/operation.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-
-/** These stop no machine, so its timers are on time. */
-const PROMPT: ReadonlySet<string> = new Set([
-  "clock-offset",
-  "crash",
-  "duplicate",
-  "jitter",
-  "loss",
-  "partition",
-  "reorder",
-  "rolling-partition",
-  "slow-link",
-]);
-
-/** Whether the timers of all machines are on time. */
-export function isPrompt({ faults }: Pick<Plan, "faults">): boolean {
-  return faults.every(({ kind }) => PROMPT.has(kind));
-}
+import { isPrompt, type Report } from "./watching.ts";
 
 export interface WaitingReads {
   began(operation: Operation): void;
@@ -35,7 +18,7 @@ export interface WaitingReads {
 export function watchWaitingReads(
   { self, clock, timing }: Pick<PolicyKit, "self" | "clock" | "timing">,
   plan: Pick<Plan, "faults">,
-  report: (contradiction: string) => void,
+  report: Report,
 ): WaitingReads {
   const isJudged = isPrompt(plan);
   /** By key: who waits, and since when. */

@@ -2,6 +2,9 @@
 import { tapped } from "../../../src/base/iterables.ts";
 import type { Gauge } from "../../engine/contract/accounts.ts";
 import type { Disk } from "../../../src/index.ts";
+import { errorCode } from "../../../src/storage/wal/error-code.ts";
+import type { FoundLog } from "../../../src/storage/wal/read-log.ts";
+import { onEnd } from "./watching.ts";
 
 /** The journal is rewritten when it is longer than this many times what it was after it was rewritten last, and the slack. */
 const GROWTH_MAX = 2;
@@ -12,15 +15,6 @@ export interface JournalWatch {
   /** The same disk, with which this watch hears. */
   readonly disk: Disk;
   readonly gauges: () => readonly Gauge[];
-}
-
-/** Reports how the work ended before its caller learns of it, without delaying the caller. */
-function heard(work: Promise<void>, report: (isDone: boolean) => void): Promise<void> {
-  work.then(
-    () => report(true),
-    () => report(false),
-  );
-  return work;
 }
 
 /** @param slackBytes how much longer than its live part the journal may always be */
@@ -40,7 +34,7 @@ export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
   function append(added: Uint8Array, work: Promise<void>): Promise<void> {
     bytes += added.length;
     unsureBytes += added.length;
-    return heard(work, (isDone) => {
+    return onEnd(work, (isDone) => {
       unsureBytes -= added.length;
       if (!isDone) bytes -= added.length;
     });
@@ -53,7 +47,7 @@ export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
     ...(appendFirst && { appendFirst: (added) => append(added, appendFirst(added)) }),
     sync() {
       const before = lateSyncs;
-      return heard(disk.sync(), (isDone) => {
+      return onEnd(disk.sync(), (isDone) => {
         if (!isDone || isReplacing || bytes - unsureBytes <= bytesBefore * GROWTH_MAX + slackBytes) return;
         // Those that were asked for together may end together, and count once.
         lateSyncs = Math.max(lateSyncs, before + 1);
@@ -65,7 +59,7 @@ export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
       isReplacing = true;
       bytes = 0;
       lateSyncs = 0;
-      return heard(disk.replace(counted(parts)), (isDone) => {
+      return onEnd(disk.replace(counted(parts)), (isDone) => {
         if (!isDone) bytes += before;
         bytesBefore = bytes;
         isReplacing = false;
@@ -75,5 +69,36 @@ export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
   return {
     disk: watched,
     gauges: () => [{ name: "syncs of a journal that is too long", level: lateSyncsMax, max: LATE_SYNCS_MAX }],
+  };
+}
+
+export interface FullStarts {
+  /** Called with what the node has found in its journal. */
+  found(log: Pick<FoundLog, "status" | "droppedBytes">): void;
+  /** Rejects as `start` does, or with a RangeError if the node could have started. */
+  tried<Started>(start: () => Promise<Started>): Promise<Started>;
+}
+
+/**
+ * A node starts although its disk is full, if a crash has left nothing at the end of its journal: it has kept room for the few
+ * bytes that it needs.
+ * @param hasRoom whether the disk has a file that can make way
+ */
+export function watchFullStarts(hasRoom: () => Promise<boolean>): FullStarts {
+  let isWhole = false;
+  return {
+    found({ status, droppedBytes }) {
+      isWhole = status === "whole" && droppedBytes === 0;
+    },
+    async tried(start) {
+      isWhole = false;
+      const hadRoom = await hasRoom();
+      try {
+        return await start();
+      } catch (error) {
+        if (!hadRoom || !isWhole || errorCode(error) !== "disk-full") throw error;
+        throw new RangeError("a node did not start on a full disk, though it had kept room for that");
+      }
+    },
   };
 }

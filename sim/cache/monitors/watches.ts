@@ -1,40 +1,37 @@
 /** Gathers everything that watches one incarnation of a cache node from outside. */
 import { type Cache, type CacheOptions, type Disk, edgeOf, type Policy } from "../../../src/index.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
-import { type SystemNote, contradictionNote } from "../../engine/contract/system-note.ts";
+import type { SystemNote } from "../../engine/contract/system-note.ts";
 import { PRESENT } from "../../engine/world/machines/release.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
-import { createAuditTail } from "./audit-tail.ts";
 import { gaugesOf, leftoversOf, usageOf } from "../adapter/cache-accounts.ts";
 import type { Contents } from "../adapter/cache-node.ts";
 import { REMOVE_AFTER_MS } from "../adapter/joined.ts";
-import { createFigures } from "./statistics.ts";
-import type { Holdings } from "./holdings.ts";
 import { openFolder } from "../adapter/wal-folder.ts";
-import { watchJournal } from "./wal-size.ts";
-import { watchSafeJournal, type SafeJournal } from "./synced-wal.ts";
-import { createChangeWatch } from "./change-watch.ts";
-import { createTrailWatch } from "./operation-events.ts";
-import { createBasicMonitor } from "./basic-monitor.ts";
-import { createNodeMonitor, type MonitorOptions } from "./node-monitor.ts";
-import { watchFailovers } from "./failovers.ts";
-import { type FullStarts, watchFullStarts } from "./full-starts.ts";
-import { watchKeptIncarnations } from "./kept-incarnations.ts";
-import { createEvictionWatch } from "./evictions.ts";
 import { evicts, keepingOf, refuses } from "../adapter/cache-settings.ts";
 import { isRegular } from "../adapter/uses.ts";
 import { checkedIn, mistakeIn, stateIn } from "../adapter/cache-states.ts";
-import { isJoining, JOURNAL_ENTRIES_MAX, type Incarnation, LOG_SLACK_BYTES } from "../adapter/incarnation.ts";
+import { type Incarnation, isJoining, JOURNAL_ENTRIES_MAX, LOG_SLACK_BYTES } from "../adapter/incarnation.ts";
+import { createAuditTail, createTrailWatch } from "./event-watches.ts";
+import { createFigures } from "./statistics.ts";
+import type { Holdings } from "./holdings.ts";
+import { type FullStarts, watchFullStarts, watchJournal } from "./wal-size.ts";
+import { promisingSafely, type SafeJournal, watchSafeJournal } from "./synced-wal.ts";
+import { createChangeWatch } from "./change-watch.ts";
+import { createBasicMonitor } from "./basic-monitor.ts";
+import { createNodeMonitor, type MonitorOptions } from "./node-monitor.ts";
+import { watchFailovers } from "./failovers.ts";
+import { watchKeptIncarnations } from "./kept-incarnations.ts";
+import { createEvictionWatch } from "./evictions.ts";
 import { countingHolders } from "./acknowledged.ts";
 import { askingAgain } from "./repeated-questions.ts";
 import { keepingOrder } from "./primary-watch.ts";
 import { bringingUp } from "./quorum-watch.ts";
 import { heedingRoom } from "./room-watch.ts";
-import { promisingSafely } from "./safe-promises.ts";
-import { checkingAnswers } from "./reported-answers.ts";
-import { namingIncarnations } from "./reported-incarnations.ts";
+import { checkingAnswers, namingIncarnations } from "./reported-answers.ts";
 import { checkingSources } from "./reported-sources.ts";
+import { reporterOf } from "./watching.ts";
 
 type Witness = ReturnType<typeof createNodeMonitor>;
 type Hooks = NonNullable<CacheOptions["hooks"]>;
@@ -273,7 +270,7 @@ function followed(
   safe: Pick<SafeJournal, "life"> | null,
 ): Policy {
   if (policy.promises.length === 0) return policy;
-  const report = (contradiction: string): void => machine.journal(contradictionNote(contradiction));
+  const report = reporterOf(machine);
   const counting = countingHolders(namingIncarnations(policy, report), machine, plan, report);
   const checking = askingAgain(
     checkingSources(checkingAnswers(counting, report), plan, report),

@@ -1,8 +1,8 @@
 import { run } from "../../engine/run/run.ts";
 import type { System } from "../../engine/contract/system.ts";
-import { type Comparison, judged } from "./comparison.ts";
-import { shareInterval } from "./intervals.ts";
-import { foreignKeys, machineNames, quietPlan } from "./quiet-plan.ts";
+import { namesFrom } from "../../engine/plan/scenario/scenario-names.ts";
+import { type Comparison, judged, measuredShare } from "./comparison.ts";
+import { foreignKeys, quietPlan } from "./quiet-plan.ts";
 
 interface FanOut {
   readonly width: number;
@@ -21,27 +21,17 @@ const SLOW_MS = 1000;
 /** A request reads this many keys at once. Each is on one machine, which is sometimes slow. */
 export async function validateFanOut(system: System): Promise<Comparison[]> {
   const findings: Comparison[] = [];
-  for (const { width, slowShare, requests, published } of FAN_OUTS) {
-    const slowCount = await countSlow(system, { width, slowShare, requests, published });
-    findings.push(
-      judged(
-        {
-          table: "fan-out",
-          what: `some of ${width} answers is slow, each with p = ${slowShare}`,
-          published,
-          ours: slowCount / requests,
-          interval: shareInterval(slowCount, requests),
-          by: "cache",
-        },
-        0.0005,
-      ),
-    );
+  for (const fanOut of FAN_OUTS) {
+    const { width, slowShare, requests, published } = fanOut;
+    const what = `some of ${width} answers is slow, each with p = ${slowShare}`;
+    const share = measuredShare(await countSlow(system, fanOut), requests);
+    findings.push(judged({ table: "fan-out", what, published, ...share }, 0.0005));
   }
   return findings;
 }
 
 async function countSlow(system: System, { width, slowShare, requests }: FanOut): Promise<number> {
-  const machines = machineNames(4);
+  const machines = namesFrom(4, "n");
   const clients = Array.from({ length: width }, (_, index) => ({ id: `c${index}`, machine: "n1" }));
   const plan = quietPlan(system, {
     policy: "quorum(read=1,write=1)",

@@ -1,10 +1,10 @@
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
 import type { System } from "../../engine/contract/system.ts";
-import { type Comparison, judged } from "./comparison.ts";
-import { shareInterval } from "./intervals.ts";
-import { machineNames, quietPlan } from "./quiet-plan.ts";
 import { power } from "../../engine/kernel/power.ts";
+import { namesFrom } from "../../engine/plan/scenario/scenario-names.ts";
+import { type Comparison, judged, measuredShare } from "./comparison.ts";
+import { foreignKeys, quietPlan } from "./quiet-plan.ts";
 
 const ROUNDS = 2000;
 const WITHIN = [1, 2, 3, 5, 10];
@@ -19,25 +19,17 @@ const AWAY_MS = 10_000;
 export async function validateStaleness(system: System): Promise<Comparison[]> {
   const findings: Comparison[] = [];
   for (const k of WITHIN) {
-    const freshCount = await countFresh(system, k);
+    const share = measuredShare(await countFresh(system, k), ROUNDS);
     const published = 1 - power(2 / 3, k);
-    findings.push(
-      judged({
-        table: "k-staleness",
-        what: `N=3 R=W=1: a read finds ${k === 1 ? "the last value" : `one of the last ${k} values`}`,
-        published,
-        ours: freshCount / ROUNDS,
-        interval: shareInterval(freshCount, ROUNDS),
-        by: "cache",
-      }),
-    );
+    const what = `N=3 R=W=1: a read finds ${k === 1 ? "the last value" : `one of the last ${k} values`}`;
+    findings.push(judged({ table: "k-staleness", what, published, ...share }));
   }
   return findings;
 }
 
 /** How many reads find one of the last k writes. Each round has keys of its own. */
 async function countFresh(system: System, k: number): Promise<number> {
-  const machines = machineNames(4);
+  const machines = namesFrom(4, "n");
   const replicas = machines.slice(1);
   const plan = quietPlan(system, {
     policy: "quorum(read=1,write=1)",
@@ -51,10 +43,8 @@ async function countFresh(system: System, k: number): Promise<number> {
     },
   });
   const operations: PlanOperation[] = [];
-  for (let round = 0, tried = 0; round < ROUNDS; tried++) {
-    const key = `k${tried}`;
-    if (system.owners(key, plan)?.includes("n1") === true) continue;
-    round++;
+  for (const [index, key] of foreignKeys(system, plan, "n1", ROUNDS).entries()) {
+    const round = index + 1;
     for (let write = 1; write <= k; write++) {
       operations.push({
         id: `w${round}.${write}`,

@@ -1,15 +1,15 @@
 import type { System } from "../../engine/contract/system.ts";
-import { type Comparison, judged } from "./comparison.ts";
 import {
   atMost,
-  deviations,
+  type Comparison,
   CONFIDENCE,
+  deviations,
   type Interval,
+  judged,
   quantileInterval,
   shareInterval,
-} from "./intervals.ts";
-import type { PbsModel } from "./pbs-models.ts";
-import { GRID_MS, PUBLISHED_TRIALS, publishedAtOnce, publishedCells } from "./pbs-published.ts";
+} from "./comparison.ts";
+import { GRID_MS, type PbsModel, PUBLISHED_TRIALS, publishedAtOnce, publishedCells } from "./pbs-models.ts";
 import { runTrials } from "./pbs-trials.ts";
 import { findVisibility, staleAfter, type Visibility } from "./pbs-visibility.ts";
 
@@ -60,21 +60,11 @@ export async function validateCell(system: System, cell: PbsCell, trialCount: nu
   const effective = 1 / (1 / trialCount + 1 / PUBLISHED_TRIALS);
   const interval = shareInterval((count / trialCount) * effective, effective);
   const ours = visibility.consistentAtOnce;
-  findings.push(
-    judged(
-      {
-        table,
-        what: `${name}: consistent at once`,
-        published: share,
-        ours,
-        interval,
-        by: "cache",
-        ...remark,
-      },
-      0.005,
-    ),
-  );
-  return findings;
+  const what = `${name}: consistent at once`;
+  return [
+    ...findings,
+    judged({ table, what, published: share, ours, interval, by: "cache", ...remark }, 0.005),
+  ];
 }
 
 /**

@@ -1,7 +1,8 @@
 import type { System } from "../../engine/contract/system.ts";
-import { type Comparison, judged } from "./comparison.ts";
-import { machineNames, quietPlan } from "./quiet-plan.ts";
-import { shareInterval } from "./intervals.ts";
+import { countEach } from "../../engine/kernel/collections.ts";
+import { namesFrom } from "../../engine/plan/scenario/scenario-names.ts";
+import { type Comparison, judged, measuredShare } from "./comparison.ts";
+import { quietPlan } from "./quiet-plan.ts";
 
 const KEYS = 20_000;
 const NODES = [3, 10, 30];
@@ -16,25 +17,19 @@ export function validatePlacement(system: System): Comparison[] {
     const before = replicasOf(system, nodes);
     const after = replicasOf(system, nodes + 1);
     const moved = before.filter((replica, key) => replica !== after[key]).length;
+    const what = `share of the keys that move when a node joins ${nodes}`;
+    const share = measuredShare(moved, KEYS);
     return [
       balance(nodes, before),
-      judged({
-        table: "placement",
-        what: `share of the keys that move when a node joins ${nodes}`,
-        published: 1 / (nodes + 1),
-        ours: moved / KEYS,
-        interval: shareInterval(moved, KEYS),
-        by: "cache",
-      }),
+      judged({ table: "placement", what, published: 1 / (nodes + 1), ...share }),
     ];
   });
 }
 
 function balance(nodes: number, replicas: readonly string[]): Comparison {
-  const counts = new Map<string, number>();
-  for (const replica of replicas) counts.set(replica, (counts.get(replica) ?? 0) + 1);
+  const counts = countEach(replicas);
   const mean = KEYS / nodes;
-  const squares = machineNames(nodes).reduce((sum, node) => {
+  const squares = namesFrom(nodes, "n").reduce((sum, node) => {
     const off = (counts.get(node) ?? 0) - mean;
     return sum + off * off;
   }, 0);
@@ -51,7 +46,7 @@ function balance(nodes: number, replicas: readonly string[]): Comparison {
 function replicasOf(system: System, nodes: number): string[] {
   const plan = quietPlan(system, {
     policy: "quorum",
-    cluster: { machines: machineNames(nodes), replication: 1 },
+    cluster: { machines: namesFrom(nodes, "n"), replication: 1 },
   });
   return Array.from({ length: KEYS }, (_, key) => system.owners(`key-${key}`, plan)?.[0] ?? "");
 }

@@ -32,10 +32,6 @@ export function quietPlan(system: System, changes: Partial<Plan> & Pick<Plan, "p
   };
 }
 
-export function machineNames(count: number): string[] {
-  return Array.from({ length: count }, (_, index) => `n${index + 1}`);
-}
-
 /** The n-th key that a machine does not own, so that operations on it need messages. */
 export function foreignKeys(system: System, plan: Plan, machine: string, count: number): string[] {
   const keys: string[] = [];

@@ -1,8 +1,9 @@
 import type { Plan } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
 import type { System } from "../../engine/contract/system.ts";
+import { namesFrom } from "../../engine/plan/scenario/scenario-names.ts";
 import { type Comparison, judged } from "./comparison.ts";
-import { machineNames, quietPlan } from "./quiet-plan.ts";
+import { quietPlan } from "./quiet-plan.ts";
 
 /** How often there is no majority, if each node fails with a probability of 1%. */
 const PUBLISHED: readonly (readonly [nodes: number, unavailable: number])[] = [
@@ -42,7 +43,7 @@ function probability(nodes: number, failed: number): number {
 }
 
 async function canWrite(system: System, nodes: number, failed: number): Promise<boolean> {
-  const replicas = machineNames(nodes);
+  const replicas = namesFrom(nodes, "n");
   const down = replicas.filter((_, node) => ((failed >> node) & 1) === 1);
   const up = replicas.filter((machine) => !down.includes(machine));
   const [coordinator] = up;

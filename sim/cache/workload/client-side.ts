@@ -2,10 +2,16 @@ import type { Data, OperationKind, RegisterView } from "../../engine/contract/hi
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { ClientSide } from "../../engine/contract/workload.ts";
 import { plainClientSide } from "../../engine/run/plain-client-side.ts";
-import { type CacheOperation, inputOf } from "./cache-input.ts";
-import type { CacheAnswer, CacheRequest } from "./cache-request.ts";
+import type { Load } from "../../engine/contract/invariant.ts";
+import type { Mutable } from "../../engine/kernel/collections.ts";
+import {
+  type CacheAnswer,
+  type CacheOperation,
+  type CacheRequest,
+  inputOf,
+  type Loader,
+} from "./cache-input.ts";
 import { isApiOperation } from "./api-names.ts";
-import { createLoadLog } from "./load-log.ts";
 
 /** Creates the programs that use the cache. They remember versions, and load missing values. */
 export function createClientSide(operations: readonly PlanOperation[], nowUs: () => number): ClientSide {
@@ -119,5 +125,49 @@ function createClientKnowledge(operations: readonly PlanOperation[]): ClientKnow
         keys.delete(planned.key);
       }
     },
+  };
+}
+
+/** The calls of all loaders of a run. */
+export interface LoadLog {
+  /** @param onBegan called when the system calls the loader */
+  loaderFor(planned: PlanOperation, machine: string, onBegan?: () => void): Loader;
+  /** Ends all loads on a machine that has crashed. */
+  machineCrashed(machine: string): void;
+  loads(): readonly Load[];
+}
+
+function createLoadLog(nowUs: () => number): LoadLog {
+  const loads: Mutable<Load>[] = [];
+  const open = new Set<Mutable<Load>>();
+  return {
+    loaderFor(planned, machine, onBegan) {
+      const { id, key } = planned;
+      const { loadMs = 0, waitForOthersMs } = inputOf(planned);
+      let load: Mutable<Load> | null = null;
+      return {
+        lastsMs: loadMs,
+        waitForOthersMs,
+        began() {
+          if (load !== null) throw new Error(`the loader of ${id} was called twice`);
+          load = { operation: id, machine, key, fromUs: nowUs(), untilUs: Number.POSITIVE_INFINITY };
+          loads.push(load);
+          open.add(load);
+          onBegan?.();
+        },
+        ended() {
+          if (load === null || !open.delete(load)) return;
+          load.untilUs = nowUs();
+        },
+      };
+    },
+    machineCrashed(machine) {
+      for (const load of open) {
+        if (load.machine !== machine) continue;
+        load.untilUs = nowUs();
+        open.delete(load);
+      }
+    },
+    loads: () => loads,
   };
 }

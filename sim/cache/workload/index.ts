@@ -1,7 +1,50 @@
-import type { Workload } from "../../engine/contract/workload.ts";
+import type { OperationProblem, Workload } from "../../engine/contract/workload.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import { findingsOf } from "../../engine/plan/load/load-issues.ts";
+import { shown } from "../../engine/plan/load/load-problem.ts";
+import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
 import { createClientSide } from "./client-side.ts";
 import { drawOperation } from "./draw.ts";
-import { problemsOf } from "./problems.ts";
+import { API_NAMES, isApiOperation } from "./api-names.ts";
+import { API_INPUT, type CacheOperation, EDGE_INPUT, inputOf, INPUTS } from "./cache-input.ts";
+
+/** Finds problems in the operations of a plan. */
+export function problemsOf(operations: readonly PlanOperation[]): readonly OperationProblem[] {
+  const writers = new Map<string, number>();
+  return operations.flatMap((operation, index): OperationProblem[] => {
+    const found = problemsIn(operation).map((problem) => ({ index, ...problem }));
+    const { value } = inputOf(operation);
+    if (found.length > 0 || value === undefined) return found;
+    const first = writers.get(value);
+    if (first === undefined) {
+      writers.set(value, index);
+      return [];
+    }
+    const message = `the same as that of operations[${first}]: a read must tell which write it saw`;
+    return [{ index, path: ["input", "value"], at: "value", message }];
+  });
+}
+
+function problemsIn({ f, input = null }: PlanOperation): Omit<OperationProblem, "index">[] {
+  if (!Object.hasOwn(INPUTS, f) && !isApiOperation(f)) {
+    const names = [...Object.keys(INPUTS), ...API_NAMES];
+    const message = `expected ${oneOf("operations of the cache", names)}, got ${shown(f)}${didYouMean(f, names)}`;
+    return [{ path: ["f"], at: "value", message, isVoid: true }];
+  }
+  const apiInput = f === "edge" ? EDGE_INPUT : API_INPUT;
+  const schema = isApiOperation(f) ? apiInput : INPUTS[f as CacheOperation];
+  const given = input ?? {};
+  const { error } = schema.safeParse(given);
+  if (error === undefined) return [];
+  return error.issues.flatMap((issue) =>
+    findingsOf(schema, given, [issue]).map(({ path, at, message }) => ({
+      path: ["input", ...path],
+      at,
+      message,
+      ...(issue.code === "invalid_type" && { isVoid: true }),
+    })),
+  );
+}
 
 /** What the clients of the cache do. */
 export const cacheWorkload: Workload = {

@@ -1,5 +1,5 @@
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
-import { subjectIdentity } from "../../engine/contract/subject-names.ts";
+import { subjectIdentity } from "../../engine/contract/subject-text.ts";
 import type { Finding } from "./findings.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
-import { subjectIdentity } from "../../engine/contract/subject-names.ts";
+import { subjectIdentity } from "../../engine/contract/subject-text.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { causeOf, principalsAmong } from "./finding-causes.ts";
 import type { Finding } from "./findings.ts";

@@ -1,5 +1,5 @@
 import { readScenarioFile } from "../../engine/files/scenario-file.ts";
-import { isSameSubject } from "../../engine/contract/subject-names.ts";
+import { isSameSubject } from "../../engine/contract/subject-text.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
 import type { Job } from "../../engine/registry/job.ts";

@@ -1,7 +1,7 @@
 import { firstSentence, type ListedScenario, renderListing } from "../../campaign/report/listing.ts";
 import { readScenarioFile } from "../../engine/files/scenario-file.ts";
 import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenario.ts";
-import { presentSubjects } from "../../engine/contract/subject-names.ts";
+import { presentSubjects } from "../../engine/contract/subject-text.ts";
 import { faultKinds } from "../../engine/world/faults/index.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";

@@ -24,7 +24,7 @@ import { optionsFor } from "../../engine/registry/registry.ts";
 import { pageFileName } from "../../campaign/search/plan-files.ts";
 import { requireEnd } from "../../campaign/search/require-end.ts";
 import { type RecordedTwice, recordTwice } from "../../engine/trace/determinism.ts";
-import { looksLikeTrace, readTrace } from "../../engine/trace/read-trace.ts";
+import { looksLikeTrace, readTrace } from "../../engine/trace/load-trace.ts";
 import { type Replay, replay } from "../../engine/trace/replay.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";

@@ -23,7 +23,7 @@ export type {
 } from "../../engine/check/formats/recorded-history.ts";
 export { type HistoryWriter, historyWriters } from "../../engine/check/formats/write-history.ts";
 export { invariantByName, invariants } from "../../cache/invariants/index.ts";
-export type { Figure } from "../../engine/check/measures/figure.ts";
+export type { Figure } from "../../engine/check/measures/measure.ts";
 export { measureByName, measures } from "../../engine/check/measures/index.ts";
 export type { Measure } from "../../engine/check/measures/measure.ts";
 export type { Call } from "../../engine/check/models/call.ts";
@@ -83,7 +83,7 @@ export type { GivenSystem as System } from "../../engine/registry/given-system.t
 export type {
   CacheAnswer as OperationAnswer,
   CacheRequest as OperationRequest,
-} from "../../cache/workload/cache-request.ts";
+} from "../../cache/workload/cache-input.ts";
 export type { Explanation } from "../../campaign/report/run/explanation.ts";
 export type { ExportKind } from "../../campaign/report/export/kinds.ts";
 export type { PageOptions } from "../../campaign/report/html/index.ts";

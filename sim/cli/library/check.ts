@@ -19,9 +19,8 @@ import {
   historyFormats,
 } from "../../engine/check/formats/history-format.ts";
 import type { RecordedHistory } from "../../engine/check/formats/recorded-history.ts";
-import type { Figure } from "../../engine/check/measures/figure.ts";
+import { type Figure, estimate as estimateOf, type Measure } from "../../engine/check/measures/measure.ts";
 import { measures } from "../../engine/check/measures/index.ts";
-import { estimate as estimateOf, type Measure } from "../../engine/check/measures/measure.ts";
 import { models } from "../../engine/check/models/index.ts";
 import { createModelGuess } from "../../engine/check/models/model-guess.ts";
 import type { Model } from "../../engine/check/models/model.ts";

@@ -9,8 +9,11 @@ import type { Plan as PresentPlan } from "../../engine/contract/plan.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { readScenarioFile } from "../../engine/files/scenario-file.ts";
 import { scenarioFileOf } from "../../campaign/testing/scenario-of.ts";
-import { type LoadedTrace, loadTrace as loadTraceOf } from "../../engine/trace/load-trace.ts";
-import { readTrace as readTraceOf } from "../../engine/trace/read-trace.ts";
+import {
+  type LoadedTrace,
+  loadTrace as loadTraceOf,
+  readTrace as readTraceOf,
+} from "../../engine/trace/load-trace.ts";
 import { knownNames } from "./registry.ts";
 
 /**

@@ -1,6 +1,7 @@
+import { pushTo } from "../kernel/collections.ts";
 import type { Dialect } from "./formats/history-format.ts";
 import type { Data, RecordedHistory, RecordedOperation } from "./formats/recorded-history.ts";
-import { type Judging, judgeObject } from "./judge-object.ts";
+import { judgeObject, type Judging } from "./judge-object.ts";
 import type { Model } from "./models/model.ts";
 import type { MissMode } from "./register/register-check.ts";
 import { remediesFor, type Remedy } from "./remedies.ts";
@@ -119,10 +120,6 @@ export function byObject(
   operations: readonly RecordedOperation[],
 ): ReadonlyMap<string | null, readonly RecordedOperation[]> {
   const objects = new Map<string | null, RecordedOperation[]>();
-  for (const operation of operations) {
-    const own = objects.get(operation.key);
-    if (own === undefined) objects.set(operation.key, [operation]);
-    else own.push(operation);
-  }
+  for (const operation of operations) pushTo(objects, operation.key, operation);
   return objects;
 }

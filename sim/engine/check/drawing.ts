@@ -1,6 +1,6 @@
 import type { HistoryReport } from "./check-history.ts";
 import type { Data, RecordedOperation } from "./formats/recorded-history.ts";
-import { type Judging, prepare } from "./judge-object.ts";
+import { type Judging, prepare, searchProblemOf } from "./judge-object.ts";
 import { createDepthFirstSearch } from "./model-search/depth-first-search.ts";
 
 /** To be shown to a person, so that it is not worth a long search. */
@@ -85,15 +85,7 @@ function textOf(f: string, input: Data, output: Data): string {
 function findOrder(operations: readonly RecordedOperation[], judging: Judging): RecordedOperation[] | null {
   const { model, initial } = judging;
   const prepared = prepare(operations, judging);
-  const automaton = model.start(initial);
-  const search = createDepthFirstSearch({
-    automaton,
-    operations: prepared.map(({ recorded: { callAt, returnAt }, call }) => ({
-      call: automaton.callNumber(call),
-      callAt,
-      returnAt,
-    })),
-  });
+  const search = createDepthFirstSearch(searchProblemOf(prepared, model.start(initial)));
   if (search.advance(STEPS_MAX)?.kind !== "linearizable") return null;
   return search.order().map((index) => (prepared[index] as (typeof prepared)[number]).recorded);
 }

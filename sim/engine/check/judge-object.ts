@@ -2,18 +2,18 @@ import type { HistoryFinding } from "./check-history.ts";
 import type { Dialect } from "./formats/history-format.ts";
 import { HistoryProblem } from "./formats/history-problem.ts";
 import type { Data, RecordedOperation } from "./formats/recorded-history.ts";
-import { lookAlikeNotes } from "./look-alikes.ts";
 import { decide, type SearchBudget } from "./model-search/decide.ts";
 import type { Call } from "./models/call.ts";
 import type { Model } from "./models/model.ts";
-import { explainConflict, stalenessNotes } from "./register/explain-conflict.ts";
+import { explainConflict, stalenessNotes, withEvidence } from "./register/explain-conflict.ts";
 import { findRegisterConflict, type MissMode } from "./register/register-check.ts";
-import { withEvidence } from "./register/register-evidence.ts";
 import {
   findPerhapsExpired,
   type PreparedOperation,
   toRegisterHistory,
 } from "./register/register-history.ts";
+import type { Automaton } from "./model-search/automaton.ts";
+import type { SearchProblem } from "./model-search/search.ts";
 
 /** How to judge one object, with everything decided. */
 export interface Judging {
@@ -137,12 +137,7 @@ function search(prepared: readonly PreparedOperation[], { model, initial, budget
     initial,
     prepared.map(({ call }) => call),
   );
-  const operations = prepared.map(({ recorded, call }) => ({
-    call: automaton.callNumber(call),
-    callAt: recorded.callAt,
-    returnAt: recorded.returnAt,
-  }));
-  const decision = decide({ automaton, operations }, budget);
+  const decision = decide(searchProblemOf(prepared, automaton), budget);
   const { steps } = decision;
   if (decision.kind === "linearizable") return { steps, finding: null };
   const { recorded: last } = prepared[decision.operation] as PreparedOperation;
@@ -169,4 +164,40 @@ function search(prepared: readonly PreparedOperation[], { model, initial, budget
     "The operations shown were in progress when it returned, so any of them may have taken effect before it.",
   ];
   return { steps, finding: { verdict: "violation", summary, operations: open, notes } };
+}
+
+export function searchProblemOf(prepared: readonly PreparedOperation[], automaton: Automaton): SearchProblem {
+  const operations = prepared.map(({ recorded: { callAt, returnAt }, call }) => ({
+    call: automaton.callNumber(call),
+    callAt,
+    returnAt,
+  }));
+  return { automaton, operations };
+}
+
+/**
+ * A number and a text of the same digits are two values. Clients that read texts where numbers were written make a
+ * right history wrong, and nothing in it looks odd, so it is said.
+ *
+ * @param wrong the operations of a certificate
+ * @param all those on the same object
+ */
+function lookAlikeNotes(wrong: readonly RecordedOperation[], all: readonly RecordedOperation[]): string[] {
+  const given = new Set(all.flatMap(({ input }) => parts(input)));
+  for (const found of wrong.flatMap(({ output }) => parts(output))) {
+    const other = typeof found === "number" ? String(found) : found === "" ? Number.NaN : Number(found);
+    if (given.has(found) || !given.has(other) || String(other) !== String(found)) continue;
+    const [number, text] = typeof found === "number" ? ["returned", "given"] : ["given", "returned"];
+    return [
+      `The number ${found} was ${number} and the text "${found}" ${text}, which are two values: perhaps a client turns ` +
+        "one into the other.",
+    ];
+  }
+  return [];
+}
+
+/** The numbers and texts in a value, or in a list of values. */
+function parts(value: Data): (number | string)[] {
+  const values = Array.isArray(value) ? value : [value];
+  return values.filter((part) => typeof part === "number" || typeof part === "string");
 }

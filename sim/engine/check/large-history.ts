@@ -1,38 +1,16 @@
 import type { Loaded } from "../plan/load/load-problem.ts";
+import { sumOf } from "../kernel/collections.ts";
 import { type CheckBytesOptions, type CheckedHistory, givenModel, toChecked } from "./check-bytes.ts";
 import { checkHistory, type HistoryFinding, type HistoryReport } from "./check-history.ts";
 import { dealOut, readPart, type Spill } from "./deal-out.ts";
 import { toProblems } from "./formats/history-problem.ts";
 import { placeByTime } from "./formats/place-by-time.ts";
-import { type OpenedHistory, openHistory } from "./formats/read-history.ts";
+import type { OpenedHistory } from "./formats/read-history.ts";
 import type { RecordedOperation } from "./formats/recorded-history.ts";
 import { createRemarks } from "./formats/remarks.ts";
-import { textChunks } from "./formats/text-chunks.ts";
 import { inOrderOfTimes, settle } from "./readings.ts";
 
 export type { Spill };
-
-/**
- * Checks a history that is too large to be held, with the same verdict. Linearizability is local (Herlihy and Wing
- * 1990), so the operations are dealt out by their keys in one pass, and each part is checked by itself.
- *
- * The operations of each process must come in the order of their calls, and those of one key must fit.
- *
- * @param file its name, for the problems
- */
-export async function checkLarge(
-  bytes: AsyncIterable<Uint8Array>,
-  file: string,
-  options: CheckBytesOptions,
-  spill: Spill,
-): Promise<Loaded<CheckedHistory>> {
-  try {
-    const chunks = textChunks(bytes, Number.POSITIVE_INFINITY);
-    return await checkLargeOpened(await openHistory(chunks, options.format), file, options, spill);
-  } catch (error) {
-    return toProblems(file, error);
-  }
-}
 
 /** The same for one that is open. */
 export async function checkLargeOpened(
@@ -86,8 +64,7 @@ function firstCalls(operations: readonly RecordedOperation[]): Map<string | null
 
 /** As one check of all would say it: violations first, keys in the order of their first operations. */
 function merged(parts: readonly PartReport[]): HistoryReport {
-  const sum = (of: (report: HistoryReport) => number): number =>
-    parts.reduce((total, { report }) => total + of(report), 0);
+  const sum = (of: (report: HistoryReport) => number): number => sumOf(parts, ({ report }) => of(report));
   const found = parts.flatMap(({ report, firstOf }) =>
     report.findings.map((finding) => ({ finding, first: firstOf.get(finding.key) })),
   );

@@ -4,8 +4,7 @@ import type { Data, RecordedOperation } from "./formats/recorded-history.ts";
 import { type Judging, judgeObject, prepare } from "./judge-object.ts";
 import { STEPS_USUAL } from "./model-search/decide.ts";
 import { canonicalText } from "./models/call.ts";
-import { queue } from "./models/queue.ts";
-import { unorderedQueue } from "./models/unordered-queue.ts";
+import { queue, unorderedQueue } from "./models/queue.ts";
 
 /** Another way to read the same operations by which they are right; in the words of `CheckHistoryOptions`. */
 export type Remedy =

@@ -2,6 +2,7 @@
 import { type Operation, REFUSED } from "../contract/history.ts";
 import type { RunRecord } from "../contract/invariant.ts";
 import type { Blocked } from "../contract/tested.ts";
+import { countEach } from "../kernel/collections.ts";
 import { programTroubles } from "./invariants/program-troubles.ts";
 import { counted } from "./wording.ts";
 
@@ -81,14 +82,12 @@ const ENDS_SHOWN = 3;
 
 /** The most frequent ends, such as "add got HTTP 404 (57 times), list got HTTP 404 (56 times)". */
 function usualEnds(operations: readonly Operation[]): string {
-  const counts = new Map<string, number>();
-  for (const operation of operations) {
+  const texts = operations.map((operation) => {
     const status = clientErrorOf(operation);
     const end = status === null ? JSON.stringify(operation.error ?? operation.result) : `HTTP ${status}`;
-    const text = `${operation.f ?? operation.kind} got ${end}`;
-    counts.set(text, (counts.get(text) ?? 0) + 1);
-  }
-  return [...counts]
+    return `${operation.f ?? operation.kind} got ${end}`;
+  });
+  return [...countEach(texts)]
     .sort(([, a], [, b]) => b - a)
     .slice(0, ENDS_SHOWN)
     .map(([text, count]) => `${text} (${counted(count, "time")})`)

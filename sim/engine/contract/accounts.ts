@@ -2,8 +2,10 @@
  * Compares what machines report about themselves with what the harness saw: counters with journal entries and
  * operations, and levels with their bounds.
  */
+import type { Mutable } from "../kernel/collections.ts";
 import type { SystemNote } from "./system-note.ts";
-import type { OperationKind, Operation } from "./history.ts";
+import type { Operation, OperationKind } from "./history.ts";
+import { byIncarnation } from "./by-incarnation.ts";
 
 /** A counter of a machine, and what it must be equal to. */
 export interface Tally {
@@ -64,37 +66,20 @@ export interface Accounts {
   incarnations(): readonly IncarnationAccount[];
 }
 
-interface Incarnation {
-  readonly machine: string;
-  readonly incarnation: number;
-  tallies: readonly Tally[];
-  readonly told: Map<string, number>;
-  readonly peaks: Peak[];
-}
-
-/** This is updated in place, because machines are looked at after every operation and a new peak is rare. */
-type Peak = { -readonly [Field in keyof GaugePeak]: GaugePeak[Field] };
-
 export function createAccounts(): Accounts {
-  const incarnations: Incarnation[] = [];
-  /** The last incarnation of each machine. */
-  const latest = new Map<string, Incarnation>();
-
-  function incarnationOf(machine: string, incarnation: number): Incarnation {
-    const last = latest.get(machine);
-    if (last?.incarnation === incarnation) return last;
-    const account = { machine, incarnation, tallies: [], told: new Map(), peaks: [] };
-    incarnations.push(account);
-    latest.set(machine, account);
-    return account;
-  }
+  const incarnations = byIncarnation(() => ({
+    tallies: [] as readonly Tally[],
+    told: new Map<string, number>(),
+    peaks: [] as Mutable<GaugePeak>[],
+  }));
 
   function look(machine: string, incarnation: number, node: Accountable, atUs: number): void {
     const gauges = node.gauges?.();
     if (gauges === undefined) return;
-    const { peaks } = incarnationOf(machine, incarnation);
+    const { peaks } = incarnations.of(machine, incarnation);
     for (const { name, level, max } of gauges) {
       const peak = peaks.find((other) => other.name === name);
+      // A peak is updated in place, because machines are looked at after every operation and a new peak is rare.
       if (peak === undefined) peaks.push({ name, level, max, atUs });
       // What counts is the distance to the bound, because the bound may change.
       else if (level - max > peak.level - peak.max) {
@@ -107,15 +92,15 @@ export function createAccounts(): Accounts {
 
   return {
     note(machine, incarnation, { type, amount = 1 }) {
-      const { told } = incarnationOf(machine, incarnation);
+      const { told } = incarnations.of(machine, incarnation);
       told.set(type, (told.get(type) ?? 0) + amount);
     },
     look,
     close(machine, incarnation, node, atUs) {
       look(machine, incarnation, node, atUs);
       const tallies = node.tallies?.();
-      if (tallies !== undefined) incarnationOf(machine, incarnation).tallies = tallies;
+      if (tallies !== undefined) incarnations.of(machine, incarnation).tallies = tallies;
     },
-    incarnations: () => incarnations,
+    incarnations: () => incarnations.all,
   };
 }

@@ -2,6 +2,8 @@
  * Checks that a machine's audit journal has exactly one start and one end for every operation. It is updated
  * entry by entry, and keeps only the name of a complete operation, so that a long run needs little memory.
  */
+import type { Mutable } from "../kernel/collections.ts";
+import { byIncarnation } from "./by-incarnation.ts";
 
 /** An entry of a machine's audit journal that opens or closes an operation. */
 export interface AuditEvent {
@@ -39,39 +41,21 @@ export interface AuditLedger {
   incarnations(): readonly IncarnationAudit[];
 }
 
-type Entries = { -readonly [K in keyof OddOperation]: OddOperation[K] };
-
-interface Incarnation {
-  readonly machine: string;
-  readonly incarnation: number;
-  /** By operation; null if it is complete. */
-  readonly entries: Map<string, Entries | null>;
-}
+type Entries = Mutable<OddOperation>;
 
 export function createAuditLedger(): AuditLedger {
-  const incarnations: Incarnation[] = [];
-  /** For each machine, the incarnation that wrote last. It is found without building a name for it. */
-  const latest = new Map<string, Incarnation>();
-
-  function incarnationOf(machine: string, incarnation: number): Incarnation {
-    const last = latest.get(machine);
-    if (last?.incarnation === incarnation) return last;
-    let audit = incarnations.find((each) => each.machine === machine && each.incarnation === incarnation);
-    if (audit === undefined) {
-      audit = { machine, incarnation, entries: new Map() };
-      incarnations.push(audit);
-    }
-    latest.set(machine, audit);
-    return audit;
-  }
+  const incarnations = byIncarnation(() => ({
+    /** By operation; null if it is complete. */
+    entries: new Map<string, Entries | null>(),
+  }));
 
   return {
     note(event) {
-      const { entries } = incarnationOf(event.machine, event.incarnation);
+      const { entries } = incarnations.of(event.machine, event.incarnation);
       entries.set(event.operation, next(entries.get(event.operation), event));
     },
     incarnations: () =>
-      incarnations.map(({ machine, incarnation, entries }) => ({
+      incarnations.all.map(({ machine, incarnation, entries }) => ({
         machine,
         incarnation,
         odd: [...entries.values()].filter((each) => each !== null),

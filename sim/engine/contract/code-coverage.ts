@@ -1,4 +1,5 @@
 /** Which parts of the user's code have run. */
+import { compareTexts } from "../kernel/collections.ts";
 
 /** A place in a source file, from 1. The name is that of a function, or the number of a branch's arm. */
 export type CodePoint = readonly [
@@ -16,8 +17,6 @@ export interface FileCoverage {
   /** How often each was reached. */
   readonly counts: readonly number[];
 }
-
-const compareTexts = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 export const comparePoints = (a: CodePoint, b: CodePoint): number =>
   a[1] - b[1] || a[2] - b[2] || compareTexts(a[0], b[0]) || compareTexts(a[3], b[3]);

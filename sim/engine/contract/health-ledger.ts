@@ -1,5 +1,6 @@
 /** What machines recorded about each other's health, in the order in which they recorded it. */
 import type { CheckedPeer } from "./system-note.ts";
+import { byIncarnation } from "./by-incarnation.ts";
 
 export interface HealthNote extends CheckedPeer {
   readonly atUs: number;
@@ -12,10 +13,6 @@ export interface IncarnationHealth {
   readonly notes: readonly HealthNote[];
 }
 
-interface Incarnation extends IncarnationHealth {
-  readonly notes: HealthNote[];
-}
-
 export interface HealthLedger {
   note(machine: string, incarnation: number, atUs: number, notes: readonly CheckedPeer[]): void;
   /** In the order of their first records. */
@@ -23,21 +20,14 @@ export interface HealthLedger {
 }
 
 export function createHealthLedger(): HealthLedger {
-  const incarnations: Incarnation[] = [];
-  /** The last incarnation of each machine. Earlier ones cannot record anything any more. */
-  const latest = new Map<string, Incarnation>();
+  const incarnations = byIncarnation(() => ({ notes: [] as HealthNote[] }));
   return {
     note(machine, incarnation, atUs, notes) {
-      let health = latest.get(machine);
-      if (health?.incarnation !== incarnation) {
-        health = { machine, incarnation, notes: [] };
-        incarnations.push(health);
-        latest.set(machine, health);
-      }
+      const health = incarnations.of(machine, incarnation);
       for (const { peer, latencyMs, status, meanMs } of notes) {
         health.notes.push({ peer, latencyMs, status, meanMs, atUs });
       }
     },
-    incarnations: () => incarnations,
+    incarnations: () => incarnations.all,
   };
 }

@@ -4,10 +4,12 @@
  */
 import { z } from "zod";
 import { shortened } from "../text/shortened.ts";
+import { describeError } from "../text/describe-error.ts";
 import type { Operation } from "./history.ts";
 import { withFormerNames } from "./former-plan.ts";
 import type { Invariant, RunRecord, Violation } from "./invariant.ts";
 import { isSubjectFile } from "./subject-file.ts";
+import { aFunction, oneLineText, shapeProblem } from "./module-shape.ts";
 
 /** Whether the name of an invariant is a path. */
 export const isInvariantFile: (invariant: string) => boolean = isSubjectFile;
@@ -42,15 +44,11 @@ export interface OwnViolation {
 }
 
 const invariantSchema = z.looseObject({
-  summary: z
-    .string()
-    .min(1)
-    .max(1000)
-    .regex(/^[^\n]*$/, "expected one line"),
+  summary: oneLineText,
   isUnconditional: z.boolean().optional(),
   isPrefixClosed: z.boolean().optional(),
   dependsOnClocks: z.boolean().optional(),
-  check: z.custom((value) => typeof value === "function", "expected a function"),
+  check: aFunction,
 });
 
 /** What a check finds beyond these limits is cut off. The run has failed all the same. */
@@ -85,42 +83,32 @@ export function invariantOf(
     const advice = 'write "export const invariant: OwnInvariant = { ... }"';
     throw new InvariantFileError(`${file}: it exports no invariant: ${advice}`);
   }
-  if (!isOwnInvariant(exported)) throw new InvariantFileError(`${file}: ${problemOf(exported)}`);
-  const { summary, isUnconditional = true, isPrefixClosed = false, dependsOnClocks = false } = exported;
+  const problem = shapeProblem(invariantSchema, "invariant", exported);
+  if (problem !== null) throw new InvariantFileError(`${file}: ${problem}`);
+  const own = exported as OwnInvariant;
+  const { summary, isUnconditional = true, isPrefixClosed = false, dependsOnClocks = false } = own;
   return {
     name: file,
     summary,
     isUnconditional,
     isPrefixClosed,
     dependsOnClocks,
-    check: (run) => violationsOf(file, exported, run),
+    check: (run) => violationsOf(file, own, run),
   };
 }
 
-function problemOf(exported: unknown): string {
-  const [issue] = invariantSchema.safeParse(exported).error?.issues ?? [];
-  const where = ["invariant", ...(issue?.path ?? [])].map(String).join(".");
-  return `${where}: ${issue?.message ?? "expected an invariant"}`;
-}
-
-/** The schema has checked the value. */
-function isOwnInvariant(value: unknown): value is OwnInvariant {
-  return invariantSchema.safeParse(value).success;
-}
-
 function violationsOf(file: string, invariant: OwnInvariant, run: RunRecord): Violation[] {
-  let found: unknown;
+  let found: readonly OwnViolation[];
   try {
     found = invariant.check({ ...run, plan: withFormerNames(run.plan) });
   } catch (error) {
-    const thrown = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-    throw new InvariantFileError(`${file}: its check threw ${oneLine(thrown)}`);
+    throw new InvariantFileError(`${file}: its check threw ${oneLine(describeError(error))}`);
   }
-  if (!isViolations(found)) {
-    const [issue] = violationsSchema.safeParse(found).error?.issues ?? [];
-    const where = issue?.path.length === 0 ? "" : ` ${issue?.path.map(String).join(".")}`;
+  const [issue] = violationsSchema.safeParse(found).error?.issues ?? [];
+  if (issue !== undefined) {
+    const where = issue.path.length === 0 ? "" : ` ${issue.path.map(String).join(".")}`;
     throw new InvariantFileError(
-      `${file}: its check must return a list of violations at once:${where} ${oneLine(issue?.message ?? "")}`,
+      `${file}: its check must return a list of violations at once:${where} ${oneLine(issue.message)}`,
     );
   }
   return found.slice(0, VIOLATIONS_MAX).map(({ summary, key = null, operations = [], notes = [] }) => ({
@@ -130,11 +118,6 @@ function violationsOf(file: string, invariant: OwnInvariant, run: RunRecord): Vi
     operations: operations.slice(0, OPERATIONS_MAX),
     notes: notes.slice(0, NOTES_MAX).map((note) => shortened(note, SENTENCE_LENGTH_MAX)),
   }));
-}
-
-/** The schema has checked the value. Of operations it checks only what every report needs. */
-function isViolations(value: unknown): value is readonly OwnViolation[] {
-  return violationsSchema.safeParse(value).success;
 }
 
 function oneLine(text: string): string {

@@ -1,4 +1,4 @@
-import { didYouMean, oneOf } from "../text/suggest.ts";
+import { unknownName } from "../text/suggest.ts";
 import type { SubjectGuarantees, SubjectParameters } from "./system.ts";
 
 /**
@@ -58,7 +58,7 @@ export function subjectProblem(
   for (const [name, value] of Object.entries(parseSubject(text, known)?.parameters ?? {})) {
     const parameter = known.find((candidate) => candidate.name === name);
     if (parameter === undefined) {
-      return `expected ${oneOf(`parameters of ${guarantees.name}`, names)}, got "${name}"${didYouMean(name, names)}`;
+      return unknownName(`parameters of ${guarantees.name}`, name, names);
     }
     if (value < 0)
       return `${name} (${parameter.summary}): expected ${parameter.names?.join(" or ") ?? "a whole number"}, got "${text}"`;
@@ -81,7 +81,9 @@ export function promisesOf(
   replication: number,
 ): readonly string[] {
   if (guarantees.promisesOf === undefined || Object.keys(parameters).length === 0) return guarantees.promises;
-  const usual = (guarantees.parameters ?? []).map(({ name, usualFor }) => [name, usualFor(replication)] as const);
+  const usual = (guarantees.parameters ?? []).map(
+    ({ name, usualFor }) => [name, usualFor(replication)] as const,
+  );
   return guarantees.promisesOf({ ...Object.fromEntries(usual), ...parameters }, replication);
 }
 
@@ -100,4 +102,28 @@ export function suitsReplication(
   if (subjectProblem(text, [guarantees], drawn) !== null) return false;
   const promises = promisesOf(guarantees, parsed.parameters, drawn);
   return promisesOf(guarantees, parsed.parameters, usual).every((promise) => promises.includes(promise));
+}
+
+/** The first name of each subject that was renamed. Files, commands and programs may use either name. */
+const FIRST_NAMES: ReadonlyMap<string, string> = new Map([["naive", "seed"]]);
+
+/**
+ * A subject's text with the first name of the subject. Compare subjects by it: it is the same for all names,
+ * and whatever was computed from it earlier, such as the ids of findings, stays the same.
+ */
+export function subjectIdentity(subject: string): string {
+  const name = subjectBaseName(subject);
+  return (FIRST_NAMES.get(name) ?? name) + subject.slice(name.length);
+}
+
+export function isSameSubject(a: string, b: string): boolean {
+  return subjectIdentity(a) === subjectIdentity(b);
+}
+
+/** Each subject once, by its present name, for lists to choose from. */
+export function presentSubjects<Subject extends { readonly name: string }>(
+  subjects: readonly Subject[],
+): Subject[] {
+  const former = new Set(subjects.map(({ name }) => FIRST_NAMES.get(name)));
+  return subjects.filter(({ name }) => !former.has(name));
 }

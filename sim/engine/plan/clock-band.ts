@@ -1,7 +1,8 @@
-import { type AnyFaultKind, type Fault, faultKind } from "../world/faults/index.ts";
+import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import type { ClockFault, FaultWindow } from "../world/faults/fault-kind.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
 import type { Plan } from "../contract/plan.ts";
+import { pushTo } from "../kernel/collections.ts";
 
 /**
  * Computes how wrong clocks get by the faults of a plan.
@@ -30,12 +31,10 @@ export function clockBandMs(faults: readonly Fault[], newTimeMs = Number.POSITIV
   const changes = new Map<string, Change[]>();
   let isDrifting = false;
   for (const fault of faults) {
-    const clockFault = (faultKind(fault.kind) as AnyFaultKind).clockFault?.(fault);
+    const clockFault = kindOfFault(fault).clockFault?.(fault);
     if (clockFault === undefined || isNewTime(clockFault, newTimeMs)) continue;
     isDrifting ||= clockFault.ppm !== undefined;
-    const ofMachine = changes.get(clockFault.machine) ?? [];
-    changes.set(clockFault.machine, ofMachine);
-    ofMachine.push(...changesBy(fault, clockFault));
+    for (const change of changesBy(fault, clockFault)) pushTo(changes, clockFault.machine, change);
   }
   let fromMs = 0;
   let toMs = 0;
@@ -90,14 +89,11 @@ export function newTimeMsOf(
 
 /** The largest error of the rate of any clock, in millionths. O(n log n). */
 export function clockDriftPpmMax(faults: readonly Fault[]): number {
-  const changes = new Map<string, { readonly atMs: number; readonly ppm: number }[]>();
+  const changes = new Map<string, Change[]>();
   for (const fault of faults) {
-    const clockFault = (faultKind(fault.kind) as AnyFaultKind).clockFault?.(fault);
+    const clockFault = kindOfFault(fault).clockFault?.(fault);
     if (clockFault?.ppm === undefined) continue;
-    const { machine, ppm } = clockFault;
-    const ofMachine = changes.get(machine) ?? [];
-    ofMachine.push({ atMs: fault.startMs, ppm }, { atMs: fault.endMs, ppm: -ppm });
-    changes.set(machine, ofMachine);
+    for (const change of changesBy(fault, clockFault)) pushTo(changes, clockFault.machine, change);
   }
   let most = 0;
   for (const ofMachine of changes.values()) {

@@ -1,9 +1,8 @@
 import type { z } from "zod";
-import { findingsOf } from "../plan/load/load-issues.ts";
+import { findingsOf, keysAt } from "../plan/load/load-issues.ts";
 import type { KnownNames } from "../plan/load/load-names.ts";
 import { checkPlan } from "../plan/load/load-plan-check.ts";
 import { type ContentProblem, type Loaded, pathText, shown, valueOf } from "../plan/load/load-problem.ts";
-import { keysAt } from "../plan/load/load-schema.ts";
 import { type AnyPlan, presentPlan, withFormerNames } from "../contract/former-plan.ts";
 import { type Plan, planSchema } from "../contract/plan.ts";
 import { isSubjectFile } from "../contract/subject-file.ts";

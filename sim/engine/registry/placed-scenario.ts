@@ -1,10 +1,11 @@
 /** A scenario speaks of machines that are alike, and says how many there are. Here it happens to those of one system. */
 import { withRegionLinks } from "../plan/scenario/scenario-regions.ts";
-import { type AnyFaultKind, faultKind } from "../world/faults/index.ts";
-import type { StopsSpec } from "../world/faults/kept-kernel.ts";
+import type { StopsSpec } from "../world/faults/crash-fields.ts";
 import type { System } from "../contract/system.ts";
 import type { FaultSpec } from "../plan/scenario/scenario-faults.ts";
 import type { Scenario } from "../plan/scenario/scenario.ts";
+import { kindOfFault } from "../world/faults/index.ts";
+import { without } from "../kernel/collections.ts";
 
 /** How long a program has to end after SIGTERM. */
 const GRACE_MS = 2000;
@@ -41,7 +42,7 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
   function placedFault(spec: FaultSpec & StopsSpec & { readonly grace?: number | undefined }): FaultSpec {
     // The checksum of TCP finds what is damaged, and drops it.
     const kind = spec.kind === "corrupt" ? "loss" : spec.kind;
-    const { specShape } = faultKind(kind) as AnyFaultKind;
+    const { specShape } = kindOfFault({ kind });
     const { among, from, to } = spec;
     const names = among?.map(placed).filter((name) => name !== "*");
     return {
@@ -60,14 +61,7 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
     };
   }
 
-  const {
-    messages: _messages,
-    near: _near,
-    corrupt: _corrupt,
-    crossZone,
-    links = [],
-    ...base
-  } = withRegionLinks(network);
+  const { crossZone, links = [], ...base } = without(withRegionLinks(network), "messages", "near", "corrupt");
   return {
     ...scenario,
     cluster: {
@@ -81,10 +75,10 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
     },
     network: {
       ...base,
-      ...(crossZone !== undefined && { crossZone: withoutDamage(crossZone) }),
+      ...(crossZone !== undefined && { crossZone: without(crossZone, "corrupt") }),
       ...(links.length > 0 && {
         links: links.map((rule) => ({
-          ...withoutDamage(rule),
+          ...without(rule, "corrupt"),
           from: placed(rule.from),
           to: placed(rule.to),
         })),
@@ -96,11 +90,4 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
     // One machine at a time may lose its disk, if the system survives that. Otherwise such faults are left out.
     budget: { ...scenario.budget, forgetting: losesDisks ? Math.min(1, scenario.budget.forgetting) : 0 },
   };
-}
-
-function withoutDamage<Rule extends { readonly corrupt?: number | undefined }>(
-  rule: Rule,
-): Omit<Rule, "corrupt"> {
-  const { corrupt: _, ...others } = rule;
-  return others;
 }

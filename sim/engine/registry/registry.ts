@@ -5,10 +5,15 @@ import type { Invariant } from "../contract/invariant.ts";
 import type { KnownNames } from "../plan/load/load-names.ts";
 import type { Plan } from "../contract/plan.ts";
 import { isInvariantFile } from "../contract/invariant-file.ts";
-import { presentSubjects } from "../contract/subject-names.ts";
+import {
+  presentSubjects,
+  parseSubject,
+  subjectBaseName,
+  subjectProblem,
+  promisesOf,
+} from "../contract/subject-text.ts";
 import type { RunOptions } from "../run/run.ts";
 import { didYouMean, oneOf } from "../text/suggest.ts";
-import { parseSubject, subjectBaseName, subjectProblem, promisesOf } from "../contract/subject-text.ts";
 import { type SubjectGuarantees, stepNamesOf, type System } from "../contract/system.ts";
 import { ANY_STEP } from "../world/faults/when.ts";
 import { STEP_VERBS } from "../world/moments.ts";

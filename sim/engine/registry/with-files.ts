@@ -1,17 +1,17 @@
 /** Adds the user's own files to a registry: policies, systems, invariants and releases. */
 import { readFileSync, statSync } from "node:fs";
-import { bindSystem } from "./custom/bind-system.ts";
-import { isSystemModule } from "./custom/own-system-shape.ts";
-import { SystemFileError } from "./custom/own-system.ts";
 import { promisedUntil } from "../contract/conditional-promises.ts";
 import type { Plan } from "../contract/plan.ts";
 import { InvariantFileError, invariantOf, isInvariantFile } from "../contract/invariant-file.ts";
 import { subjectName } from "../contract/subject.ts";
 import { isSubjectFile, SubjectFileError, systemFileOf } from "../contract/subject-file.ts";
-import { didYouMean, oneOf } from "../text/suggest.ts";
 import { subjectBaseName } from "../contract/subject-text.ts";
 import type { Releases } from "../contract/release.ts";
 import type { System } from "../contract/system.ts";
+import { unknownName } from "../text/suggest.ts";
+import { bindSystem } from "./custom/bind-system.ts";
+import { isSystemModule } from "./custom/own-system-shape.ts";
+import { SystemFileError } from "./custom/own-system.ts";
 import type { Job } from "./job.ts";
 import { loadSubjectModule } from "./load-module.ts";
 import { loadReleases } from "./loaded-releases.ts";
@@ -119,7 +119,7 @@ function requireVariant({ name, policies }: System, subject: string): void {
   const problem =
     subject === name
       ? `it has variants: choose one of ${variants.join(", ")}`
-      : `expected ${oneOf("variants", variants)}, got "${given}"${didYouMean(given, variants)}`;
+      : unknownName("variants", given, variants);
   throw new SubjectFileError(`${name}: ${problem}`);
 }
 
@@ -180,12 +180,10 @@ function requireKnownPromises({ invariants }: Registry, { policies, hooks }: Sys
     (name) => !names.includes(name),
   );
   if (unknown !== undefined) {
-    const expected = `expected ${oneOf("invariants", names)}, got "${unknown}"${didYouMean(unknown, names)}`;
-    throw new SubjectFileError(`${subject}: policy.promises: ${expected}`);
+    throw new SubjectFileError(`${subject}: policy.promises: ${unknownName("invariants", unknown, names)}`);
   }
   const probe = Object.keys(guarantees.promisesUntil ?? {}).find((name) => !probes.includes(name));
   if (probe !== undefined) {
-    const expected = `expected ${oneOf("probes", probes)}, got "${probe}"${didYouMean(probe, probes)}`;
-    throw new SubjectFileError(`${subject}: policy.promisesUntil: ${expected}`);
+    throw new SubjectFileError(`${subject}: policy.promisesUntil: ${unknownName("probes", probe, probes)}`);
   }
 }

@@ -9,9 +9,10 @@
  */
 import type { Kernel } from "../kernel/kernel.ts";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
-import { changedEnv } from "./changed-env.ts";
 import type { History } from "../contract/history.ts";
 import type { Plan } from "../contract/plan.ts";
+import { countEach } from "../kernel/collections.ts";
+import { changedEnv } from "./changed-env.ts";
 
 export interface ExpiryMeter {
   /** Returns the same environment, with its messages timed. */
@@ -78,10 +79,7 @@ export function createExpiryMeter(
     },
     allowanceUs(history, crashCount) {
       const ttlUsMax = history.reduce((most, { ttlMs }) => Math.max(most, (ttlMs ?? 0) * 1000), 0);
-      const touches = new Map<string, number>();
-      for (const { kind, key } of history) {
-        if (kind === "touch") touches.set(key, (touches.get(key) ?? 0) + 1);
-      }
+      const touches = countEach(history.filter(({ kind }) => kind === "touch").map(({ key }) => key));
       // Each incarnation of a replica receives a version once, from another replica through the machine that read or
       // wrote it. The last move goes to a reader. A touch creates a version that inherits the losses of the
       // one before.

@@ -1,6 +1,6 @@
 import { clusterOf, type Plan } from "../contract/plan.ts";
 import type { System, SystemNode } from "../contract/system.ts";
-import { type AnyFaultKind, type Fault, faultKind, outagesOf } from "../world/faults/index.ts";
+import { type Fault, kindOfFault, outagesOf } from "../world/faults/index.ts";
 import type { BuiltWorld } from "../world/world.ts";
 
 /** Finds out when the system can survive a fault. */
@@ -51,7 +51,7 @@ export function createFaultGate(
 
   return {
     take(fault) {
-      const kind = faultKind(fault.kind) as AnyFaultKind;
+      const kind = kindOfFault(fault);
       const machines = outagesOf(kind, fault, cluster).map(({ machine }) => machine);
       if (machines.length === 0) return true;
       if (nowMs() < reservedUntilMs || machines.some(isDown)) return false;

@@ -1,9 +1,8 @@
 /** Which promises a run has broken, and which of them had ended by then. */
 import { endedPromises, promiseEndUs } from "../contract/conditional-promises.ts";
-import type { Operation } from "../contract/history.ts";
+import type { History, Operation } from "../contract/history.ts";
 import type { Invariant, RunRecord, Violation } from "../contract/invariant.ts";
 import type { SubjectGuarantees } from "../contract/system.ts";
-import { asRecorded } from "./as-recorded.ts";
 import { isBeyondLossBudget, LOSSY_NETWORK } from "./loss-budget.ts";
 
 export function judge(
@@ -38,4 +37,17 @@ export function recordUntil(record: RunRecord, untilUs: number): RunRecord {
     return [{ ...open, returnUs: Number.POSITIVE_INFINITY, result: "indeterminate", error: "deadline" }];
   });
   return { ...record, history };
+}
+
+/**
+ * Replaces the operations of certificates by those that the clients saw, each once. A check may have split an
+ * operation, such as a compare-and-set into a read and a write.
+ */
+export function asRecorded(violations: readonly Violation[], history: History): readonly Violation[] {
+  if (violations.length === 0) return violations;
+  const byId = new Map(history.map((operation) => [operation.id, operation]));
+  return violations.map((violation) => ({
+    ...violation,
+    operations: [...new Set(violation.operations.map((operation) => byId.get(operation.id) ?? operation))],
+  }));
 }

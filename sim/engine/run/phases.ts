@@ -9,7 +9,8 @@ import { startOperator } from "./operator.ts";
 import { LEAK_SAMPLES_MS, LeakSamples } from "./leak-samples.ts";
 import { watchRejections } from "./rejections.ts";
 import { scheduleFaults } from "./schedule-faults.ts";
-import { describeError, type Simulation } from "./simulation.ts";
+import { describeError } from "../text/describe-error.ts";
+import type { Simulation } from "./simulation.ts";
 
 /** What was seen of the machines after the faults had ended. Nothing, for a system with a host. */
 export interface QuietPhases {

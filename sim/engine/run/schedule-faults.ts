@@ -1,7 +1,7 @@
 import { backgroundCause } from "../kernel/cause.ts";
 import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
 import type { Plan } from "../contract/plan.ts";
-import { type Fault, faultKind } from "../world/faults/index.ts";
+import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import { stepOf, type When } from "../world/faults/when.ts";
 import type { BuiltWorld } from "../world/world.ts";
 import type { BehaviourRecorder } from "./behaviour/behaviour.ts";
@@ -29,8 +29,7 @@ function scheduleFault(
   behaviour: BehaviourRecorder,
   gate: FaultGate,
 ): void {
-  const definition = faultKind(fault.kind);
-  if (definition === undefined) throw new RangeError(`no fault is called "${fault.kind}"`);
+  const definition = kindOfFault(fault);
   const label = `fault/${fault.kind}/${definition.machines(fault).join("+")}@${fault.startMs}`;
   const begin = backgroundCause(`${label}/start`);
   const end = backgroundCause(`${label}/stop`);
@@ -42,13 +41,13 @@ function scheduleFault(
   function start(): void {
     kernel.trace("fault.start", null, fault);
     behaviour.faultStarted(fault.kind);
-    definition?.start(world, fault);
+    definition.start(world, fault);
   }
 
   function stop(): void {
     kernel.trace("fault.stop", null, fault);
     behaviour.faultStopped(fault.kind);
-    definition?.stop(world, fault);
+    definition.stop(world, fault);
   }
 
   /** Begins right after the event in which the step happens. Gives up when the fault should be over. */

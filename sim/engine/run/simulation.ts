@@ -17,6 +17,7 @@ import { subjectBaseName } from "../contract/subject-text.ts";
 import type { Hit } from "../contract/program-steps.ts";
 import type { SubjectGuarantees, System, SystemNode } from "../contract/system.ts";
 import { stateName, type SystemNote } from "../contract/system-note.ts";
+import { describeError } from "../text/describe-error.ts";
 import { otherChoices } from "./other-choices.ts";
 import { type BehaviourRecorder, createBehaviour } from "./behaviour/behaviour.ts";
 import { changedEnv } from "./changed-env.ts";
@@ -231,10 +232,6 @@ function describeOnce(describe: (frame: Uint8Array) => unknown): (frame: Uint8Ar
     described.set(frame, description);
     return description;
   };
-}
-
-export function describeError(error: unknown): string {
-  return error instanceof Error ? `${error.name}: ${error.message}` : String(error);
 }
 
 function toObject(data: unknown): object {

@@ -1,7 +1,7 @@
 import { clocksBeyondSkew } from "../plan/clock-band.ts";
 import { certainFaults, clusterOf, type Plan } from "../contract/plan.ts";
 import { minorityOf } from "../plan/scenario/scenario.ts";
-import { type AnyFaultKind, type Fault, faultKind, outagesOf } from "../world/faults/index.ts";
+import { kindOfFault, outagesOf } from "../world/faults/index.ts";
 import type { FaultWindow, Outage } from "../world/faults/fault-kind.ts";
 
 /**
@@ -45,7 +45,7 @@ function isKept(atMs: number, { changes = [] }: Plan): boolean {
 
 function forgetfulMachines(plan: Plan): ReadonlySet<string> {
   const cluster = clusterOf(plan);
-  return new Set(certainFaults(plan).flatMap((fault) => kindOf(fault).forgets(fault, cluster)));
+  return new Set(certainFaults(plan).flatMap((fault) => kindOfFault(fault).forgets(fault, cluster)));
 }
 
 /**
@@ -55,7 +55,7 @@ function forgetfulMachines(plan: Plan): ReadonlySet<string> {
 function outages(plan: Plan): Outage[] {
   const cluster = clusterOf(plan);
   return certainFaults(plan).flatMap((fault) => {
-    const kind = kindOf(fault);
+    const kind = kindOfFault(fault);
     const { startMs, endMs } = fault;
     const impairment = kind.impairsNetwork ? [{ machine: "", startMs, endMs }] : [];
     return [...outagesOf(kind, fault, cluster), ...impairment];
@@ -68,8 +68,4 @@ function isWithin(inner: readonly Outage[], outer: readonly Outage[]): boolean {
 
 function covers(outer: FaultWindow, inner: FaultWindow): boolean {
   return outer.startMs <= inner.startMs && inner.endMs <= outer.endMs;
-}
-
-function kindOf({ kind }: Fault): AnyFaultKind {
-  return faultKind(kind) as AnyFaultKind;
 }

@@ -13,9 +13,8 @@ import { type Choice, choicesOf, withChoices } from "./milder-choices.ts";
 import { keepLikely } from "./minimize.ts";
 import { removeFaults, withFaults } from "./remove-faults.ts";
 import { removeIdleClients } from "./remove-machines.ts";
-import { withOperations } from "./remove-operations.ts";
-import { simplifyWorld } from "./simplify-world.ts";
-import { usualSettings } from "./usual-settings.ts";
+import { keepingOperations, withOperations } from "./remove-operations.ts";
+import { simplifyWorld, usualSettings } from "./simplify-world.ts";
 import { narrowFaults } from "./weaken-faults.ts";
 
 export async function quickSearch(attempts: Attempts, registry: Registry): Promise<void> {
@@ -36,13 +35,7 @@ export async function quickSearch(attempts: Attempts, registry: Registry): Promi
     before = partCount(attempts.plan);
     await removeFaults(attempts);
     for (const left of attempts.plan.operations.toReversed()) {
-      const { plan } = attempts;
-      await attempts.attempt(
-        withOperations(
-          plan,
-          plan.operations.filter((each) => each !== left),
-        ),
-      );
+      await attempts.attempt(keepingOperations(attempts.plan, (each) => each !== left));
     }
     if (attempts.plan.otherChoices === "mildest") await keepHarshChoices(attempts, registry);
   }
@@ -117,12 +110,7 @@ async function keepNearOperations(attempts: Attempts): Promise<void> {
     );
   if (await gather(new Set(likely))) return keepLikely(likely, gather);
   await keepLikely(ranked, (kept) =>
-    attempts.attempt(
-      withOperations(
-        plan,
-        plan.operations.filter((each) => isSure(each) || kept.has(each)),
-      ),
-    ),
+    attempts.attempt(keepingOperations(plan, (each) => isSure(each) || kept.has(each))),
   );
 }
 
@@ -149,10 +137,7 @@ const COLD_DELAYS_MS = [2, 5, 10, 20] as const;
 /** Without them an operation takes longer to get where a fault hit it, so the fault must begin later. */
 async function skipWarmUps(attempts: Attempts): Promise<void> {
   const warmUps = warmUpsOf(attempts);
-  const cold = withOperations(
-    attempts.plan,
-    attempts.plan.operations.filter((each) => !warmUps.includes(each)),
-  );
+  const cold = keepingOperations(attempts.plan, (each) => !warmUps.includes(each));
   const firstMs = Math.min(...cold.operations.map(({ atMs }) => atMs));
   for (const delayMs of warmUps.length === 0 ? [] : COLD_DELAYS_MS) {
     const faults = cold.faults
@@ -165,14 +150,7 @@ async function skipWarmUps(attempts: Attempts): Promise<void> {
 async function keepNearFaults(attempts: Attempts): Promise<void> {
   const { plan, violation } = attempts;
   const ranked = rankedBy(plan.faults, ({ startMs, endMs }) => distanceMs(violation, startMs, endMs));
-  await keepLikely(ranked, (kept) =>
-    attempts.attempt(
-      withFaults(
-        plan,
-        plan.faults.filter((each) => kept.has(each)),
-      ),
-    ),
-  );
+  await keepLikely(ranked, (kept) => attempts.attempt(withFaults(plan, among(plan.faults, kept))));
 }
 
 /** If the failure needs others, finding them takes hundreds of runs. The plan may then keep its seed. */
@@ -188,12 +166,7 @@ async function keepHarshChoices(attempts: Attempts, registry: Registry): Promise
     violation.operations.some(({ id }) => identity.includes(` ${id} `));
   const ranked = rankedBy(choices, ([identity, quantile]) => (isOfProof(identity) ? 0 : 1) - quantile);
   const keep = (kept: ReadonlySet<Choice>): Promise<boolean> =>
-    attempts.attempt(
-      withChoices(
-        plan,
-        choices.filter((each) => kept.has(each)),
-      ),
-    );
+    attempts.attempt(withChoices(plan, among(choices, kept)));
   const likely = plan.otherChoices === "mildest" ? ranked : ranked.slice(0, CHOICES_MAX);
   if (plan.otherChoices === "mildest" || (await keep(new Set(likely)))) await keepLikely(likely, keep);
 }
@@ -214,4 +187,9 @@ async function closeGaps(attempts: Attempts): Promise<void> {
     }
   }
   await attempts.attempt(withTimes(attempts.plan, Math.floor));
+}
+
+/** Those that are kept, in their order. */
+function among<T>(items: readonly T[], kept: ReadonlySet<T>): T[] {
+  return items.filter((each) => kept.has(each));
 }

@@ -1,4 +1,5 @@
 import type { Plan } from "../contract/plan.ts";
+import { without } from "../kernel/collections.ts";
 import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
 
@@ -6,13 +7,10 @@ import { minimize } from "./minimize.ts";
 export async function removeFaults(attempts: Attempts): Promise<void> {
   const { detours, changes = [] } = attempts.plan;
   await minimize(changes, (kept) => attempts.attempt(withChanges(attempts.plan, kept)));
-  const inTurn = (attempts.plan.changes ?? []).map((change) => {
-    const { meanwhile: _, ...waiting } = change;
-    return waiting;
-  });
-  await attempts.attempt(withChanges(attempts.plan, inTurn));
-  for (const simpler of [patient, askingTheFirst, timed]) {
-    await attempts.attempt(withChanges(attempts.plan, (attempts.plan.changes ?? []).map(simpler)));
+  // Changes are simpler if they come in turn, are repeated until made, ask the first machine, and wait for no step.
+  for (const field of ["meanwhile", "givesUpMs", "asks", "when"] as const) {
+    const simpler = attempts.plan.changes?.map((change) => without(change, field)) ?? [];
+    await attempts.attempt(withChanges(attempts.plan, simpler));
   }
   if (detours !== undefined) {
     await minimize(Object.entries(detours), (kept) => attempts.attempt(withDetours(attempts.plan, kept)));
@@ -27,26 +25,9 @@ export async function removeFaults(attempts: Attempts): Promise<void> {
 
 export type PlanChange = NonNullable<Plan["changes"]>[number];
 
-/** The operator repeats the change until it is made. */
-function patient(given: PlanChange): PlanChange {
-  const { givesUpMs: _, ...change } = given;
-  return change;
-}
-
-function askingTheFirst(given: PlanChange): PlanChange {
-  const { asks: _, ...change } = given;
-  return change;
-}
-
-function timed(given: PlanChange): PlanChange {
-  const { when: _, ...change } = given;
-  return change;
-}
-
 /** `swarm` is only informative, and would no longer be true. */
 export function withFaults(plan: Plan, faults: readonly Plan["faults"][number][]): Plan {
-  const { swarm: _, ...others } = plan;
-  return { ...others, faults: [...faults] };
+  return { ...without(plan, "swarm"), faults: [...faults] };
 }
 
 export function withChanges(plan: Plan, kept: readonly PlanChange[]): Plan {
@@ -55,6 +36,6 @@ export function withChanges(plan: Plan, kept: readonly PlanChange[]): Plan {
 }
 
 export function withDetours(plan: Plan, kept: readonly (readonly [string, number])[]): Plan {
-  const { detours: _, ...others } = plan;
+  const others = without(plan, "detours");
   return kept.length === 0 ? others : { ...others, detours: Object.fromEntries(kept) };
 }

@@ -1,5 +1,5 @@
 import type { Plan } from "../contract/plan.ts";
-import { type AnyFaultKind, type Fault, faultKind } from "../world/faults/index.ts";
+import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import type { Attempts } from "./attempts.ts";
 
 export async function removeIdleClients(attempts: Attempts): Promise<void> {
@@ -59,6 +59,6 @@ export function faultWithout(fault: Fault, machine: string): Fault | null {
       [name, Array.isArray(value) ? value.filter((item: unknown) => !isOfMachine(item)) : value] as const,
   );
   if (fields.some(([name, value]) => name !== "kind" && value === machine)) return null;
-  const parsed = (faultKind(fault.kind) as AnyFaultKind).faultSchema.safeParse(Object.fromEntries(fields));
+  const parsed = kindOfFault(fault).faultSchema.safeParse(Object.fromEntries(fields));
   return parsed.success ? (parsed.data as unknown as Fault) : null;
 }

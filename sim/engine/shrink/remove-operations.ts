@@ -1,4 +1,5 @@
 import type { Plan, PlanOperation } from "../contract/plan.ts";
+import { type Registry, systemOf } from "../registry/registry.ts";
 import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
 
@@ -10,7 +11,7 @@ export async function removeOperations(attempts: Attempts): Promise<void> {
   const { violation } = attempts;
   const certificate = new Set(violation.operations.map(({ id }) => id));
   const keep = (isKept: (operation: PlanOperation) => boolean): Promise<boolean> =>
-    attempts.attempt(withOperations(attempts.plan, attempts.plan.operations.filter(isKept)));
+    attempts.attempt(keepingOperations(attempts.plan, isKept));
 
   if (certificate.size > 0) await keep(({ id }) => certificate.has(id));
   if (violation.key !== null) await keep(({ key }) => key === violation.key);
@@ -24,4 +25,47 @@ export async function removeOperations(attempts: Attempts): Promise<void> {
 
 export function withOperations(plan: Plan, operations: readonly PlanOperation[]): Plan {
   return { ...plan, operations: [...operations] };
+}
+
+export function keepingOperations(plan: Plan, isKept: (operation: PlanOperation) => boolean): Plan {
+  return withOperations(plan, plan.operations.filter(isKept));
+}
+
+/** Shrinks the inputs of operations, for workloads that can. */
+export async function simplifyInputs(attempts: Attempts, registry: Registry): Promise<void> {
+  const { workload } = systemOf(registry, attempts.plan);
+  for (const operation of attempts.plan.operations) {
+    await workload.shrinkInput?.(operation, (input) => {
+      const { plan } = attempts;
+      const operations = plan.operations.map((each) =>
+        each.id === operation.id ? { ...each, input } : each,
+      );
+      return attempts.attempt({ ...plan, operations });
+    });
+  }
+}
+
+/** If more parts are left, there are too many pairs, and removing single parts probably gets further. */
+const PARTS_MAX = 16;
+
+/**
+ * Removes two operations or faults together. Often one compensates for the other, like a set for the delete
+ * before it, so that neither can be removed alone.
+ */
+export async function removePairs(attempts: Attempts): Promise<void> {
+  const partCount = ({ operations, faults }: Plan): number => operations.length + faults.length;
+  for (let second = partCount(attempts.plan) - 1; second > 0; second--) {
+    if (partCount(attempts.plan) > PARTS_MAX) return;
+    for (let first = second - 1; first >= 0; first--) {
+      const { plan } = attempts;
+      const operationCount = plan.operations.length;
+      const isKept = (index: number): boolean => index !== first && index !== second;
+      const operations = plan.operations.filter((_, index) => isKept(index));
+      const faults = plan.faults.filter((_, index) => isKept(operationCount + index));
+      if (await attempts.attempt({ ...plan, operations, faults })) {
+        second = Math.min(second, partCount(attempts.plan));
+        break;
+      }
+    }
+  }
 }

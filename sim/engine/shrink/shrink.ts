@@ -9,17 +9,13 @@ import { type AttemptCounts, type Attempts, AttemptsOver, createAttempts } from 
 import { earlierTimes } from "./earlier-times.ts";
 import { endEarly } from "./end-early.ts";
 import { milderChoices } from "./milder-choices.ts";
-import { pinTargets } from "./pin-targets.ts";
-import { pinTimes } from "./pin-times.ts";
+import { pinTargets, pinTimes } from "./pin.ts";
 import { quickSearch } from "./quick-search.ts";
 import { removeFaults } from "./remove-faults.ts";
 import { removeMachines } from "./remove-machines.ts";
-import { removeOperations } from "./remove-operations.ts";
-import { removePairs } from "./remove-pairs.ts";
-import { simplifyInputs } from "./simplify-inputs.ts";
-import { simplifyWorld } from "./simplify-world.ts";
+import { removeOperations, removePairs, simplifyInputs } from "./remove-operations.ts";
+import { simplifyWorld, usualSettings } from "./simplify-world.ts";
 import { matching, runTrial, type TrialRunner } from "./trial.ts";
-import { usualSettings } from "./usual-settings.ts";
 import { weakenFaults } from "./weaken-faults.ts";
 import { type Mismatch, runTwice } from "../trace/determinism.ts";
 

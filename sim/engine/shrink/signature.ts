@@ -1,6 +1,6 @@
 import type { History, Operation } from "../contract/history.ts";
 import type { Violation } from "../contract/invariant.ts";
-import { subjectIdentity } from "../contract/subject-names.ts";
+import { subjectIdentity } from "../contract/subject-text.ts";
 
 /**
  * How a run failed, without names and times. A smaller plan must have the same fingerprint to count as the

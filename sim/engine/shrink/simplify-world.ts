@@ -1,7 +1,9 @@
 import type { Plan } from "../contract/plan.ts";
 import { faultKind } from "../world/faults/index.ts";
 import { movesMachines } from "../contract/members.ts";
+import { without } from "../kernel/collections.ts";
 import type { Attempts } from "./attempts.ts";
+import { minimize } from "./minimize.ts";
 
 export type Edit = (plan: Plan) => Plan;
 
@@ -11,29 +13,21 @@ export async function simplifyWorld(attempts: Attempts): Promise<void> {
   for (const edit of plainerWorlds) await attempts.attempt(edit(attempts.plan));
 }
 
-const inMemory: Edit = (plan) => {
-  const { durability: _, ...cluster } = plan.cluster;
-  return { ...usualDisk(plan), cluster };
-};
+const inMemory: Edit = (plan) => withoutInCluster(usualDisk(plan), "durability");
 
 /** A sync of the disk then takes 1 ms. */
-const usualDisk: Edit = (given) => {
-  const { disk: _, ...plan } = given;
-  return plan;
-};
+const usualDisk: Edit = (plan) => without(plan, "disk");
 
 /** Not possible if a fault affects connections, or if machines are started and ended rather than their members changed. */
 const byMessages: Edit = (plan) => {
   if (movesMachines(plan)) return plan;
   if (plan.faults.some(({ kind }) => faultKind(kind)?.needsConnections === true)) return plan;
-  const { transport: _, discovery: __, ...cluster } = plan.cluster;
-  return { ...plan, cluster };
+  return withoutInCluster(plan, "transport", "discovery");
 };
 
 const knowingAll: Edit = (plan) => {
   if (movesMachines(plan)) return plan;
-  const { discovery: _, ...cluster } = plan.cluster;
-  return { ...plan, cluster };
+  return withoutInCluster(plan, "discovery");
 };
 
 /** All operations have at least the usual time. Less time for a final check would make a slow recovery a failure. */
@@ -46,31 +40,15 @@ const patient: Edit = (plan) => {
 };
 
 /** Clients call the system directly. */
-const withoutServer: Edit = (given) => {
-  const { protocol: _, ...plan } = given;
-  return plan;
-};
+const withoutServer: Edit = (plan) => without(plan, "protocol");
 
-const noZones: Edit = (plan) => {
-  const { zones: _, ...cluster } = plan.cluster;
-  const { crossZone: __, ...network } = plan.network;
-  return { ...plan, cluster, network };
-};
+const noZones: Edit = (plan) => withoutInNetwork(withoutInCluster(plan, "zones"), "crossZone");
 
-const sameBetweenZones: Edit = (plan) => {
-  const { crossZone: _, ...network } = plan.network;
-  return { ...plan, network };
-};
+const sameBetweenZones: Edit = (plan) => withoutInNetwork(plan, "crossZone");
 
-const sameOnAllLinks: Edit = (plan) => {
-  const { links: _, ...network } = plan.network;
-  return { ...plan, network };
-};
+const sameOnAllLinks: Edit = (plan) => withoutInNetwork(plan, "links");
 
-const boundless: Edit = (plan) => {
-  const { bytesPerSecond: _, queueBytes: __, ...network } = plan.network;
-  return { ...plan, network };
-};
+const boundless: Edit = (plan) => withoutInNetwork(plan, "bytesPerSecond", "queueBytes");
 
 const faithful: Edit = (plan) => {
   const { corrupt: _, ...network } = plan.network;
@@ -96,3 +74,37 @@ export const plainerWorlds: readonly Edit[] = [
   faithful,
   constantLatency,
 ];
+
+function withoutInCluster(
+  plan: Plan,
+  ...fields: ("durability" | "transport" | "discovery" | "zones")[]
+): Plan {
+  return { ...plan, cluster: without(plan.cluster, ...fields) };
+}
+
+function withoutInNetwork(
+  plan: Plan,
+  ...fields: ("crossZone" | "links" | "bytesPerSecond" | "queueBytes")[]
+): Plan {
+  return { ...plan, network: without(plan.network, ...fields) };
+}
+
+export const SETTINGS = ["timing", "thresholds"] as const;
+
+/** Gives the system its usual intervals, thresholds and sizes, as far as the failure does not need others. */
+export async function usualSettings(attempts: Attempts): Promise<void> {
+  for (const group of SETTINGS) {
+    await minimize(Object.entries(attempts.plan[group] ?? {}), (kept) =>
+      attempts.attempt(withSettings(attempts.plan, group, kept)),
+    );
+  }
+}
+
+export function withSettings(
+  plan: Plan,
+  group: (typeof SETTINGS)[number],
+  kept: readonly (readonly [string, number])[],
+): Plan {
+  const { [group]: _, ...others } = plan;
+  return kept.length === 0 ? others : { ...others, [group]: Object.fromEntries(kept) };
+}

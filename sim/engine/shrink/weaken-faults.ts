@@ -1,7 +1,7 @@
-import { type AnyFaultKind, type Fault, faultKind } from "../world/faults/index.ts";
-import type { Attempts } from "./attempts.ts";
+import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import { STEP_VERBS } from "../world/moments.ts";
 import type { When } from "../world/faults/when.ts";
+import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
 import { faultWithout } from "./remove-machines.ts";
 import { rounderNumbers } from "./round-numbers.ts";
@@ -27,7 +27,8 @@ export async function narrowFaults(attempts: Attempts): Promise<void> {
 }
 
 async function spareMachines(attempts: Attempts, index: number): Promise<void> {
-  for (const machine of machinesOf(attempts.plan.faults[index] as Fault)) {
+  const fault = attempts.plan.faults[index] as Fault;
+  for (const machine of kindOfFault(fault).machines(fault)) {
     const smaller = faultWithout(attempts.plan.faults[index] as Fault, machine);
     if (smaller !== null) await replaceFault(attempts, index, smaller);
   }
@@ -67,13 +68,9 @@ async function shorten(attempts: Attempts, index: number): Promise<void> {
   }
 }
 
-function machinesOf(fault: Fault): readonly string[] {
-  return (faultKind(fault.kind) as AnyFaultKind).machines(fault);
-}
-
 async function changeFault(attempts: Attempts, index: number, fields: object): Promise<boolean> {
   const fault = attempts.plan.faults[index] as Fault;
-  const kind = faultKind(fault.kind) as AnyFaultKind;
+  const kind = kindOfFault(fault);
   const parsed = kind.faultSchema.safeParse({ ...fault, ...fields });
   return parsed.success && replaceFault(attempts, index, parsed.data as unknown as Fault);
 }

@@ -75,3 +75,8 @@ export function editDistance(a: string, b: string): number {
 function at(row: readonly number[], index: number): number {
   return row[index] as number;
 }
+
+/** For example `expected one of the zones z1 or z2, got "z11"; did you mean "z1"?`. */
+export function unknownName(what: string, given: string, names: readonly string[]): string {
+  return `expected ${oneOf(what, names)}, got "${given}"${didYouMean(given, names)}`;
+}

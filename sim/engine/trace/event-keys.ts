@@ -1,4 +1,5 @@
 import type { TraceEvent } from "../kernel/trace-sink.ts";
+import { valueAt } from "../plan/load/load-issues.ts";
 
 /**
  * The key that each event of a trace concerns: the one in its data, or else that of the client's operation
@@ -16,14 +17,8 @@ export function eventKeys(events: readonly TraceEvent[]): (string | null)[] {
 /** `key` of the data, of the message in it, or of the record in that. */
 function namedKey(data: unknown): string | null {
   for (const path of [[], ["message"], ["message", "record"]]) {
-    const key = path.reduce(fieldOf, data);
-    const found = fieldOf(key, "key");
+    const found = valueAt(data, [...path, "key"]);
     if (typeof found === "string") return found;
   }
   return null;
-}
-
-function fieldOf(value: unknown, name: string): unknown {
-  if (typeof value !== "object" || value === null || !Object.hasOwn(value, name)) return undefined;
-  return Object.getOwnPropertyDescriptor(value, name)?.value;
 }

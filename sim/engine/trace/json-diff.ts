@@ -35,8 +35,5 @@ function isContainer(value: unknown): value is object {
 }
 
 function isAlike(a: object, b: object): boolean {
-  if (Array.isArray(a) || Array.isArray(b)) {
-    return Array.isArray(a) && Array.isArray(b) && a.length === b.length;
-  }
-  return true;
+  return Array.isArray(a) ? Array.isArray(b) && a.length === b.length : !Array.isArray(b);
 }

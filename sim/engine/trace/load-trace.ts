@@ -1,16 +1,18 @@
 import { createHash } from "node:crypto";
 import { gunzipSync } from "node:zlib";
 import { z } from "zod";
-import type { TraceEvent } from "../kernel/trace-sink.ts";
 import { decodeText, isGzip, TextError } from "@phyxius/text";
+import type { TraceEvent } from "../kernel/trace-sink.ts";
 import type { KnownNames } from "../plan/load/load-names.ts";
 import { loadPlan } from "../plan/load/load-plan.ts";
 import { failed, type Loaded, shown } from "../plan/load/load-problem.ts";
 import type { FileKind } from "../plan/load/load-text.ts";
 import type { Plan } from "../contract/plan.ts";
+import { readBytes } from "../plan/load/load-file.ts";
+import { valueAt } from "../plan/load/load-issues.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "./trace-format.ts";
 
-export const traceFile: FileKind = {
+const traceFile: FileKind = {
   what: "a trace",
   bytesMax: 134_217_728,
   hint: "`cache-sim replay FILE --trace FILE.jsonl.gz` writes one",
@@ -134,10 +136,7 @@ function parseLine(line: string): unknown {
 }
 
 function foreignProblem(header: unknown): string | null {
-  const { format, version } = (typeof header === "object" && header !== null ? header : {}) as {
-    readonly format?: unknown;
-    readonly version?: unknown;
-  };
+  const [format, version] = [valueAt(header, ["format"]), valueAt(header, ["version"])];
   if (format !== TRACE_FORMAT) {
     const got = format === undefined ? "no format" : `format ${shown(format)}`;
     return `expected a header with format "${TRACE_FORMAT}", got ${got}: this is not a trace; ${traceFile.hint}`;
@@ -154,4 +153,17 @@ function foreignProblem(header: unknown): string | null {
 function failedFile(file: string, message: string, line: number | null = null): Loaded<never> {
   const position = line === null ? null : { line, column: 1 };
   return failed([{ file, position, path: "", message }]);
+}
+
+/** Reads, unpacks and checks a trace file. */
+export function readTrace(file: string, known: KnownNames): Loaded<LoadedTrace> {
+  const bytes = readBytes(file, traceFile);
+  return bytes.ok ? loadTrace(bytes.value, file, known) : bytes;
+}
+
+/** Whether a file is a trace, by its name or its first bytes. */
+export function looksLikeTrace(file: string): boolean {
+  if (/\.jsonl(\.gz)?$/i.test(file)) return true;
+  const bytes = readBytes(file, traceFile);
+  return bytes.ok && isGzip(bytes.value);
 }

@@ -1,4 +1,5 @@
 import type { TraceEvent, TraceSink } from "../kernel/trace-sink.ts";
+import type { CallSink, RecordedCalls } from "../contract/call.ts";
 
 /** Keeps every event of a run in memory. */
 export interface Recording extends TraceSink {
@@ -25,4 +26,23 @@ export function teeSinks(...sinks: readonly TraceSink[]): TraceSink {
       for (const sink of sinks) sink.step?.(step);
     },
   };
+}
+
+/** Keeps the calls of a run. There are none unless its machines run programs. */
+export class CallRecording implements CallSink {
+  result: RecordedCalls = { calls: [] };
+  private readonly events: readonly TraceEvent[];
+
+  /** @param events those of the same run, as they are recorded */
+  constructor(events: readonly TraceEvent[]) {
+    this.events = events;
+  }
+
+  eventCount(): number {
+    return this.events.length;
+  }
+
+  recorded(result: RecordedCalls): void {
+    this.result = result;
+  }
 }

@@ -3,8 +3,7 @@ import type { RecordedCalls } from "../contract/call.ts";
 import type { Outcome } from "../run/outcome.ts";
 import type { Plan } from "../contract/plan.ts";
 import { run, type RunOptions } from "../run/run.ts";
-import { CallRecording } from "./call-recording.ts";
-import { createRecording, teeSinks } from "./recording.ts";
+import { CallRecording, createRecording, teeSinks } from "./recording.ts";
 import { createStateRecording, type States } from "./state-recording.ts";
 import { createTraceHash } from "./trace-hash.ts";
 

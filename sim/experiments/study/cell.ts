@@ -1,4 +1,4 @@
-import type { Figure } from "../../engine/check/measures/figure.ts";
+import type { Figure } from "../../engine/check/measures/measure.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { type ObservedHit, observedHits } from "../../engine/check/measures/staleness.ts";
 import { isAnswered, workloadOperations } from "../../engine/check/measures/workload-operations.ts";

@@ -1,6 +1,5 @@
-import type { Figure } from "../../engine/check/measures/figure.ts";
+import { type Figure, type Measure, quantileOf } from "../../engine/check/measures/measure.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
-import { type Measure, quantileOf } from "../../engine/check/measures/measure.ts";
 import { type CellResult, type CellTask, type Curves, NOTHING, type SeedResult } from "./cell.ts";
 import { type BoundVerdict, searchCheapest } from "./cheapest.ts";
 import { performAll, type WorkerThreads } from "../../engine/threads/worker-threads.ts";

@@ -18,8 +18,7 @@ import {
 } from "../../engine/plan/load/load-problem.ts";
 import { type FileKind, readText } from "../../engine/plan/load/load-text.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
-import { isSameSubject } from "../../engine/contract/subject-names.ts";
-import { subjectBaseName, subjectProblem } from "../../engine/contract/subject-text.ts";
+import { isSameSubject, subjectBaseName, subjectProblem } from "../../engine/contract/subject-text.ts";
 import { composeConditions } from "./compose-conditions.ts";
 import {
   type Candidate,

@@ -1,8 +1,7 @@
 /** The latency that the clients of each region see. */
-import type { Figure } from "../../engine/check/measures/figure.ts";
+import { type Figure, estimate, type Measure } from "../../engine/check/measures/measure.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
-import { readLatency, writeLatency } from "../../engine/check/measures/latency.ts";
-import { estimate, type Measure } from "../../engine/check/measures/measure.ts";
+import { readLatency, writeLatency } from "../../engine/check/measures/availability.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 

@@ -1,5 +1,4 @@
-import type { Figure } from "../../engine/check/measures/figure.ts";
-import { estimate, type Measure } from "../../engine/check/measures/measure.ts";
+import { type Figure, estimate, type Measure } from "../../engine/check/measures/measure.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 
 /** A value with its 95% interval. Null if no run has a value. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createAnswerWatch } from "../../../sim/cache/monitors/answered-requests.ts";
+import { createAnswerWatch } from "../../../sim/cache/monitors/request-hooks.ts";
 
 test("an answer names who has asked, and what", () => {
   const watch = createAnswerWatch("n1");

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createAuditTail } from "../../../sim/cache/monitors/audit-tail.ts";
+import { createAuditTail } from "../../../sim/cache/monitors/event-watches.ts";
 import type { AuditEntry, CacheEvent } from "../../../src/index.ts";
 
 const events = Array.from({ length: 9 }, (_, place): CacheEvent => {

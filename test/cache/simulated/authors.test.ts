@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { namesAnother, notingAuthors } from "../../../sim/cache/monitors/authors.ts";
+import { namesAnother, notingAuthors } from "../../../sim/cache/monitors/versions.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 import type { Operation } from "../../../src/replication/operation.ts";
 import type { Policy } from "../../../src/policies/policy.ts";

@@ -2,7 +2,7 @@ import { type Clock, createSystemClock } from "@phyxius/clock";
 import { beforeEach, expect, test } from "vitest";
 import { createBacking } from "../../../sim/cache/monitors/backing.ts";
 import type { ClusterView, SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
-import { forgottenWatch } from "../../../sim/cache/monitors/forgotten-watch.ts";
+import { forgottenWatch } from "../../../sim/cache/monitors/leases.ts";
 import type { MachineEnv, NetworkPort } from "../../../sim/engine/world/machines/machine-env.ts";
 import { createCodec, type Message } from "../../../src/index.ts";
 

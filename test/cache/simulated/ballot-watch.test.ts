@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createBallotWatch } from "../../../sim/cache/monitors/ballot-watch.ts";
+import { createBallotWatch } from "../../../sim/cache/monitors/request-hooks.ts";
 import type { VoteRequest } from "../../../src/base/messages.ts";
 
 /** What is wrong with the last of these questions, given as the number of the request and the ballot. */

@@ -1,6 +1,6 @@
 import { createSystemClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
-import { buriedTooEarly } from "../../../sim/cache/monitors/lost-keys.ts";
+import { buriedTooEarly } from "../../../sim/cache/monitors/record-hooks.ts";
 import type { SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 

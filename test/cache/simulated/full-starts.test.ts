@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { watchFullStarts } from "../../../sim/cache/monitors/full-starts.ts";
+import { watchFullStarts } from "../../../sim/cache/monitors/wal-size.ts";
 import { DiskError } from "../../../src/index.ts";
 
 test.each([

@@ -1,7 +1,6 @@
 import { createSystemClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
-import { createGivenVoteWatch } from "../../../sim/cache/monitors/given-votes.ts";
-import { oversized } from "../../../sim/cache/monitors/message-sizes.ts";
+import { createGivenVoteWatch, oversized } from "../../../sim/cache/monitors/request-hooks.ts";
 import type { Standing } from "../../../src/base/witness.ts";
 
 const record = {

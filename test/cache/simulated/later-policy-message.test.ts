@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ALL_FORMATS } from "../../../sim/cache/adapter/later-release.ts";
+import { ALL_FORMATS } from "../../../sim/cache/adapter/cache-frames.ts";
 import { createCodec } from "../../../src/wire/codec.ts";
 
 test.each(ALL_FORMATS)(

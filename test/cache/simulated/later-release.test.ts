@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ALL_FORMATS, wireFormatsOf } from "../../../sim/cache/adapter/later-release.ts";
+import { ALL_FORMATS, wireFormatsOf } from "../../../sim/cache/adapter/cache-frames.ts";
 import { createCodec, type Message, messageTypeOf } from "../../../src/index.ts";
 
 const later = createCodec({ frameBytesMax: 1000, formats: ALL_FORMATS });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
-import { copiesOutdated } from "../../../sim/cache/monitors/outdated-copy.ts";
+import { copiesOutdated } from "../../../sim/cache/monitors/leases.ts";
 
 const version = (counter: number) => ({ counter, node: "n2", incarnation: 1 });
 

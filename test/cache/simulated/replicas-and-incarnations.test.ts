@@ -1,9 +1,9 @@
 import { createSystemClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import { createView, type SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
-import { votesTooEarly } from "../../../sim/cache/monitors/lost-memory.ts";
+import { votesTooEarly } from "../../../sim/cache/monitors/missed-write.ts";
 import { createPlacementWatch } from "../../../sim/cache/monitors/placement-watch.ts";
-import { readyTooEarly } from "../../../sim/cache/monitors/readiness.ts";
+import { readyTooEarly } from "../../../sim/cache/monitors/member-events.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 import { countUnreported } from "../../../src/replication/membership/incarnations.ts";
 import { createConfiguredPlacement } from "../../../src/replication/membership/placement.ts";

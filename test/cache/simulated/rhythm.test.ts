@@ -1,6 +1,6 @@
 import { createSystemClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
-import { createRhythmWatch } from "../../../sim/cache/monitors/periods.ts";
+import { createRhythmWatch } from "../../../sim/cache/monitors/event-watches.ts";
 import type { CacheEvent } from "../../../src/index.ts";
 
 /** Told at which times the node checked the health of others. Returns what was said of the last time. */

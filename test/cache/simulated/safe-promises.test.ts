@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { promisingSafely } from "../../../sim/cache/monitors/safe-promises.ts";
+import { promisingSafely } from "../../../sim/cache/monitors/synced-wal.ts";
 import type { IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
-import { beginsAnother } from "../../../sim/cache/monitors/second-cluster.ts";
+import { beginsAnother } from "../../../sim/cache/monitors/member-events.ts";
 import type { Standing } from "../../../src/base/witness.ts";
 
 const standing = { epoch: 1 } as Standing;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createTrailWatch } from "../../../sim/cache/monitors/operation-events.ts";
+import { createTrailWatch } from "../../../sim/cache/monitors/event-watches.ts";
 import type { CacheEvent } from "../../../src/index.ts";
 
 const problemsOf = (...events: readonly object[]): readonly (string | null)[] => {

@@ -8,14 +8,13 @@ import {
   forgottenTooEarly,
   watchForgottenCounter,
 } from "../../../sim/cache/monitors/forgetting.ts";
-import { ignoredTooEarly } from "../../../sim/cache/monitors/ignored-requests.ts";
-import { endsTooSoon } from "../../../sim/cache/monitors/lasting-records.ts";
+import { ignoredTooEarly, sparedTheNearest } from "../../../sim/cache/monitors/request-hooks.ts";
+import { endsTooSoon } from "../../../sim/cache/monitors/record-hooks.ts";
 import { missedRead, missedWrite, tooFarAhead } from "../../../sim/cache/monitors/missed-write.ts";
-import { sparedTheNearest } from "../../../sim/cache/monitors/nearest-replicas.ts";
 import { createRefusalWatch } from "../../../sim/cache/monitors/refusals.ts";
-import { outlivedLease } from "../../../sim/cache/monitors/outlived-lease.ts";
+import { outlivedLease } from "../../../sim/cache/monitors/leases.ts";
 import { revisedTwice } from "../../../sim/cache/monitors/versions.ts";
-import { reportsOtherMembers } from "../../../sim/cache/monitors/reported-members.ts";
+import { reportsOtherMembers } from "../../../sim/cache/monitors/member-events.ts";
 import { createWriteOrder } from "../../../sim/cache/monitors/write-order.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 import { lockKeyOf, writeLock } from "../../../src/base/lock-record.ts";

@@ -7,7 +7,7 @@ import { operationsEnd } from "../../../sim/engine/check/invariants/operations-e
 import { regular } from "../../../sim/engine/check/invariants/regular.ts";
 import { monotonicReads } from "../../../sim/engine/check/sessions/monotonic-reads.ts";
 import { recordedRun } from "../../../sim/engine/check/formats/recorded-run.ts";
-import { asRecorded } from "../../../sim/engine/run/as-recorded.ts";
+import { asRecorded } from "../../../sim/engine/run/judge.ts";
 import { certificateOf, history, record, violationsOf } from "./history-builder.ts";
 
 const summaryOf = (...lines: string[]) => violationsOf(linearizable, ...lines).map(({ summary }) => summary);

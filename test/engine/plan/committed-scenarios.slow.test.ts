@@ -9,7 +9,7 @@ import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
 import { loadScenario } from "../../../sim/engine/plan/load/load-scenario.ts";
 import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
 import { planSchema } from "../../../sim/engine/contract/plan.ts";
-import { scenarioJsonSchema } from "../../../sim/engine/plan/scenario/scenario-schema.ts";
+import { scenarioJsonSchema } from "../../support/scenario-schema.ts";
 import type { Scenario } from "../../../sim/engine/plan/scenario/scenario.ts";
 import { faultKinds } from "../../../sim/engine/world/faults/index.ts";
 import { known as names } from "./known-names.ts";

@@ -1,7 +1,7 @@
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
 import { checkScenario } from "../../../sim/engine/plan/scenario/scenario-check.ts";
-import { scenarioJsonSchema } from "../../../sim/engine/plan/scenario/scenario-schema.ts";
+import { scenarioJsonSchema } from "../../support/scenario-schema.ts";
 import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
 import { type JsonSchema, type Trial, trials } from "../../support/schema-trials.ts";
 import { known } from "./known-names.ts";

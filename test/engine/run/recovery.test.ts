@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Operation } from "../../../sim/engine/contract/history.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
-import { recoveryUs } from "../../../sim/engine/run/recovery.ts";
+import { recoveryUs } from "../../../sim/engine/run/collect.ts";
 
 const plan = { faults: [{ endMs: 10 }, { endMs: 4 }] } as Plan;
 

@@ -1,7 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { createDraw } from "../../../sim/engine/kernel/draw.ts";
-import { clog } from "../../../sim/engine/world/faults/clog.ts";
-import { swizzleClog } from "../../../sim/engine/world/faults/swizzle-clog.ts";
+import { clog, swizzleClog } from "../../../sim/engine/world/faults/clog.ts";
 import { createPlaces } from "../../../sim/engine/world/network/places.ts";
 import { injure } from "../../support/injure.ts";
 import { type WorldHarness, worldHarness } from "../../support/world-harness.ts";

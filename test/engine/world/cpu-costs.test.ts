@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { cacheSystem as system } from "../../../sim/cache/cache.ts";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
-import { failoverGap } from "../../../sim/engine/check/measures/failover.ts";
-import { throughput } from "../../../sim/engine/check/measures/load.ts";
+import { failoverGap } from "../../../sim/engine/check/measures/recovery.ts";
+import { throughput } from "../../../sim/engine/check/measures/cost.ts";
 import { planSchema } from "../../../sim/engine/contract/plan.ts";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";

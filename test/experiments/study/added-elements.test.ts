@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../../../sim/engine/contract/history.ts";
-import { addedToOneKey } from "../../../sim/cache/validation/added-elements.ts";
+import { addedToOneKey } from "../../../sim/cache/validation/lost-writes.ts";
 
 const SETTLE_US = 1000;
 

@@ -1,12 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { Figure } from "../../../sim/engine/check/measures/figure.ts";
-import { samples } from "../../../sim/engine/check/measures/figure.ts";
+import { type Figure, samples, estimate, type Measure } from "../../../sim/engine/check/measures/measure.ts";
 import { measureByName } from "../../../sim/engine/check/measures/index.ts";
-import { estimate, type Measure } from "../../../sim/engine/check/measures/measure.ts";
 import { createDraw } from "../../../sim/engine/kernel/draw.ts";
 import { meets, parseBound } from "../../../sim/engine/check/measures/bounds.ts";
 import { createSampler, worstShare } from "../../../sim/experiments/study/statistics.ts";
-import { atMost, quantileInterval, shareInterval } from "../../../sim/cache/validation/intervals.ts";
+import { atMost, quantileInterval, shareInterval } from "../../../sim/cache/validation/comparison.ts";
 
 const p50 = measureByName("read-p50") as Measure;
 const messages = measureByName("messages") as Measure;

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { quantileInterval, shareInterval } from "../../../sim/cache/validation/intervals.ts";
+import { quantileInterval, shareInterval } from "../../../sim/cache/validation/comparison.ts";
 import { pbsModels } from "../../../sim/cache/validation/pbs-models.ts";
 import { runTrials } from "../../../sim/cache/validation/pbs-trials.ts";
 import { findVisibility, staleAfter } from "../../../sim/cache/validation/pbs-visibility.ts";

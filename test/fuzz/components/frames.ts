@@ -16,7 +16,7 @@ import type { Message } from "../../../src/base/messages.ts";
 import { frameBytesMax as bytesMaxOf } from "../../../src/wire/frame-bytes.ts";
 import { SIZES } from "../../../src/base/sizes.ts";
 import { WireError } from "../../../src/wire/wire-error.ts";
-import { ALL_FORMATS } from "../../../sim/cache/adapter/later-release.ts";
+import { ALL_FORMATS } from "../../../sim/cache/adapter/cache-frames.ts";
 import type { RandomInt } from "../harness/random.ts";
 import { drawMessage } from "./drawn-messages.ts";
 

@@ -5,7 +5,7 @@ import type { Policy } from "../../../src/policies/policy.ts";
 import type { Transport } from "../../../src/wire/transport/transport.ts";
 import { createCodec } from "../../../src/wire/codec.ts";
 import type { Message } from "../../../src/base/messages.ts";
-import { failedByItself } from "../../../sim/cache/monitors/failed-process.ts";
+import { failedByItself } from "../../../sim/cache/monitors/event-watches.ts";
 import { problemOf } from "../../../sim/cache/workload/api/api-call.ts";
 import type { RandomInt } from "./random.ts";
 import { FakeDisk } from "./fake-disk.ts";

@@ -137,3 +137,15 @@ export function createPick(id: string): (count: number) => number {
     return (state >>> 8) % count;
   };
 }
+
+/** A promise that the caller resolves. */
+export function createLatch(): { readonly opened: Promise<void>; readonly open: () => void } {
+  let open = (): void => {};
+  const opened = new Promise<void>((resolve) => (open = resolve));
+  return { opened, open };
+}
+
+/** Entries for `setMany` that give all keys the same value. */
+export function entriesOf(keys: readonly string[], value: string): [string, string][] {
+  return keys.map((key) => [key, value]);
+}

@@ -3,12 +3,14 @@ import { ms } from "@phyxius/clock";
 import {
   InvalidArgumentError,
   type Loader,
+  LoadError,
   type LoadOptions,
   type Namespace,
 } from "../../../../src/index.ts";
-import { createPick, endOf, type ApiCall, API_NAMESPACE, must } from "./api-call.ts";
+import { API_NAMESPACE, type ApiCall, createPick, endOf, must } from "./api-call.ts";
 import { loadElsewhere, waitingFor, type Wanted } from "./peer-programs.ts";
-import { load, lookUpOrLoad } from "./load-methods.ts";
+import { load, loadedValue, lookUpOrLoad } from "./load-methods.ts";
+import { watchTimers } from "./deadlines.ts";
 
 const LOAD_MS = 10;
 /** How many loaders ask for each other. */
@@ -52,7 +54,7 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
     for (const loaded of await Promise.all(calls)) {
       for (const [key, result] of loaded) {
         if (result.status === "failed") throw result.error;
-        const value = result.status === "negative" ? undefined : result.value;
+        const value = loadedValue(result);
         must(value === id, `"${value}" was loaded for "${key}" by one of two calls`);
       }
     }
@@ -157,3 +159,43 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
     must(tookMs < HELD_UP_MS, `a key was loaded after ${tookMs} ms, while another node loaded another one`);
   },
 ];
+
+const BATCH_KEYS = Array.from({ length: 40 }, (_, number) => `key ${number}`);
+/** How long the loader may take, and how long it does. */
+const BATCH_LIMIT_MS = 100;
+const BATCH_LOAD_MS = 30;
+
+/**
+ * Many keys are loaded with one call, while looking them up takes longer than the loader has.
+ * The loader is quick enough, so no load may fail, and no key is loaded twice.
+ */
+export async function manyKeys({ cache, clock, id, number, isUndisturbed, left }: ApiCall): Promise<void> {
+  const part = cache.namespace(`${API_NAMESPACE} loaded by ${id}`);
+  const asked: string[] = [];
+  const load = async (keys: readonly string[]) => {
+    asked.push(...keys);
+    await clock.sleep(ms(BATCH_LOAD_MS));
+    return new Map(keys.map((key) => [key, `${id} ${key}`]));
+  };
+  // A load does not wait for its own node to catch up, and stores nothing then.
+  const mustStore = isUndisturbed && cache.getStateSnapshot().catchUp.isDone;
+  const endWatch = watchTimers(clock);
+  const options = { loadMs: BATCH_LIMIT_MS, concurrency: 1 + (number % 2), ...left() };
+  const loaded = await part.getOrLoadMany<string>(BATCH_KEYS, load, options).finally(endWatch);
+  must(loaded.size === BATCH_KEYS.length, `${loaded.size} of ${BATCH_KEYS.length} keys had a result`);
+  must(new Set(asked).size === asked.length, `a loader was asked twice for the same key in one call`);
+  const isPunctual = endWatch();
+  for (const [key, result] of loaded) {
+    if (result.status === "failed") {
+      const isLate = result.error instanceof LoadError && isPunctual;
+      must(
+        !isLate,
+        `"${key}" was loaded within ${BATCH_LIMIT_MS} ms, and failed with "${result.error.message}"`,
+      );
+    } else if (result.status !== "negative") {
+      must(result.value === `${id} ${key}`, `"${result.value}" was loaded for "${key}"`);
+    }
+  }
+  const stored = [...loaded.values()].filter((result) => result.status === "loaded" && result.isStored);
+  must(stored.length > 0 || !mustStore, `none of ${BATCH_KEYS.length} keys was stored that were loaded`);
+}

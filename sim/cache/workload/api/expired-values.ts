@@ -1,7 +1,7 @@
 /** What has ended is found by nobody, in whichever way it has ended, and whatever clocks show since. */
-import { type Clock, ms } from "@phyxius/clock";
-import type { Cache, Namespace } from "../../../../src/index.ts";
-import { choiceOf, type ApiCall, API_NAMESPACE, FOREVER_MS, must, repeated } from "./api-call.ts";
+import { ms } from "@phyxius/clock";
+import type { Namespace } from "../../../../src/index.ts";
+import { API_NAMESPACE, type ApiCall, choiceOf, FOREVER_MS, must, repeated } from "./api-call.ts";
 import { SHORT_MS, STALE_MS, waitForEnd } from "./known-key.ts";
 import { lookUpOrLoad } from "./load-methods.ts";
 
@@ -13,26 +13,17 @@ const PAUSE_MS = 50;
 /** A look needs some time, or says nothing. */
 const LOOK_MS = 100;
 
-interface TtlCase {
-  readonly cache: Cache;
-  readonly clock: Clock;
-  readonly part: Namespace;
-  readonly id: string;
-  readonly way: number;
-  readonly left: ApiCall["left"];
-}
-
 /** Each writes the key once, and lets its value end. Returns false if nobody can know whether it was stored. */
-const ENDS: readonly ((ttlCase: TtlCase) => Promise<boolean>)[] = [
+const ENDS: readonly ((apiCall: ApiCall & { readonly part: Namespace }) => Promise<boolean>)[] = [
   async function expired({ clock, part, id, left }) {
     await part.set(ENDED, id, SHORT_MS, left());
     await waitForEnd({ clock, left });
     return true;
   },
 
-  async function stale({ clock, part, id, way, left }) {
+  async function stale({ clock, part, id, number, left }) {
     const times = { ttlMs: SHORT_MS, staleMs: STALE_MS };
-    const loaded = await lookUpOrLoad(way, part, ENDED, () => id, { ...times, ...left() });
+    const loaded = await lookUpOrLoad(number, part, ENDED, () => id, { ...times, ...left() });
     await waitForEnd({ clock, left });
     return loaded.status === "loaded" && loaded.isStored;
   },
@@ -52,11 +43,11 @@ const ENDS: readonly ((ttlCase: TtlCase) => Promise<boolean>)[] = [
 ];
 
 export async function ended(apiCall: ApiCall): Promise<void> {
-  const { cache, clock, id, number, left } = apiCall;
+  const { cache, clock, id, left } = apiCall;
   const namespace = `${API_NAMESPACE} ended ${id}`;
   const part = cache.namespace(namespace);
   const end = choiceOf(ENDS, apiCall);
-  if (!(await end({ cache, clock, part, id, way: number, left }))) return;
+  if (!(await end({ part, ...apiCall }))) return;
   await part.set(KEPT, id, FOREVER_MS, left());
   for (let look = 0; look < LOOKS && left().deadlineMs > LOOK_MS; look++) {
     if (look > 0) await clock.sleep(ms(PAUSE_MS));

@@ -1,7 +1,7 @@
 /** What a program hears that follows changes as long as its node lives. */
 import { ms } from "@phyxius/clock";
 import { policyNames } from "../../../../src/policies/index.ts";
-import { type ApiCall, API_NAMESPACE, FOREVER_MS, must } from "./api-call.ts";
+import { API_NAMESPACE, type ApiCall, entriesOf, failKnown, FOREVER_MS, must } from "./api-call.ts";
 import { copiesOf } from "./judged-by-invariants.ts";
 import type { Heard } from "./outside-copies.ts";
 import { askHolders } from "./peer-programs.ts";
@@ -40,11 +40,7 @@ export async function listen(apiCall: ApiCall): Promise<void> {
 
   const heard = copies.hear(namespace);
   const changesOf = (key: string) => heard.changes.filter((change) => change.key === key);
-  await part.setMany(
-    KEYS.map((key) => [key, id]),
-    FOREVER_MS,
-    left(),
-  );
+  await part.setMany(entriesOf(KEYS, id), FOREVER_MS, left());
   const holders = await askHolders(apiCall, namespace);
   for (const key of KEYS) {
     const count = holders.filter(({ keys }) => keys.includes(key)).length;
@@ -72,4 +68,46 @@ export async function listen(apiCall: ApiCall): Promise<void> {
   const later = copies.hear(namespace);
   await part.clear(left());
   await hears(later, "that a namespace was cleared", () => false);
+}
+
+/** Most changes are reported within that time. */
+const NOTIFICATION_MS = 30;
+
+/**
+ * Programs that follow changes, and end that at any time.
+ * Some end it when they hear the first change, though more may have come with it. The others do so later.
+ */
+export async function follow({ cache, clock, id, number, left }: ApiCall): Promise<void> {
+  const part = cache.namespace(`${API_NAMESPACE} followed by ${id}`);
+  const endsAtOnce = number % 2 === 0;
+  let end: (() => void) | null = null;
+  let isOver = false;
+  let late = 0;
+
+  function stop(): void {
+    if (end === null || isOver) return;
+    end();
+    isOver = true;
+  }
+
+  const following = cache.followChanges(() => {
+    if (isOver) late++;
+    else if (endsAtOnce) stop();
+  });
+  const begun = following.then((endFollowing) => {
+    end = endFollowing;
+  }, failKnown);
+  const write = () => part.setMany(entriesOf(KEYS, id), FOREVER_MS, left());
+  try {
+    // It waits for machines that are silent.
+    await Promise.race([begun, clock.sleep(ms(Math.ceil(left().deadlineMs / 2)))]);
+    await write();
+    await clock.sleep(ms(Math.min(NOTIFICATION_MS, left().deadlineMs)));
+    stop();
+    await write();
+    await clock.sleep(ms(Math.min(NOTIFICATION_MS, left().deadlineMs)));
+  } finally {
+    void begun.then(stop);
+  }
+  must(late === 0, `a program that had ended following heard of ${late} more changes`);
 }

@@ -2,7 +2,7 @@
 import { getEventListeners } from "node:events";
 import { type Clock, ms } from "@phyxius/clock";
 import { AbortedError } from "../../../../src/index.ts";
-import { endOf, type ApiCall, API_NAMESPACE, hasEnded, must, SPARE_MS } from "./api-call.ts";
+import { API_NAMESPACE, type ApiCall, createLatch, endOf, hasEnded, must, SPARE_MS } from "./api-call.ts";
 import { load } from "./load-methods.ts";
 
 /** How long a load takes at most, and those that somebody waits for before giving up. */
@@ -17,8 +17,7 @@ interface Source {
 
 /** Gives the value when it is told to, or after a while. */
 function createSource(clock: Clock, value: string): Source {
-  let answer = (): void => {};
-  const isNotified = new Promise<void>((resolve) => (answer = resolve));
+  const { opened: isNotified, open: answer } = createLatch();
   return {
     async load() {
       await Promise.race([isNotified, clock.sleep(ms(LOAD_MS))]);

@@ -10,8 +10,7 @@ export async function load<T>(
   options: LoadOptions<T>,
 ): Promise<T | undefined> {
   if (way % 3 === 0) return part.getOrLoad(key, loader, options);
-  const loaded = await lookUpOrLoad(way, part, key, loader, options);
-  return loaded.status === "negative" ? undefined : loaded.value;
+  return loadedValue(await lookUpOrLoad(way, part, key, loader, options));
 }
 
 /** The same, with the source of the value. */
@@ -31,4 +30,8 @@ export async function lookUpOrLoad<T>(
   if (loaded === undefined) throw new Error(`wrong answer: a call that loads "${key}" gave no result for it`);
   if (loaded.status === "failed") throw loaded.error;
   return loaded;
+}
+
+export function loadedValue<T>(loaded: Loaded<T>): T | undefined {
+  return loaded.status === "negative" ? undefined : loaded.value;
 }

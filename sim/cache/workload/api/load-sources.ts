@@ -2,14 +2,24 @@
 import { ms } from "@phyxius/clock";
 import {
   AbortedError,
+  type Cache,
   LoadError,
   type LoadOptions,
   type Namespace,
   NotSupportedError,
 } from "../../../../src/index.ts";
-import { createPick, endOf, type ApiCall, API_NAMESPACE, hasEnded, must, SPARE_MS } from "./api-call.ts";
+import {
+  API_NAMESPACE,
+  type ApiCall,
+  createLatch,
+  createPick,
+  endOf,
+  hasEnded,
+  must,
+  SPARE_MS,
+} from "./api-call.ts";
 import { STALE_MS } from "./known-key.ts";
-import { load, lookUpOrLoad } from "./load-methods.ts";
+import { load, loadedValue, lookUpOrLoad } from "./load-methods.ts";
 
 const LOAD_MS = 10;
 const SHORT_MS = 20;
@@ -121,7 +131,7 @@ async function refresh({ cache, clock, id, number, left }: ApiCall): Promise<voi
     const loaded = await lookUpOrLoad(number, part, `refreshed ${id}`, loader, { ...times, ...left() });
     // The cache could not be read in time, so nobody knew that the value was there.
     if (call > 0 && loaded.status === "loaded") return;
-    const value = loaded.status === "negative" ? undefined : loaded.value;
+    const value = loadedValue(loaded);
     must(value === id, `"${value}" was loaded instead of "${id}"`);
     must(isAlone, "two loads of one key ran on a node at the same time");
     await clock.sleep(ms(1));
@@ -225,8 +235,7 @@ export const SOURCES: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
   async function silent({ cache, clock, id, number, left }) {
     const part = cache.namespace(API_NAMESPACE);
     const key = `silent ${id}`;
-    let begin = (): void => {};
-    const hasBegun = new Promise<void>((resolve) => (begin = resolve));
+    const { opened: hasBegun, open: begin } = createLatch();
     const loader = (): Promise<string> => {
       begin();
       return new Promise(() => {});
@@ -239,3 +248,37 @@ export const SOURCES: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
     must(again === id, `"${again}" was loaded for "${key}", after a loader had been silent`);
   },
 ];
+
+/** How long the loader may have to wait, and how often it is looked whether others are back. */
+const SOON_MS = 20;
+const LOOK_MS = 5;
+
+/** Whether no key can be read here, since all others are known to be gone. */
+function isCutOff(cache: Cache): boolean {
+  const { nodes, replicationFactor } = cache.getStateSnapshot();
+  const others = cache.members().members.filter(({ id }) => id !== cache.self);
+  return replicationFactor > 1 && others.every(({ id }) => nodes.get(id)?.isSuspected === true);
+}
+
+/**
+ * Loads on a node that knows that it can reach nobody.
+ * Nobody waits for replicas that are known to be gone, so the source is asked at once.
+ */
+export async function loadWhenCutOff({ cache, clock, id, number, left }: ApiCall): Promise<void> {
+  if (!isCutOff(cache)) return;
+  let isAsked = false;
+  const loader = (): string => {
+    isAsked = true;
+    return id;
+  };
+  const part = number % 2 === 0 ? cache.namespace(API_NAMESPACE) : cache;
+  // Only of keys that are in a namespace: those of others are read as clients write them when the run ends.
+  const tags = number % 4 === 0 ? { tags: [`alone ${id}`] } : {};
+  const loading = endOf(load(number, part, `alone ${id}`, loader, { ...tags, ...left() }));
+  for (let waitedMs = 0; waitedMs < SOON_MS; waitedMs += LOOK_MS) {
+    await clock.sleep(ms(Math.min(LOOK_MS, left().deadlineMs)));
+    if (isAsked || !isCutOff(cache)) return;
+  }
+  must(false, `a loader was not called within ${SOON_MS} ms, though all owners were known to be gone`);
+  await loading;
+}

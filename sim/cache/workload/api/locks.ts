@@ -1,8 +1,18 @@
 /** Works under locks that other clients want as well. */
 import { ms } from "@phyxius/clock";
 import type { Data } from "../../../engine/contract/history.ts";
-import type { Lock } from "../../../../src/index.ts";
-import { choiceOf, endOf, type ApiCall, API_NAMESPACE, failKnown, hasEnded, must } from "./api-call.ts";
+import { IndeterminateError, type Lock, UnavailableError } from "../../../../src/index.ts";
+import {
+  ANSWER_MS,
+  API_NAMESPACE,
+  type ApiCall,
+  choiceOf,
+  endOf,
+  failKnown,
+  hasEnded,
+  must,
+  repeated,
+} from "./api-call.ts";
 
 interface Shift {
   /** How long the lock is kept after its last renewal. */
@@ -57,12 +67,12 @@ export async function lock(apiCall: ApiCall): Promise<Data> {
     return await work(lock, shift, sinceMs, apiCall);
   } finally {
     // There may be no time left for the work.
-    release(lock);
+    releaseLater(lock);
   }
 }
 
 /** Nobody waits for its end, which may take the usual time of an operation. */
-function release(lock: Lock): void {
+function releaseLater(lock: Lock): void {
   void lock.release().catch(failKnown);
 }
 
@@ -93,7 +103,7 @@ async function work(
     !looks || lock.isHeld() || endMs - sinceMs > ttlMs * CERTAIN,
     `the lock ${key}, which lasts ${ttlMs} ms, was lost after ${endMs - sinceMs} ms`,
   );
-  release(lock);
+  releaseLater(lock);
   must(!lock.isHeld() && lock.signal.aborted, `the lock ${key} was still held after its release`);
   if (endsWithLock !== null) {
     must(await endsWithLock(), `a call went on under the lock ${key} after its release`);
@@ -125,4 +135,73 @@ async function take(
     `the lock ${key} was waited for ${waitedMs} ms, not ${waitMs}`,
   );
   return lock;
+}
+
+/** More than any run takes, so nobody gets a lock that was not released. */
+const LASTING_MS = 3_600_000;
+/** Often too little while a machine is silent, so the release fails. */
+const HURRIED_MS = 20;
+/** How often it is taken, for how long, and how much time that needs at least. */
+const TURNS = 5;
+const WORK_MS = 30;
+const TURN_MS = 100;
+
+/**
+ * Locks that only one client uses: what becomes of them when they are released, once or several times.
+ * A lock is released, again if that has failed. Then others may have it, whatever its last holder does.
+ */
+export async function release({ cache, clock, id, number, left, isUndisturbed }: ApiCall): Promise<void> {
+  const name = `lock of ${id}`;
+  const taken: Lock[] = [];
+
+  /** Asks again while owners are silent. Where no call may fail, it gets all the time that is left. */
+  async function take(longestMs = Infinity): Promise<Lock | undefined> {
+    // The usual time is longer than the client waits.
+    const ttlMs = number % 2 === 0 ? LASTING_MS : undefined;
+    const ask = (deadlineMs: number) => cache.lock(name, { ttlMs, deadlineMs });
+    const lock = await repeated(left, ({ deadlineMs }) =>
+      ask(Math.min(isUndisturbed ? left().deadlineMs : deadlineMs, longestMs)),
+    );
+    if (lock !== undefined) taken.push(lock);
+    return lock;
+  }
+
+  async function giveBack(lock: Lock): Promise<void> {
+    for (;;) {
+      // A release may take as long as the question for the lock.
+      if (left().deadlineMs < ANSWER_MS) throw new IndeterminateError("no time is left to release a lock");
+      try {
+        await lock.release();
+        return;
+      } catch (error) {
+        if (!(error instanceof UnavailableError || error instanceof IndeterminateError)) throw error;
+        await clock.sleep(ms(1));
+      }
+    }
+  }
+
+  const hurriedMs = number % 4 === 0 ? Infinity : HURRIED_MS;
+  try {
+    let last: Lock | null = null;
+    for (let turn = 0; turn < TURNS && left().deadlineMs > TURN_MS; turn++) {
+      const lock = await take(hurriedMs);
+      must(lock !== undefined, `"${name}" was free after ${turn} releases, and could not be taken`);
+      const [before, token] = [last?.token ?? -1, lock?.token ?? -1];
+      must(before < token, `"${name}" had the token ${before}, and then ${token}`);
+      if (last !== null) {
+        await giveBack(last);
+        must(lock?.isHeld() === true, `"${name}" was lost when its last holder released it again`);
+        const another = await take();
+        must(another === undefined, `"${name}" was taken while it was held`);
+      }
+      await clock.sleep(ms(WORK_MS));
+      last = lock as Lock;
+      await giveBack(last);
+    }
+  } catch (error) {
+    // Nobody knows whether whoever was in a hurry has the lock.
+    if (hurriedMs === Infinity || !(error instanceof IndeterminateError)) throw error;
+  } finally {
+    for (const lock of taken) releaseLater(lock);
+  }
 }

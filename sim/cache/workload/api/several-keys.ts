@@ -5,9 +5,19 @@
 import { ms } from "@phyxius/clock";
 import { type Cache, IndeterminateError, type Namespace, UnavailableError } from "../../../../src/index.ts";
 import type { KeyPage, ListOptions } from "../../../../src/operations/key-listing.ts";
-import { endOf, type ApiCall, API_NAMESPACE, failKnown, FOREVER_MS, must } from "./api-call.ts";
+import {
+  API_NAMESPACE,
+  type ApiCall,
+  createLatch,
+  endOf,
+  entriesOf,
+  failKnown,
+  FOREVER_MS,
+  must,
+} from "./api-call.ts";
 import { within } from "./deadlines.ts";
 import { areSame, askHolders, type Change, changeSomewhere, type Holder } from "./peer-programs.ts";
+import { loadedValue } from "./load-methods.ts";
 
 const KEYS = ["a", "b", "c", "d", "e", "f"];
 /**
@@ -39,10 +49,8 @@ export async function overtake(apiCall: ApiCall): Promise<void> {
   const by = ENDS[number % ENDS.length] as (typeof ENDS)[number];
   const change: Change = { by, namespace, key: "value", tag: `source of ${id}`, value: AFTER };
   let source = BEFORE;
-  let begin = (): void => {};
-  const hasBegun = new Promise<void>((resolve) => (begin = resolve));
-  let end = (): void => {};
-  const isChanged = new Promise<void>((resolve) => (end = resolve));
+  const { opened: hasBegun, open: begin } = createLatch();
+  const { opened: isChanged, open: end } = createLatch();
 
   async function load(): Promise<string> {
     const read = source;
@@ -87,16 +95,8 @@ export async function count(apiCall: ApiCall): Promise<void> {
   const namespace = `${API_NAMESPACE} counted by ${id}`;
   const outside = KEYS.map((key) => `${OUTSIDE}${id} ${key}`);
   const writes = await Promise.all([
-    cache.namespace(namespace).setMany(
-      KEYS.map((key) => [key, id]),
-      FOREVER_MS,
-      left(),
-    ),
-    cache.setMany(
-      outside.map((key) => [key, id]),
-      FOREVER_MS,
-      left(),
-    ),
+    cache.namespace(namespace).setMany(entriesOf(KEYS, id), FOREVER_MS, left()),
+    cache.setMany(entriesOf(outside, id), FOREVER_MS, left()),
   ]);
   if (writes.some((written) => [...written.values()].some(({ status }) => status === "failed"))) return;
   const before = await askHolders(apiCall, namespace);
@@ -246,7 +246,24 @@ async function loadMissing(
   must(calls <= 1, `a loader of several keys was called ${calls} times in one call`);
   for (const [key, result] of loaded) {
     if (result.status === "failed") continue;
-    const value = result.status === "negative" ? undefined : result.value;
+    const value = loadedValue(result);
     must(value === `${id} ${key}`, `"${value}" was loaded for "${key}"`);
   }
+}
+
+/** All crowds have the same keys, so some are written again before what was there is forgotten. */
+const CROWD_KEYS = Array.from({ length: 60 }, (_, number) => `one of many ${number}`);
+const CROWD_TTL_MS = 60;
+const CROWD_CONCURRENCY = 20;
+
+/** Many keys that end at the same time. Machines have much to clear away then, and `no-leftovers` sees whether they do. */
+export async function crowd({ cache, id, left }: ApiCall): Promise<void> {
+  const entries = entriesOf(CROWD_KEYS, id);
+  const part = cache.namespace(`${API_NAMESPACE} of crowds`);
+  // An iterator gives its entries once.
+  const written = await part.setMany(entries.values(), CROWD_TTL_MS, {
+    concurrency: CROWD_CONCURRENCY,
+    ...left(),
+  });
+  must(written.size === CROWD_KEYS.length, `${written.size} of ${CROWD_KEYS.length} keys had a result`);
 }

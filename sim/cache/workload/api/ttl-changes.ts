@@ -1,18 +1,13 @@
 /** Changes for how long a value lives, in every way there is, and looks whether it does. Nobody else knows these keys. */
-import { type Clock, ms } from "@phyxius/clock";
-import { type Cache, DEFAULT_TTL_MS, type Entry, type Namespace } from "../../../../src/index.ts";
-import { choiceOf, type ApiCall, API_NAMESPACE, must } from "./api-call.ts";
+import { ms } from "@phyxius/clock";
+import { DEFAULT_TTL_MS, type Entry, type Namespace } from "../../../../src/index.ts";
+import { API_NAMESPACE, type ApiCall, choiceOf, must } from "./api-call.ts";
 import { changeElsewhere } from "./peer-programs.ts";
 import { load, lookUpOrLoad } from "./load-methods.ts";
 
-interface TtlCase {
-  readonly cache: Cache;
-  readonly clock: Clock;
+interface TtlCase extends Pick<ApiCall, "cache" | "clock" | "number" | "left"> {
   readonly part: Namespace;
   readonly key: string;
-  readonly options: () => { readonly deadlineMs: number };
-  /** Says by which method it is loaded. */
-  readonly way: number;
 }
 
 /** More than any run takes. */
@@ -27,143 +22,136 @@ const LOAD_MS = 30;
 const SLOW = 1.25;
 
 /** A value that may be served for an hour, and for another one while it is loaded again. Returns whether it is stored. */
-async function isLoaded({ part, key, options, way }: TtlCase): Promise<boolean> {
+async function isLoaded({ part, key, left, number }: TtlCase): Promise<boolean> {
   const times = { ttlMs: HOUR_MS, staleMs: HOUR_MS };
-  const loaded = await lookUpOrLoad(way, part, key, () => 1, { ...times, ...options() });
+  const loaded = await lookUpOrLoad(number, part, key, () => 1, { ...times, ...left() });
   return loaded.status === "loaded" && loaded.isStored;
 }
 
 /** Each returns for how long the value lives from then on, or null if that is unknown. */
 const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
   /** A stale value is only given to those who load it again, also where a near copy was made of it. */
-  async function stale({ clock, part, key, options, way }) {
+  async function stale({ clock, part, key, left, number }) {
     const loader = () => clock.sleep(ms(LOAD_MS)).then(() => 1);
-    await load(way, part, key, loader, { ttlMs: SHORT_MS, staleMs: HOUR_MS, ...options() });
-    await part.lookup(key, options());
+    await load(number, part, key, loader, { ttlMs: SHORT_MS, staleMs: HOUR_MS, ...left() });
+    await part.lookup(key, left());
     return SHORT_MS - LOAD_MS;
   },
 
   /** The time for which the loaded value might be stale is over with it. */
   async function counted(ttlCase) {
     if (!(await isLoaded(ttlCase))) return null;
-    await ttlCase.part.increment(ttlCase.key, 1, HOUR_MS, ttlCase.options());
+    await ttlCase.part.increment(ttlCase.key, 1, HOUR_MS, ttlCase.left());
     return HOUR_MS;
   },
 
   async function countedAsItWas(ttlCase) {
     if (!(await isLoaded(ttlCase))) return null;
-    await ttlCase.part.increment(ttlCase.key, 1, undefined, ttlCase.options());
+    await ttlCase.part.increment(ttlCase.key, 1, undefined, ttlCase.left());
     return HOUR_MS;
   },
 
   /** Nobody gives it a new time, however many nodes count. */
-  async function countedInTurn({ cache, part, key, options }) {
-    await part.increment(key, 1, HOUR_MS, options());
+  async function countedInTurn({ cache, part, key, left }) {
+    await part.increment(key, 1, HOUR_MS, left());
     const change = { by: "increment", namespace: API_NAMESPACE, key, tag: "", value: "" } as const;
     for (let turn = 0; turn < TURNS; turn++) {
-      await changeElsewhere({ cache, left: options }, turn, change);
+      await changeElsewhere({ cache, left }, turn, change);
     }
-    const sum = await part.increment(key, 1, undefined, options());
+    const sum = await part.increment(key, 1, undefined, left());
     must(sum === TURNS + 2, `several nodes counted to ${TURNS + 2} in turn, and found ${sum}`);
     return HOUR_MS;
   },
 
-  async function shortened({ part, key, options }) {
-    await part.set(key, 1, DAY_MS, options());
-    await part.update<number>(key, (value = 0) => value + 1, SHORT_MS, options());
+  async function shortened({ part, key, left }) {
+    await part.set(key, 1, DAY_MS, left());
+    await part.update<number>(key, (value = 0) => value + 1, SHORT_MS, left());
     return SHORT_MS;
   },
 
   async function counting(ttlCase) {
     if (!(await isLoaded(ttlCase))) return null;
-    await ttlCase.part.increment(ttlCase.key, 1, SHORT_MS, ttlCase.options());
+    await ttlCase.part.increment(ttlCase.key, 1, SHORT_MS, ttlCase.left());
     return SHORT_MS;
   },
 
   /** As programs extend a session. */
-  async function extended({ part, key, options }) {
-    await part.set(key, 1, HOUR_MS, options());
-    await part.update<number>(key, (value) => value, DAY_MS, options());
+  async function extended({ part, key, left }) {
+    await part.set(key, 1, HOUR_MS, left());
+    await part.update<number>(key, (value) => value, DAY_MS, left());
     return DAY_MS;
   },
 
-  async function lengthened({ part, key, options }) {
-    await part.set(key, 1, HOUR_MS, options());
+  async function lengthened({ part, key, left }) {
+    await part.set(key, 1, HOUR_MS, left());
     const change = () => ({ result: null, next: { value: 2, ttlMs: DAY_MS } });
-    await part.updateEntry(key, change, options());
+    await part.updateEntry(key, change, left());
     return DAY_MS;
   },
 
   /** The last touch counts, also of a value that was loaded. */
   async function touchedTwice(ttlCase) {
     if (!(await isLoaded(ttlCase))) return null;
-    const { part, key, options } = ttlCase;
-    for (const ttlMs of [DAY_MS, 3 * DAY_MS]) await part.touch(key, ttlMs, options());
+    const { part, key, left } = ttlCase;
+    for (const ttlMs of [DAY_MS, 3 * DAY_MS]) await part.touch(key, ttlMs, left());
     return 3 * DAY_MS;
   },
 
-  async function decidedByValue({ part, key, options, way }) {
-    const lifetimeMs = way % 2 === 0 ? DAY_MS : Number.POSITIVE_INFINITY;
+  async function decidedByValue({ part, key, left, number }) {
+    const lifetimeMs = number % 2 === 0 ? DAY_MS : Number.POSITIVE_INFINITY;
     const ttlMs = (value: string): number => Number(value);
     const tags = [`life of ${key}`];
-    const loaded = await lookUpOrLoad(way, part, key, () => String(lifetimeMs), {
+    const loaded = await lookUpOrLoad(number, part, key, () => String(lifetimeMs), {
       ttlMs,
       tags,
-      ...options(),
+      ...left(),
     });
     return loaded.status === "loaded" && loaded.isStored ? lifetimeMs : null;
   },
 
   /** Given to its caller, and not stored. */
-  async function notAtAll({ part, key, options, way }) {
-    await load(way, part, key, () => 1, { ttlMs: 0, ...options() });
+  async function notAtAll({ part, key, left, number }) {
+    await load(number, part, key, () => 1, { ttlMs: 0, ...left() });
     return 0;
   },
 
   /** That there is no value is remembered for a while only. */
-  async function negative({ part, key, options, way }) {
-    await load(way, part, key, () => undefined, { negativeTtlMs: SHORT_MS, ...options() });
-    await part.lookup(key, options());
+  async function negative({ part, key, left, number }) {
+    await load(number, part, key, () => undefined, { negativeTtlMs: SHORT_MS, ...left() });
+    await part.lookup(key, left());
     return SHORT_MS;
   },
 
-  async function usual({ part, key, options }) {
-    await part.set(key, 1, undefined, options());
+  async function usual({ part, key, left }) {
+    await part.set(key, 1, undefined, left());
     return DEFAULT_TTL_MS;
   },
 
   /** A touch never shortens a time to live. */
-  async function endless({ part, key, options }) {
-    await part.set(key, 1, Number.POSITIVE_INFINITY, options());
-    await part.touch(key, HOUR_MS, options());
+  async function endless({ part, key, left }) {
+    await part.set(key, 1, Number.POSITIVE_INFINITY, left());
+    await part.touch(key, HOUR_MS, left());
     return Number.POSITIVE_INFINITY;
   },
 
-  async function together({ part, key, options }) {
-    const written = await part.setMany([[key, 1]], DAY_MS, { concurrency: 1, ...options() });
+  async function together({ part, key, left }) {
+    const written = await part.setMany([[key, 1]], DAY_MS, { concurrency: 1, ...left() });
     return written.get(key)?.status === "stored" ? DAY_MS : null;
   },
 
   /** A change is given how much time is left, without that in which the value is stale. */
   async function remainingOf(ttlCase) {
     if (!(await isLoaded(ttlCase))) return null;
-    const { part, key, options } = ttlCase;
+    const { part, key, left } = ttlCase;
     const change = (entry?: Entry) => ({ result: null, next: { value: 2, ttlMs: entry?.remainingMs } });
-    await part.updateEntry(key, change, options());
+    await part.updateEntry(key, change, left());
     return HOUR_MS;
   },
 ];
 
 export async function lives({ cache, clock, id, number, left }: ApiCall): Promise<void> {
   const key = `life ${id}`;
-  const ttlCase: TtlCase = {
-    cache,
-    clock,
-    part: cache.namespace(API_NAMESPACE),
-    key,
-    options: left,
-    way: number,
-  };
+  const ttlCase: TtlCase = { cache, clock, number, left, key, part: cache.namespace(API_NAMESPACE) };
   const ttlMs = await choiceOf(CHANGES, { id })(ttlCase);
   if (ttlMs === null) return;
   if (ttlMs <= SHORT_MS) {

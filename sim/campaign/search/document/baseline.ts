@@ -1,4 +1,4 @@
-import { subjectIdentity } from "../../../engine/contract/subject-names.ts";
+import { subjectIdentity } from "../../../engine/contract/subject-text.ts";
 import {
   type FindingGroup,
   findingIdentity,

@@ -1,4 +1,4 @@
-import { subjectIdentity } from "../../../engine/contract/subject-names.ts";
+import { subjectIdentity } from "../../../engine/contract/subject-text.ts";
 import type { CampaignDocument, DocumentRow } from "./document.ts";
 
 /** A row of a report, and that of an earlier one with the same scenario, subject and replication. */

@@ -1,3 +1,4 @@
+import { daysSince1970 } from "../../plan/recorded/time-text.ts";
 import { excerpt, HistoryProblem } from "./history-problem.ts";
 
 /** More digits than a number has exactly. */
@@ -88,20 +89,6 @@ function nsOfDate(text: string): bigint | null {
     .map((part) => Number(part ?? 0));
   const [fraction = "", sign, zoneHours = 0, zoneMinutes = 0] = parts.slice(7);
   const aheadMinutes = (sign === "-" ? -1 : 1) * (Number(zoneHours) * 60 + Number(zoneMinutes));
-  const wholeMinutes = (dayNumber(year, month, day) * 24 + hours) * 60 + minutes - aheadMinutes;
+  const wholeMinutes = (daysSince1970(year, month, day) * 24 + hours) * 60 + minutes - aheadMinutes;
   return BigInt(wholeMinutes * 60 + seconds) * 1_000_000_000n + BigInt(fraction.padEnd(9, "0"));
-}
-
-/** Days of the Gregorian calendar, counted from some day on. */
-function dayNumber(year: number, month: number, day: number): number {
-  // A year that begins in March has its leap day at the end.
-  const [y, m] = month > 2 ? [year, month - 3] : [year - 1, month + 9];
-  return (
-    365 * y +
-    Math.floor(y / 4) -
-    Math.floor(y / 100) +
-    Math.floor(y / 400) +
-    Math.floor((153 * m + 2) / 5) +
-    day
-  );
 }

@@ -1,3 +1,4 @@
+import { countEach, groupBy } from "../../kernel/collections.ts";
 import type { EtcdChange, EtcdOperation } from "./etcd-operations.ts";
 import type { EtcdRequest, EtcdResponse } from "./etcd-request.ts";
 
@@ -32,11 +33,7 @@ export function settleUnanswered(
   const free: number[] = [];
   for (let revision = 2; revision <= last; revision++) if (!taken.has(revision)) free.push(revision);
   if (free.length * settled.length > TESTS_MAX) return settled;
-  const changesAt = new Map<number, EtcdChange[]>();
-  for (const change of changes) {
-    const { revision } = change;
-    changesAt.set(revision, [...(changesAt.get(revision) ?? []), change]);
-  }
+  const changesAt = groupBy(changes, ({ revision }) => revision);
   const read = findRead(operations);
   return settled.flatMap((operation) => {
     const { request, response } = operation;
@@ -88,13 +85,10 @@ function findSeen(
   operations: readonly EtcdOperation[],
   changes: readonly EtcdChange[],
 ): ReadonlyMap<string, Seen> {
-  const writeCounts = new Map<string, number>();
-  for (const { request } of operations) {
-    for (const { key, value } of [...request.then, ...(request.else ?? [])]) {
-      const name = nameOf(key, value);
-      if (value !== undefined) writeCounts.set(name, (writeCounts.get(name) ?? 0) + 1);
-    }
-  }
+  const steps = operations.flatMap(({ request }) => [...request.then, ...(request.else ?? [])]);
+  const writeCounts = countEach(
+    steps.flatMap(({ key, value }) => (value === undefined ? [] : [nameOf(key, value)])),
+  );
   const seen = new Map<string, Seen>();
   for (const { key, value, revision } of changes) {
     const name = nameOf(key, value);

@@ -1,5 +1,6 @@
 import { canonicalText } from "../models/call.ts";
 import { isKnownOperation } from "../models/index.ts";
+import type { Mutable } from "../../kernel/collections.ts";
 import { type EventFields, keyOf, otherValueName, strangeNames } from "./event-fields.ts";
 import { excerpt, HistoryProblem } from "./history-problem.ts";
 import type { Data, UnreadValue } from "./recorded-history.ts";
@@ -107,8 +108,6 @@ export function eventOf(fields: EventFields, line: number): HistoryEvent | typeo
   if (strange.length > 0) event.strangeNames = strange;
   return event;
 }
-
-type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /**
  * Only calls and answers have a value that says something. What an answer says matters if a model asks for it: a write

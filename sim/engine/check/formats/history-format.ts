@@ -1,7 +1,6 @@
-import { ednEvents } from "./edn-events.ts";
+import { ednEvents, jsonEvents } from "./event-parsers.ts";
 import { etcdOperations } from "./etcd-operations.ts";
 import { jepsenLogEvents } from "./jepsen-log-events.ts";
-import { jsonEvents } from "./json-events.ts";
 import { type HistoryItem, jsonlItems } from "./jsonl-history.ts";
 import { pairedEvents } from "./paired-events.ts";
 import { peekText } from "./peek-text.ts";

@@ -92,21 +92,8 @@ export function createOverlapCheck(): (operation: RecordedOperation) => void {
   };
 }
 
-function readOperation(
-  {
-    process,
-    f,
-    key,
-    input,
-    output,
-    isAbsent,
-    result,
-    callUs,
-    returnUs,
-    ttlMs,
-  }: z.infer<typeof operationSchema>,
-  line: number,
-): RecordedOperation {
+function readOperation(given: z.infer<typeof operationSchema>, line: number): RecordedOperation {
+  const { process, f, key, input, output, isAbsent, result, callUs, returnUs, ttlMs } = given;
   if (returnUs !== null && returnUs < callUs) {
     throw new HistoryProblem(line, `returns at ${returnUs}, before its call at ${callUs}`);
   }

@@ -1,4 +1,5 @@
 import type { ResultKind } from "../../contract/history.ts";
+import type { Mutable } from "../../kernel/collections.ts";
 import type { EventType, HistoryEvent } from "./history-event.ts";
 import { excerpt, HistoryProblem } from "./history-problem.ts";
 import type { RecordedOperation } from "./recorded-history.ts";
@@ -12,8 +13,6 @@ export interface Pairing {
   /** The operations without a return, which may have happened, or not. */
   finish(): RecordedOperation[];
 }
-
-type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 const RESULTS: Readonly<Record<Exclude<EventType, "invoke">, ResultKind>> = {
   ok: "ok",

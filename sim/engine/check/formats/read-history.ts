@@ -1,4 +1,3 @@
-import type { Bytes } from "@phyxius/text";
 import type { Loaded } from "../../plan/load/load-problem.ts";
 import type { Model } from "../models/model.ts";
 import { counted } from "../wording.ts";
@@ -9,7 +8,6 @@ import { type PeekedText, peekText } from "./peek-text.ts";
 import { readOperations } from "./read-operations.ts";
 import type { RecordedHistory } from "./recorded-history.ts";
 import { createRemarks, type Order, type Remarks } from "./remarks.ts";
-import { textChunks } from "./text-chunks.ts";
 
 export interface ReadHistory {
   readonly history: RecordedHistory;
@@ -29,23 +27,6 @@ export interface ReadHistoryOptions {
 
 /** A guess needs to see at least the first operation. */
 const BEGINNING_LENGTH = 65_536;
-
-/**
- * Reads a history piece by piece; what is kept is its operations.
- *
- * @param file its name, for the problems
- */
-export async function readHistory(
-  bytes: Bytes,
-  file: string,
-  options: ReadHistoryOptions = {},
-): Promise<Loaded<ReadHistory>> {
-  try {
-    return await readOpened(await openHistory(textChunks(bytes), options.format), file, options);
-  } catch (error) {
-    return toProblems(file, error);
-  }
-}
 
 /** The same for one that is open. */
 export async function readOpened(

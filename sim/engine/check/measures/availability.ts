@@ -1,7 +1,8 @@
+/** How many operations were answered, and how soon. */
 import type { Operation } from "../../contract/history.ts";
 import type { Outcome } from "../../run/outcome.ts";
 import type { Plan } from "../../contract/plan.ts";
-import { type Figure, ratio } from "./figure.ts";
+import { type Figure, ratio, samples } from "./measure.ts";
 import { isAnswered, isRead, workloadOperations } from "./workload-operations.ts";
 
 /** The share of operations that were answered, whatever the answer was. */
@@ -75,4 +76,26 @@ function onSide(plan: Plan, operations: readonly Operation[], side: Side): reado
 
 function answeredOf(operations: readonly Operation[]): Figure {
   return ratio(operations.filter(isAnswered).length, operations.length);
+}
+
+/** The share of answered reads that found a value. */
+export function hitRatio({ record }: Outcome): Figure {
+  const answered = workloadOperations(record).filter(
+    (operation) => isRead(operation) && isAnswered(operation),
+  );
+  return ratio(answered.filter(({ value }) => value !== null).length, answered.length);
+}
+
+/** How long reads took that were answered, in milliseconds. What was refused or timed out counts as unavailable. */
+export function readLatency({ record }: Outcome): Figure {
+  return latency(workloadOperations(record).filter(isRead));
+}
+
+/** The same of all operations other than gets. */
+export function writeLatency({ record }: Outcome): Figure {
+  return latency(workloadOperations(record).filter((operation) => !isRead(operation)));
+}
+
+function latency(operations: ReturnType<typeof workloadOperations>): Figure {
+  return samples(operations.filter(isAnswered).map(({ callUs, returnUs }) => (returnUs - callUs) / 1000));
 }

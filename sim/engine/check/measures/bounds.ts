@@ -1,4 +1,4 @@
-import { didYouMean, oneOf } from "../../text/suggest.ts";
+import { unknownName } from "../../text/suggest.ts";
 import { measureByName, measures } from "./index.ts";
 
 /** What a policy has to meet, as studies (`bounds`) and scenarios (`expect`) write it. */
@@ -38,7 +38,7 @@ export function parseBound(text: string, ending?: Ending): Bound | { readonly pr
   const measure = measures.find((each) => each.name === name);
   const names = measures.map((each) => each.name);
   if (measure === undefined) {
-    return { problem: `expected ${oneOf("measures", names)}, got "${name}"${didYouMean(name, names)}` };
+    return { problem: unknownName("measures", name, names) };
   }
   const wanted = measure.unit === "ms" ? ["ms", "s"] : measure.unit === "share" ? ["%"] : [];
   const isZero = Number(number) === 0;
@@ -52,7 +52,7 @@ export function parseBound(text: string, ending?: Ending): Bound | { readonly pr
       return { problem: `expected "${ending.word} ${within}" (${what}), got "${word} ${within}"` };
     }
     if (!known.includes(within)) {
-      return { problem: `expected ${oneOf(what, known)}, got "${within}"${didYouMean(within, known)}` };
+      return { problem: unknownName(what, within, known) };
     }
   }
   const exponent = unit === "s" ? 3 : unit === "%" ? -2 : 0;

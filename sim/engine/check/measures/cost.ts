@@ -1,5 +1,7 @@
 import type { Outcome } from "../../run/outcome.ts";
-import { type Figure, ratio, value } from "./figure.ts";
+import { sumOf } from "../../kernel/collections.ts";
+import { type Figure, ratio, value } from "./measure.ts";
+import { isAnswered, workloadOperations } from "./workload-operations.ts";
 
 /** Messages sent for each operation: all of the run, background work and repetitions included. */
 export function messagesPerOperation({ statistics: { network, operations } }: Outcome): Figure {
@@ -16,9 +18,7 @@ export function bytesPerOperation({ statistics: { network, operations } }: Outco
  * the same; null when none got any.
  */
 export function loadSkew({ statistics: { arrivals } }: Outcome): Figure {
-  const counts = Object.values(arrivals);
-  const total = counts.reduce((sum, count) => sum + count, 0);
-  return value(total === 0 ? null : (Math.max(...counts) * counts.length) / total);
+  return skewOf(Object.values(arrivals));
 }
 
 /** The most records, tombstones included, that a machine held at any time; null when no machine says. */
@@ -32,8 +32,32 @@ export function recordsPeak({ record: { accounts } }: Outcome): Figure {
 /** Records, tombstones included, that a machine holds at the end. */
 export function recordsHeld({ record: { machines } }: Outcome): Figure {
   const up = machines.filter(({ isUp }) => isUp);
-  return ratio(
-    up.reduce((sum, { replicas }) => sum + replicas.length, 0),
-    up.length,
-  );
+  const count = sumOf(up, ({ replicas }) => replicas.length);
+  return ratio(count, up.length);
+}
+
+/**
+ * Measures of a system under load: how much it gets done, and which work limits that.
+ * Answered operations per second, from the first call to the end of the last operation.
+ */
+export function throughput({ record }: Outcome): Figure {
+  const operations = workloadOperations(record);
+  const fromUs = operations[0]?.callUs ?? 0;
+  const untilUs = operations.reduce((last, { returnUs }) => Math.max(last, returnUs), fromUs);
+  return ratio(operations.filter(isAnswered).length, (Math.min(untilUs, record.endUs) - fromUs) / 1_000_000);
+}
+
+/** The CPU time of the busiest machine, over the mean of all. Null without CPU costs. */
+export function cpuSkew({ statistics: { cpuUs = {} } }: Outcome): Figure {
+  return skewOf(Object.values(cpuUs));
+}
+
+export function syncsPerOperation({ statistics: { disk, operations } }: Outcome): Figure {
+  return ratio(disk.syncs, operations.total);
+}
+
+/** The greatest amount, over the mean. */
+function skewOf(amounts: readonly number[]): Figure {
+  const total = sumOf(amounts, (amount) => amount);
+  return value(total === 0 ? null : (Math.max(...amounts) * amounts.length) / total);
 }

@@ -1,6 +1,5 @@
 import { isSubjectFile } from "../../contract/subject-file.ts";
-import { isSameSubject } from "../../contract/subject-names.ts";
-import { subjectBaseName } from "../../contract/subject-text.ts";
+import { isSameSubject, subjectBaseName } from "../../contract/subject-text.ts";
 import type { Scenario } from "../../plan/scenario/scenario.ts";
 import { type Bound, parseBound, shareProblem } from "./bounds.ts";
 import { measureByName } from "./index.ts";

@@ -1,19 +1,35 @@
 import {
   availability,
   faultAvailability,
+  hitRatio,
   majoritySideAvailability,
   minoritySideAvailability,
   readAvailability,
+  readLatency,
   writeAvailability,
+  writeLatency,
 } from "./availability.ts";
-import { bytesPerOperation, loadSkew, messagesPerOperation, recordsHeld, recordsPeak } from "./cost.ts";
-import { failoverGap, hasEndlessGap } from "./failover.ts";
-import { cpuSkew, syncsPerOperation, throughput } from "./load.ts";
-import { hitRatio } from "./hits.ts";
-import { readLatency, writeLatency } from "./latency.ts";
+import {
+  bytesPerOperation,
+  cpuSkew,
+  loadSkew,
+  messagesPerOperation,
+  recordsHeld,
+  recordsPeak,
+  syncsPerOperation,
+  throughput,
+} from "./cost.ts";
+import {
+  convergenceTime,
+  failoverGap,
+  hasEndlessGap,
+  hasNotRecovered,
+  readOutage,
+  recoveryTime,
+  writeOutage,
+} from "./recovery.ts";
 import { brokenKeys, expiredKeys, lostWrites } from "./losses.ts";
 import type { Measure, Need } from "./measure.ts";
-import { convergenceTime, hasNotRecovered, readOutage, recoveryTime, writeOutage } from "./recovery.ts";
 import { behindBy, oldestHit, staleAfter, staleAge, staleHits, versionsBehind } from "./staleness.ts";
 
 const QUANTILES = [
@@ -31,14 +47,16 @@ const LATENCIES = [
   ["write", "operations other than gets", writeLatency, WRITES],
 ] as const;
 
+/** By default, less is better. */
+type Definition = Omit<Measure, "better"> & Partial<Pick<Measure, "better">>;
+
 /** Every measure, by which policies can be compared and expectations be set. Adding one means naming it here. */
-export const measures: readonly Measure[] = [
+const DEFINITIONS: readonly Definition[] = [
   ...LATENCIES.flatMap(([name, what, figure, needs]) =>
-    QUANTILES.map(([label, quantile]): Measure => ({
+    QUANTILES.map(([label, quantile]): Definition => ({
       name: `${name}-${label}`,
       summary: `Latency that ${percent(quantile)} of the answered ${what} do not exceed.`,
       unit: "ms",
-      better: "less",
       figure,
       quantile,
       needs,
@@ -75,25 +93,22 @@ export const measures: readonly Measure[] = [
     name: "stale-hits",
     summary: "Share of hits whose value had certainly been replaced before the read was called.",
     unit: "share",
-    better: "less",
     figure: staleHits,
     isBestUnmeasured: true,
     needs: READS,
   },
-  ...[10, 100, 1000].map((ms): Measure => ({
+  ...[10, 100, 1000].map((ms): Definition => ({
     name: `stale-after-${ms}ms`,
     summary: `Of the hits ${ms} ms or more after the last write of their key, the share that are stale (t-visibility).`,
     unit: "share",
-    better: "less",
     figure: staleAfter(ms),
     isBestUnmeasured: true,
     needs: READS,
   })),
-  ...[2, 3].map((count): Measure => ({
+  ...[2, 3].map((count): Definition => ({
     name: `behind-${count}`,
     summary: `Share of hits that are at least ${count} versions behind (k-staleness).`,
     unit: "share",
-    better: "less",
     figure: behindBy(count),
     isBestUnmeasured: true,
     needs: READS,
@@ -102,7 +117,6 @@ export const measures: readonly Measure[] = [
     name: "stale-age-p50",
     summary: "How long ago what stale hits found had been replaced: the median.",
     unit: "ms",
-    better: "less",
     figure: staleAge,
     quantile: 0.5,
     isBestUnmeasured: true,
@@ -111,7 +125,6 @@ export const measures: readonly Measure[] = [
     name: "stale-age-p99",
     summary: "How long ago what stale hits found had been replaced: 99% of them.",
     unit: "ms",
-    better: "less",
     figure: staleAge,
     quantile: 0.99,
     isBestUnmeasured: true,
@@ -120,7 +133,6 @@ export const measures: readonly Measure[] = [
     name: "stale-age-max",
     summary: "How long ago the worst hit of a run had been replaced: the mean over runs.",
     unit: "ms",
-    better: "less",
     figure: oldestHit,
     isOfRun: true,
   },
@@ -128,7 +140,6 @@ export const measures: readonly Measure[] = [
     name: "versions-behind-p99",
     summary: "How many versions behind hits are: 99% of all hits.",
     unit: "versions",
-    better: "less",
     figure: versionsBehind,
     quantile: 0.99,
     isBestUnmeasured: true,
@@ -138,7 +149,6 @@ export const measures: readonly Measure[] = [
     name: "lost-writes",
     summary: "Keys whose last acknowledged write is lost when all has settled, of those that had one.",
     unit: "share",
-    better: "less",
     figure: lostWrites,
     isBestUnmeasured: true,
     needs: WRITES,
@@ -147,35 +157,30 @@ export const measures: readonly Measure[] = [
     name: "broken-keys",
     summary: "Keys that are not linearizable, of each thousand.",
     unit: "per thousand",
-    better: "less",
     figure: brokenKeys,
   },
   {
     name: "expired-keys",
     summary: "Keys on which something was served after its time to live was over, of each thousand.",
     unit: "per thousand",
-    better: "less",
     figure: expiredKeys,
   },
   {
     name: "messages",
     summary: "Messages sent for each operation, background work included.",
     unit: "messages",
-    better: "less",
     figure: messagesPerOperation,
   },
   {
     name: "bytes",
     summary: "Bytes sent for each operation, background work included.",
     unit: "bytes",
-    better: "less",
     figure: bytesPerOperation,
   },
   {
     name: "load-skew",
     summary: "The most messages that arrived at one machine, over the mean of all.",
     unit: "times",
-    better: "less",
     figure: loadSkew,
     isOfRun: true,
   },
@@ -183,14 +188,12 @@ export const measures: readonly Measure[] = [
     name: "records",
     summary: "Records that a machine holds at the end.",
     unit: "records",
-    better: "less",
     figure: recordsHeld,
   },
   {
     name: "records-peak",
     summary: "The most records that a machine held at any time; in studies the mean over runs.",
     unit: "records",
-    better: "less",
     figure: recordsPeak,
     isOfRun: true,
   },
@@ -198,7 +201,6 @@ export const measures: readonly Measure[] = [
     name: "recovery",
     summary: "How long after the last fault a client was still refused; in studies the mean over runs.",
     unit: "ms",
-    better: "less",
     figure: recoveryTime,
     isOfRun: true,
     needs: ["faults"],
@@ -209,7 +211,6 @@ export const measures: readonly Measure[] = [
     summary:
       "How long after the last fault a read still found what had been replaced; in studies the mean over runs.",
     unit: "ms",
-    better: "less",
     figure: convergenceTime,
     isOfRun: true,
     needs: ["faults"],
@@ -218,7 +219,6 @@ export const measures: readonly Measure[] = [
     name: "read-outage",
     summary: "The longest that reads of a key were out after a crash; in studies the mean over runs.",
     unit: "ms",
-    better: "less",
     figure: readOutage,
     isOfRun: true,
     needs: ["crashes"],
@@ -228,7 +228,6 @@ export const measures: readonly Measure[] = [
     summary:
       "The longest that operations other than gets were out for a key after a crash; in studies the mean over runs.",
     unit: "ms",
-    better: "less",
     figure: writeOutage,
     isOfRun: true,
     needs: ["crashes"],
@@ -238,7 +237,6 @@ export const measures: readonly Measure[] = [
     summary:
       "The longest wait for the first write of a key after a fault began; in studies the mean over runs.",
     unit: "ms",
-    better: "less",
     figure: failoverGap,
     isOfRun: true,
     needs: ["faults", ...WRITES],
@@ -256,7 +254,6 @@ export const measures: readonly Measure[] = [
     name: "cpu-skew",
     summary: "The CPU time of the busiest machine, over the mean of all.",
     unit: "times",
-    better: "less",
     figure: cpuSkew,
     isOfRun: true,
     needs: ["cpu"],
@@ -265,10 +262,13 @@ export const measures: readonly Measure[] = [
     name: "syncs",
     summary: "Syncs of all disks for each operation, background work included.",
     unit: "syncs",
-    better: "less",
     figure: syncsPerOperation,
   },
 ];
+
+export const measures: readonly Measure[] = DEFINITIONS.map(
+  ({ name, summary, unit, better = "less", ...others }) => ({ name, summary, unit, better, ...others }),
+);
 
 export function measureByName(name: string): Measure | undefined {
   return measures.find((measure) => measure.name === name);

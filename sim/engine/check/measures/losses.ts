@@ -3,7 +3,7 @@ import { byKey } from "../by-key.ts";
 import { acknowledgedWritesSurvive } from "../invariants/acknowledged-writes-survive.ts";
 import { linearizable } from "../invariants/linearizable.ts";
 import { noExpiredHit } from "../invariants/no-expired-hit.ts";
-import { type Figure, ratio } from "./figure.ts";
+import { type Figure, ratio } from "./measure.ts";
 import { withoutCalls } from "./workload-operations.ts";
 
 /**

@@ -1,8 +1,8 @@
-import type { Operation } from "../../contract/history.ts";
 import type { Outcome } from "../../run/outcome.ts";
 import { byKey } from "../by-key.ts";
 import { type StaleRead, staleReads } from "../register/register-staleness.ts";
-import { type Figure, ratio, samples, value } from "./figure.ts";
+import { isHit } from "../sessions/session-reads.ts";
+import { type Figure, ratio, samples, value } from "./measure.ts";
 import { isAnswered, isRead, withoutCalls, workloadOperations } from "./workload-operations.ts";
 
 /**
@@ -84,8 +84,4 @@ function staleOf({ record }: Outcome): readonly StaleRead[] {
   return [...byKey(withoutCalls(record).history).values()]
     .flatMap(staleReads)
     .filter(({ read }) => read.callUs < settleUs);
-}
-
-function isHit(operation: Operation): boolean {
-  return isRead(operation) && isAnswered(operation) && operation.value !== null;
 }

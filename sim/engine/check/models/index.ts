@@ -3,10 +3,9 @@ import { etcd } from "./etcd.ts";
 import { keyValue } from "./key-value.ts";
 import { lock } from "./lock.ts";
 import type { Model } from "./model.ts";
-import { queue } from "./queue.ts";
+import { queue, unorderedQueue } from "./queue.ts";
 import { casRegister, register } from "./register.ts";
 import { set } from "./set.ts";
-import { unorderedQueue } from "./unordered-queue.ts";
 
 /** Every model that `--model` can name. Adding one means writing its file and naming it here. */
 export const models: readonly Model[] = [

@@ -1,22 +1,30 @@
 import type { Data } from "../formats/recorded-history.ts";
 import { HistoryProblem } from "../formats/history-problem.ts";
+import { pushTo } from "../../kernel/collections.ts";
 import { callOf, canonicalText } from "./call.ts";
-import { defineModel, type Flaw, type Model, type PlacedCall } from "./model.ts";
+import { defineModel, type Flaw, type Model, type ModelSpec, type PlacedCall } from "./model.ts";
 
 /** The texts of what waits in it, the oldest first. */
 type State = readonly string[];
 
-export const queue: Model = defineModel<State>({
-  name: "queue",
-  summary: "First in, first out; a dequeue of nil found it empty.",
+/** What both queues share. */
+const QUEUE = {
   names: { enqueue: "enqueue", dequeue: "dequeue" },
   queries: [],
-  initial: (given) => listOf(given ?? []),
   prepare(operation, f) {
     if (operation.result === "fail") return null;
     const call = callOf(operation, f);
     return f === "enqueue" ? { ...call, output: null } : { ...call, input: null };
   },
+  identify: (state) => `[${state.join(" ")}]`,
+  findFlaw: findQueueFlaw,
+} satisfies Partial<ModelSpec<State>>;
+
+export const queue: Model = defineModel<State>({
+  name: "queue",
+  summary: "First in, first out; a dequeue of nil found it empty.",
+  ...QUEUE,
+  initial: (given) => listOf(given ?? []),
   step(state, { f, input, output, isAnswered }) {
     if (f === "enqueue") return [...state, canonicalText(input)];
     const [oldest, ...others] = state;
@@ -24,27 +32,21 @@ export const queue: Model = defineModel<State>({
     if (oldest === undefined) return output === null ? state : undefined;
     return output !== null && canonicalText(output) === oldest ? others : undefined;
   },
-  identify: (state) => `[${state.join(" ")}]`,
-  findFlaw: findQueueFlaw,
 });
 
 /** The texts of the entries of a list. */
-export function listOf(value: Data): State {
+function listOf(value: Data): State {
   if (Array.isArray(value)) return value.map(canonicalText);
   throw new HistoryProblem(0, `a queue begins with a list, got ${canonicalText(value)}`);
 }
 
 /** An entry that was taken out more often than anybody had begun to put it in. */
-export function findQueueFlaw(calls: readonly PlacedCall[], initial: State): Flaw | null {
+function findQueueFlaw(calls: readonly PlacedCall[], initial: State): Flaw | null {
   /** By entry: when each of its enqueues was called, the first first. */
   const putAt = new Map<string, number[]>();
-  const put = (entry: string, at: number): void => {
-    const others = putAt.get(entry);
-    if (others === undefined) putAt.set(entry, [at]);
-    else others.push(at);
-  };
-  for (const entry of initial) put(entry, Number.NEGATIVE_INFINITY);
-  for (const { call, callAt } of calls) if (call.f === "enqueue") put(canonicalText(call.input), callAt);
+  for (const entry of initial) pushTo(putAt, entry, Number.NEGATIVE_INFINITY);
+  for (const { call, callAt } of calls)
+    if (call.f === "enqueue") pushTo(putAt, canonicalText(call.input), callAt);
 
   const dequeues = [...calls.entries()]
     .filter(([, { call }]) => call.f === "dequeue" && call.isAnswered && call.output !== null)
@@ -62,4 +64,42 @@ export function findQueueFlaw(calls: readonly PlacedCall[], initial: State): Fla
     takenOf.set(entry, taken + 1);
   }
   return null;
+}
+
+/**
+ * The state of an unordered queue has a `TAKEN` for each dequeue of which nobody knows what it took: that may be any entry
+ * before it. What stands between two of them is in the order of the texts.
+ */
+const TAKEN = "?";
+
+export const unorderedQueue: Model = defineModel<State>({
+  name: "unordered-queue",
+  summary: "A queue whose entries come out in any order; a dequeue of nil found it empty.",
+  ...QUEUE,
+  initial: (given) => [...listOf(given ?? [])].sort(),
+  step(state, { f, input, output, isAnswered }) {
+    if (f === "enqueue") return withEntry(state, canonicalText(input));
+    // Where all may have been taken already, one more says nothing.
+    if (!isAnswered) return mayBeEmpty(state) ? state : [...state, TAKEN];
+    if (output === null) return mayBeEmpty(state) ? [] : undefined;
+    // Of equal entries the last is given, since more may have taken the first.
+    const at = state.lastIndexOf(canonicalText(output));
+    return at === -1 ? undefined : state.toSpliced(at, 1);
+  },
+});
+
+function withEntry(state: State, entry: string): State {
+  let at = state.length;
+  while (at > 0 && state[at - 1] !== TAKEN && (state[at - 1] as string) > entry) at--;
+  return [...state.slice(0, at), entry, ...state.slice(at)];
+}
+
+/** Whether each entry may be what a later dequeue took. */
+function mayBeEmpty(state: State): boolean {
+  let taken = 0;
+  for (const entry of state.toReversed()) {
+    taken += entry === TAKEN ? 1 : -1;
+    if (taken < 0) return false;
+  }
+  return true;
 }

@@ -2,6 +2,7 @@ import { HistoryProblem } from "../formats/history-problem.ts";
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 import { canonicalText } from "../models/call.ts";
 import { countUpTo } from "../register/sorted-search.ts";
+import { pushTo } from "../../kernel/collections.ts";
 import { type LogPart, type Message, readLogOperation } from "./read-log-operation.ts";
 import { createFindings, type Findings, type Guarantee } from "./workload.ts";
 
@@ -44,8 +45,7 @@ export function checkLogs(
       const { senders, failedSenders } = logOf(key);
       const text = canonicalText(value);
       if (operation.result === "fail") failedSenders.set(text, operation);
-      else if (senders.has(text)) senders.get(text)?.push(operation);
-      else senders.set(text, [operation]);
+      else pushTo(senders, text, operation);
     }
   }
   for (const { operation, parts } of read) {

@@ -1,14 +1,12 @@
 import { isNumeric } from "../formats/exact-number.ts";
 import type { RecordedOperation } from "../formats/recorded-history.ts";
-import { isGuardedInsert } from "../formats/transactions.ts";
+import { isGuardedInsert } from "../formats/transaction-parts.ts";
 import { counter } from "../models/counter.ts";
 import { models } from "../models/index.ts";
-import { echo } from "./echo.ts";
+import { echo, guardedInserts, uniqueIds } from "./small-workloads.ts";
 import { eventualCounter } from "./eventual-counter.ts";
 import { eventualSet } from "./eventual-set.ts";
-import { guardedInserts } from "./guarded-inserts.ts";
 import { totalQueue } from "./total-queue.ts";
-import { uniqueIds } from "./unique-ids.ts";
 import type { Workload } from "./workload.ts";
 
 /**

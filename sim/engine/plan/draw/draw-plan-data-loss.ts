@@ -1,6 +1,6 @@
 import type { Plan } from "../../contract/plan.ts";
 import type { DataLoss, System } from "../../contract/system.ts";
-import { type AnyFaultKind, type Fault, faultKind } from "../../world/faults/index.ts";
+import { type Fault, kindOfFault } from "../../world/faults/index.ts";
 
 /** How a fault destroys synced data, as a scenario or a plan has it. Null if it does not. */
 export function dataLossOf(fault: {
@@ -9,7 +9,7 @@ export function dataLossOf(fault: {
   readonly keepsDisk?: boolean | undefined;
 }): DataLoss | null {
   if (fault.kind === "bit-rot") return "bit-rot";
-  const canLoseDisk = "disk" in (faultKind(fault.kind) as AnyFaultKind).specShape;
+  const canLoseDisk = "disk" in kindOfFault(fault).specShape;
   return canLoseDisk && fault.disk !== "kept" && fault.keepsDisk !== true ? "disk-loss" : null;
 }
 
@@ -24,7 +24,7 @@ export function withSurvivableFaults(plan: Plan, { survives }: Pick<System, "sur
   const faults = plan.faults.map((fault): Fault => {
     const loss = dataLossOf(fault);
     if (loss === null) return fault;
-    const machines = (faultKind(fault.kind) as AnyFaultKind).machines(fault);
+    const machines = kindOfFault(fault).machines(fault);
     if (machines.every((machine) => survives(loss, machine))) return fault;
     return { ...fault, kind: loss === "bit-rot" ? "crash" : fault.kind, keepsDisk: true } as Fault;
   });

@@ -1,12 +1,11 @@
 import type { Draw } from "../../kernel/draw.ts";
-import { type AnyFaultKind, type Fault, faultKind, outagesOf } from "../../world/faults/index.ts";
+import { type Fault, kindOfFault, outagesOf } from "../../world/faults/index.ts";
 import type { Outage } from "../../world/faults/fault-kind.ts";
 import { ANYWHERE, createPlaces, machinesAt } from "../../world/network/places.ts";
 import { drawStep, type StepNames } from "../../world/faults/when.ts";
 import { wholeMicros } from "../../world/quantities/quantity-text.ts";
 import { clockBandMs, clockDriftPpmMax, newTimeMsOf } from "../clock-band.ts";
 import type { Round } from "../../contract/workload.ts";
-import type { Swarm } from "./draw-plan-swarm.ts";
 import type { FaultSpec } from "../scenario/scenario-faults.ts";
 import { promisedDriftPpm, type Scenario } from "../scenario/scenario.ts";
 
@@ -53,20 +52,16 @@ export function drawFaults(
  */
 export function withinLimits(faults: readonly Fault[], scenario: Scenario, isGuarded: boolean): Fault[] {
   const isFree = (fault: Fault): boolean =>
-    isGuarded && fault.when !== undefined && kindOf(fault).clockFault === undefined;
+    isGuarded && fault.when !== undefined && kindOfFault(fault).clockFault === undefined;
   const bound = faults.filter((fault) => !isFree(fault));
   const within = new Set(withinSkew(withinBudget(bound, scenario), scenario));
   return faults.filter((fault) => isFree(fault) || within.has(fault));
 }
 
-interface SpecDraws {
-  readonly seed: number;
-  readonly draw: Draw;
+interface SpecDraws extends Pick<FaultDraws, "seed" | "draw" | "crashpoints" | "steps"> {
   /** How much of the ranges of numbers, lengths and strengths to use. */
   readonly share: number;
   readonly bursts: readonly Round[];
-  readonly crashpoints: readonly string[];
-  readonly steps: StepNames;
 }
 
 function drawSpec(
@@ -76,7 +71,7 @@ function drawSpec(
 ): Fault[] {
   const { cluster, phases, budget } = scenario;
   const clockDriftPpm = promisedDriftPpm(scenario);
-  const kind = kindOf(spec);
+  const kind = kindOfFault(spec);
   const places = createPlaces(cluster.machines, cluster.zones);
   const targets = machinesAt(places, spec.among);
   const { min: fromMs, max: toMs } = spec.between ?? { min: 0, max: phases.safetyMs };
@@ -136,10 +131,11 @@ interface Impairment extends Outage {
  * catch up after its restart, while all others are up and the network and disks work.
  */
 function withinBudget(faults: readonly Fault[], { budget, cluster }: Scenario): Fault[] {
-  const forgottenBy = (fault: Fault): readonly string[] => kindOf(fault).forgets(fault, cluster);
-  const downBy = (fault: Fault): readonly Outage[] => outagesOf(kindOf(fault), fault, cluster);
+  const forgottenBy = (fault: Fault): readonly string[] => kindOfFault(fault).forgets(fault, cluster);
+  const downBy = (fault: Fault): readonly Outage[] => outagesOf(kindOfFault(fault), fault, cluster);
   const impairing = faults.filter(
-    (fault) => kindOf(fault).impairsNetwork || (downBy(fault).length > 0 && forgottenBy(fault).length === 0),
+    (fault) =>
+      kindOfFault(fault).impairsNetwork || (downBy(fault).length > 0 && forgottenBy(fault).length === 0),
   );
   let impairments: readonly Impairment[] = [];
   return faults.filter((fault) => {
@@ -163,7 +159,7 @@ function withinSkew(faults: readonly Fault[], scenario: Scenario): Fault[] {
   const newTimeMs = newTimeMsOf(scenario.cluster, clockSkewMs);
   const onClocks: Fault[] = [];
   return faults.filter((fault) => {
-    if (kindOf(fault).clockFault === undefined) return true;
+    if (kindOfFault(fault).clockFault === undefined) return true;
     onClocks.push(fault);
     if (clockBandMs(onClocks, newTimeMs) <= clockSkewMs && clockDriftPpmMax(onClocks) <= clockDriftPpm)
       return true;
@@ -202,8 +198,35 @@ function caughtUpAtMs(restartMs: number, catchUpMs: number, impairing: readonly 
   return fromMs + catchUpMs;
 }
 
-function kindOf({ kind }: { readonly kind: string }): AnyFaultKind {
-  const found = faultKind(kind);
-  if (found === undefined) throw new Error(`no fault is called "${kind}"`);
-  return found;
+/** By kind of fault, in the order of the scenario: how much of it a seed uses, from 0 (none) to 1 (all). */
+export type Swarm = ReadonlyMap<string, number>;
+
+/** The share of seeds that use every kind at full strength. */
+const WHOLE_SHARE = 0.25;
+const ON_SHARE = 0.5;
+const FULL_SHARE = 0.5;
+const STRENGTH_MIN = 0.1;
+
+/**
+ * Draws which kinds of faults a seed uses, and how strongly. A seed uses at least one kind, if the scenario
+ * has any. Otherwise the choice for one kind does not depend on the others.
+ *
+ * This is swarm testing (Groce, Zhang, Eide, Chen and Regehr, ISSTA 2012): runs that each leave out some
+ * features find more defects than runs with all features, because one feature may hide what another would
+ * show.
+ */
+export function drawSwarm({ faults, swarm }: Scenario, draw: Draw): Swarm | null {
+  const kinds = [...new Set(faults.map(({ kind }) => kind))];
+  if (!swarm || kinds.length === 0) return null;
+  if (draw.uniform("whole") < WHOLE_SHARE) return new Map(kinds.map((kind) => [kind, 1]));
+  const lots = kinds.map((kind) => ({ kind, lot: draw.at(kind).uniform("on") }));
+  const lowest = Math.min(...lots.map(({ lot }) => lot));
+  return new Map(
+    lots.map(({ kind, lot }) => [kind, lot < ON_SHARE || lot === lowest ? strengthOf(draw.at(kind)) : 0]),
+  );
+}
+
+function strengthOf(draw: Draw): number {
+  if (draw.uniform("full") < FULL_SHARE) return 1;
+  return Math.round(draw.between("strength", STRENGTH_MIN, 1) * 1000) / 1000;
 }

@@ -1,16 +1,6 @@
 import { createDraw, type Draw } from "../../kernel/draw.ts";
 import { wholeMicros } from "../../world/quantities/quantity-text.ts";
 import { releaseOf } from "../../world/machines/release.ts";
-import { drawAudit } from "./draw-plan-audit.ts";
-import { drawChanges } from "./draw-plan-changes.ts";
-import { withSurvivableFaults } from "./draw-plan-data-loss.ts";
-import { drawFaults } from "./draw-plan-faults.ts";
-import { drawOperations } from "./draw-plan-operations.ts";
-import { drawTraceExcerpt } from "./draw-plan-recorded.ts";
-import { drawRounds } from "./draw-plan-rounds.ts";
-import { withClientsOnBothSides } from "./draw-plan-sides.ts";
-import { drawSwarm } from "./draw-plan-swarm.ts";
-import { smallWorldOf } from "./draw-plan-world.ts";
 import { lastingMembers, membersAtFirst, membersAtLast, movesMachines } from "../../contract/members.ts";
 import { CLIENTS_MAX, type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../contract/plan.ts";
 import { suitsReplication } from "../../contract/subject-text.ts";
@@ -20,6 +10,15 @@ import { drawVaried } from "../vary/vary-plan.ts";
 import { minorityOf, type Scenario } from "../scenario/scenario.ts";
 import { withRegionLinks } from "../scenario/scenario-regions.ts";
 import { stepNamesOf, type System } from "../../contract/system.ts";
+import type { Fault } from "../../world/faults/index.ts";
+import { drawAudit } from "./draw-plan-audit.ts";
+import { drawChanges } from "./draw-plan-changes.ts";
+import { withSurvivableFaults } from "./draw-plan-data-loss.ts";
+import { drawFaults, drawSwarm } from "./draw-plan-faults.ts";
+import { drawOperations } from "./draw-plan-operations.ts";
+import { drawTraceExcerpt } from "./draw-plan-recorded.ts";
+import { drawRounds } from "./draw-plan-rounds.ts";
+import { smallWorldOf } from "./draw-plan-world.ts";
 
 export interface PlanChoice {
   /** A whole number, zero or more. */
@@ -34,7 +33,7 @@ export interface PlanChoice {
  * The parts of a system that a plan depends on: its name, the operations of its clients, and the names of its
  * hook points, messages and states.
  */
-export type DrawnSystem = Pick<
+type DrawnSystem = Pick<
   System,
   | "name"
   | "workload"
@@ -217,4 +216,39 @@ function drawDetours(
       return [name, Math.round(probability * 1000) / 1000];
     }),
   );
+}
+
+/** In the other partitions, clients lose their connections to one side, which tests their timeouts. */
+const BOTH_SIDES_SHARE = 0.75;
+const RING_MIN = 4;
+
+/**
+ * The clients of programs share a machine. If that were always on one side of a partition, nobody would read from a deposed leader
+ * while others write to the new one. So most partitions between the machines that clients ask leave it out, and each client stays
+ * with its own machine.
+ */
+function withClientsOnBothSides(plan: Plan, { machines }: Pick<System, "machines">): Plan {
+  if (machines === undefined) return plan;
+  const asked = new Set(plan.clients.map(({ machine }) => machine));
+  if (asked.size < 2) return plan;
+  const draw = createDraw(plan.seed).at("sides");
+  const without = (side: readonly string[]): string[] => side.filter((name) => name !== machines.clients);
+  const isAsked = (side: readonly string[]): boolean => side.some((name) => asked.has(name));
+
+  function spare(fault: Fault): Fault {
+    if (fault.kind === "rolling-partition")
+      return { ...fault, machines: without(fault.machines), bridge: machines?.clients };
+    if (fault.kind !== "partition") return fault;
+    const [left, right] = [without(fault.left), without(fault.right)];
+    const isSplit =
+      fault.shape === "majority-ring" ? left.length >= RING_MIN : isAsked(left) && isAsked(right);
+    return isSplit ? { ...fault, left, right } : fault;
+  }
+
+  return {
+    ...plan,
+    faults: plan.faults.map((fault) =>
+      draw.uniform(`${fault.startMs}`) < BOTH_SIDES_SHARE ? spare(fault) : fault,
+    ),
+  };
 }

@@ -1,13 +1,13 @@
-import { type ContentProblem, type Path, shown } from "./load-problem.ts";
 import { isInvariantFile } from "../../contract/invariant-file.ts";
 import { isSubjectFile } from "../../contract/subject-file.ts";
-import { isSameSubject } from "../../contract/subject-names.ts";
-import { subjectBaseName, subjectProblem } from "../../contract/subject-text.ts";
+import { isSameSubject, subjectBaseName, subjectProblem } from "../../contract/subject-text.ts";
 import { didYouMean, oneOf } from "../../text/suggest.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { SubjectGuarantees } from "../../contract/system.ts";
 import type { Workload } from "../../contract/workload.ts";
 import type { StepNames } from "../../world/faults/when.ts";
+import { wholeMicros } from "../../world/quantities/quantity-text.ts";
+import { type ContentProblem, type Path, shown } from "./load-problem.ts";
 
 /**
  * The names that a scenario or a plan may use. The caller passes them, because the code that reads files
@@ -88,12 +88,12 @@ export function checkInvariant(path: Path, invariant: string, known: readonly st
 
 /** Reports each name that occurs again. */
 export function checkDistinct(path: Path, names: readonly string[]): ContentProblem[] {
-  const firstIndex = new Map<string, number>();
-  return names.flatMap((name, index): ContentProblem[] => {
-    const first = firstIndex.get(name);
-    if (first === undefined) firstIndex.set(name, index);
-    return first === undefined ? [] : [problem([...path, index], `${shown(name)} is given twice: keep one`)];
-  });
+  const seen = new Map<string, number>();
+  return names.flatMap((name, index) =>
+    firstWith(seen, name, index) === null
+      ? []
+      : [problem([...path, index], `${shown(name)} is given twice: keep one`)],
+  );
 }
 
 /** Checks a list of names. Each must be known and occur once. */
@@ -111,4 +111,33 @@ export function checkNames(
 
 export function problem(path: Path, message: string): ContentProblem {
   return { path, at: "value", message };
+}
+
+/** Like `checkName`, for the key of a mapping. */
+export function checkKey(path: Path, what: string, key: string, known: readonly string[]): ContentProblem[] {
+  return checkName(path, what, key, known).map((finding) => ({ ...finding, at: "key" }));
+}
+
+/** Checks a list of machines, each of which may be named once. */
+export function checkMachines(
+  path: Path,
+  names: readonly string[],
+  machines: readonly string[],
+): ContentProblem[] {
+  return checkNames(path, names, (each, name) => checkName(each, "machines", name, machines));
+}
+
+/** The index at which `name` occurred before, or null the first time. */
+export function firstWith(seen: Map<string, number>, name: string, index: number): number | null {
+  const first = seen.get(name);
+  if (first !== undefined) return first;
+  seen.set(name, index);
+  return null;
+}
+
+/** Finer times would be rounded without notice. */
+export function checkMicros(path: ContentProblem["path"], ms: number): ContentProblem[] {
+  return wholeMicros(ms) === ms
+    ? []
+    : [problem(path, `expected whole microseconds (at most three decimals), got ${ms}`)];
 }

@@ -1,8 +1,10 @@
 import type { LatencyModel } from "../../world/network/latency.ts";
 import type { NetworkOptions } from "../../world/network/network-settings.ts";
 import { ANYWHERE, type Zones } from "../../world/network/places.ts";
-import { checkDistinct, checkName, problem } from "./load-names.ts";
+import type { Plan } from "../../contract/plan.ts";
+import { checkDistinct, checkKey, checkMachines, checkName, type KnownNames, problem } from "./load-names.ts";
 import type { ContentProblem, Path } from "./load-problem.ts";
+import { checkThresholds, checkTiming } from "./load-settings-check.ts";
 
 /** Finds problems in the zones and the network of a scenario or a plan whose fields are valid on their own. */
 
@@ -11,7 +13,7 @@ export interface ZonedCluster {
   readonly zones?: Zones | undefined;
 }
 
-export function checkZones({ machines, zones }: ZonedCluster): ContentProblem[] {
+function checkZones({ machines, zones }: ZonedCluster): ContentProblem[] {
   if (zones === undefined) return [];
   const path = ["cluster", "zones"];
   const known = new Set(machines);
@@ -45,11 +47,7 @@ export function checkZones({ machines, zones }: ZonedCluster): ContentProblem[] 
 }
 
 /** Checks the name of a machine or a zone, or "*". */
-export function checkPlace(
-  path: Path,
-  name: string,
-  { machines, zones = {} }: ZonedCluster,
-): ContentProblem[] {
+function checkPlace(path: Path, name: string, { machines, zones = {} }: ZonedCluster): ContentProblem[] {
   if (name === ANYWHERE || Object.hasOwn(zones, name)) return [];
   return checkName(path, "machines and zones", name, [...Object.keys(zones), ...machines]);
 }
@@ -68,10 +66,10 @@ export function checkPlaces(
 }
 
 /** @param checkLatency checks a latency model with the field names of a scenario or of a plan */
-export function checkNetwork(
+function checkNetwork(
   network: Omit<NetworkOptions, "zones">,
   cluster: ZonedCluster,
-  checkLatency: (path: Path, model: LatencyModel) => ContentProblem[],
+  checkLatency: CheckLatency,
 ): ContentProblem[] {
   const { latency, crossZone, links = [] } = network;
   const found = checkLatency(["network", "latency"], latency);
@@ -92,4 +90,37 @@ export function checkNetwork(
     }
   }
   return found;
+}
+
+type CheckLatency = (path: Path, model: LatencyModel) => ContentProblem[];
+
+/** Checks the zones, the network and the settings, which scenarios and plans have in common. */
+export function checkWorld(
+  { cluster, network, timing, thresholds }: Pick<Plan, "cluster" | "network" | "timing" | "thresholds">,
+  known: Omit<KnownNames, "systems">,
+  checkLatency: CheckLatency,
+): ContentProblem[] {
+  return [
+    ...checkZones(cluster),
+    ...checkNetwork(network, cluster, checkLatency),
+    ...checkJourneys(network, cluster.machines, known, checkLatency),
+    ...checkTiming(timing, known),
+    ...checkThresholds(thresholds, known),
+  ];
+}
+
+/** Finds problems in the latencies that depend on the kind of message or on the operation. */
+function checkJourneys(
+  { messages = {}, near }: Omit<NetworkOptions, "zones">,
+  machines: readonly string[],
+  known: Pick<KnownNames, "messages">,
+  checkLatency: CheckLatency,
+): ContentProblem[] {
+  const found = Object.entries(messages).flatMap(([kind, { latency }]): ContentProblem[] => {
+    const path = ["network", "messages", kind];
+    const unknown = known.messages === undefined ? [] : checkKey(path, "messages", kind, known.messages);
+    return unknown.length > 0 ? unknown : checkLatency([...path, "latency"], latency);
+  });
+  if (near === undefined) return found;
+  return [...found, ...checkMachines(["network", "near", "machines"], near.machines, machines)];
 }

@@ -1,31 +1,31 @@
-import { type AnyFaultKind, type Fault, faultKind, outagesOf } from "../../world/faults/index.ts";
-import { wholeMicros } from "../../world/quantities/quantity-text.ts";
+import { type Fault, kindOfFault, outagesOf } from "../../world/faults/index.ts";
 import { PRESENT } from "../../world/machines/release.ts";
-import { checkHook, checkHookNames } from "./load-hook-names.ts";
-import {
-  checkDistinct,
-  checkInvariant,
-  checkName,
-  checkNames,
-  checkSubject,
-  type KnownNames,
-  problem,
-  withoutOwn,
-} from "./load-names.ts";
-import { checkNetwork, checkPlaces, checkZones } from "./load-network-check.ts";
-import { checkJourneys } from "./load-journeys-check.ts";
-import { checkForgetting } from "./load-plan-budget-check.ts";
-import { checkPlanLatency } from "./load-plan-latency-check.ts";
-import { type ContentProblem, shown } from "./load-problem.ts";
-import { checkProtocol, checkThresholds, checkTiming } from "./load-settings-check.ts";
-import { checkChanges } from "./load-changes-check.ts";
-import { checkTransport } from "./load-transport-check.ts";
-import { checkTtlMode } from "./load-ttl-check.ts";
-import { checkWhen } from "./load-when-check.ts";
 import { membersAtFirst } from "../../contract/members.ts";
 import { isSubjectFile, systemFileOf } from "../../contract/subject-file.ts";
 import { subjectBaseName } from "../../contract/subject-text.ts";
 import { certainFaults, clusterOf, type Plan } from "../../contract/plan.ts";
+import { minorityOf } from "../scenario/scenario.ts";
+import type { Outage } from "../../world/faults/fault-kind.ts";
+import { checkHook, checkHookNames, checkProtocol } from "./load-settings-check.ts";
+import {
+  checkDistinct,
+  checkInvariant,
+  checkMachines,
+  checkMicros,
+  checkName,
+  checkNames,
+  checkSubject,
+  firstWith,
+  type KnownNames,
+  problem,
+  withoutOwn,
+} from "./load-names.ts";
+import { checkPlaces, checkWorld } from "./load-network-check.ts";
+import { checkPlanLatency } from "./load-plan-latency-check.ts";
+import { type ContentProblem, shown } from "./load-problem.ts";
+import { checkChanges } from "./load-changes-check.ts";
+import { checkReplication, checkTransport, checkTtlMode } from "./load-cluster-check.ts";
+import { checkWhen } from "./load-when-check.ts";
 
 /**
  * Finds problems in a plan whose fields are valid on their own. People and shrinking edit plans, so this
@@ -40,11 +40,7 @@ export function checkPlan(plan: Plan, known: KnownNames): ContentProblem[] {
     ...checkTransport(plan),
     ...checkChanges(plan, known.steps),
     ...checkPhases(plan),
-    ...checkZones(plan.cluster),
-    ...checkNetwork(plan.network, plan.cluster, checkPlanLatency),
-    ...checkJourneys(plan.network, plan.cluster.machines, known, checkPlanLatency),
-    ...checkTiming(plan.timing, known),
-    ...checkThresholds(plan.thresholds, known),
+    ...checkWorld(plan, known, checkPlanLatency),
     ...checkProtocol(["protocol"], plan.protocol, known),
     ...(plan.disk === undefined ? [] : checkPlanLatency(["disk", "sync"], plan.disk.sync)),
     ...checkClients(plan),
@@ -93,20 +89,12 @@ function checkFaults(plan: Plan, given: KnownNames): ContentProblem[] {
 }
 
 function checkCluster({ cluster }: Plan): ContentProblem[] {
-  const found = checkDistinct(["cluster", "machines"], cluster.machines);
   const { machines, spares = [] } = cluster;
-  found.push(
-    ...checkNames(["cluster", "spares"], spares, (path, machine) =>
-      checkName(path, "machines", machine, machines),
-    ),
-  );
-  const memberCount = membersAtFirst({ cluster }).length;
-  if (cluster.replication > memberCount) {
-    const what = spares.length === 0 ? "machines" : "machines that are no spares";
-    const message = `expected at most ${memberCount}, the number of ${what}, got ${cluster.replication}`;
-    found.push(problem(["cluster", "replication"], message));
-  }
-  return found;
+  return [
+    ...checkDistinct(["cluster", "machines"], machines),
+    ...checkMachines(["cluster", "spares"], spares, machines),
+    ...checkReplication(cluster, membersAtFirst({ cluster }).length),
+  ];
 }
 
 function checkReleases({ cluster, faults, releases = {} }: Plan): ContentProblem[] {
@@ -134,9 +122,9 @@ function checkClients({ clients, cluster }: Plan): ContentProblem[] {
   const ids = new Map<string, number>();
   return clients.flatMap(({ id, machine }, index): ContentProblem[] => {
     const found = checkName(["clients", index, "machine"], "machines", machine, cluster.machines);
-    const first = ids.get(id);
-    if (first === undefined) ids.set(id, index);
-    else found.push(problem(["clients", index, "id"], `"${id}" is already clients[${first}]: keep one`));
+    const first = firstWith(ids, id, index);
+    if (first !== null)
+      found.push(problem(["clients", index, "id"], `"${id}" is already clients[${first}]: keep one`));
     return found;
   });
 }
@@ -169,21 +157,6 @@ function checkOperations({ operations, clients, phases, system }: Plan, known: K
   ];
 }
 
-/** Finer times would be rounded without notice. */
-function checkMicros(path: ContentProblem["path"], ms: number): ContentProblem[] {
-  return wholeMicros(ms) === ms
-    ? []
-    : [problem(path, `expected whole microseconds (at most three decimals), got ${ms}`)];
-}
-
-/** The index at which `name` occurred before, or null the first time. */
-function firstWith(seen: Map<string, number>, name: string, index: number): number | null {
-  const first = seen.get(name);
-  if (first !== undefined) return first;
-  seen.set(name, index);
-  return null;
-}
-
 function checkFault(plan: Plan, fault: Fault, index: number): ContentProblem[] {
   const { cluster, phases } = plan;
   const at = (field: string, message: string): ContentProblem => problem(["faults", index, field], message);
@@ -196,7 +169,7 @@ function checkFault(plan: Plan, fault: Fault, index: number): ContentProblem[] {
   if (fault.endMs > phases.healMs) {
     found.push(at("endMs", `expected at most phases.healMs (${phases.healMs}), got ${fault.endMs}`));
   }
-  const kind = faultKind(fault.kind) as AnyFaultKind;
+  const kind = kindOfFault(fault);
   if (cluster.machines.length < kind.machinesMin) {
     found.push(at("kind", `${fault.kind} needs at least ${kind.machinesMin} machines`));
   }
@@ -247,13 +220,7 @@ function placeOf(fault: Fault, machine: string, isSecond: boolean): (string | nu
 
 /** A machine that is down cannot crash. */
 function checkCrashes(plan: Plan): ContentProblem[] {
-  const certain = new Set(certainFaults(plan));
-  const crashes = plan.faults
-    .flatMap((fault, index) => {
-      const outages = outagesOf(faultKind(fault.kind) as AnyFaultKind, fault, clusterOf(plan));
-      return certain.has(fault) ? outages.map((outage) => ({ ...outage, index })) : [];
-    })
-    .sort((a, b) => a.startMs - b.startMs || a.index - b.index);
+  const crashes = certainOutages(plan);
   const last = new Map<string, (typeof crashes)[number]>();
   return crashes.flatMap((crash): ContentProblem[] => {
     const { index, machine } = crash;
@@ -265,4 +232,42 @@ function checkCrashes(plan: Plan): ContentProblem[] {
       `faults[${before.index}] (${before.startMs} to ${before.endMs})`;
     return [problem(["faults", index, "startMs"], message)];
   });
+}
+
+/** The outages of the faults that happen at any rate, in time order. */
+function certainOutages(plan: Plan): (Outage & { readonly index: number; readonly isForgetting: boolean })[] {
+  const cluster = clusterOf(plan);
+  const certain = new Set(certainFaults(plan));
+  const outages = plan.faults.flatMap((fault, index) => {
+    if (!certain.has(fault)) return [];
+    const kind = kindOfFault(fault);
+    const forgotten = kind.forgets(fault, cluster);
+    return outagesOf(kind, fault, cluster).map((outage) => ({
+      index,
+      isForgetting: forgotten.includes(outage.machine),
+      ...outage,
+    }));
+  });
+  return outages.sort((a, b) => a.startMs - b.startMs || a.index - b.index);
+}
+
+/**
+ * Finds faults after which no system could have kept what it acknowledged: at one time, more machines have
+ * lost their memory than a majority of the replicas can spare. Only the scenario knows how long a restarted
+ * machine needs to catch up, so this check ignores that time.
+ */
+function checkForgetting(plan: Plan): ContentProblem[] {
+  const most = Math.max(minorityOf(plan.cluster.replication), plan.forgettingMax ?? 0);
+  const outages = certainOutages(plan).filter(({ isForgetting }) => isForgetting);
+  for (const [place, { startMs, index }] of outages.entries()) {
+    const down = outages.slice(0, place + 1).filter(({ endMs }) => endMs >= startMs);
+    const machines = [...new Set(down.map(({ machine }) => machine))];
+    if (machines.length <= most) continue;
+    const message =
+      `expected at most ${most} at once that lose what they stored, and at ${startMs} ms it is ` +
+      `${machines.join(", ")}: of ${plan.cluster.replication} replicas a majority must remember, or no system could ` +
+      "keep what it acknowledged";
+    return [problem(["faults", index, "startMs"], message)];
+  }
+  return [];
 }

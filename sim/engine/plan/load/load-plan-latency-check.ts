@@ -1,5 +1,5 @@
 import type { LatencyModel, MixturePart } from "../../world/network/latency.ts";
-import type { SimpleLatency } from "../../world/network/latency-distribution.ts";
+import { LATENCY_MS_MAX, type SimpleLatency } from "../../world/network/latency-distribution.ts";
 import { problem } from "./load-names.ts";
 import type { ContentProblem, Path } from "./load-problem.ts";
 
@@ -29,17 +29,23 @@ function checkSimple(path: Path, model: SimpleLatency | MixturePart): ContentPro
   }
 }
 
-function checkPoints(path: Path, points: readonly (readonly [number, number])[]): ContentProblem[] {
+export function checkPoints(
+  path: Path,
+  points: readonly (readonly [number, number])[],
+  shareText: (share: number) => string = String,
+  msText: (ms: number) => string = String,
+): ContentProblem[] {
   const found: ContentProblem[] = [];
-  for (const [index, [quantile, ms]] of points.entries()) {
-    const [quantileBefore, msBefore] = points[index - 1] ?? [-1, 0];
-    const at = (place: number, expected: string, got: number): void => {
-      found.push(problem([...path, index, place], `expected ${expected}, got ${got}`));
-    };
-    if (index === 0 && quantile !== 0) at(0, "0 in the first point", quantile);
-    else if (index === points.length - 1 && quantile !== 1) at(0, "1 in the last point", quantile);
-    else if (quantile <= quantileBefore) at(0, `more than the ${quantileBefore} before it`, quantile);
-    if (ms < msBefore) at(1, `at least the ${msBefore} before it`, ms);
+  for (const [index, [share, ms]] of points.entries()) {
+    const [shareBefore, msBefore] = points[index - 1] ?? [-1, 0];
+    const at = (place: number, expected: string): void =>
+      void found.push(problem([...path, index, place], `expected ${expected}`));
+    const got = `got ${shareText(share)}`;
+    if (index === 0 && share !== 0) at(0, `${shareText(0)} in the first point, ${got}`);
+    else if (index === points.length - 1 && share !== 1) at(0, `${shareText(1)} in the last point, ${got}`);
+    else if (share <= shareBefore) at(0, `more than the ${shareText(shareBefore)} before it, ${got}`);
+    if (ms > LATENCY_MS_MAX) at(1, "at most 24h");
+    else if (ms < msBefore) at(1, `at least the ${msText(msBefore)} before it, got ${msText(ms)}`);
   }
   return found;
 }

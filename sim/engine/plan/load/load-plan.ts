@@ -1,11 +1,10 @@
-import { findingsOf } from "./load-issues.ts";
+import { formerPath, formerPlanSchema, isFormerName, presentPlan } from "../../contract/former-plan.ts";
+import { type Plan, PLAN_FORMAT, PLAN_VERSION, planSchema } from "../../contract/plan.ts";
+import { findingsOf, valueAt } from "./load-issues.ts";
 import type { KnownNames } from "./load-names.ts";
 import { checkPlan } from "./load-plan-check.ts";
-import { failed, type ContentProblem, type Loaded, type Path, problemsOf, shown } from "./load-problem.ts";
-import { valueAt } from "./load-schema.ts";
+import { type ContentProblem, failed, type Loaded, type Path, problemsOf, shown } from "./load-problem.ts";
 import { type FileKind, readText } from "./load-text.ts";
-import { formerPath, isFormerName, formerPlanSchema, presentPlan } from "../../contract/former-plan.ts";
-import { type Plan, PLAN_FORMAT, PLAN_VERSION, planSchema } from "../../contract/plan.ts";
 
 export const planFile: FileKind = {
   what: "a plan",
@@ -31,13 +30,8 @@ export function loadPlan(text: string, file: string, known: KnownNames): Loaded<
   const { plan, pathOf } = parsed;
   const findings = checkPlan(plan, known);
   if (findings.length === 0) return { ok: true, value: plan };
-  return failed(
-    problemsOf(
-      file,
-      source,
-      findings.map((finding) => ({ ...finding, path: pathOf(finding.path) })),
-    ),
-  );
+  const placed = findings.map((finding) => ({ ...finding, path: pathOf(finding.path) }));
+  return failed(problemsOf(file, source, placed));
 }
 
 type Parsed =

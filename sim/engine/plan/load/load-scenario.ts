@@ -1,7 +1,6 @@
-import { findingsOf } from "./load-issues.ts";
+import { findingsOf, valueAt } from "./load-issues.ts";
 import type { KnownNames } from "./load-names.ts";
 import { failed, type Loaded, problemsOf } from "./load-problem.ts";
-import { valueAt } from "./load-schema.ts";
 import { type FileKind, readText } from "./load-text.ts";
 import { PLAN_FORMAT } from "../../contract/plan.ts";
 import { checkScenario } from "../scenario/scenario-check.ts";

@@ -1,5 +1,5 @@
 import { CALLS } from "../../contract/plan.ts";
-import { checkName, type KnownNames } from "./load-names.ts";
+import { checkKey, checkName, type KnownNames } from "./load-names.ts";
 import type { ContentProblem, Path } from "./load-problem.ts";
 
 /** Checks intervals and durations of the system, by its own names for them. */
@@ -9,9 +9,7 @@ export function checkTiming(
 ): ContentProblem[] {
   return Object.entries(timing).flatMap(([name, ms]): ContentProblem[] => {
     const path = ["timing", name];
-    if (timings !== undefined && !timings.includes(name)) {
-      return checkName(path, "timings", name, timings).map((finding) => ({ ...finding, at: "key" as const }));
-    }
+    if (timings?.includes(name) === false) return checkKey(path, "timings", name, timings);
     if (Number.isInteger(ms) && ms >= 1 && ms <= TIMING_MS_MAX) return [];
     const message = "expected a whole number of milliseconds from 1ms to 24 days";
     return [{ path, at: "value", message, isVoid: true }];
@@ -24,12 +22,7 @@ export function checkThresholds(
   { thresholds }: Pick<KnownNames, "thresholds">,
 ): ContentProblem[] {
   if (thresholds === undefined) return [];
-  return Object.keys(given).flatMap((name) =>
-    checkName(["thresholds", name], "thresholds", name, thresholds).map((finding) => ({
-      ...finding,
-      at: "key" as const,
-    })),
-  );
+  return Object.keys(given).flatMap((name) => checkKey(["thresholds", name], "thresholds", name, thresholds));
 }
 
 /** Checks the protocol of clients, which must be one of the system's own. */
@@ -43,3 +36,32 @@ export function checkProtocol(
 
 /** Timers cannot wait longer. */
 const TIMING_MS_MAX = 2_147_483_647;
+
+/** The fields of faults with names from the system's own code, and the kind of each name. */
+const NAMED = { point: "crashpoints", process: "processes" } as const;
+
+/** Stands for any process. */
+const ANY = "any";
+
+/** Finds unknown names. A fault at an unknown crash point would never happen, and nobody would notice. */
+export function checkHookNames(path: Path, fault: object, known: Partial<KnownNames>): ContentProblem[] {
+  const fields = new Map<string, unknown>(Object.entries(fault));
+  return (["point", "process"] as const).flatMap((field): ContentProblem[] => {
+    const name = fields.get(field);
+    if (typeof name !== "string" || name === ANY) return [];
+    return checkHook([...path, field], NAMED[field], name, known);
+  });
+}
+
+/** Finds a name that no system has. Returns nothing if the names are not known. */
+export function checkHook(
+  path: Path,
+  what: "crashpoints" | "detours" | "processes",
+  name: string,
+  known: Partial<KnownNames>,
+): ContentProblem[] {
+  const names = known[what] ?? [];
+  return names.length === 0 ? [] : checkName(path, WHAT[what], name, names);
+}
+
+const WHAT = { crashpoints: "crash points", detours: "detours", processes: "background processes" } as const;

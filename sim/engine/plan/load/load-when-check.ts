@@ -8,8 +8,8 @@ import {
   type When,
   type WhenSpec,
 } from "../../world/faults/when.ts";
-import { durationText, type Range, wholeMicros } from "../../world/quantities/quantity-text.ts";
-import { checkName, problem } from "./load-names.ts";
+import { durationText, type Range } from "../../world/quantities/quantity-text.ts";
+import { checkMicros, checkName, problem } from "./load-names.ts";
 import type { ContentProblem, Path } from "./load-problem.ts";
 
 /** Finds problems of faults and changes that wait for a step of the protocol. They must not wait in vain. */
@@ -34,11 +34,8 @@ export function checkWhen(
     ...checkKind(here, kind),
     ...checkName([...here, "machine"], "machines", when.machine, machines),
     ...checkSteps(here, when, known),
+    ...checkMicros([...here, "lastsMs"], when.lastsMs),
   ];
-  if (wholeMicros(when.lastsMs) !== when.lastsMs) {
-    const message = `expected whole microseconds (at most three decimals), got ${when.lastsMs}`;
-    found.push(problem([...here, "lastsMs"], message));
-  }
   return found.length > 0 ? found : checkOneStep(here, when, "fault");
 }
 
@@ -80,9 +77,8 @@ export function checkSteps(
   known: StepNames | undefined,
 ): ContentProblem[] {
   if (STEP_VERBS.every((verb) => when[verb] === undefined)) {
-    return [
-      problem(path, `names no step: expected ${STEP_VERBS.join(", ")}, such as sends: ${exampleOf(known)}`),
-    ];
+    const example = known?.sends[0] ?? ANY_STEP;
+    return [problem(path, `names no step: expected ${STEP_VERBS.join(", ")}, such as sends: ${example}`)];
   }
   if (known === undefined) return [];
   return STEP_VERBS.flatMap((verb) => {
@@ -94,8 +90,4 @@ export function checkSteps(
         : checkName([...path, verb, ...(names.length > 1 ? [index] : [])], WHAT[verb], name, known[verb]),
     );
   });
-}
-
-function exampleOf(known: StepNames | undefined): string {
-  return known?.sends[0] ?? ANY_STEP;
 }

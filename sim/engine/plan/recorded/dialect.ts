@@ -1,6 +1,7 @@
 import { shown } from "../load/load-problem.ts";
 import type { ScenarioTrace } from "../scenario/scenario-trace.ts";
 import { didYouMean, oneOf } from "../../text/suggest.ts";
+import { countEach } from "../../kernel/collections.ts";
 import { createCsvReader, type CsvRecord } from "./csv.ts";
 import { RecordingError } from "./recording.ts";
 import { dateOf, numberOf } from "./time-text.ts";
@@ -160,8 +161,7 @@ const REGULAR_SHARE_MIN = 0.9;
 
 /** The number of fields that most rows have. */
 function usualWidth(rows: readonly CsvRecord[]): number {
-  const counts = new Map<number, number>();
-  for (const { fields } of rows) counts.set(fields.length, (counts.get(fields.length) ?? 0) + 1);
+  const counts = countEach(rows.map(({ fields }) => fields.length));
   const [width] = [...counts].reduce((best, next) => (next[1] > best[1] ? next : best), [0, 0]);
   return width;
 }

@@ -87,6 +87,10 @@ function daysOf(yearText = "", monthText: string | number = "", dayText = ""): n
   const month = Number(monthText);
   const day = Number(dayText);
   if (month < 1 || month > 12 || day < 1 || day > 31) return Number.NaN;
+  return daysSince1970(year, month, day);
+}
+
+export function daysSince1970(year: number, month: number, day: number): number {
   // If years begin in March, the leap day is at their end.
   const years = month > 2 ? year : year - 1;
   const dayOfYear = Math.floor((153 * ((month + 9) % 12) + 2) / 5) + day - 1;

@@ -3,6 +3,7 @@ import { LATENCY_MS_MAX, type SimpleLatency } from "../../world/network/latency-
 import { durationText } from "../../world/quantities/quantity-text.ts";
 import { problem } from "../load/load-names.ts";
 import type { ContentProblem, Path } from "../load/load-problem.ts";
+import { checkPoints } from "../load/load-plan-latency-check.ts";
 
 /** Finds problems in a latency model of a scenario whose fields are valid on their own. */
 export function checkLatency(path: Path, model: LatencyModel): ContentProblem[] {
@@ -10,31 +11,11 @@ export function checkLatency(path: Path, model: LatencyModel): ContentProblem[] 
     return model.parts.flatMap((part, index) => checkSimple([...path, "parts", index], part));
   }
   return model.kind === "empirical"
-    ? checkPoints([...path, "points"], model.points)
+    ? checkPoints([...path, "points"], model.points, percent, durationText)
     : checkSimple(path, model);
 }
 
-function checkPoints(path: Path, points: readonly (readonly [number, number])[]): ContentProblem[] {
-  const found: ContentProblem[] = [];
-  const percent = (share: number): string => `${Number((share * 100).toPrecision(12))}%`;
-  const last = points.length - 1;
-  for (const [index, [share, ms]] of points.entries()) {
-    const [shareBefore, msBefore] = points[index - 1] ?? [-1, 0];
-    const at = (place: number, message: string): void => {
-      found.push(problem([...path, index, place], message));
-    };
-    if (index === 0 && share !== 0) at(0, `expected 0% in the first point, got ${percent(share)}`);
-    else if (index === last && share !== 1) at(0, `expected 100% in the last point, got ${percent(share)}`);
-    else if (share <= shareBefore) {
-      at(0, `expected more than the ${percent(shareBefore)} before it, got ${percent(share)}`);
-    }
-    if (ms > LATENCY_MS_MAX) at(1, "expected at most 24h");
-    else if (ms < msBefore) {
-      at(1, `expected at least the ${durationText(msBefore)} before it, got ${durationText(ms)}`);
-    }
-  }
-  return found;
-}
+const percent = (share: number): string => `${Number((share * 100).toPrecision(12))}%`;
 
 function checkSimple(path: Path, model: SimpleLatency): ContentProblem[] {
   const at = (field: string, message: string): ContentProblem[] => [problem([...path, field], message)];

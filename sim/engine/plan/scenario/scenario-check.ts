@@ -1,9 +1,9 @@
 import { createDraw } from "../../kernel/draw.ts";
 import { PLACE_FIELDS } from "../../world/faults/fault-places.ts";
-import { faultKind } from "../../world/faults/index.ts";
+import { type AnyFaultKind, faultKind, outagesOf } from "../../world/faults/index.ts";
 import { createPlaces, machinesAt } from "../../world/network/places.ts";
 import { DURATION_MS_MAX, durationText } from "../../world/quantities/quantity-text.ts";
-import { checkHookNames } from "../load/load-hook-names.ts";
+import { checkHookNames, checkProtocol } from "../load/load-settings-check.ts";
 import {
   checkDistinct,
   checkInvariant,
@@ -13,24 +13,22 @@ import {
   problem,
   withoutOwn,
 } from "../load/load-names.ts";
-import { checkNetwork, checkPlaces, checkZones } from "../load/load-network-check.ts";
-import { checkJourneys } from "../load/load-journeys-check.ts";
+import { checkPlaces, checkWorld } from "../load/load-network-check.ts";
 import { checkScenarioChanges } from "../load/load-changes-check.ts";
-import { checkTransport } from "../load/load-transport-check.ts";
-import { checkTtlMode } from "../load/load-ttl-check.ts";
+import { checkReplication, checkTransport, checkTtlMode } from "../load/load-cluster-check.ts";
 import { checkWhenSpec } from "../load/load-when-check.ts";
-import type { ContentProblem } from "../load/load-problem.ts";
-import { checkProtocol, checkThresholds, checkTiming } from "../load/load-settings-check.ts";
+import type { ContentProblem, Path } from "../load/load-problem.ts";
+import { isSubjectFile } from "../../contract/subject-file.ts";
+import { subjectBaseName } from "../../contract/subject-text.ts";
+import type { FaultWindow } from "../../world/faults/fault-kind.ts";
+import { LINK_RULES_MAX } from "../../world/network/network-settings.ts";
 import { checkLatency } from "./scenario-check-latency.ts";
-import { checkRegions } from "./scenario-check-regions.ts";
-import { roomProblem } from "./scenario-check-room.ts";
 import type { ScenarioTrace } from "./scenario-trace.ts";
 import { MACHINES_MAX } from "./scenario-cluster.ts";
 import type { FaultSpec } from "./scenario-faults.ts";
 import { MIX_NAMES, MODEL_DEADLINE_MS, OPERATIONS_MAX } from "./scenario-workload.ts";
 import { minorityOf, promisedDriftPpm, type Scenario } from "./scenario.ts";
-import { isSubjectFile } from "../../contract/subject-file.ts";
-import { subjectBaseName } from "../../contract/subject-text.ts";
+import { regionNames, roundTripMs } from "./scenario-regions.ts";
 
 /**
  * Finds problems in a scenario whose fields are valid on their own: limits that depend on other fields,
@@ -45,11 +43,7 @@ export function checkScenario(scenario: Scenario, given: Omit<KnownNames, "syste
     ...checkTtlMode(scenario.cluster),
     ...checkTransport(scenario),
     ...checkRegions(scenario),
-    ...checkZones(scenario.cluster),
-    ...checkNetwork(scenario.network, scenario.cluster, checkLatency),
-    ...checkJourneys(scenario.network, scenario.cluster.machines, known, checkLatency),
-    ...checkTiming(scenario.timing, known),
-    ...checkThresholds(scenario.thresholds, known),
+    ...checkWorld(scenario, known, checkLatency),
     ...checkProtocol(["workload", "protocol"], scenario.workload.protocol, known),
     ...checkLatency(["disk", "sync"], scenario.disk.sync),
     ...checkWorkload(scenario),
@@ -81,62 +75,50 @@ const FAULTS_MAX = 100_000;
 export const AUDIT_SLACK_MS = 100;
 
 function checkCluster({ cluster }: Scenario): ContentProblem[] {
-  const { machines, spares, replication } = cluster;
-  const members = machines.length - spares.length;
+  const { machines, spares } = cluster;
   const found = checkDistinct(["cluster", "machines"], machines);
   if (machines.length > MACHINES_MAX) {
     const message = `expected at most ${MACHINES_MAX} machines with the spares, got ${machines.length}`;
     found.push(problem(["cluster", "spares"], message));
   }
-  if (replication > members) {
-    const what = spares.length === 0 ? "machines" : "machines that are no spares";
-    const message = `expected at most ${members}, the number of ${what}, got ${replication}`;
-    found.push(problem(["cluster", "replication"], message));
-  }
-  return found;
+  return [...found, ...checkReplication(cluster, machines.length - spares.length)];
 }
 
 function checkWorkload({ workload, phases }: Scenario): ContentProblem[] {
   const { beginsMs = 0, clients, operations, keys, mix, gap, think, trace, ttl, deadlineMs } = workload;
   const found = checkDistinct(["workload", "keys"], keys);
+  const at = (path: Path, message: string): void => void found.push(problem(["workload", ...path], message));
   if (clients * operations > OPERATIONS_MAX) {
     const most = Math.floor(OPERATIONS_MAX / clients);
     const message = `expected at most ${most} for each of ${clients} clients, got ${operations}`;
-    found.push(problem(["workload", "operations"], message));
+    at(["operations"], message);
   }
   if (Object.values(mix).every((weight) => weight === 0)) {
-    found.push(
-      problem(["workload", "mix"], `expected a weight above 0 for at least one of ${MIX_NAMES.join(", ")}`),
-    );
+    at(["mix"], `expected a weight above 0 for at least one of ${MIX_NAMES.join(", ")}`);
   }
   if (mix.touch > 0 && ttl === undefined) {
     const message =
       "a touch needs a time to live: add workload.ttl, from which it is drawn, or take touch out";
-    found.push(problem(["workload", "mix", "touch"], message));
+    at(["mix", "touch"], message);
   }
   if (trace !== undefined) found.push(...checkTrace(trace, clients * operations, { gap, think }));
   if (deadlineMs < 1) {
-    found.push(problem(["workload", "deadline"], `expected at least 1ms, got ${durationText(deadlineMs)}`));
+    at(["deadline"], `expected at least 1ms, got ${durationText(deadlineMs)}`);
   }
   if ((mix.model ?? 0) > 0 && deadlineMs < MODEL_DEADLINE_MS) {
     const message = `the operation model needs at least ${durationText(MODEL_DEADLINE_MS)}, got ${durationText(deadlineMs)}: raise the deadline, or take model out of the mix`;
-    found.push(problem(["workload", "deadline"], message));
+    at(["deadline"], message);
   }
   if (ttl?.lasts.min === 0) {
-    found.push(problem(["workload", "ttl", "lasts"], "expected more than 0ms"));
+    at(["ttl", "lasts"], "expected more than 0ms");
   }
   if (beginsMs > 0 && beginsMs >= phases.safetyMs) {
     const safety = durationText(phases.safetyMs);
     const message = `expected less than the safety phase of ${safety}, got ${durationText(beginsMs)}`;
-    found.push(problem(["workload", "begins"], message));
+    at(["begins"], message);
   }
   if ((workload.warmUpMs ?? 0) > beginsMs) {
-    found.push(
-      problem(
-        ["workload", "warmUp"],
-        `expected at most begins (${durationText(beginsMs)}): let the clients begin later`,
-      ),
-    );
+    at(["warmUp"], `expected at most begins (${durationText(beginsMs)}): let the clients begin later`);
   }
   const activeMs = phases.safetyMs + phases.settleMs - beginsMs;
   if (gap !== undefined && operations * gap.max > activeMs) {
@@ -144,18 +126,18 @@ function checkWorkload({ workload, phases }: Scenario): ContentProblem[] {
     const message =
       `${operations} operations up to ${durationText(gap.max)} apart take up to ${durationText(needMs)}, but the phases safety and ` +
       `settle end after ${durationText(activeMs)}: shorten the gap, or leave it out to spread the operations evenly`;
-    found.push(problem(["workload", "gap"], message));
+    at(["gap"], message);
   }
   if (gap !== undefined && think !== undefined) {
     const message = "clients that think act after their answers, not in rounds: take gap out, or think";
-    found.push(problem(["workload", "think"], message));
+    at(["think"], message);
   }
   if (think !== undefined && operations * think.max > activeMs) {
     const message =
       `${operations} operations with up to ${durationText(think.max)} between them take up to ` +
       `${durationText(operations * think.max)} and the answers, but the phases safety and settle end after ` +
       `${durationText(activeMs)}: let the clients think less, or do less`;
-    found.push(problem(["workload", "think"], message));
+    at(["think"], message);
   }
   return found;
 }
@@ -168,12 +150,8 @@ function checkTrace(
   const path = ["workload", "trace"];
   const found: ContentProblem[] = [];
   if (rows < needed) {
-    found.push(
-      problem(
-        [...path, "rows"],
-        `expected at least ${needed}, as many as clients do operations, got ${rows}`,
-      ),
-    );
+    const message = `expected at least ${needed}, as many as clients do operations, got ${rows}`;
+    found.push(problem([...path, "rows"], message));
   }
   if (operations !== undefined && columns.operation === undefined) {
     found.push(
@@ -303,4 +281,62 @@ function checkFaultCount({ faults }: Scenario): ContentProblem[] {
   return total <= FAULTS_MAX
     ? []
     : [problem(["faults"], `expected at most ${FAULTS_MAX} faults together, got up to ${total}`)];
+}
+
+/** A fault drawn from the entry, for one of its machines. */
+interface Sample {
+  readonly kind: AnyFaultKind;
+  readonly fault: FaultWindow;
+  readonly targetCount: number;
+}
+
+/**
+ * Says why a fault cannot happen as often as the smallest `count` of its entry, however it is drawn: a
+ * machine that is down cannot go down again. Null if there is enough time. Kinds that keep a machine down
+ * only for a part of their time are not checked.
+ */
+function roomProblem(
+  scenario: Scenario,
+  spec: FaultSpec,
+  { kind, fault, targetCount }: Sample,
+): string | null {
+  const { count, lasts } = spec;
+  const outages = outagesOf(kind, fault, scenario.cluster);
+  const isThroughout = outages.every(
+    ({ startMs, endMs }) => startMs === fault.startMs && endMs === fault.endMs,
+  );
+  if (outages.length === 0 || !isThroughout || lasts.min === 0) return null;
+  const windowMs = windowMsOf(scenario, spec);
+  const most = Math.floor(targetCount / outages.length) * Math.floor(windowMs / lasts.min);
+  return count.min <= most
+    ? null
+    : `expected at most ${most}, got ${count.min}: each takes at least ${durationText(lasts.min)} of ` +
+        `${durationText(windowMs)}, and a machine goes down once at a time`;
+}
+
+/** Finds problems in the regions of a scenario whose fields are valid on their own. */
+function checkRegions(scenario: Scenario): ContentProblem[] {
+  const message = regionsProblem(scenario);
+  return message === null ? [] : [problem(["network", "regions", "roundTrips"], message)];
+}
+
+function regionsProblem({ cluster, network: { regions, crossZone, links = [] } }: Scenario): string | null {
+  if (regions === undefined) return null;
+  const names = regionNames(regions);
+  const most = Math.floor(Math.sqrt(LINK_RULES_MAX - links.length));
+  if (names.length < 2 || names.length > most) return `expected 2 to ${most} regions, got ${names.length}`;
+  for (const from of names) {
+    const to = names.find((name) => name !== from && roundTripMs(regions, from, name) === undefined);
+    if (to !== undefined) return `no time between "${from}" and "${to}": add it, or check their spelling`;
+  }
+  if (names.length > cluster.machines.length) {
+    return `${names.length} regions need as many machines, got ${cluster.machines.length}: raise cluster.machines`;
+  }
+  const zones = Object.keys(cluster.zones ?? {});
+  if (zones.length !== names.length || !names.every((name) => zones.includes(name))) {
+    return `the regions are ${names.join(", ")}, but cluster.zones has ${zones.join(", ")}: use the same names, or take cluster.zones out`;
+  }
+  return crossZone?.latency === undefined
+    ? null
+    : "these times replace crossZone.latency: take one of them out";
 }

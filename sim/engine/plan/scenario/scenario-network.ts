@@ -1,9 +1,9 @@
 import { z } from "zod";
 import { bandwidth, size } from "../../world/quantities/byte-quantity.ts";
-import type { LatencyModel } from "../../world/network/latency.ts";
 import { LINK_RULES_MAX } from "../../world/network/network-settings.ts";
 import { ANYWHERE } from "../../world/network/places.ts";
 import { exactDuration, share } from "../../world/quantities/quantity.ts";
+import type { ValuesOf } from "../../world/faults/fault-kind.ts";
 import { scenarioLatency } from "./scenario-latency.ts";
 import { type RegionalNetwork, scenarioRegions } from "./scenario-regions.ts";
 
@@ -89,21 +89,8 @@ export const scenarioNetwork = z
     }),
   }));
 
-interface Narrowness {
-  readonly corrupt?: number | undefined;
-  readonly bandwidth?: number | undefined;
-  readonly queue?: number | undefined;
-}
-
-interface Overrides extends Narrowness {
-  readonly latency?: LatencyModel | undefined;
-  readonly loss?: number | undefined;
-  readonly duplicate?: number | undefined;
-  readonly reorder?: number | undefined;
-}
-
 /** Leaves out fields that are not set, so that they do not appear in the plan. */
-function exact({ latency, loss, duplicate, reorder, ...rest }: Overrides) {
+function exact({ latency, loss, duplicate, reorder, ...rest }: ValuesOf<typeof overrides>) {
   return {
     ...(latency !== undefined && { latency }),
     ...(loss !== undefined && { loss }),
@@ -113,7 +100,7 @@ function exact({ latency, loss, duplicate, reorder, ...rest }: Overrides) {
   };
 }
 
-function narrowness({ corrupt, bandwidth: bytesPerSecond, queue: queueBytes }: Narrowness) {
+function narrowness({ corrupt, bandwidth: bytesPerSecond, queue: queueBytes }: ValuesOf<typeof narrow>) {
   return {
     ...(corrupt !== undefined && { corrupt }),
     ...(bytesPerSecond !== undefined && { bytesPerSecond }),

@@ -7,11 +7,65 @@ import {
   durationRange,
   share,
 } from "../../world/quantities/quantity.ts";
+import { type Mistake, suggest } from "../../text/suggest.ts";
 import { checkedBy } from "./checked-text.ts";
 import { nameList, namesFrom } from "./scenario-names.ts";
-import { scenarioPopularity } from "./scenario-popularity.ts";
 import { scenarioTrace, type ScenarioTrace } from "./scenario-trace.ts";
-import { profileProblem, workloadProfile, workloadProfiles } from "./workload-profiles.ts";
+import { TWITTER_CLUSTERS, type TwitterCluster } from "./twitter-clusters.ts";
+
+const uniform = z.strictObject({ kind: z.literal("uniform") });
+
+const zipf = z.strictObject({
+  kind: z.literal("zipf"),
+  exponent: z
+    .number()
+    .min(0)
+    .max(10)
+    .describe(
+      "The n-th key of the list is chosen in proportion to n to the power of minus this; 0 is uniform.",
+    ),
+});
+
+const hot = z.strictObject({
+  kind: z.literal("hot"),
+  keys: z.int().min(1).max(10_000).default(1).describe("How many keys, the first of the list, are hot."),
+  share: share.describe(
+    "Share of the operations on the hot keys; the others are spread over the other keys.",
+  ),
+});
+
+const scenarioPopularity = z
+  .discriminatedUnion("kind", [uniform, zipf, hot])
+  .describe("Which keys the operations are on. Default: all alike.");
+
+export type Popularity = z.infer<typeof scenarioPopularity>;
+
+/** The operations and the popularity of keys in a workload that was observed in production. */
+export interface WorkloadProfile {
+  readonly mix: TwitterCluster["mix"];
+  readonly popularity: Popularity;
+}
+
+const SOURCE = "twitter/";
+
+/** For example "twitter/cluster52". */
+function workloadProfile(name: string): WorkloadProfile | undefined {
+  const cluster = name.startsWith(SOURCE) ? name.slice(SOURCE.length) : "";
+  if (!Object.hasOwn(TWITTER_CLUSTERS, cluster)) return undefined;
+  const { mix, exponent } = TWITTER_CLUSTERS[cluster] as TwitterCluster;
+  return { mix, popularity: exponent === null ? { kind: "uniform" } : { kind: "zipf", exponent } };
+}
+
+const workloadProfiles = Object.keys(TWITTER_CLUSTERS).map((cluster) => `${SOURCE}${cluster}`);
+
+/** What is wrong with the name of a profile. Null if it is valid. */
+function profileProblem(name: string): Mistake | null {
+  if (workloadProfile(name) !== undefined) return null;
+  return {
+    expected: "a cluster from twitter/cluster1 to twitter/cluster54, of which there is no 5",
+    suggestion: suggest(name, workloadProfiles),
+  };
+}
 
 const KEYS_MAX = 10_000;
 const CLIENTS_MAX = 9000;
@@ -159,7 +213,8 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>) {
     /** Milliseconds from an answer to the client's next operation. Undefined if clients act at given times. */
     think: input.think,
     /** The recorded trace that clients repeat. Its rows are read from the file before a plan is drawn. */
-    trace: withRoomForRows(input.trace),
+    // With a place for the rows, which are read later.
+    trace: input.trace as ScenarioTrace | undefined,
     /** Milliseconds between rounds. Undefined if the rounds are spread evenly. */
     gap: input.gap,
     /** Whether most rounds follow each other at once, if they have no `gap`. Small worlds draw it. */
@@ -179,11 +234,6 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>) {
     impatient: input.impatient,
     ...(input.protocol !== CALLS && { protocol: input.protocol }),
   };
-}
-
-/** Adds a place for the rows, which are read later. */
-function withRoomForRows(trace: ScenarioTrace | undefined): ScenarioTrace | undefined {
-  return trace;
 }
 
 const NO_MIX = mix.parse({});

@@ -9,13 +9,13 @@ import { invariantOf } from "../../contract/invariant-file.ts";
 import type { Plan } from "../../contract/plan.ts";
 import { membersAtFirst } from "../../contract/members.ts";
 import { subjectBaseName } from "../../contract/subject-text.ts";
-import { didYouMean, oneOf } from "../../text/suggest.ts";
-import type { SubjectGuarantees, System, SystemEvent } from "../../contract/system.ts";
-import { levelOf, levelsOf } from "./own-isolation.ts";
+import { didYouMean, oneOf, unknownName } from "../../text/suggest.ts";
+import type { LoadedRelease, SubjectGuarantees, System, SystemEvent } from "../../contract/system.ts";
+import { ReleaseError } from "../../contract/release.ts";
+import { systemFileOf } from "../../contract/subject-file.ts";
+import { isSystemModule, levelOf, levelsOf, modelOf, ownSystemOf } from "./own-system-shape.ts";
 import { startNode } from "./own-node.ts";
 import { createOwnWorkload } from "./own-workload.ts";
-import { type OwnBuild, ownBuildOf } from "./own-releases.ts";
-import { modelOf, ownSystemOf } from "./own-system-shape.ts";
 import { type OwnSystem, SystemFileError } from "./own-system.ts";
 
 /**
@@ -123,8 +123,9 @@ function guaranteesOf(
     const promises = definition.promises ?? all.filter((name) => !isOfOthers(name, level));
     const unknown = promises.find((name) => !all.includes(name));
     if (unknown !== undefined) {
-      const expected = `expected ${oneOf("invariants", all)}, got "${unknown}"${didYouMean(unknown, all)}`;
-      throw new SystemFileError(`${file}: system.variants.${variant}.promises: ${expected}`);
+      throw new SystemFileError(
+        `${file}: system.variants.${variant}.promises: ${unknownName("invariants", unknown, all)}`,
+      );
     }
     return { name: `${file}#${variant}`, summary, promises };
   });
@@ -153,4 +154,38 @@ function typeOf(described: unknown): string | null {
   if (typeof described !== "object" || described === null) return null;
   const { type } = described as { readonly type?: unknown };
   return typeof type === "string" ? type : null;
+}
+
+/** What a machine runs: the file of a system and the name of a variant, which is empty if there are none. */
+export interface OwnBuild {
+  readonly file: string;
+  readonly own: OwnSystem;
+  readonly variant: string;
+}
+
+/**
+ * Returns another release of a user's system, which is another file or another variant. Throws
+ * `ReleaseError`.
+ */
+function ownBuildOf({ path, module }: LoadedRelease): OwnBuild {
+  const file = systemFileOf(path);
+  if (!isSystemModule(module)) {
+    throw new ReleaseError(`${path}: expected the file of a system, and it exports none`);
+  }
+  const own = systemIn(file, module);
+  const variant = path.slice(file.length + 1);
+  const names = Object.keys(own.variants ?? {});
+  if (variant === "" ? names.length === 0 : names.includes(variant)) return { file, own, variant };
+  if (names.length === 0) throw new ReleaseError(`${path}: it has no variants: give ${file}`);
+  throw new ReleaseError(
+    `${path}: expected ${oneOf("variants", names)} behind a #, as ${file}#${names[0]}${didYouMean(variant, names)}`,
+  );
+}
+
+function systemIn(file: string, module: { readonly system: unknown }): OwnSystem {
+  try {
+    return ownSystemOf(file, module);
+  } catch (error) {
+    throw error instanceof SystemFileError ? new ReleaseError(error.message) : error;
+  }
 }

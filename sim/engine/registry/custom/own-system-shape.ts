@@ -3,26 +3,19 @@ import type { Model } from "../../check/models/model.ts";
 import { modelByName, models } from "../../check/models/index.ts";
 import { callNameSchema } from "../../contract/plan.ts";
 import { DATA_LOSSES } from "../../contract/system.ts";
-import { didYouMean, oneOf } from "../../text/suggest.ts";
-import { levelsOf } from "./own-isolation.ts";
-import { type OwnSystem, SystemFileError } from "./own-system.ts";
+import { type IsolationLevel, levelNamed, whyNoLevel } from "../../check/transactions/isolation-levels.ts";
+import { aFunction, oneLineText, shapeProblem, smallName } from "../../contract/module-shape.ts";
+import { unknownName } from "../../text/suggest.ts";
+import { type OwnSystem, type OwnVariant, SystemFileError } from "./own-system.ts";
 
-/** System files are checked when they are loaded, because they may not have been compiled against the types. */
-const aFunction = z.custom((value) => typeof value === "function", "expected a function");
-const line = z
-  .string()
-  .min(1)
-  .max(1000)
-  .regex(/^[^\n]*$/, "expected one line");
-const name = z.string().regex(/^[a-z][a-z0-9-]{0,63}$/, "expected a name of small letters, digits and '-'");
 /** It may be a sentence, but must not look like a path. */
 const invariantName = z
   .string()
   .regex(/^[A-Za-z][A-Za-z0-9 ,'-]{0,99}$/, "expected a name of letters, digits, spaces and '-'");
-const hookPoints = z.record(name, line).optional();
+const hookPoints = z.record(smallName, oneLineText).optional();
 
 const systemSchema = z.looseObject({
-  summary: line,
+  summary: oneLineText,
   operations: z
     .record(
       callNameSchema,
@@ -40,9 +33,9 @@ const systemSchema = z.looseObject({
   invariants: z.record(invariantName, z.unknown()).optional(),
   variants: z
     .record(
-      name,
+      smallName,
       z.looseObject({
-        summary: line,
+        summary: oneLineText,
         isolation: z.string().optional(),
         promises: z.array(z.string()).max(100).optional(),
       }),
@@ -50,7 +43,7 @@ const systemSchema = z.looseObject({
     .refine((variants) => Object.keys(variants).length > 0, "expected at least one variant, or none of this")
     .optional(),
   hooks: z.looseObject({ detours: hookPoints, probes: hookPoints, crashpoints: hookPoints }).optional(),
-  messages: z.array(line).max(1000).optional(),
+  messages: z.array(oneLineText).max(1000).optional(),
   tellsRecovery: z.boolean().optional(),
   survives: z.array(z.enum(DATA_LOSSES)).optional(),
   describeFrame: aFunction.optional(),
@@ -67,22 +60,17 @@ export function isSystemModule(module: object): module is { readonly system: unk
  *
  * @throws SystemFileError
  */
-export function ownSystemOf(file: string, { system }: { readonly system: unknown }): OwnSystem {
-  const fail = (problem: string): never => {
-    throw new SystemFileError(`${file}: ${problem}`);
+export function ownSystemOf(file: string, module: { readonly system: unknown }): OwnSystem {
+  const fail = (message: string): never => {
+    throw new SystemFileError(`${file}: ${message}`);
   };
-  const checked = systemSchema.safeParse(system);
-  if (!checked.success || !isOwnSystem(system)) {
-    const [issue] = checked.error?.issues ?? [];
-    const where = ["system", ...(issue?.path ?? [])].map(String).join(".");
-    return fail(`${where}: ${issue?.message ?? "expected a system"}`);
-  }
+  const problem = shapeProblem(systemSchema, "system", module.system);
+  if (problem !== null) fail(problem);
+  const system = module.system as OwnSystem;
   const operations = Object.keys(system.operations);
   const { audit } = system;
   if (audit !== undefined && !operations.includes(audit)) {
-    fail(
-      `system.audit: expected ${oneOf("operations", operations)}, got "${audit}"${didYouMean(audit, operations)}`,
-    );
+    fail(`system.audit: ${unknownName("operations", audit, operations)}`);
   }
   levelsOf(file, system);
   const model = modelOf(file, system);
@@ -106,12 +94,42 @@ export function modelOf(file: string, { model }: OwnSystem): Model | null {
   const found = modelByName(model);
   if (found !== undefined) return found;
   const names = models.map((each) => each.name);
-  throw new SystemFileError(
-    `${file}: system.model: expected ${oneOf("models", names)}, got "${model}"${didYouMean(model, names)}`,
-  );
+  throw new SystemFileError(`${file}: system.model: ${unknownName("models", model, names)}`);
 }
 
-/** The schema has checked the value. */
-function isOwnSystem(value: unknown): value is OwnSystem {
-  return systemSchema.safeParse(value).success;
+/**
+ * The isolation levels by which the transactions of a system are judged, each once. Throws `SystemFileError`.
+ */
+export function levelsOf(file: string, own: OwnSystem): readonly IsolationLevel[] {
+  const { isolation, variants = {}, model, isKeyed } = own;
+  const levels = [
+    levelAt(`${file}: system.isolation`, isolation),
+    ...Object.entries(variants).map(([name, variant]) =>
+      levelAt(`${file}: system.variants.${name}.isolation`, variant.isolation),
+    ),
+  ].filter((level) => level !== undefined);
+  if (levels.length > 0 && model !== undefined) {
+    throw new SystemFileError(
+      `${file}: system.model: transactions are judged by their isolation level: leave out the model, or the level`,
+    );
+  }
+  if (levels.length > 0 && isKeyed === true) {
+    throw new SystemFileError(
+      `${file}: system.isKeyed: transactions name the keys that they read and write: leave it out`,
+    );
+  }
+  return [...new Set(levels)];
+}
+
+/** The isolation level that a variant promises. */
+export function levelOf({ isolation }: OwnSystem, variant?: OwnVariant): IsolationLevel | undefined {
+  const name = variant?.isolation ?? isolation;
+  return name === undefined ? undefined : levelNamed(name);
+}
+
+function levelAt(place: string, name: string | undefined): IsolationLevel | undefined {
+  if (name === undefined) return undefined;
+  const level = levelNamed(name);
+  if (level === undefined) throw new SystemFileError(`${place}: ${whyNoLevel(name)}`);
+  return level;
 }

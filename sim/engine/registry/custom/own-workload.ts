@@ -1,6 +1,7 @@
 import type { Draw } from "../../kernel/draw.ts";
 import type { Data } from "../../contract/history.ts";
 import type { Asked, Turn, Workload } from "../../contract/workload.ts";
+import { describeError } from "../../text/describe-error.ts";
 import { isData } from "./own-answer.ts";
 import { type OwnOperation, type OwnSystem, SystemFileError } from "./own-system.ts";
 
@@ -38,7 +39,7 @@ function drawInput(
   try {
     drawn = input(draw, operation);
   } catch (error) {
-    const thrown = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+    const thrown = describeError(error);
     throw new SystemFileError(`${file}: the input of ${f} threw ${thrown.replaceAll(/\s+/g, " ")}`);
   }
   if (isData(drawn)) return drawn;

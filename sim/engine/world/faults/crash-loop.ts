@@ -3,9 +3,16 @@ import { durationRange } from "../quantities/quantity.ts";
 import { drawPositiveMs } from "./draw-amount.ts";
 import { type FaultStep, positiveMillis, type ValuesOf } from "./fault-kind.ts";
 import { amongShape } from "./fault-places.ts";
-import { crashEffect, keepsDiskField, keepsDiskOf, keptOrLost } from "./kept-disk.ts";
-import { keepsKernelField, keepsKernelOf, stopsShape } from "./kept-kernel.ts";
-import { machineFault, type MachineFault } from "./machine-fault.ts";
+import {
+  crashEffect,
+  keepsDiskField,
+  keepsDiskOf,
+  keepsKernelField,
+  keepsKernelOf,
+  keptOrLost,
+  stopsShape,
+} from "./crash-fields.ts";
+import { machineFault, type MachineFault } from "./define-fault.ts";
 
 const CRASHES_MAX = 1000;
 
@@ -44,7 +51,6 @@ export const crashLoop = machineFault({
     up: durationRange.prefault("50ms..500ms").describe("How long the machine is up between two crashes."),
   },
   fields,
-  machinesMin: 1,
   impairsNetwork: false,
   isTimed: true,
   checkSpec({ down, up, lasts }) {

@@ -1,12 +1,19 @@
 import { z } from "zod";
-import { type Range, wholeMicros } from "../quantities/quantity-text.ts";
+import { wholeMicros } from "../quantities/quantity-text.ts";
 import { durationRange, shareRange } from "../quantities/quantity.ts";
 import { drawShare } from "./draw-amount.ts";
-import { type FaultKind, faultWindow, type FaultWindow, probability } from "./fault-kind.ts";
+import { type FaultWindow, probability } from "./fault-kind.ts";
 import { amongShape } from "./fault-places.ts";
-import { crashEffect, keepsDiskField, keepsDiskOf, keptOrLost } from "./kept-disk.ts";
-import { keepsKernelField, keepsKernelOf, stopsShape } from "./kept-kernel.ts";
-import { machineFault } from "./machine-fault.ts";
+import {
+  crashEffect,
+  keepsDiskField,
+  keepsDiskOf,
+  keepsKernelField,
+  keepsKernelOf,
+  keptOrLost,
+  stopsShape,
+} from "./crash-fields.ts";
+import { defineFault, machineFault } from "./define-fault.ts";
 
 /** The machine is down for the first quarter of the fault. */
 function backMs({ startMs, endMs }: FaultWindow): number {
@@ -52,72 +59,40 @@ export const staleDns = machineFault({
   stop: (world, fault) => world.sockets.names.lift(fault),
 });
 
-const failureSchema = z.strictObject({
-  kind: z.literal("dns-failure"),
-  ...faultWindow,
-  share: probability,
-});
-
-type DnsFailure = z.infer<typeof failureSchema>;
-
-interface DnsFailureSpec {
-  readonly share: Range;
-}
-
-export const dnsFailure = {
+export const dnsFailure = defineFault({
   kind: "dns-failure",
   summary:
     "DNS lookups fail with some probability, after ten seconds. Causes: a name server that is overloaded, restarting or cut off.",
   specShape: { share: shareRange.prefault("20%..100%") },
-  faultSchema: failureSchema,
-  machinesMin: 1,
+  fields: {
+    share: probability,
+  },
   impairsNetwork: true,
   needsConnections: true,
-  draw: (spec, { draw, startMs, endMs }) => ({
-    kind: "dns-failure",
-    startMs,
-    endMs,
+  draw: (spec, { draw }) => ({
     share: drawShare(draw, spec.share),
   }),
-  machines: () => [],
-  forgets: () => [],
   start: (world, fault) => world.sockets.names.impose(fault, { fails: fault.share }),
   stop: (world, fault) => world.sockets.names.lift(fault),
-} satisfies FaultKind<DnsFailureSpec, DnsFailure>;
-
-const slowSchema = z.strictObject({
-  kind: z.literal("slow-dns"),
-  ...faultWindow,
-  /** How much longer each look-up takes. */
-  delayMs: z.number().min(0).max(60_000),
 });
 
-type SlowDns = z.infer<typeof slowSchema>;
-
-interface SlowDnsSpec {
-  readonly delay: Range;
-}
-
-export const slowDns = {
+export const slowDns = defineFault({
   kind: "slow-dns",
   summary:
     "DNS lookups take seconds. Causes: the first of two name servers is down, so that each query waits for it, or too many names are tried one after the other.",
   specShape: {
     delay: durationRange.prefault("200ms..5s").describe("How much longer each look-up takes."),
   },
-  faultSchema: slowSchema,
-  machinesMin: 1,
+  fields: {
+    /** How much longer each look-up takes. */
+    delayMs: z.number().min(0).max(60_000),
+  },
   impairsNetwork: true,
   needsConnections: true,
   checkSpec: ({ delay }) => (delay.max > 60_000 ? [{ field: "delay", message: "expected at most 1m" }] : []),
-  draw: (spec, { draw, startMs, endMs }) => ({
-    kind: "slow-dns",
-    startMs,
-    endMs,
+  draw: (spec, { draw }) => ({
     delayMs: wholeMicros(draw.between("delay", spec.delay.min, spec.delay.max)),
   }),
-  machines: () => [],
-  forgets: () => [],
   start: (world, fault) => world.sockets.names.impose(fault, { extraUs: Math.round(fault.delayMs * 1000) }),
   stop: (world, fault) => world.sockets.names.lift(fault),
-} satisfies FaultKind<SlowDnsSpec, SlowDns>;
+});

@@ -1,38 +1,19 @@
 import { z } from "zod";
-import { acceptOnly } from "./accept-only.ts";
+import { acceptOnly, idleTimeout, reset, slowReader } from "./connection-faults.ts";
 import { aimed } from "./aimed.ts";
-import { bitRot } from "./bit-rot.ts";
-import { clockDrift } from "./clock-drift.ts";
-import { clockJump, clockOffset } from "./clock-step.ts";
-import { clog } from "./clog.ts";
-import { congestion } from "./congestion.ts";
-import { crashAt } from "./crash-at.ts";
+import { bitRot, fullDisk, slowDisk, syncFailure, tornWrite } from "./disk-faults.ts";
+import { clockDrift, clockJump, clockOffset } from "./clock-faults.ts";
+import { clog, swizzleClog } from "./clog.ts";
+import { congestion, corrupt, duplicate, jitter, loss, reorder, slow, slowLink } from "./message-faults.ts";
+import { crash, crashAt, crashPoint, halfOpen, powerLoss } from "./crashes.ts";
 import { crashLoop } from "./crash-loop.ts";
-import { crashPoint } from "./crash-point.ts";
-import { crash } from "./crash.ts";
 import { dnsFailure, slowDns, staleDns } from "./dns.ts";
 import type { AnyFaultKind, FaultWindow, FaultyCluster, Outage } from "./fault-kind.ts";
-import { fullDisk } from "./full-disk.ts";
-import { halfOpen } from "./half-open.ts";
-import { idleTimeout } from "./idle-timeout.ts";
-import { jitter } from "./jitter.ts";
-import { killProcess } from "./kill-process.ts";
-import { corrupt, duplicate, loss, reorder } from "./lossy-link.ts";
+import { killProcess, pause, slowCpu } from "./cpu-faults.ts";
 import { partition } from "./partition.ts";
-import { pause } from "./pause.ts";
 import { portProbe } from "./port-probe.ts";
-import { powerLoss } from "./power-loss.ts";
-import { reset } from "./reset.ts";
 import { rollingPartition } from "./rolling-partition.ts";
 import { rollingRestart } from "./rolling-restart.ts";
-import { slowCpu } from "./slow-cpu.ts";
-import { slowDisk } from "./slow-disk.ts";
-import { slowLink } from "./slow-link.ts";
-import { slowReader } from "./slow-reader.ts";
-import { slow } from "./slow.ts";
-import { swizzleClog } from "./swizzle-clog.ts";
-import { syncFailure } from "./sync-failure.ts";
-import { tornWrite } from "./torn-write.ts";
 
 /** Every kind of fault. To add one, write its file and name it here. */
 const KINDS = [
@@ -100,4 +81,11 @@ export function outagesOf(kind: AnyFaultKind, fault: FaultWindow, cluster: Fault
     kind.outages?.(fault, cluster) ??
     kind.forgets(fault, cluster).map((machine) => ({ machine, startMs, endMs }))
   );
+}
+
+/** The kind of a fault whose `kind` has been checked. */
+export function kindOfFault({ kind }: { readonly kind: string }): AnyFaultKind {
+  const found = faultKind(kind);
+  if (found === undefined) throw new Error(`no fault is called "${kind}"`);
+  return found;
 }

@@ -1,29 +1,13 @@
 import { z } from "zod";
 import { countRangeBetween } from "../quantities/quantity.ts";
-import { type Range, wholeMicros } from "../quantities/quantity-text.ts";
+import { wholeMicros } from "../quantities/quantity-text.ts";
 import type { Socket } from "../sockets/port.ts";
 import type { World } from "../world.ts";
-import { faultWindow, machineName, type FaultKind } from "./fault-kind.ts";
+import { machineName } from "./fault-kind.ts";
 import { amongShape } from "./fault-places.ts";
+import { defineFault } from "./define-fault.ts";
 
 const CALLS_MAX = 1000;
-
-const faultSchema = z.strictObject({
-  kind: z.literal("port-probe"),
-  ...faultWindow,
-  /** Whose ports are tried. */
-  machine: machineName,
-  /** The machine that connects to them. */
-  from: machineName,
-  /** How often, at equal intervals. */
-  calls: z.number().int().min(1).max(CALLS_MAX),
-});
-
-type PortProbe = z.infer<typeof faultSchema>;
-
-interface PortProbeSpec {
-  readonly calls: Range;
-}
 
 const REQUEST = new TextEncoder().encode("GET / HTTP/1.0\r\n\r\n");
 
@@ -35,7 +19,7 @@ const WAYS: readonly ((socket: Socket) => void)[] = [
   (socket) => socket.write(REQUEST),
 ];
 
-export const portProbe = {
+export const portProbe = defineFault({
   kind: "port-probe",
   summary:
     "A stranger repeatedly connects to a machine's ports, and disconnects, stays silent, or sends an HTTP request. Causes: a load balancer's health check, monitoring, a port scan.",
@@ -43,28 +27,25 @@ export const portProbe = {
     calls: countRangeBetween(1, CALLS_MAX).prefault("4..20").describe("How many connections are opened."),
     ...amongShape,
   },
-  faultSchema,
+  fields: {
+    /** Whose ports are tried. */
+    machine: machineName,
+    /** The machine that connects to them. */
+    from: machineName,
+    /** How often, at equal intervals. */
+    calls: z.number().int().min(1).max(CALLS_MAX),
+  },
   machinesMin: 2,
   impairsNetwork: false,
   isTimed: true,
   needsConnections: true,
-  draw: ({ calls }, { machines, targets, draw, startMs, endMs }) => {
+  draw: ({ calls }, { machines, targets, draw }) => {
     const machine = draw.pick("machine", targets);
-    return {
-      kind: "port-probe",
-      startMs,
-      endMs,
-      machine,
-      from: draw.pick(
-        "from",
-        machines.filter((other) => other !== machine),
-      ),
-      calls: draw.int("calls", calls.min, calls.max),
-    };
+    const others = machines.filter((other) => other !== machine);
+    return { machine, from: draw.pick("from", others), calls: draw.int("calls", calls.min, calls.max) };
   },
   machines: ({ machine, from }) => [machine, from],
   hinders: ({ machine }) => [machine],
-  forgets: () => [],
   steps({ machine, from, calls, startMs, endMs }) {
     const open: Socket[] = [];
     const probes = Array.from({ length: calls }, (_, call) => ({
@@ -81,4 +62,4 @@ export const portProbe = {
   },
   start: () => {},
   stop: () => {},
-} satisfies FaultKind<PortProbeSpec, PortProbe>;
+});

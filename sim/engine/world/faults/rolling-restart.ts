@@ -1,32 +1,32 @@
 import { z } from "zod";
 import { releaseName, releaseOf } from "../machines/release.ts";
 import { machinesAt } from "../network/places.ts";
-import { durationText, type Range, wholeMicros } from "../quantities/quantity-text.ts";
+import { durationText, wholeMicros } from "../quantities/quantity-text.ts";
 import { duration, durationRange } from "../quantities/quantity.ts";
 import type { World } from "../world.ts";
 import { drawPositiveMs } from "./draw-amount.ts";
 import {
-  type FaultKind,
   type FaultStep,
-  faultWindow,
+  type FaultWindow,
   machineName,
   type Outage,
   positiveMillis,
+  type ValuesOf,
 } from "./fault-kind.ts";
-import { amongShape, type AmongSpec } from "./fault-places.ts";
+import { amongShape } from "./fault-places.ts";
 import {
-  type DiskSpec,
   isForgetting,
   keepsDiskField,
   keepsDiskOf,
+  keepsKernelField,
+  keepsKernelOf,
   keptOrLost,
+  stopsShape,
   wantsDisk,
-} from "./kept-disk.ts";
-import { keepsKernelField, keepsKernelOf, stopsShape, type StopsSpec } from "./kept-kernel.ts";
+} from "./crash-fields.ts";
+import { defineFault } from "./define-fault.ts";
 
-const faultSchema = z.strictObject({
-  kind: z.literal("rolling-restart"),
-  ...faultWindow,
+const fields = {
   /** In the order in which they restart. Each has an equal share of the time. */
   machines: z.array(machineName).min(1).max(1000),
   /** How long each is down at the beginning of its share. */
@@ -40,15 +40,9 @@ const faultSchema = z.strictObject({
   release: releaseName.optional(),
   ...keepsDiskField,
   ...keepsKernelField,
-});
+};
 
-type RollingRestart = z.infer<typeof faultSchema>;
-
-interface RollingRestartSpec extends DiskSpec, StopsSpec, AmongSpec {
-  readonly down: Range;
-  readonly grace?: number | undefined;
-  readonly release?: string | undefined;
-}
+type RollingRestart = FaultWindow & ValuesOf<typeof fields>;
 
 function outagesOf({ machines, startMs, endMs, downMs, graceMs = 0 }: RollingRestart): Outage[] {
   const shareMs = (endMs - startMs) / machines.length;
@@ -62,7 +56,7 @@ function startOf(machine: string, { release }: RollingRestart): string {
   return release === undefined ? `starts ${machine}` : `starts ${machine} with release ${release}`;
 }
 
-export const rollingRestart = {
+export const rollingRestart = defineFault({
   kind: "rolling-restart",
   summary:
     "Machines restart with empty memory, one after the other, each when the one before has had time to catch up. Causes: a deployment, a kernel upgrade, a change of the configuration.",
@@ -83,7 +77,7 @@ export const rollingRestart = {
     ...stopsShape,
     ...amongShape,
   },
-  faultSchema,
+  fields,
   machinesMin: 2,
   impairsNetwork: false,
   isTimed: true,
@@ -101,19 +95,12 @@ export const rollingRestart = {
       (disk === "kept" ? "" : ` and has ${durationText(catchUpMs)} to catch up`);
     return [{ field: "lasts", message }];
   },
-  checkFault: ({ machines, startMs, endMs, downMs }) =>
-    machines.length * downMs <= endMs - startMs
-      ? []
-      : [
-          {
-            field: "downMs",
-            message: `expected at most ${(endMs - startMs) / machines.length}, a machine's share`,
-          },
-        ],
-  draw: (spec, { targets, draw, startMs, endMs, releases }) => ({
-    kind: "rolling-restart",
-    startMs,
-    endMs,
+  checkFault({ machines, startMs, endMs, downMs }) {
+    if (machines.length * downMs <= endMs - startMs) return [];
+    const message = `expected at most ${(endMs - startMs) / machines.length}, a machine's share`;
+    return [{ field: "downMs", message }];
+  },
+  draw: (spec, { targets, draw, releases }) => ({
     machines: draw.shuffle("order", targets),
     downMs: drawPositiveMs(draw, "down", spec.down),
     ...(spec.grace !== undefined && { graceMs: Math.max(0.001, spec.grace) }),
@@ -164,4 +151,4 @@ export const rollingRestart = {
   },
   start: () => {},
   stop: () => {},
-} satisfies FaultKind<RollingRestartSpec, RollingRestart>;
+});

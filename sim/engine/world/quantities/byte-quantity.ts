@@ -1,5 +1,5 @@
-import { quantity, rangePattern } from "./quantity.ts";
-import { type Input, type Parsed, rangeOf } from "./quantity-text.ts";
+import type { Input, Parsed } from "./quantity-text.ts";
+import { textQuantity, textRange } from "./quantity.ts";
 
 /**
  * Amounts of bytes and bytes per second as a scenario writes them: `64KB`, `1MB/s`, `10KB/s..100KB/s`. A
@@ -86,27 +86,11 @@ const SIZE_PATTERN = "\\d+(\\.\\d+)?\\s*([KMG]i?)?B";
 const BANDWIDTH_PATTERN = `${SIZE_PATTERN}/s`;
 
 /** Bytes, such as `64KB`. */
-export const size = quantity(parseSize, {
-  type: "string",
-  pattern: `^\\s*${SIZE_PATTERN}\\s*$`,
-  examples: ["64KB"],
-});
+export const size = textQuantity(parseSize, SIZE_PATTERN, "64KB");
 
-export const sizeRange = quantity(rangeOf(parseSize, "16KB..64KB"), {
-  type: "string",
-  pattern: rangePattern(SIZE_PATTERN),
-  examples: ["16KB..64KB"],
-});
+export const sizeRange = textRange(parseSize, SIZE_PATTERN, "16KB..64KB");
 
 /** Bytes per second, such as `1MB/s`. */
-export const bandwidth = quantity(parseBandwidth, {
-  type: "string",
-  pattern: `^\\s*${BANDWIDTH_PATTERN}\\s*$`,
-  examples: ["1MB/s"],
-});
+export const bandwidth = textQuantity(parseBandwidth, BANDWIDTH_PATTERN, "1MB/s");
 
-export const bandwidthRange = quantity(rangeOf(parseBandwidth, "10KB/s..100KB/s"), {
-  type: "string",
-  pattern: rangePattern(BANDWIDTH_PATTERN),
-  examples: ["10KB/s..100KB/s"],
-});
+export const bandwidthRange = textRange(parseBandwidth, BANDWIDTH_PATTERN, "10KB/s..100KB/s");

@@ -2,8 +2,8 @@ import { z } from "zod";
 import {
   COUNT_MAX,
   type Input,
-  type Parsed,
   parseCount,
+  type Parsed,
   parseDuration,
   parseExactDuration,
   parseFactor,
@@ -17,7 +17,7 @@ import {
  */
 
 /** @param jsonSchema describes the quantity to editors */
-export function quantity<T>(parse: (input: Input) => Parsed<T>, jsonSchema: Record<string, unknown>) {
+function quantity<T>(parse: (input: Input) => Parsed<T>, jsonSchema: Record<string, unknown>) {
   return z
     .unknown()
     .meta(jsonSchema)
@@ -41,30 +41,18 @@ const SHARE_PATTERN = "(0*(100(\\.0+)?|\\d{1,2}(\\.\\d+)?)\\s*%|0+(\\.\\d+)?|0*1
 /** From 1 to 1000. */
 const FACTOR_PATTERN = "0*(1000(\\.0+)?|[1-9]\\d{0,2}(\\.\\d+)?)";
 
-export function rangePattern(end: string): string {
+function rangePattern(end: string): string {
   return `^\\s*${end}(\\s*\\.\\.\\s*${end})?\\s*$`;
 }
 
 /** Milliseconds, such as `20ms`. */
-export const duration = quantity(parseDuration, {
-  type: "string",
-  pattern: `^\\s*${DURATION_PATTERN}\\s*$`,
-  examples: ["20ms", "1.5s"],
-});
+export const duration = textQuantity(parseDuration, DURATION_PATTERN, "20ms", "1.5s");
 
 /** Milliseconds that are not a point in time, such as a mean. They are not rounded to microseconds. */
-export const exactDuration = quantity(parseExactDuration, {
-  type: "string",
-  pattern: `^\\s*${DURATION_PATTERN}\\s*$`,
-  examples: ["20ms", "602.4096us"],
-});
+export const exactDuration = textQuantity(parseExactDuration, DURATION_PATTERN, "20ms", "602.4096us");
 
 /** Milliseconds, such as `20ms` or `20ms..1s`. */
-export const durationRange = quantity(rangeOf(parseDuration, "200ms..3s"), {
-  type: "string",
-  pattern: rangePattern(DURATION_PATTERN),
-  examples: ["200ms..3s"],
-});
+export const durationRange = textRange(parseDuration, DURATION_PATTERN, "200ms..3s");
 
 /** 0 to 1, such as `0.05` or `5%`. */
 export const share = quantity(parseShare, {
@@ -135,3 +123,21 @@ export const factorRange = quantity(rangeOf(parseFactor, "10..50"), {
   pattern: rangePattern(FACTOR_PATTERN),
   examples: ["10..50"],
 });
+
+/** A quantity that is written as text only. `pattern` matches one value. */
+export function textQuantity(
+  parse: (input: Input) => Parsed<number>,
+  pattern: string,
+  ...examples: string[]
+) {
+  return quantity(parse, { type: "string", pattern: `^\\s*${pattern}\\s*$`, examples });
+}
+
+/** A range of such quantities. */
+export function textRange(parse: (input: Input) => Parsed<number>, pattern: string, example: string) {
+  return quantity(rangeOf(parse, example), {
+    type: "string",
+    pattern: rangePattern(pattern),
+    examples: [example],
+  });
+}

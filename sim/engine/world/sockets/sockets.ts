@@ -7,7 +7,6 @@ import type { Routes } from "../network/routes.ts";
 import { DeadEnds } from "./dead-ends.ts";
 import { Flow } from "./flow.ts";
 import { type SocketImpairment, SocketImpairments } from "./impairments.ts";
-import { keepKnocking } from "./knocking.ts";
 import { Names } from "./names.ts";
 import type { ConnectOptions, Socket, SocketAddress, SocketProblem, SocketsPort } from "./port.ts";
 import { Passage } from "./passage.ts";
@@ -264,4 +263,45 @@ export class WorldSockets {
   private portsOf(endpoint: Endpoint): ReadonlySet<number> {
     return new Set([...(this.open.get(endpoint) ?? [])].map(({ local }) => local.port));
   }
+}
+
+/**
+ * Linux repeats a connection request after a second, then after twice as long each time, and gives up after
+ * this long.
+ */
+const KNOCK_US = 1_000_000;
+const KNOCKING_US = 127_000_000;
+
+/**
+ * Sends a connection request now, and repeats it until somebody answers.
+ *
+ * @param lane of the machine that connects; the requests end if it crashes
+ * @param isWanted returns false once the program has given up
+ * @returns a function to call with the first answer
+ */
+function keepKnocking(
+  kernel: Kernel,
+  lane: number,
+  isWanted: () => boolean,
+  knock: () => void,
+  giveUp: () => void,
+): () => void {
+  const { cause, nowUs: begunUs } = kernel;
+  let waitUs = KNOCK_US;
+  let again = kernel.schedule(begunUs + waitUs, 0, lane, cause, knockAgain);
+
+  function knockAgain(): void {
+    if (!isWanted()) return;
+    if (kernel.nowUs - begunUs >= KNOCKING_US) {
+      giveUp();
+      return;
+    }
+    waitUs *= 2;
+    const dueUs = Math.min(kernel.nowUs + waitUs, begunUs + KNOCKING_US);
+    again = kernel.schedule(dueUs, 0, lane, cause, knockAgain);
+    knock();
+  }
+
+  knock();
+  return () => void kernel.cancel(again);
 }

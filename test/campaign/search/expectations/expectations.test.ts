@@ -6,8 +6,7 @@ import {
   expectationOf,
   expectationsFor,
 } from "../../../../sim/engine/check/measures/expectations.ts";
-import type { Figure } from "../../../../sim/engine/check/measures/figure.ts";
-import { estimate } from "../../../../sim/engine/check/measures/measure.ts";
+import { type Figure, estimate } from "../../../../sim/engine/check/measures/measure.ts";
 import type { Outcome } from "../../../../sim/engine/run/outcome.ts";
 import { loadScenario } from "../../../../sim/engine/plan/load/load-scenario.ts";
 import { missedExpectations } from "../../../../sim/campaign/search/expectations/missed-expectations.ts";

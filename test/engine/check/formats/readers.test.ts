@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { checkBytes } from "../../../../sim/engine/check/check-bytes.ts";
 import { guessFormat } from "../../../../sim/engine/check/formats/history-format.ts";
-import { readHistory } from "../../../../sim/engine/check/formats/read-history.ts";
+import { readHistory } from "../../../support/histories.ts";
 import type { RecordedOperation } from "../../../../sim/engine/check/formats/recorded-history.ts";
 
 const bytes = (text: string) => [new TextEncoder().encode(text)];

@@ -1,7 +1,12 @@
 import { describe, expect, test } from "vitest";
-import { type Figure, samples } from "../../../../sim/engine/check/measures/figure.ts";
+import {
+  type Figure,
+  samples,
+  estimate,
+  type Measure,
+  quantileOf,
+} from "../../../../sim/engine/check/measures/measure.ts";
 import { measureByName, measures } from "../../../../sim/engine/check/measures/index.ts";
-import { estimate, type Measure, quantileOf } from "../../../../sim/engine/check/measures/measure.ts";
 import { observedHits } from "../../../../sim/engine/check/measures/staleness.ts";
 import { run } from "../../../../sim/engine/run/run.ts";
 import type { Outcome } from "../../../../sim/engine/run/outcome.ts";

@@ -6,7 +6,7 @@ import {
   type HistoryFormat,
 } from "../../../../sim/engine/check/formats/history-format.ts";
 import { placeByTime } from "../../../../sim/engine/check/formats/place-by-time.ts";
-import { readHistory } from "../../../../sim/engine/check/formats/read-history.ts";
+import { readHistory } from "../../../support/histories.ts";
 import type {
   Data,
   RecordedHistory,

@@ -4,7 +4,8 @@ import { checkBytes } from "../../../../sim/engine/check/check-bytes.ts";
 import { placeByTime } from "../../../../sim/engine/check/formats/place-by-time.ts";
 import type { RecordedOperation } from "../../../../sim/engine/check/formats/recorded-history.ts";
 import { historyWriters } from "../../../../sim/engine/check/formats/write-history.ts";
-import { checkLarge, type Spill } from "../../../../sim/engine/check/large-history.ts";
+import { checkLarge } from "../../../support/histories.ts";
+import type { Spill } from "../../../../sim/engine/check/large-history.ts";
 import { edn, sequence } from "../check-text.ts";
 import { anyHistory, genuineHistory } from "./unique-values.ts";
 

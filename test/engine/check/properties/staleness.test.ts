@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { countDominated } from "../../../../sim/engine/check/register/count-dominated.ts";
 import {
+  countDominated,
   measureStaleness,
   type Staleness,
 } from "../../../../sim/engine/check/register/register-staleness.ts";

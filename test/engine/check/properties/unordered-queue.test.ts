@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { checkHistory } from "../../../../sim/engine/check/check-history.ts";
 import type { RecordedOperation } from "../../../../sim/engine/check/formats/recorded-history.ts";
 import { canonicalText } from "../../../../sim/engine/check/models/call.ts";
-import { unorderedQueue } from "../../../../sim/engine/check/models/unordered-queue.ts";
+import { unorderedQueue } from "../../../../sim/engine/check/models/queue.ts";
 import { hasOrder, recordedHistories } from "./recorded-histories.ts";
 
 const dialect = { nilRead: "absent", failedCas: "mismatch", initial: {} } as const;

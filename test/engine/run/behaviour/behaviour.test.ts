@@ -26,6 +26,16 @@ describe("the behaviour of a run", () => {
     expect(story("n1", "n2")).toEqual(story("n7", "n3"));
   });
 
+  test("tells the first incarnation of a machine from later ones, which are alike", () => {
+    const [first, second, third] = [1, 2, 3].map((incarnation) => {
+      const behaviour = createBehaviour();
+      behaviour.booted("n1", incarnation);
+      return behaviour.result().transitions;
+    });
+    expect(second).not.toEqual(first);
+    expect(third).toEqual(second);
+  });
+
   test("names what happened, and the changes of what was known before", () => {
     expect(story("n1", "n2").features).toEqual(["fault/crash", "state/health healthy>degraded"]);
   });

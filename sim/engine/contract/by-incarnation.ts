@@ -1,0 +1,28 @@
+/** A record that is kept for each incarnation of each machine. */
+export interface OfIncarnation {
+  readonly machine: string;
+  readonly incarnation: number;
+}
+
+export interface ByIncarnation<Entry> {
+  /** In the order of their first use. */
+  readonly all: readonly (OfIncarnation & Entry)[];
+  of(machine: string, incarnation: number): Entry;
+}
+
+export function byIncarnation<Entry extends object>(create: () => Entry): ByIncarnation<Entry> {
+  const all: (OfIncarnation & Entry)[] = [];
+  /** For each machine, the entry that was used last. It is found without building a name for it. */
+  const latest = new Map<string, OfIncarnation & Entry>();
+  return {
+    all,
+    of(machine, incarnation) {
+      const last = latest.get(machine);
+      if (last?.incarnation === incarnation) return last;
+      let entry = all.find((each) => each.machine === machine && each.incarnation === incarnation);
+      if (entry === undefined) all.push((entry = { machine, incarnation, ...create() }));
+      latest.set(machine, entry);
+      return entry;
+    },
+  };
+}

@@ -1,0 +1,20 @@
+/** Users' modules are checked when they are loaded, because they may not have been compiled against the types. */
+import { z } from "zod";
+
+export const aFunction = z.custom((value) => typeof value === "function", "expected a function");
+
+export const oneLineText = z
+  .string()
+  .min(1)
+  .max(1000)
+  .regex(/^[^\n]*$/, "expected one line");
+
+export const smallName = z
+  .string()
+  .regex(/^[a-z][a-z0-9-]{0,63}$/, "expected a name of small letters, digits and '-'");
+
+/** The first problem of the export `name`, as in `system.summary: expected one line`, or null. */
+export function shapeProblem(schema: z.ZodType, name: string, exported: unknown): string | null {
+  const [issue] = schema.safeParse(exported).error?.issues ?? [];
+  return issue === undefined ? null : `${[name, ...issue.path].map(String).join(".")}: ${issue.message}`;
+}

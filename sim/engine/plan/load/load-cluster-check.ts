@@ -1,0 +1,49 @@
+/** Checks of `cluster` that scenarios and plans have in common. */
+import type { Plan } from "../../contract/plan.ts";
+import { checkName, problem } from "./load-names.ts";
+import type { ContentProblem } from "./load-problem.ts";
+
+export function checkReplication(
+  { spares = [], replication }: Plan["cluster"],
+  members: number,
+): ContentProblem[] {
+  if (replication <= members) return [];
+  const what = spares.length === 0 ? "machines" : "machines that are no spares";
+  const message = `expected at most ${members}, the number of ${what}, got ${replication}`;
+  return [problem(["cluster", "replication"], message)];
+}
+
+/** Finds settings of a scenario or a plan that contradict its `transport`. */
+export function checkTransport({ cluster, network }: Pick<Plan, "cluster" | "network">): ContentProblem[] {
+  const { transport, discovery = false } = cluster;
+  const found: ContentProblem[] = [];
+  if (transport === "connections" && Object.keys(network.messages ?? {}).length > 0) {
+    const message =
+      "messages within a connection take no time of their own: leave it out, or take cluster.transport messages";
+    found.push({ ...problem(["network", "messages"], message), at: "key" });
+  }
+  if (discovery && transport !== "connections") {
+    const message = "machines find each other over connections only: add cluster.transport connections";
+    found.push(problem(["cluster", "discovery"], message));
+  }
+  return found;
+}
+
+/** Finds settings of a cluster that contradict its `ttlMode`. */
+export function checkTtlMode({
+  machines,
+  ttlMode,
+  durability,
+  uptimesMs = {},
+}: Plan["cluster"]): ContentProblem[] {
+  const found = Object.keys(uptimesMs).flatMap((machine) =>
+    checkName(["cluster", "uptimesMs", machine], "machines", machine, machines),
+  );
+  if (ttlMode === "relative" && durability === "journal") {
+    const message =
+      "relative times to live cannot be kept in a journal: nobody knows how long the power was off. " +
+      "Take absolute ones, or cluster.durability memory";
+    found.push(problem(["cluster", "ttlMode"], message));
+  }
+  return found;
+}

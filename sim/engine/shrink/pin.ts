@@ -1,0 +1,36 @@
+/** Writes into a plan what its first run has shown, so that removing other parts does not move it. */
+import type { Outcome } from "../run/outcome.ts";
+import type { Fault } from "../world/faults/index.ts";
+import { wholeMicros } from "../world/quantities/quantity-text.ts";
+import type { Attempts } from "./attempts.ts";
+import { withOperations } from "./remove-operations.ts";
+
+/**
+ * Names the step that each aimed fault has hit. Otherwise it would choose another whenever an operation is removed. A fault that
+ * persists becomes one for each hit.
+ */
+export async function pinTargets(attempts: Attempts, { record: { hits } }: Outcome): Promise<void> {
+  if (hits === undefined) return;
+  const faults = attempts.plan.faults.flatMap((fault, index): Fault[] => {
+    if (fault.kind !== "aimed") return [fault];
+    const { pick: _, persists: __, ...rest } = fault;
+    return hits
+      .filter((hit) => hit.fault === index)
+      .map(({ target, number, startUs }) => ({ ...rest, target, number, startMs: startUs / 1000 }));
+  });
+  await attempts.attempt({ ...attempts.plan, faults });
+}
+
+/**
+ * Sets the time of each operation to when it really began. A client waits for each answer before its next
+ * operation, so an operation may be late only because of earlier ones. After this, those can be removed.
+ */
+export async function pinTimes(attempts: Attempts, { record }: Outcome): Promise<void> {
+  const beganUs = new Map(record.history.map(({ id, callUs }) => [id, callUs]));
+  const operations = attempts.plan.operations.map(({ afterMs, ...operation }) => {
+    const callUs = beganUs.get(operation.id);
+    if (callUs !== undefined) return { ...operation, atMs: wholeMicros(callUs / 1000) };
+    return afterMs === undefined ? operation : { ...operation, afterMs };
+  });
+  await attempts.attempt(withOperations(attempts.plan, operations));
+}

@@ -1,0 +1,72 @@
+/** Faults that hold up the work of a machine. */
+import { z } from "zod";
+import { durationRange } from "../quantities/quantity.ts";
+import { amongShape } from "./fault-places.ts";
+import { machineFault } from "./define-fault.ts";
+import { drawPositiveMs } from "./draw-amount.ts";
+
+export const pause = machineFault({
+  kind: "pause",
+  summary:
+    "A machine stops while time goes on, and then does all overdue work at once. Causes: a long garbage collection, a calculation that blocks the event loop, a virtual machine that is paused or migrated, a laptop that is closed.",
+  specShape: amongShape,
+  impairsNetwork: true,
+  start: (world, fault) => world.machine(fault.machine).processor.impose(fault, { isPaused: true }),
+  stop: (world, fault) => world.machine(fault.machine).processor.lift(fault),
+});
+
+const COST_MS_MAX = 60_000;
+
+export const slowCpu = machineFault({
+  kind: "slow-cpu",
+  summary:
+    "Each event on a machine takes some time, so that events queue up. Causes: a noisy neighbour that uses the CPU, a container that is throttled, a machine that swaps (a gray failure).",
+  specShape: {
+    ...amongShape,
+    cost: durationRange
+      .prefault("1ms..50ms")
+      .describe("What each message, timer and call costs the machine."),
+  },
+  fields: {
+    /** How long each event on the machine takes: a message, a timer or a call. */
+    costMs: z.number().min(0.001).max(COST_MS_MAX),
+  },
+  impairsNetwork: true,
+  checkSpec({ cost }) {
+    if (cost.min === 0) return [{ field: "cost", message: "expected more than 0ms" }];
+    return cost.max > COST_MS_MAX ? [{ field: "cost", message: "expected at most 1m" }] : [];
+  },
+  draw: (spec, { draw }) => ({
+    costMs: drawPositiveMs(draw, "cost", spec.cost),
+  }),
+  start: (world, fault) =>
+    world.machine(fault.machine).processor.impose(fault, { costUs: Math.round(fault.costMs * 1000) }),
+  stop: (world, fault) => world.machine(fault.machine).processor.lift(fault),
+});
+
+const ANY = "any";
+const processName = z.string().min(1).max(64);
+
+export const killProcess = machineFault({
+  kind: "kill-process",
+  summary:
+    "One of the system's background processes fails with an error at the start, and must be running again by the end. Cause: an unexpected exception in a thread that nothing supervises.",
+  specShape: {
+    ...amongShape,
+    process: processName
+      .prefault(ANY)
+      .describe(
+        'The name of a background process, such as "repair". Default: any, a different one each time.',
+      ),
+  },
+  fields: {
+    /** The name of one of the system's background processes. With "any", the run chooses one. */
+    process: processName,
+  },
+  // The machine may need this very process to catch up.
+  impairsNetwork: true,
+  draw: (spec) => ({ process: spec.process }),
+  start: (world, fault) =>
+    world.machine(fault.machine).killProcess(fault.process === ANY ? null : fault.process),
+  stop: () => {},
+});

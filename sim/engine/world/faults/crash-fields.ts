@@ -1,0 +1,69 @@
+/** What the faults that crash a machine share: whether its disk and its kernel survive. */
+import { z } from "zod";
+import type { FaultyCluster } from "./fault-kind.ts";
+import type { MachineFault } from "./define-fault.ts";
+
+/** The parts that all crashes share after which a machine may keep its disk. */
+
+export const keptOrLost = z
+  .enum(["kept", "lost"])
+  .default("lost")
+  .describe(
+    "Whether the machine still has its disk when it restarts. If the whole machine stops, what it had not synced is lost in part, or all of it.",
+  );
+
+/** The field in a plan. If it is missing or false, the disk is lost too. */
+export const keepsDiskField = { keepsDisk: z.boolean().optional() };
+
+export interface DiskSpec {
+  readonly disk: "kept" | "lost";
+}
+
+interface Crash {
+  readonly keepsDisk?: boolean | undefined;
+}
+
+/** Converts the field from a scenario to a plan. Leaves it out if it has the default value. */
+export function keepsDiskOf({ disk }: DiskSpec): { keepsDisk?: true } {
+  return disk === "kept" ? { keepsDisk: true } : {};
+}
+
+/** Whether a crash makes the machine lose what it stored. */
+export function isForgetting({ keepsDisk }: Crash, { durability }: FaultyCluster): boolean {
+  return keepsDisk !== true || durability === "memory";
+}
+
+/** @param fields those of a scenario or a plan */
+export function wantsDisk(fields: DiskSpec | Crash): boolean {
+  return "disk" in fields ? fields.disk === "kept" : fields.keepsDisk === true;
+}
+
+/** The parts of a kind of fault that keeps one machine down. */
+export const crashEffect = {
+  forgets: (fault: MachineFault & Crash, cluster: FaultyCluster) =>
+    isForgetting(fault, cluster) ? [fault.machine] : [],
+  outages: ({ machine, startMs, endMs }: MachineFault) => [{ machine, startMs, endMs }],
+  needsJournal: wantsDisk,
+};
+
+/** The parts that all crashes share which may kill only the process, and leave the kernel of its machine running. */
+export const stopsShape = {
+  stops: z
+    .enum(["process", "machine"])
+    .optional()
+    .describe(
+      "What dies. A killed process loses nothing that it wrote, and the kernel closes its connections in order. A machine loses unsynced data, and its connections are reset. Default: process for Node.js services, otherwise machine.",
+    ),
+};
+
+/** The field in a plan. If it is missing or false, the whole machine stops. */
+export const keepsKernelField = { keepsKernel: z.boolean().optional() };
+
+export interface StopsSpec {
+  readonly stops?: "process" | "machine" | undefined;
+}
+
+/** Converts the field from a scenario to a plan. Leaves it out if it has the default value. */
+export function keepsKernelOf({ stops }: StopsSpec): { keepsKernel?: true } {
+  return stops === "process" ? { keepsKernel: true } : {};
+}

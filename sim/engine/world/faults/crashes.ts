@@ -1,0 +1,156 @@
+/** Faults that crash machines once. */
+import { z } from "zod";
+import { countRange, countRangeBetween } from "../quantities/quantity.ts";
+import { amongShape } from "./fault-places.ts";
+import {
+  crashEffect,
+  keepsDiskField,
+  keepsDiskOf,
+  keepsKernelField,
+  keepsKernelOf,
+  keptOrLost,
+  stopsShape,
+} from "./crash-fields.ts";
+import { machineFault } from "./define-fault.ts";
+import { type FaultKind, faultWindow, machineName } from "./fault-kind.ts";
+
+export const crash = machineFault({
+  kind: "crash",
+  summary:
+    "A machine crashes between two events and restarts later with empty memory. Causes: a power failure, an out-of-memory kill, a redeployed container.",
+  specShape: { disk: keptOrLost, ...stopsShape, ...amongShape },
+  fields: { ...keepsDiskField, ...keepsKernelField },
+  impairsNetwork: false,
+  draw: (spec) => ({ ...keepsDiskOf(spec), ...keepsKernelOf(spec) }),
+  ...crashEffect,
+  isOneCrash: true,
+  start: (world, fault) => world.crash(fault.machine, fault),
+  stop: (world, fault) => world.restart(fault.machine),
+});
+
+const EVENTS_MAX = 1_000_000;
+
+export const crashAt = machineFault({
+  kind: "crash-at",
+  summary:
+    "A machine crashes right after its n-th event, perhaps in the middle of an operation, and restarts with empty memory when the fault ends. This finds crashes between sending and receiving, which crashes at a given time miss.",
+  specShape: {
+    disk: keptOrLost,
+    ...stopsShape,
+    ...amongShape,
+    afterEvents: countRangeBetween(1, EVENTS_MAX)
+      .prefault("1..100")
+      .describe("After how many of its events the machine dies, counted from the start of the fault."),
+  },
+  fields: {
+    /**
+     * The machine crashes right after its n-th event since the start of the fault: a message, a timer or a
+     * call. If there are fewer events, it does not crash.
+     */
+    afterEvents: z.number().int().min(1).max(EVENTS_MAX),
+    ...keepsDiskField,
+    ...keepsKernelField,
+  },
+  impairsNetwork: false,
+  draw: (spec, { draw }) => ({
+    afterEvents: draw.int("afterEvents", spec.afterEvents.min, spec.afterEvents.max),
+    ...keepsDiskOf(spec),
+    ...keepsKernelOf(spec),
+  }),
+  ...crashEffect,
+  start(world, fault) {
+    const { machine, afterEvents } = fault;
+    world.machine(machine).processor.countDown(fault, afterEvents, () => world.crash(machine, fault));
+  },
+  stop(world, fault) {
+    world.machine(fault.machine).processor.stopCounting(fault);
+    world.restart(fault.machine);
+  },
+});
+
+const HITS_MAX = 1000;
+
+export const crashPoint = machineFault({
+  kind: "crash-point",
+  summary:
+    "A machine crashes at a named point of its own code, between two steps that belong together, and restarts with empty memory when the fault ends. Cause: a power failure at the worst moment.",
+  specShape: {
+    point: z.string().min(1).max(128).optional().describe("A crash point of the system. Default: any."),
+    hits: countRange
+      .prefault("1..5")
+      .describe("The machine crashes when it reaches the point for the n-th time."),
+    disk: keptOrLost,
+    ...amongShape,
+  },
+  fields: {
+    /** The name of a crash point in the system's code. */
+    point: z.string().min(1).max(128),
+    /** The machine crashes when it reaches the point for this many times. */
+    hits: z.number().int().min(1).max(HITS_MAX),
+    ...keepsDiskField,
+  },
+  impairsNetwork: false,
+  draw: (spec, { crashpoints, draw }) => ({
+    point: spec.point ?? (crashpoints.length === 0 ? "none" : draw.pick("point", crashpoints)),
+    hits: Math.max(1, Math.min(HITS_MAX, draw.int("hits", spec.hits.min, spec.hits.max))),
+    ...keepsDiskOf(spec),
+  }),
+  ...crashEffect,
+  start: (world, fault) => world.hooks.arm(fault, { ...fault, keepsDisk: fault.keepsDisk === true }),
+  stop(world, fault) {
+    world.hooks.disarm(fault);
+    world.restart(fault.machine);
+  },
+});
+
+export const halfOpen = machineFault({
+  kind: "half-open",
+  summary:
+    "A machine loses power and restarts later. Its peers keep half-open connections until they send something and are refused. Causes: a broken power supply, a virtual machine that is destroyed, a host that panics.",
+  specShape: { disk: keptOrLost, ...amongShape },
+  fields: { ...keepsDiskField },
+  machinesMin: 2,
+  impairsNetwork: false,
+  needsConnections: true,
+  draw: keepsDiskOf,
+  ...crashEffect,
+  start: (world, fault) =>
+    world.crash(fault.machine, { keepsDisk: fault.keepsDisk === true, isSilent: true }),
+  stop: (world, fault) => world.restart(fault.machine),
+});
+
+const faultSchema = z.strictObject({
+  kind: z.literal("power-loss"),
+  ...faultWindow,
+  /** Machines that are elsewhere, such as those of a payment provider. */
+  spared: z.array(machineName).optional(),
+});
+
+type PowerLoss = z.infer<typeof faultSchema>;
+
+export const powerLoss = {
+  kind: "power-loss",
+  summary:
+    "All machines stop at the same moment and restart together with their disks, without what was not synced. Causes: a data centre that loses power, a hypervisor that reboots.",
+  specShape: {},
+  faultSchema,
+  machinesMin: 1,
+  impairsNetwork: false,
+  draw: ({ spared }, { startMs, endMs }) => ({
+    kind: "power-loss",
+    startMs,
+    endMs,
+    ...(spared && { spared: [...spared] }),
+  }),
+  machines: () => [],
+  forgets: (_fault, { machines, durability }) => (durability === "journal" ? [] : machines),
+  outages: ({ startMs, endMs }, { machines }) => machines.map((machine) => ({ machine, startMs, endMs })),
+  needsJournal: () => true,
+  start(world, { spared = [] }) {
+    for (const machine of world.machines)
+      if (!spared.includes(machine)) world.crash(machine, { keepsDisk: true });
+  },
+  stop(world) {
+    for (const machine of world.machines) world.restart(machine);
+  },
+} satisfies FaultKind<{ readonly spared?: readonly string[] }, PowerLoss>;

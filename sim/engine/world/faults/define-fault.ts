@@ -1,0 +1,149 @@
+/** Builds kinds of faults from their own parts. */
+import { z } from "zod";
+import type { LinkCondition } from "../network/link-conditions.ts";
+import type { World } from "../world.ts";
+import {
+  type AnyFaultKind,
+  type CommonSpec,
+  type FaultContext,
+  type FaultKind,
+  type FaultWindow,
+  faultWindow,
+  type KindWith,
+  machineName,
+  type ValuesOf,
+} from "./fault-kind.ts";
+import {
+  checkLinks,
+  linksFields,
+  linksOf,
+  linksShape,
+  type LinksSpec,
+  matchesLinks,
+} from "./fault-places.ts";
+
+export interface MachineFault extends FaultWindow {
+  readonly machine: string;
+}
+
+type Defaults = "machines" | "forgets" | "machinesMin";
+
+type Definition<Spec, Fault extends FaultWindow, Own> = Omit<
+  FaultKind<Spec, Fault>,
+  "faultSchema" | "draw" | Defaults
+> &
+  Partial<Pick<FaultKind<Spec, Fault>, Defaults>> & {
+    /** Draws the values of `fields`. */
+    readonly draw?: (spec: Spec, context: FaultContext) => Own;
+  };
+
+/** `specShape` and `fields` are the own fields of a kind, in a scenario and in a plan. */
+interface Named<Kind, Shape, Fields> {
+  readonly kind: Kind;
+  readonly specShape: Shape;
+  readonly fields?: Fields;
+}
+
+/** Adds what all kinds share: the name and the times of a fault, and the defaults. */
+function completed(
+  definition: Omit<Definition<unknown, FaultWindow, object>, "draw">,
+  fields: z.ZodRawShape | undefined,
+  draw: (spec: never, context: FaultContext) => object | undefined,
+): AnyFaultKind {
+  const { kind } = definition;
+  return {
+    machinesMin: 1,
+    machines: () => [],
+    forgets: () => [],
+    ...definition,
+    faultSchema: z.strictObject({ kind: z.literal(kind), ...faultWindow, ...fields }),
+    draw: (spec: never, context) => ({
+      kind,
+      startMs: context.startMs,
+      endMs: context.endMs,
+      ...draw(spec, context),
+    }),
+  };
+}
+
+/** A kind of fault. By default it needs one machine, names none, and makes none forget. */
+export function defineFault<
+  const Kind extends string,
+  Shape extends z.ZodRawShape,
+  Fields extends z.ZodRawShape,
+>({
+  fields,
+  draw,
+  ...definition
+}: Named<Kind, Shape, Fields> &
+  Definition<ValuesOf<Shape>, FaultWindow & ValuesOf<Fields>, ValuesOf<Fields>>): KindWith<Kind, Fields> {
+  return completed(definition, fields, (spec, context) => draw?.(spec, context)) as KindWith<Kind, Fields>;
+}
+
+/**
+ * A kind of fault that hits one machine, which is drawn from those that `among` allows. `fields` are its fields
+ * in a plan besides the times and the machine. By default the machine forgets nothing.
+ */
+export function machineFault<
+  const Kind extends string,
+  Shape extends z.ZodRawShape,
+  Fields extends z.ZodRawShape = {},
+>({
+  fields,
+  draw,
+  ...definition
+}: Named<Kind, Shape, Fields> &
+  Definition<ValuesOf<Shape>, MachineFault & ValuesOf<Fields>, ValuesOf<Fields>>): KindWith<
+  Kind,
+  { machine: z.ZodString } & Fields
+> {
+  return completed(
+    { ...definition, machines: ({ machine }: MachineFault) => [machine] },
+    { machine: machineName, ...fields },
+    (spec, context) => ({ machine: context.draw.pick("machine", context.targets), ...draw?.(spec, context) }),
+  ) as KindWith<Kind, { machine: z.ZodString } & Fields>;
+}
+
+interface LinkDefinition<Spec, Own> extends Pick<
+  FaultKind<Spec, FaultWindow>,
+  "summary" | "needsConnections" | "checkSpec" | "stop"
+> {
+  /** Draws the values of `fields`. */
+  readonly draw: (spec: Spec, context: FaultContext) => Own;
+  /** @param matches whether the fault affects a link */
+  readonly start: (world: World, fault: FaultWindow & Own, matches: LinkCondition["matches"]) => void;
+}
+
+/**
+ * A kind of fault that affects all links, or those that `from` and `to` select. `specShape` and `fields` are its
+ * other fields in a scenario and in a plan.
+ */
+export function linkFault<
+  const Kind extends string,
+  Shape extends z.ZodRawShape,
+  Fields extends z.ZodRawShape,
+>({
+  fields,
+  ...definition
+}: Named<Kind, Shape, Fields> & LinkDefinition<ValuesOf<Shape>, ValuesOf<Fields>>): KindWith<
+  Kind,
+  Fields & typeof linksFields
+> {
+  const { draw, start } = definition;
+  const onLinks: Parameters<typeof completed>[0] = {
+    ...definition,
+    specShape: { ...definition.specShape, ...linksShape },
+    machinesMin: 2,
+    impairsNetwork: true,
+    checkSpec(spec: ValuesOf<Shape> & LinksSpec & CommonSpec, setting) {
+      const problems = definition.checkSpec?.(spec, setting) ?? [];
+      return problems.length > 0 ? problems : checkLinks(spec, setting.places);
+    },
+    start: (world, fault: FaultWindow & ValuesOf<Fields> & LinksSpec) =>
+      start(world, fault, matchesLinks(world.places, fault)),
+  };
+  return completed(onLinks, { ...fields, ...linksFields }, (spec, context) => ({
+    ...draw(spec, context),
+    ...linksOf(spec),
+  })) as KindWith<Kind, Fields & typeof linksFields>;
+}
