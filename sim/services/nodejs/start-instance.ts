@@ -153,7 +153,7 @@ export function startInstance(
         if (holds === 0) end.idle();
       });
     if (child !== undefined) nextTurn(instance, begin);
-    else if (program.isCommon === true) process.nextTick(begin);
+    else if (program.hasTicksFirst === true) process.nextTick(begin);
     else queueMicrotask(begin);
   });
   exports.then(

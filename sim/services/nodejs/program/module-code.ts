@@ -113,7 +113,7 @@ function withCounters(file: string, written: string, plain: ModuleCode): ModuleC
   return { ...code, text: plain.text, body: { ...code.body, make } } as ModuleCode;
 }
 
-function declaredFormat(files: ModuleFiles, file: string): Format | undefined {
+export function declaredFormat(files: ModuleFiles, file: string): Format | undefined {
   if (/\.m[jt]s$/.test(file)) return "module";
   if (/\.c[jt]s$/.test(file)) return "commonjs";
   return isAbsolute(file) && packageAround(files, dirname(file))?.type === "module" ? "module" : undefined;

@@ -1,15 +1,19 @@
 /** A program as each of its instances runs it: compiled once, with modules of its own each time. */
 import type { Addressing } from "../net/addressing.ts";
 import { checkProgram } from "./check-program.ts";
-import { codeOf, isEsModule } from "./module-code.ts";
+import { codeOf, declaredFormat, isEsModule } from "./module-code.ts";
 import type { LoadSettings, Modules } from "./modules.ts";
 import { projectFiles } from "./resolve/module-files.ts";
+
+const [MAJOR = 0, MINOR = 0] = process.versions.node.split(".").map(Number);
+/** Older versions evaluate an ES module in a promise job. So do all after a top-level `await` or `--import`. */
+const RUNS_ES_MAIN_AT_ONCE = MAJOR > 26 || (MAJOR === 26 && MINOR >= 14);
 
 export interface Program {
   /** Where it begins, its path. */
   readonly file: string;
-  /** Whether it begins with a CommonJS module, whose ticks come before its promise jobs; with an ES module they come after. */
-  readonly isCommon?: boolean;
+  /** Whether its first ticks come before its first promise jobs, as in CommonJS. */
+  readonly hasTicksFirst?: boolean;
   /** Its threads load their modules with the same. */
   readonly settings?: LoadSettings;
   readonly addressing?: Addressing | undefined;
@@ -29,6 +33,8 @@ export async function loadProgram(
 ): Promise<Program> {
   checkProgram(file, settings, env);
   const main = projectFiles.realPath(file);
-  const isCommon = !isEsModule(projectFiles, main, codeOf(projectFiles, main));
-  return { file, isCommon, settings, start: (modules) => modules.runMain(file, settings) };
+  const hasTicksFirst =
+    !isEsModule(projectFiles, main, codeOf(projectFiles, main)) ||
+    (RUNS_ES_MAIN_AT_ONCE && declaredFormat(projectFiles, main) === "module");
+  return { file, hasTicksFirst, settings, start: (modules) => modules.runMain(file, settings) };
 }
