@@ -3,11 +3,18 @@ import { setFlagsFromString } from "node:v8";
 import { configDefaults, defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { compileLess } from "./sim/cli/compile-less.ts";
 import { COMPILED_FILES, compiledCode } from "./test/support/compiled-code.ts";
+import { LATE_WASM_TIERING } from "./test/support/v8-flags.ts";
 
 // The threads of the tests run simulations, so they get the settings of a campaign's workers.
 compileLess();
 setFlagsFromString("--min-semi-space-size=64");
 setFlagsFromString("--max-semi-space-size=64");
+setFlagsFromString(LATE_WASM_TIERING);
+
+// With this variable, each of hundreds of processes spends 0.1 s on reading certificates. Only npm needs them.
+if (process.env["NODE_EXTRA_CA_CERTS"])
+  process.env["npm_config_cafile"] ??= process.env["NODE_EXTRA_CA_CERTS"];
+delete process.env["NODE_EXTRA_CA_CERTS"];
 
 /** Measure, patch or kill the thread or process that they run in, which no other test may see. */
 const APART = [
@@ -77,7 +84,7 @@ export default defineConfig({
       }),
       short({ name: "apart", isolate: true, include: APART, exclude: [...ELSEWHERE, LONGER] }),
       longer("slow"),
-      fromSources({ name: "slow-patching", include: PATCHING, ...PATIENCE }),
+      fromSources({ name: "slow-patching", isolate: false, include: PATCHING, ...PATIENCE }),
       longer("full"),
       ...FOLDERS.map((name) => fromBuild({ name, include: [`test/${name}/*.test.ts`], ...PATIENCE })),
     ],

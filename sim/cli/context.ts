@@ -46,6 +46,9 @@ export function printLines(stream: Stream, lines: readonly string[]): void {
   }
 }
 
+/** The notes of systems that the current command has printed. */
+export const printedNotes = new Set<string>();
+
 /** A command as it is written: gives the exit code, and throws a UsageError for the user's mistakes. */
 type Command<Args extends readonly unknown[]> = (context: CliContext, ...args: Args) => Promise<ExitCode>;
 
@@ -57,6 +60,7 @@ export function toAction<Args extends readonly unknown[]>(
     const { stdout, stderr } = this.process;
     guardStream(stdout);
     guardStream(stderr);
+    printedNotes.clear();
     try {
       this.process.exitCode = await command(this, ...args);
     } catch (error) {

@@ -16,6 +16,7 @@ import {
   withReleases,
 } from "../engine/registry/with-files.ts";
 import { withLoaded } from "../engine/registry/loaded-releases.ts";
+import { printedNotes } from "./context.ts";
 import { registry } from "./known.ts";
 import { UsageError } from "./usage-error.ts";
 
@@ -126,8 +127,6 @@ export function registryOfPlan(
   const what = isSubjectFile(system) ? "system" : "policy";
   return registryFor([policy], { file, what, invariants, releases: [releases] });
 }
-
-const printedNotes = new Set<string>();
 
 /** Every command loads its systems through here, some of them many times. Threads load them too, and say nothing. */
 function printNotes({ systems }: Registry): void {

@@ -3,9 +3,9 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { onTestFinished, vi } from "vitest";
+import { expect, onTestFinished, vi } from "vitest";
 import { isFull } from "./depth.ts";
-import { DISPLAY_VARIABLES, runWarm } from "./warm-cli/client.ts";
+import { DISPLAY_VARIABLES, type Ended, LIMIT_MS, runWarm } from "./warm-cli/client.ts";
 
 /** Runs the built command line tool, as a user would. */
 
@@ -15,11 +15,7 @@ vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
 export const root = fileURLToPath(new URL("../..", import.meta.url));
 export const bin = join(root, "bin", "cache-sim.js");
 
-export interface Ended {
-  readonly code: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
+export type { Ended };
 
 export interface CliOptions {
   readonly cwd?: string;
@@ -40,11 +36,13 @@ const PROGRESS =
 export async function cli(args: readonly string[], options: CliOptions = {}): Promise<Ended> {
   const hasOwnEnv = Object.keys(options.env ?? {}).some((name) => !DISPLAY_VARIABLES.includes(name));
   if (isFull || hasOwnEnv || options.onOutput !== undefined) return spawnCli(args, options);
-  const command = { args, cwd: resolve(options.cwd ?? root), env: envOf(options) };
-  return shown(
-    await runWarm(command, (ended) => ended.code !== 2 && shown(ended, {}).stderr !== ""),
-    options,
-  );
+  const command = {
+    args,
+    cwd: resolve(options.cwd ?? root),
+    env: envOf(options),
+    testFile: expect.getState().testPath,
+  };
+  return shown(await runWarm(command), options);
 }
 
 /** Runs a command in a new process. */
@@ -67,7 +65,13 @@ function shown(ended: Ended, { hasProgress = false }: CliOptions): Ended {
 export function execute(command: string, args: readonly string[], options: CliOptions = {}): Promise<Ended> {
   const env = envOf(options);
   return new Promise((done, reject) => {
-    const child = spawn(command, args, { cwd: options.cwd ?? root, env, stdio: ["ignore", "pipe", "pipe"] });
+    const child = spawn(command, args, {
+      cwd: options.cwd ?? root,
+      env,
+      stdio: ["ignore", "pipe", "pipe"],
+      timeout: LIMIT_MS,
+      killSignal: "SIGKILL",
+    });
     let stdout = "";
     let stderr = "";
     child.stdout.setEncoding("utf8").on("data", (text: string) => {

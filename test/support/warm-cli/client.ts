@@ -3,25 +3,33 @@
  * time to load and compile the bundle, and most commands of the tests then need a tenth of that.
  */
 import { fork } from "node:child_process";
-import { readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readdirSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Ended } from "../cli.ts";
+import { LATE_WASM_TIERING } from "../v8-flags.ts";
+
+export interface Ended {
+  readonly code: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
+}
 
 export interface Command {
   readonly args: readonly string[];
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
+  readonly testFile: string | undefined;
 }
 
 /** The variables that may differ between the commands of a process. Its threads keep the environment of their start. */
 export const DISPLAY_VARIABLES = ["COLUMNS", "FORCE_COLOR", "NO_COLOR"];
 
-/** What `process.js` writes to both streams after a command, with its exit code. */
-const END = /\0end (\d+)\n$/;
+/** What `process.js` writes to both streams after a command, with its exit code, and whether it has loaded services. */
+const END = /\0end (\d+)( services)?\n$/;
 
-/** A command that hangs must not hold up those of later tests for ever. */
-const LIMIT_MS = 600_000;
+/** A command that hangs is killed. */
+export const LIMIT_MS = 600_000;
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url)).replace(/\/$/, "");
 
@@ -35,15 +43,15 @@ interface WarmProcess {
 let current: WarmProcess | undefined;
 let last: Promise<unknown> = Promise.resolve();
 
-/** @param hasRemarks whether the command printed something that a process prints only once */
-export function runWarm(command: Command, hasRemarks: (ended: Ended) => boolean): Promise<Ended> {
+export function runWarm(command: Command): Promise<Ended> {
   const next = last.then(async () => {
     if (current?.suits(command) !== true) {
       current?.end();
       current = startProcess(command.env);
     }
     const ended = await current.run(command);
-    if (hasRemarks(ended)) current.end();
+    // A process prints each warning only once.
+    if (/^warning: /m.test(ended.stderr)) current.end();
     return ended;
   });
   last = next.catch(() => undefined);
@@ -53,18 +61,20 @@ export function runWarm(command: Command, hasRemarks: (ended: Ended) => boolean)
 function startProcess(env: NodeJS.ProcessEnv): WarmProcess {
   const child = fork(new URL("process.js", import.meta.url), {
     env,
-    execArgv: [],
+    execArgv: [LATE_WASM_TIERING],
     stdio: ["ignore", "pipe", "pipe", "ipc"],
   });
   const printed = { stdout: "", stderr: "" };
   /** When each file that it may have loaded was last changed. */
   const loaded = new Map<string, number>();
+  /** Services change what later commands hide, and that must not depend on the order of the test files. */
+  let onlyTestFile: string | undefined;
   let finish: ((code: number | null) => void) | undefined;
 
   for (const name of ["stdout", "stderr"] as const) {
     child[name]?.setEncoding("utf8").on("data", (text: string) => {
       printed[name] += text;
-      const [code, other] = [printed.stdout, printed.stderr].map((all) => END.exec(all.slice(-20))?.[1]);
+      const [code, other] = [printed.stdout, printed.stderr].map((all) => END.exec(all.slice(-30))?.[1]);
       if (code !== undefined && other !== undefined && child.connected) finish?.(Number(code));
     });
   }
@@ -74,24 +84,27 @@ function startProcess(env: NodeJS.ProcessEnv): WarmProcess {
     for (const [file, changedMs] of sourcesIn(folder)) if (!loaded.has(file)) loaded.set(file, changedMs);
   };
 
+  const isUnchanged = (folder: string): boolean =>
+    [...loaded].every(([file, changedMs]) => !file.startsWith(`${folder}/`) || changedMs === changedAt(file));
+
   return {
     suits: (command) =>
       child.connected &&
       !child.killed &&
+      (onlyTestFile ?? command.testFile) === command.testFile &&
       fixedPartOf(command.env) === fixedPartOf(env) &&
-      [...loaded].every(
-        ([file, changedMs]) => !file.startsWith(`${command.cwd}/`) || changedMs === changedAt(file),
-      ),
+      foldersOf(command).every(isUnchanged),
     async run(command) {
-      remember(command.cwd);
+      foldersOf(command).forEach(remember);
       Object.assign(printed, { stdout: "", stderr: "" });
       const limit = setTimeout(() => child.kill("SIGKILL"), LIMIT_MS);
-      const code = await new Promise<number | null>((resolve) => {
-        finish = resolve;
+      const code = await new Promise<number | null>((done) => {
+        finish = done;
         child.send(command);
       });
       clearTimeout(limit);
-      remember(command.cwd);
+      if (END.exec(printed.stderr)?.[2] !== undefined) onlyTestFile = command.testFile;
+      foldersOf(command).forEach(remember);
       return { code, stdout: printed.stdout.replace(END, ""), stderr: printed.stderr.replace(END, "") };
     },
     end() {
@@ -107,8 +120,18 @@ function fixedPartOf(env: NodeJS.ProcessEnv): string {
 /** Files of a user's project that a process reads only once. */
 const SOURCE = /(?:\.[cm]?[jt]sx?|\.sql|\.env|\.ya?ml|package\.json|tsconfig.*\.json)$/;
 
+/** The folder of a command, and those of the sources that it names. */
+function foldersOf({ args, cwd }: Command): string[] {
+  const named = args
+    .map((word) => resolve(cwd, word.replace(/#.*/, "")))
+    .filter((path) => SOURCE.test(path) && existsSync(path));
+  return [...new Set([cwd, ...named.map(dirname)])].filter(
+    (folder) => folder !== ROOT && folder !== tmpdir(),
+  );
+}
+
 function sourcesIn(folder: string): (readonly [file: string, changedMs: number])[] {
-  if (folder === ROOT || changedAt(folder) < 0) return [];
+  if (!existsSync(folder)) return [];
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     const path = join(folder, entry.name);
     if (entry.isDirectory()) return entry.name === "node_modules" ? [] : sourcesIn(path);

@@ -1,5 +1,6 @@
 // The process of `client.ts`. It does for each command what `bin/cache-sim.js` does, except to end.
-import { register } from "node:module";
+import { register, syncBuiltinESMExports } from "node:module";
+import os from "node:os";
 import { fileURLToPath } from "node:url";
 
 const bin = fileURLToPath(new URL("../../../bin/cache-sim.js", import.meta.url));
@@ -7,6 +8,10 @@ const { stdout, stderr } = process;
 
 /** A process that has one of these after a command ends, as the real one would. */
 const LEFTOVER = /^(?:Timeout|ProcessWrap|TCP|UDP)/;
+
+// The other cores run other tests, and each further thread would compile the same code again.
+os.availableParallelism = () => 1;
+syncBuiltinESMExports();
 
 register("./hooks.js", import.meta.url);
 const loading = import("../../../dist/bundle/cli.js");
@@ -23,6 +28,11 @@ process.on("message", async ({ args, cwd, env }) => {
   let code;
   await main(Object.create(process, { exit: { value: (given) => (code = given) } }), () => {});
 
+  // The next command must find its secrets by itself.
+  const { givenSecrets, knownSecrets } = await import("../../../dist/bundle/secrets.js");
+  if (givenSecrets.values.size + knownSecrets.values.size > 0) process.exit(code);
   if (process.getActiveResourcesInfo().some((kind) => LEFTOVER.test(kind))) process.exit(code);
-  for (const stream of [stdout, stderr]) stream.removeAllListeners("error").write(`\0end ${code}\n`);
+  const end = `\0end ${code}${knownSecrets.isUsed ? " services" : ""}\n`;
+  process.removeAllListeners("uncaughtException");
+  for (const stream of [stdout, stderr]) stream.removeAllListeners("error").write(end);
 });
