@@ -1,4 +1,4 @@
-import type { Page } from "playwright-core";
+import type { Browser, Page } from "playwright-core";
 
 export type Colour = readonly [red: number, green: number, blue: number];
 
@@ -7,9 +7,13 @@ export interface Picture {
   share(colour: Colour, x: number, y: number, width: number, height: number): number;
 }
 
+const blanks = new WeakMap<Browser, Page>();
+
 /** A screenshot, decoded by the browser itself in a page of its own, whose policy allows it. */
 export async function decodePng(page: Page, png: Buffer): Promise<Picture> {
-  const blank = await page.context().newPage();
+  const browser = page.context().browser() as Browser;
+  const blank = blanks.get(browser) ?? (await browser.newPage());
+  blanks.set(browser, blank);
   const code = `(async () => {
     const image = new Image();
     image.src = "data:image/png;base64,${png.toString("base64")}";
@@ -27,7 +31,6 @@ export async function decodePng(page: Page, png: Buffer): Promise<Picture> {
     readonly height: number;
     readonly text: string;
   };
-  await blank.close();
   const bytes = Buffer.from(text, "base64");
   return {
     share(colour, left, top, wide, high) {
