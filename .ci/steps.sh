@@ -25,7 +25,7 @@ require_steps() {
 
 # Runs steps one after the other. One that fails does not keep the others from running.
 steps() {
-  local name TIMEFORMAT='(%0R s)'
+  local name TIMEFORMAT='(%0R s; CPU: %0U s user, %0S s system)'
   for name; do
     printf '\n== %s (after %d s)\n' "$name" "$SECONDS"
     # In a condition, the shell would ignore the failures within the step.

@@ -35,7 +35,7 @@ function upgradeFrom(release) {
       ...SCENARIOS,
       ...policies,
       "--seeds",
-      "1..30",
+      process.env.FULL === "1" ? "1..30" : "1..3",
       "--reports",
       folder,
     ];

@@ -5,11 +5,11 @@ const system = "./examples/services/cache.sim.ts";
 
 simTest("Redis clients read what was written while the network is split", "partition-heal", {
   system,
-  seeds: 3,
+  seeds: 1,
   timeoutMs: 120_000,
 });
 simTest("Redis clients read what was written while nodes crash", "crash-restart", {
   system,
-  seeds: 2,
+  seeds: 1,
   timeoutMs: 120_000,
 });

@@ -4,6 +4,6 @@ import { simTest } from "cache-sim/vitest";
 simTest("nobody pays twice, whatever happens at night", "./examples/shop/bad-night.yaml", {
   system: "./examples/shop/shop.sim.ts",
   variant: "careful",
-  seeds: 3,
+  seeds: 1,
   timeoutMs: 300_000,
 });

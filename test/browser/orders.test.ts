@@ -11,16 +11,16 @@ import { readRegression } from "../../sim/engine/regressions/regressions.ts";
 import { regressionStore } from "../../sim/campaign/search/plan-store.ts";
 import { systems } from "../../sim/cache/index.ts";
 import { type Replay, replay } from "../../sim/engine/trace/replay.ts";
-import { sampled } from "../support/depth.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
 import { describeInBrowser, useBrowser } from "./chromium.ts";
+import { sampled } from "../support/depth.ts";
 
 const registry = { systems, invariants };
 const [system] = systems;
 
 /** Plans that are kept, and failures of some scenarios. */
 const plans: readonly (readonly [string, () => Plan])[] = [
-  ...sampled(regressionStore("scenarios/regressions").files(), 12).map((file) => {
+  ...sampled(regressionStore("scenarios/regressions").files(), 24).map((file) => {
     const load = (): Plan => {
       const loaded = readRegression(file, registry);
       if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));

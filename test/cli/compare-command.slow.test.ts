@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import { cli, emptyFolder, linesOf, root } from "../support/cli.ts";
+import { isFull, sampled } from "../support/depth.ts";
 
 const compare = (cwd: string, ...words: string[]) => cli(["compare", ...words], { cwd });
 
@@ -10,10 +11,13 @@ test("a copy of a build behaves as the build does, also in scenarios with faults
   const before = emptyFolder();
   cpSync(join(root, "package.json"), join(before, "package.json"));
   cpSync(join(root, "dist/bundle"), join(before, "dist/bundle"), { recursive: true });
-  const scenarios = ["crash-restart", "add-node", "whole-interface"];
+  const scenarios = sampled(["crash-restart", "add-node", "whole-interface"], 3);
+  const seeds = isFull ? 2 : 1;
   const policies = ["abd", "paxos", "naive"].flatMap((name) => ["--policy", name]);
-  const result = await compare(emptyFolder(), before, ...scenarios, ...policies, "--seeds", "1..2");
-  expect(linesOf(result.stdout).at(-1)).toBe("SAME: both builds did the same in 18 runs");
+  const result = await compare(emptyFolder(), before, ...scenarios, ...policies, "--seeds", `1..${seeds}`);
+  expect(linesOf(result.stdout).at(-1)).toBe(
+    `SAME: both builds did the same in ${3 * scenarios.length * seeds} runs`,
+  );
   expect(result.code).toBe(0);
 });
 

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import type { FailureExplanation } from "../../sim/campaign/explain/explain.ts";
-import { bin, type CliOptions, emptyFolder, execute, root } from "../support/cli.ts";
+import { cli, emptyFolder, root } from "../support/cli.ts";
+import { isFull } from "../support/depth.ts";
 
 /** A partition keeps the one write from ending in time. */
 const PLAN = {
@@ -43,17 +44,8 @@ export const policy = { ...naive, name: "mine", promises: ["operations-end"], cr
   return folder;
 }
 
-/** A command that hangs is killed. */
-function command(words: readonly string[], options: CliOptions) {
-  return execute(
-    "timeout",
-    ["--foreground", "--signal=KILL", "170", process.execPath, bin, ...words],
-    options,
-  );
-}
-
 async function explained(cwd: string): Promise<FailureExplanation> {
-  const { code, stdout, stderr } = await command(["explain", "a.plan.json", "--json"], { cwd });
+  const { code, stdout, stderr } = await cli(["explain", "a.plan.json", "--json"], { cwd });
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
   return JSON.parse(stdout) as FailureExplanation;
 }
@@ -65,16 +57,19 @@ test("explain goes on after a changed plan on which the system loops for ever", 
   ]);
 });
 
-test("shrink writes its page though the system ends the process on a changed plan", async () => {
-  const cwd = folderWith("process.exit(3);");
-  const { code } = await command(["shrink", "a.plan.json", "--html", "a.html"], { cwd });
-  expect(code).toBe(0);
-  expect(existsSync(join(cwd, "a.html"))).toBe(true);
-});
+test.runIf(isFull)(
+  "shrink writes its page though the system ends the process on a changed plan",
+  async () => {
+    const cwd = folderWith("process.exit(3);");
+    const { code } = await cli(["shrink", "a.plan.json", "--html", "a.html"], { cwd });
+    expect(code).toBe(0);
+    expect(existsSync(join(cwd, "a.html"))).toBe(true);
+  },
+);
 
 test("Ctrl-C ends explain while a changed plan loops for ever", async () => {
   let isSent = false;
-  const { code, stderr } = await command(["explain", "a.plan.json"], {
+  const { code, stderr } = await cli(["explain", "a.plan.json"], {
     cwd: folderWith('console.log("looping"); for (;;);'),
     onOutput(child, printed) {
       if (printed.includes("looping")) isSent ||= child.kill("SIGINT");

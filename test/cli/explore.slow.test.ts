@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFil
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { bin, cli, emptyFolder, execute, linesOf } from "../support/cli.ts";
+import { isFull, sampled } from "../support/depth.ts";
 
 /** `explore` and `validate` as commands: what is refused, what is shown meanwhile, what a full disk costs. */
 
@@ -80,7 +81,7 @@ describe("explore", () => {
     expect(linesOf(stdout).filter((line) => line === "small")).toHaveLength(2);
   });
 
-  test("takes the seeds of a study with --precision for the most that may be run", async () => {
+  test.runIf(isFull)("takes the seeds of a study with --precision for the most that may be run", async () => {
     const study = SMALL.replace("seeds: 2", "seeds: 60").replace(/measures: .*/, "measures: [messages]");
     const cwd = folderWith({ "small.yaml": study });
     const explored = async (
@@ -132,10 +133,13 @@ function onTerminal(words: readonly string[], cwd: string) {
 const hasTerminal = spawnSync("script", ["-qec", "true", "/dev/null"]).status === 0;
 
 describe("progress", () => {
-  const cases = [
-    { words: ["explore", "small.yaml", "--pages", "0"], shown: "small: 4 of 4 runs" },
-    { words: ["validate", "placement", "quorums"], shown: "2 of 2 parts" },
-  ];
+  const cases = sampled(
+    [
+      { words: ["explore", "small.yaml", "--pages", "0"], shown: "small: 4 of 4 runs" },
+      { words: ["validate", "placement", "quorums"], shown: "2 of 2 parts" },
+    ],
+    2,
+  );
 
   test.runIf(hasTerminal).each(cases)(
     "is shown on a terminal and taken away: $shown",
@@ -155,7 +159,7 @@ describe("progress", () => {
   });
 });
 
-test("validate counts a table that is named twice once", async () => {
+test.runIf(isFull)("validate counts a table that is named twice once", async () => {
   const once = await cli(["validate", "placement"]);
   const twice = await cli(["validate", "placement", "placement"]);
   expect(twice).toEqual(once);

@@ -7,6 +7,7 @@ import type { Bug } from "../../sim/cache/bugs/bug.ts";
 import { policyNames } from "../../src/policies/index.ts";
 import { cli, emptyFolder } from "../support/cli.ts";
 import { searchRow } from "../support/orders.ts";
+import { isFull, sampled } from "../support/depth.ts";
 
 test.each([
   ["read-takes-one-answer", "get, set"],
@@ -27,14 +28,16 @@ test.each([
 });
 
 // Under `raft` and `chain` this row does not finish within minutes.
-test.each(policyNames.filter((name) => name !== "raft" && name !== "chain"))(
-  "Under %s, nodes with the same memory act alike, and keep their promises",
-  async (policy) => {
-    const row = await searchRow({ systems, invariants }, policy, "set, get; n1 crashes");
-    expect(row.soFar()).toMatchObject({ isComplete: true, unmade: 0 });
-    expect([...row.broken.values()].filter(({ reason }) => reason === null)).toEqual([]);
-  },
-);
+test.each(
+  sampled(
+    policyNames.filter((name) => name !== "raft" && name !== "chain"),
+    3,
+  ),
+)("Under %s, nodes with the same memory act alike, and keep their promises", async (policy) => {
+  const row = await searchRow({ systems, invariants }, policy, "set, get; n1 crashes");
+  expect(row.soFar()).toMatchObject({ isComplete: true, unmade: 0 });
+  expect([...row.broken.values()].filter(({ reason }) => reason === null)).toEqual([]);
+});
 
 test("The command runs the rows that it is given, and more orders of them if it is to be exact", async () => {
   const args = ["orders", "--row", " set ;n1 crashes", "--row", "set", "--reports", emptyFolder()];
@@ -59,7 +62,7 @@ test("The command refuses a row that it does not have", async () => {
   expect(stderr).toContain('no row is called "get, put"; name 1 to 4 of delete, get, set');
 });
 
-test("Shards share the rows", async () => {
+test.runIf(isFull)("Shards share the rows", async () => {
   const rowsIn = async (...args: string[]): Promise<string[]> => {
     const { stdout } = await cli(["orders", "--operations", "1", "--reports", emptyFolder(), ...args]);
     return stdout.split("\n").filter((line) => line.endsWith("all"));

@@ -4,18 +4,30 @@ import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import { soundPolicies } from "../../sim/cli/known.ts";
 import { cli, emptyFolder, linesOf, root } from "../support/cli.ts";
+import { isFull, sampled } from "../support/depth.ts";
 
 const entry = pathToFileURL(join(root, "dist/bundle/index.js")).href;
-const scenarios = ["calm", "crash-restart", "owners-replaced", "rolling-restart", "whole-interface"];
+const scenarios = sampled(
+  ["crash-restart", "calm", "owners-replaced", "rolling-restart", "whole-interface"],
+  2,
+);
+const SEEDS = isFull ? 3 : 1;
 
 /** The checks judge a policy by what it does, not by its name. */
-test.each(soundPolicies)("a user's own policy that works as %s does breaks nothing", async (name) => {
-  const cwd = emptyFolder();
-  writeFileSync(
-    join(cwd, "own.mjs"),
-    `import { policyNamed } from ${JSON.stringify(entry)};\n` +
-      `export const policy = { ...policyNamed(${JSON.stringify(name)}), name: "own" };\n`,
-  );
-  const result = await cli(["run", ...scenarios, "--policy", "./own.mjs", "--seeds", "1..3"], { cwd });
-  expect(linesOf(result.stdout).at(-1)).toMatch(/^OK: no unexpected violation; 15 runs/);
-});
+test.each(sampled(soundPolicies, 2))(
+  "a user's own policy that works as %s does breaks nothing",
+  async (name) => {
+    const cwd = emptyFolder();
+    writeFileSync(
+      join(cwd, "own.mjs"),
+      `import { policyNamed } from ${JSON.stringify(entry)};\n` +
+        `export const policy = { ...policyNamed(${JSON.stringify(name)}), name: "own" };\n`,
+    );
+    const result = await cli(["run", ...scenarios, "--policy", "./own.mjs", "--seeds", `1..${SEEDS}`], {
+      cwd,
+    });
+    expect(linesOf(result.stdout).at(-1)).toMatch(
+      new RegExp(`^OK: no unexpected violation; ${scenarios.length * SEEDS} runs`),
+    );
+  },
+);

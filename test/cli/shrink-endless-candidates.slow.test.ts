@@ -2,17 +2,14 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
-import { bin, type CliOptions, emptyFolder, execute, root } from "../support/cli.ts";
+import { cli, type CliOptions, emptyFolder, root } from "../support/cli.ts";
+import { isFull } from "../support/depth.ts";
 
 const SCENARIO = join(root, "scenarios/isolated-writer.yaml");
 const SHRINK = ["shrink", SCENARIO, "--policy", "./mine.mjs", "--seed", "1", "--candidates", "25"];
 
-/** Runs a command with the plain policy, which does harm once n3 is left out. A command that hangs is killed. */
-function withHarm(
-  harm: string,
-  words: readonly string[],
-  onOutput: NonNullable<CliOptions["onOutput"]> = () => {},
-) {
+/** Runs a command with the plain policy, which does harm once n3 is left out. */
+function withHarm(harm: string, words: readonly string[], options: CliOptions = {}) {
   const cwd = emptyFolder();
   const module = pathToFileURL(join(root, "dist/src/policies/naive.js")).href;
   const text = `import { naive } from ${JSON.stringify(module)};
@@ -22,10 +19,7 @@ export const policy = { ...naive, name: "mine", promises: ["operations-end"], cr
 } };
 `;
   writeFileSync(join(cwd, "mine.mjs"), text);
-  return execute("timeout", ["--foreground", "--signal=KILL", "170", process.execPath, bin, ...words], {
-    cwd,
-    onOutput,
-  });
+  return cli(words, { cwd, ...options });
 }
 
 test.each([
@@ -40,15 +34,17 @@ test.each([
 
 test("Ctrl-C ends a smaller plan that loops for ever, and prints the best plan so far", async () => {
   let isSent = false;
-  const { code, stdout } = await withHarm('console.log("looping"); for (;;);', SHRINK, (child, printed) => {
-    if (printed.includes("looping")) isSent ||= child.kill("SIGINT");
+  const { code, stdout } = await withHarm('console.log("looping"); for (;;);', SHRINK, {
+    onOutput(child, printed) {
+      if (printed.includes("looping")) isSent ||= child.kill("SIGINT");
+    },
   });
   expect(code).toBe(130);
   expect(stdout).toMatch(/^NOT MINIMAL: interrupted/m);
   expect(stdout).not.toMatch(/did\s+not\s+end/);
 });
 
-test("a campaign that shrinks its findings goes on too", async () => {
+test.runIf(isFull)("a campaign that shrinks its findings goes on too", async () => {
   const words = ["run", SCENARIO, "--policy", "./mine.mjs", "--seeds", "1", "--workers", "1", "--shrink"];
   const { code, stdout } = await withHarm("process.exit(3);", words);
   expect(code).toBe(1);

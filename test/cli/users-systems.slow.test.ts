@@ -4,6 +4,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import type { CampaignDocument } from "../../sim/campaign/search/document/document.ts";
 import { cli, linesOf, root } from "../support/cli.ts";
 import { loadedScenario, scenarioNames } from "../support/scenario-files.ts";
+import { isFull, sampled } from "../support/depth.ts";
 
 const COUNTER = ["--system", join(root, "examples", "counter.ts"), "--variant", "sound"];
 const ONE_SEED = ["--seeds", "1", "--workers", "1"];
@@ -74,14 +75,21 @@ export const system = defineSystem({
 `;
 
 describe("every shipped scenario passes", () => {
+  const some = sampled(scenarioNames, 12);
+
   test.each([
     ["a System", COUNTER],
     ["a Node.js program", ["--system", "./notes.sim.ts"]],
   ])("with %s that is correct", { timeout: 600_000 }, async (_, system) => {
     const cwd = projectWith({ "notes.mjs": NOTES, "notes.sim.ts": notesSystem() });
-    const { code, findings, scenarios, stderr } = await campaign(cwd, "*", ...system, ...ONE_SEED);
+    const { code, findings, scenarios, stderr } = await campaign(
+      cwd,
+      ...(isFull ? ["*"] : some),
+      ...system,
+      ...ONE_SEED,
+    );
     expect({ code, findings }).toEqual({ code: 0, findings: [] });
-    expect(scenarios).toEqual(expect.arrayContaining([...scenarioNames]));
+    expect(scenarios).toEqual(expect.arrayContaining([...some]));
     expect(linesOf(stderr).filter((line) => line.startsWith("left out"))).toHaveLength(1);
   });
 });
@@ -138,12 +146,14 @@ test("a hunt counts runs that ended in an error apart", async () => {
   expect(stdout).toMatch(/; 0 runs and [\d,]+ that ended in an error, /);
 });
 
-test("what is written for a system with long names and deep paths can be read again", async () => {
-  const folder = Array.from({ length: 12 }, () => "d".repeat(90)).join("/");
-  const hosts = Array.from({ length: 18 }, (_, index) => `${"h".repeat(58)}${index + 10}`);
-  const cwd = projectWith({
-    [`${folder}/notes.mjs`]: NOTES,
-    [`${folder}/big.sim.ts`]: `import { defineSystem, program } from "cache-sim/node";
+test.runIf(isFull)(
+  "what is written for a system with long names and deep paths can be read again",
+  async () => {
+    const folder = Array.from({ length: 12 }, () => "d".repeat(90)).join("/");
+    const hosts = Array.from({ length: 18 }, (_, index) => `${"h".repeat(58)}${index + 10}`);
+    const cwd = projectWith({
+      [`${folder}/notes.mjs`]: NOTES,
+      [`${folder}/big.sim.ts`]: `import { defineSystem, program } from "cache-sim/node";
 export const system = defineSystem({
   machines: Object.fromEntries(${JSON.stringify(hosts)}.map((host) => [host, program("./notes.mjs")])),
   operations: { list: { run: ({ machine }) => fetch("http://" + machine) } },
@@ -152,17 +162,18 @@ export const system = defineSystem({
     Array.from({ length: 120 }, (_, index) => ["i".repeat(96) + index, () => (index === 0 ? "no ".repeat(5000) : [])]),
   ),
 });`,
-    "brief.yaml": "name: brief\nstory: Brief.\nworkload: { clients: 1, operations: 1 }\n",
-  });
-  const words = ["brief.yaml", "--system", `./${folder}/big.sim.ts`, ...ONE_SEED];
-  const { findings } = await campaign(cwd, ...words, "--shrink");
-  expect(findings.map(({ name }) => name)).toEqual([`${"i".repeat(96)}0`]);
-  expect((await cli(["run", ...words, "--baseline", "report.json"], { cwd })).code).toBe(0);
-  const shrunk = readdirSync(join(cwd, "reports")).find((name) => name.endsWith(".shrunk.plan.json"));
-  expect(await cli(["shrink", `reports/${shrunk}`, "--save", "big"], { cwd })).toMatchObject({ code: 0 });
-  const [saved] = readdirSync(join(cwd, "scenarios", "regressions"));
-  expect(await cli(["replay", `scenarios/regressions/${saved}`], { cwd })).toMatchObject({
-    code: 1,
-    stderr: "",
-  });
-});
+      "brief.yaml": "name: brief\nstory: Brief.\nworkload: { clients: 1, operations: 1 }\n",
+    });
+    const words = ["brief.yaml", "--system", `./${folder}/big.sim.ts`, ...ONE_SEED];
+    const { findings } = await campaign(cwd, ...words, "--shrink");
+    expect(findings.map(({ name }) => name)).toEqual([`${"i".repeat(96)}0`]);
+    expect((await cli(["run", ...words, "--baseline", "report.json"], { cwd })).code).toBe(0);
+    const shrunk = readdirSync(join(cwd, "reports")).find((name) => name.endsWith(".shrunk.plan.json"));
+    expect(await cli(["shrink", `reports/${shrunk}`, "--save", "big"], { cwd })).toMatchObject({ code: 0 });
+    const [saved] = readdirSync(join(cwd, "scenarios", "regressions"));
+    expect(await cli(["replay", `scenarios/regressions/${saved}`], { cwd })).toMatchObject({
+      code: 1,
+      stderr: "",
+    });
+  },
+);

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { cli } from "../support/cli.ts";
+import { isFull } from "../support/depth.ts";
 
 describe("validate", () => {
   test("prints published numbers beside ours, and ends well when all agree", async () => {
@@ -9,7 +10,7 @@ describe("validate", () => {
     expect(stdout).toMatch(/^6 published numbers agree, 0 differ; 0 are shown/m);
   });
 
-  test("gives the same, whatever the number of workers", async () => {
+  test.runIf(isFull)("gives the same, whatever the number of workers", async () => {
     const one = await cli(["validate", "placement", "quorums", "--json", "--workers", "1"]);
     const two = await cli(["validate", "placement", "quorums", "--json", "--workers", "2"]);
     expect(JSON.parse(one.stdout)).toHaveLength(9);

@@ -6,7 +6,7 @@ import { emptyFolder, execute, root } from "../support/cli.ts";
 /** The command as it is installed, but for the file that a test damages. */
 function damagedInstallation(damage: (dist: string) => void): string {
   const folder = emptyFolder();
-  for (const name of ["bin", "dist", "package.json"]) {
+  for (const name of ["bin", "dist/bundle", "package.json"]) {
     cpSync(join(root, name), join(folder, name), { recursive: true });
   }
   symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));

@@ -6,6 +6,7 @@ import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
 import { replay } from "../../sim/engine/trace/replay.ts";
 import { exchangeText, expectSameWithoutCalls, sourceText } from "../support/recorded-calls.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
+import { isFull } from "../support/depth.ts";
 
 const scenario = loadedScenario("../test/clients/programs/ledger/brief");
 const CLIENTS = ["a", "b", "c", "d", "e"];
@@ -21,7 +22,7 @@ function crowded(plan: Plan): Plan {
   return { ...plan, faults: [], operations, clients: CLIENTS.map((id) => ({ id, machine: "ledger-1" })) };
 }
 
-/** One of each way to queue requests. `FULL=1` tries all packages. */
+/** One of each way to queue requests. A full run tries all packages. */
 const FEW = /#(?:undici|mongodb|mysql2|pg|knex|redis)$/;
 
 test.each(["http", "mongodb", "mysql", "postgres", "redis"])(
@@ -29,9 +30,7 @@ test.each(["http", "mongodb", "mysql", "postgres", "redis"])(
   async (protocol) => {
     const system = await loadServices(`./test/clients/programs/ledger/${protocol}.sim.ts`);
     const registry = { systems: [system], invariants: [] };
-    for (const { name: policy } of system.policies.filter(
-      ({ name }) => process.env["FULL"] === "1" || FEW.test(name),
-    )) {
+    for (const { name: policy } of system.policies.filter(({ name }) => isFull || FEW.test(name))) {
       const plan = crowded(planOf(registry, { scenario, policy }, 1));
       const replayed = await replay(plan, optionsFor(registry, plan));
       // TypeORM refuses all but the first of those that initialize it at the same time.

@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { createMachines } from "../../sim/services/nodejs/machines.ts";
 import { loadProgram, type Program } from "../../sim/services/nodejs/program/program.ts";
+import { isFull } from "../support/depth.ts";
 
 const UNTIL_US = 60_000_000;
 
@@ -53,12 +54,16 @@ const CLIENTS: Readonly<
   ],
 };
 
-test.each(Object.entries(CLIENTS))("%s", async (_name, [server, client, ...texts]) => {
-  const programs = { client: await load(client), server: await load(server) };
-  const first = await runOnce(programs);
-  expect(first).toMatchObject({ texts, codes: { client: 0 } });
-  expect(await runOnce(programs)).toEqual(first);
-});
+// PGlite, as a program, takes long to start. `calls.test.ts` has `pg` too.
+test.each(Object.entries(CLIENTS).filter(([, [server]]) => isFull || server !== "postgres.mjs"))(
+  "%s",
+  async (_name, [server, client, ...texts]) => {
+    const programs = { client: await load(client), server: await load(server) };
+    const first = await runOnce(programs);
+    expect(first).toMatchObject({ texts, codes: { client: 0 } });
+    expect(await runOnce(programs)).toEqual(first);
+  },
+);
 
 test("express, fastify, hono, koa and NestJS answer axios, got, undici, ws and fetch", async () => {
   const programs = { shop: await load("frameworks.ts") };

@@ -7,10 +7,11 @@ import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
 import { run } from "../../sim/engine/run/run.ts";
 import { outputOf } from "../support/long-call.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
+import { sampled } from "../support/depth.ts";
 
 const FOLDER = "./test/clients/programs";
 
-test.each(["bullmq", "bull"])("%s runs stalled, repeated and delayed jobs on time", async (f) => {
+test.each(sampled(["bullmq", "bull"], 2))("%s runs stalled, repeated and delayed jobs on time", async (f) => {
   // The first check marks a job, and the next one finds its lock expired.
   const again = (what: string): unknown => expect.stringMatching(`^${what} [369]$`);
   expect(await outputOf(`${FOLDER}/queues/redis.sim.mjs`, { f, seconds: 50 })).toEqual([
@@ -23,10 +24,15 @@ test.each(["bullmq", "bull"])("%s runs stalled, repeated and delayed jobs on tim
   ]);
 });
 
-test.each([
-  ["pg-boss", ["abandoned 10", "delayed 30"]],
-  ["graphile-worker", ["notified 0", "delayed 30", "repeated 60"]],
-])("%s runs its jobs on time", async (f, ran) => {
+test.each(
+  sampled(
+    [
+      ["graphile-worker", ["notified 0", "delayed 30", "repeated 60"]],
+      ["pg-boss", ["abandoned 10", "delayed 30"]],
+    ],
+    2,
+  ),
+)("%s runs its jobs on time", async (f, ran) => {
   expect(await outputOf(`${FOLDER}/queues/postgres.sim.mjs`, { f, seconds: 70 })).toEqual(ran);
 });
 

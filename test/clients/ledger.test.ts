@@ -3,6 +3,7 @@ import { optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
 import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
 import { run } from "../../sim/engine/run/run.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
+import { sampled } from "../support/depth.ts";
 
 const FOLDER = "./test/clients/programs/ledger";
 const scenario = loadedScenario("../test/clients/programs/ledger/brief");
@@ -13,7 +14,7 @@ test.each(["http", "messages", "mongodb", "mysql", "postgres", "redis"])(
   async (kind) => {
     const system = await loadServices(`${FOLDER}/${kind}.sim.ts`);
     const registry = { systems: [system], invariants: [] };
-    for (const [seed, { name: policy }] of system.policies.entries()) {
+    for (const [seed, { name: policy }] of sampled([...system.policies.entries()], 3)) {
       const plan = planOf(registry, { scenario, policy }, seed);
       const { violations, digest, statistics } = await run(plan, optionsFor(registry, plan));
       expect(violations, policy).toEqual([]);

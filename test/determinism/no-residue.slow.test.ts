@@ -47,7 +47,7 @@ const cutOff: Readonly<Record<string, (plan: Plan) => Promise<unknown>>> = {
   },
 };
 
-const pairs = sampledPairs(12);
+const pairs = sampledPairs(25);
 
 // A run has the same hash whatever ran before it in the same thread, and however that ended.
 describe.each(pairs)("$scenario $policy", (pair) => {

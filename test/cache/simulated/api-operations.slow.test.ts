@@ -6,6 +6,7 @@ import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { cachePlan, replayCache } from "../../support/cache-plan.ts";
 import { everyApiOperation, outcomeOf, repeatedly, SHORT_OPERATIONS } from "../../support/api-runs.ts";
 import { history, record } from "../../engine/check/history-builder.ts";
+import { sampled } from "../../support/depth.ts";
 
 const RIGHT = (): Partial<Cache> => ({});
 
@@ -38,13 +39,18 @@ const CUT: Plan["faults"][number] = {
   right: ["n2", "n3"],
 };
 
-test.each<[string, Plan["faults"], readonly string[]]>([
-  ["abd", [], NEEDS_ORDER],
-  // It keeps its word until somebody takes over.
-  ["async-primary", [], NEEDS_ORDER],
-  ["async-primary", [CUT], NEEDS_PROMISES.filter((name) => name !== "near")],
-  ["naive", [], NEEDS_PROMISES],
-])("%s refuses what it cannot promise with the faults %j", async (policy, faults, refused) => {
+test.each<[string, Plan["faults"], readonly string[]]>(
+  sampled(
+    [
+      ["abd", [], NEEDS_ORDER],
+      // It keeps its word until somebody takes over.
+      ["async-primary", [], NEEDS_ORDER],
+      ["async-primary", [CUT], NEEDS_PROMISES.filter((name) => name !== "near")],
+      ["naive", [], NEEDS_PROMISES],
+    ],
+    2,
+  ),
+)("%s refuses what it cannot promise with the faults %j", async (policy, faults, refused) => {
   const { record: run } = await outcomeOf({ ...everyApiOperation(policy), faults }, RIGHT);
   const errors = run.history.filter(({ error }) => error === "not-supported").map(({ f }) => f);
   expect(new Set(errors)).toEqual(new Set(refused));

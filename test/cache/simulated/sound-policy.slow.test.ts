@@ -6,21 +6,21 @@ import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { readScenario } from "../../../sim/engine/plan/load/load-file.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
-import { amount, firstSeed } from "../../support/depth.ts";
 import { plainCache } from "../../support/plain-cache.ts";
+import { amount, firstSeed, sampled } from "../../support/depth.ts";
 
-const SEEDS = amount(2, 500);
+const SEEDS = amount(1, 500);
 const folder = fileURLToPath(new URL("../../../scenarios/", import.meta.url));
 const names = invariants.map(({ name }) => name);
 const files = readdirSync(folder).filter((file) => file.endsWith(".yaml"));
 
-test.each(files)(`abd keeps all its promises under ${SEEDS} seeds of %s`, async (file) => {
+test.each(sampled(files, 3))(`abd keeps all its promises under ${SEEDS} seeds of %s`, async (file) => {
   const loaded = readScenario(folder + file, { policies: ["abd"], invariants: names });
   if (!loaded.ok) throw new Error(`${file} does not load`);
   for (let seed = firstSeed; seed < firstSeed + SEEDS; seed++) {
     const plan = drawPlan(loaded.value, { seed, system: plainCache, policy: "abd", invariants: names });
     const checked = invariants.filter(({ name }) => plan.invariants.includes(name));
-    const monitors = seed % 2 === 0 ? "basic" : "all";
+    const monitors = (seed + files.indexOf(file)) % 2 === 0 ? "basic" : "all";
     const { violations } = await run({ ...plan, monitors }, { system: cacheSystem, invariants: checked });
     expect({ seed, violations }).toEqual({ seed, violations: [] });
   }

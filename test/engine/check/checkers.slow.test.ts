@@ -27,9 +27,9 @@ import { hasOrder } from "./properties/recorded-histories.ts";
 import { anyHistory, genuineHistory } from "./properties/unique-values.ts";
 import type { Data, RecordedOperation } from "../../../sim/engine/check/formats/recorded-history.ts";
 import { record } from "./history-builder.ts";
-import { isFull } from "../../support/depth.ts";
+import { amount, isFull } from "../../support/depth.ts";
 
-const CASES = isFull ? 100_000 : 6000;
+const CASES = amount(3000, 100_000);
 const options = { hasTtl: false, operationsMax: 8 };
 
 test(`the register checker agrees with all orders on ${CASES} histories of gets, sets and deletes`, () => {
@@ -155,8 +155,9 @@ const stepsMax = 20_000_000;
 
 test(`zones and searches agree on histories of ${LONG} operations, right ones and wrong ones`, () => {
   const dialect = { nilRead: "absent", failedCas: "ignored", initial: {} } as const;
+  const pairs = isFull ? 10 : 2;
   const counts = { linearizable: 0, violation: 0, unknown: 0 };
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= 2 * pairs; seed++) {
     const operations = longHistory(seed, LONG, seed % 2 === 0);
     const zones = checkHistory({ operations }, { model: register, dialect });
     // The same model, of which the check does not know that it is a register.
@@ -169,10 +170,10 @@ test(`zones and searches agree on histories of ${LONG} operations, right ones an
     expect(zones.verdict).toBe(seed % 2 === 0 ? "violation" : "linearizable");
     counts[zones.verdict]++;
   }
-  expect(counts).toEqual({ linearizable: 10, violation: 10, unknown: 0 });
+  expect(counts).toEqual({ linearizable: pairs, violation: pairs, unknown: 0 });
 });
 
-/** A folder of histories that others recorded, with a table of verdicts; those of transactions are in a folder of it. `.ci/full FOLDER` names it. */
+/** A folder of histories that others recorded, with a table of verdicts; those of transactions are in a folder of it. `.ci/full slow` takes it from `HISTORIES`. */
 const folder = process.env["HISTORIES"];
 const LEVELS = [
   "read-committed",

@@ -12,6 +12,7 @@ import { planSize } from "../../../sim/engine/shrink/plan-size.ts";
 import { shrink, type Shrunk } from "../../../sim/engine/shrink/shrink.ts";
 import { systems } from "../../../sim/cache/index.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
+import { isFull } from "../../support/depth.ts";
 
 const registry: Registry = { systems, invariants };
 
@@ -60,14 +61,17 @@ describe.each(FAILURES)("the failure of %s, seed %i, that breaks %s", (scenario,
     );
   });
 
-  test("shrinks to the same plan again, and that plan no further", async () => {
-    const { plan: small, fingerprint } = await result;
-    expect(planText((await shrunk(plan, invariant)).plan)).toBe(planText(small));
-    const again = await shrunk(small, invariant);
-    expect(planText(again.plan)).toBe(planText(small));
-    expect(again.fingerprint).toEqual(fingerprint);
-    expect(again.counts.kept).toBe(0);
-  });
+  test.runIf(isFull || scenario === "calm")(
+    "shrinks to the same plan again, and that plan no further",
+    async () => {
+      const { plan: small, fingerprint } = await result;
+      expect(planText((await shrunk(plan, invariant)).plan)).toBe(planText(small));
+      const again = await shrunk(small, invariant);
+      expect(planText(again.plan)).toBe(planText(small));
+      expect(again.fingerprint).toEqual(fingerprint);
+      expect(again.counts.kept).toBe(0);
+    },
+  );
 });
 
 test.each([[[]], [[0]], [[1, 2]], [[0, 5, 6]], [[99]], [[3, 64, 65]]])(

@@ -1,5 +1,5 @@
 /** Schemas as real tools write them, on both kinds of server. */
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -12,9 +12,11 @@ import { findProgram } from "../../../sim/services/backends/installed/software.t
 import { createDatabase, type Database } from "../../../sim/services/backends/postgres/database.ts";
 import { message, messagesOf, rowsOf, STARTUP } from "../../../sim/services/wire/postgres.ts";
 import { readSchema } from "../../../sim/services/backends/schema/read-schema.ts";
+import { cli } from "../../support/cli.ts";
 import { folderOf } from "../../support/folder-of.ts";
 import { createServiceFiles, runCalls } from "../../support/service-files.ts";
 import { defined } from "../../support/defined.ts";
+import { sampled } from "../../support/depth.ts";
 
 const FIXTURES = fileURLToPath(new URL("../../fixtures/schemas", import.meta.url));
 const server = postgresServer("", {});
@@ -93,6 +95,9 @@ describe.each([
   ["PGlite", onPGlite],
   ["the installed server", onInstalled],
 ])("on %s", (_, load) => {
+  // PGlite takes a second to start.
+  const every = load === onPGlite ? 5 : 1;
+
   async function expectShop(database: Loaded): Promise<void> {
     expect(
       await database.select("select note, sales.describe('open') from items where name = 'CAFé'"),
@@ -101,12 +106,17 @@ describe.each([
     expect(await database.select("set role clerk; select state from sales.orders")).toEqual(["paid"]);
   }
 
-  test.each([
-    ["pg_dump", "shop"],
-    ["pg_dump", "shop --clean --inserts"],
-    ["pg_dump", "shop --use-set-session-authorization -n public -n sales -e citext"],
-    ["pg_dumpall", "--clean"],
-  ])("%s %s is restored", async (program, flags) => {
+  test.each(
+    sampled(
+      [
+        ["pg_dump", "shop"],
+        ["pg_dump", "shop --clean --inserts"],
+        ["pg_dump", "shop --use-set-session-authorization -n public -n sales -e citext"],
+        ["pg_dumpall", "--clean"],
+      ],
+      every,
+    ),
+  )("%s %s is restored", async (program, flags) => {
     await expectShop(await load(folderOf({ "dump.sql": client(program, ...flags.split(" ")) }), "dump.sql"));
   });
 
@@ -125,7 +135,7 @@ describe.each([
     expect(notes).toEqual(["a.sql may be cut off: it lacks the comment with which pg_dump ends"]);
   });
 
-  test.each(["dbmate", "node-pg-migrate", "sql-migrate", "prisma", "drizzle"])(
+  test.each(sampled(["dbmate", "node-pg-migrate", "sql-migrate", "prisma", "drizzle"], every))(
     "the migrations of %s leave their table",
     async (tool) => {
       expect(await (await load(FIXTURES, tool)).select("select count(*) from items")).toEqual(["0"]);
@@ -230,7 +240,7 @@ export const system = defineSystem({
 
   test.each(["run --seeds 1..2 --workers 2", "replay --seed 1"])(
     "has its notes printed once by %s",
-    (words) => {
+    async (words) => {
       const schema = folderOf({ "1.up.sql": "select 1", "1.down.sql": "" });
       const file = fileOf("notes.sim.ts", systemWith({ schema }));
       const scenario = fileOf(
@@ -238,8 +248,8 @@ export const system = defineSystem({
         "name: brief\nstory: Brief.\nworkload: { clients: 1, operations: 1 }\n",
       );
       const out = words.startsWith("run") ? ["--reports", folderOf({})] : [];
-      const command = ["bin/cache-sim.js", ...words.split(" "), scenario, "--system", file, ...out];
-      const { stderr } = spawnSync(process.execPath, command, { encoding: "utf8" });
+      const command = [...words.split(" "), scenario, "--system", file, ...out];
+      const { stderr } = await cli(command);
       expect(stderr.split("\n").filter((line) => line.includes("system.machines.db"))).toEqual([
         `${file}: system.machines.db: skipped in ${schema}: 1.down.sql (down migrations)`,
         `${file}: system.machines.db: the schema has run, and the database has no table`,

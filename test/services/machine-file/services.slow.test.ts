@@ -6,6 +6,7 @@ import { run } from "../../../sim/engine/run/run.ts";
 import { replay } from "../../../sim/engine/trace/replay.ts";
 import { loadedScenario, scenarioNames } from "../../support/scenario-files.ts";
 import { createServiceFiles, runCalls } from "../../support/service-files.ts";
+import { sampled } from "../../support/depth.ts";
 
 const calm = loadedScenario("calm");
 const { fileOf, load } = createServiceFiles();
@@ -123,7 +124,7 @@ test("every scenario gives plans for its machines, which load again as they were
   const extended = await load(sound);
   const known = namesOf(extended);
   const problems = scenarioNames.flatMap((name) =>
-    [1, 2, 3].flatMap((seed) => {
+    sampled([1, 2, 3], 3).flatMap((seed) => {
       const plan = planOf(extended, { scenario: loadedScenario(name), policy: sound }, seed);
       const loaded = loadPlan(planText(plan), `${name}.plan.json`, known);
       return loaded.ok ? [] : loaded.problems.map(({ message }) => `${name}: ${message}`);
