@@ -15,7 +15,13 @@ export {
   type ServiceVariant,
 } from "../../services/machine-file/service-system.ts";
 export { cache, type CacheSettings } from "../../cache/adapter/cache-machine.ts";
-export { objectsOf, s3, type S3Machine, type S3Object, type S3Settings } from "../../services/backends/s3/s3-machine.ts";
+export {
+  objectsOf,
+  s3,
+  type S3Machine,
+  type S3Object,
+  type S3Settings,
+} from "../../services/backends/s3/s3-machine.ts";
 export {
   type Mail,
   mailsOf,
@@ -28,8 +34,14 @@ export {
   type MongodbMachine,
   type MongodbSettings,
 } from "../../services/backends/installed/servers/mongodb-machine.ts";
-export { mysql, type MysqlMachine, type MysqlSettings } from "../../services/backends/installed/servers/mysql-machine.ts";
+export {
+  mysql,
+  type MysqlMachine,
+  type MysqlSettings,
+} from "../../services/backends/installed/servers/mysql-machine.ts";
 export { documentsOf, replyOf, rowsOf } from "../../services/backends/final-state/final-state.ts";
+export type { Effect } from "../../services/effects/effect.ts";
+export { effectsOf } from "../../services/effects/effects-of.ts";
 export type { Trouble } from "../../services/backends/trouble.ts";
 export {
   http,
@@ -45,7 +57,11 @@ export {
   type PostgresMachine,
   type PostgresSettings,
 } from "../../services/backends/postgres/postgres-machine.ts";
-export { redis, type RedisMachine, type RedisSettings } from "../../services/backends/installed/servers/redis-machine.ts";
+export {
+  redis,
+  type RedisMachine,
+  type RedisSettings,
+} from "../../services/backends/installed/servers/redis-machine.ts";
 export {
   type GeneratedOperations,
   openapi,

@@ -4,6 +4,7 @@ import type { BackendContents } from "../../engine/contract/invariant.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
 import type { Names } from "../../engine/world/sockets/names.ts";
+import type { StoreAccess } from "./store-access.ts";
 
 export interface BackendRun {
   /** Whether random faults may still occur. */
@@ -23,6 +24,8 @@ export interface BackendProgram extends Program {
   readonly contents?: () => Omit<BackendContents, "machine">;
   /** Called before the programs are ended. Keeps a database running for invariants. */
   readonly keep?: () => KeptDatabase;
+  /** For reading and undoing effects. */
+  readonly store?: StoreAccess;
 }
 
 export interface KeptDatabase {

@@ -69,6 +69,7 @@ export async function bindServices(file: string, onBaseline?: (record: RunRecord
     checks: services.checks ?? {},
     audit: services.audit,
     recordsCalls: services.recordsCalls === true,
+    recordsEffects: services.recordsEffects === true,
     variants: services.variants ?? {},
   };
   noteFileSecrets();

@@ -21,6 +21,8 @@ import { type StartedInstance, startInstance } from "../nodejs/start-instance.ts
 import { givenSecrets, Secrets } from "../../engine/text/secrets.ts";
 import type { DeadEnds } from "../../engine/world/sockets/dead-ends.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
+import type { SystemEffects } from "../effects/effect.ts";
+import type { EffectWatcher } from "../effects/watch-effects.ts";
 import { type ClientMachine, createClientMachine, type Generated } from "./client-machine.ts";
 import { type ServiceMachine, textsOf } from "./service-machines.ts";
 import type { KeptDatabase, BackendMachine, BackendRun } from "../backends/backend-machine.ts";
@@ -50,9 +52,15 @@ export interface Deployment {
   /** What only a generated workload knows. */
   readonly generatedIntent?: Partial<Intent>;
   readonly recordsCalls: boolean;
+  readonly recordsEffects?: boolean;
   readonly checks: CheckLevels;
   readonly audit: string | undefined;
   readonly variants: NonNullable<ServiceSystem["variants"]>;
+}
+
+export interface ServiceHost extends Host {
+  /** Begins to watch effects. Call it between the events of the run, once the system is up. */
+  readonly watchEffects: () => Promise<SystemEffects>;
 }
 
 export function createServiceHost(
@@ -61,7 +69,7 @@ export function createServiceHost(
   plan: Plan,
   traced?: CallSink,
   extras: Extras = {},
-): Host {
+): ServiceHost {
   requireMachines(deployment, plan);
   const { file, machines, programs, clients: clientProgram, backends, audit, variants } = deployment;
   const variantName = subjectBaseName(plan.policy).slice(file.length + 1);
@@ -105,6 +113,13 @@ export function createServiceHost(
   };
   const backendPrograms = new Map([...backends].map(([name, prepare]) => [name, prepare(backendRun)]));
 
+  let effects: EffectWatcher | undefined;
+  async function loadEffects(): Promise<EffectWatcher> {
+    const { EffectWatcher } = await import("../effects/watch-effects.ts");
+    return (effects ??= new EffectWatcher({ ...begun, machines, backends: backendPrograms, instances }));
+  }
+  const watchEffects = async (): Promise<SystemEffects> => (await loadEffects()).watch();
+
   function programOf({ file, service }: ServiceMachine): Program {
     return (file === null ? backendPrograms.get(service) : programs.get(service)) as Program;
   }
@@ -137,6 +152,7 @@ export function createServiceHost(
   }
 
   return {
+    watchEffects,
     tripwire: createSharedRuntime(),
     quiescence: createEventLoopQuiescence(),
     clientMachine: CLIENTS,
@@ -154,6 +170,7 @@ export function createServiceHost(
           group.map(({ name }) => name),
         );
       }
+      if (deployment.recordsEffects === true) (await loadEffects()).record();
       if (extras.covers === true)
         endCounting = (await import("./code-counter.ts")).countCode(clientProgram.file);
       const isAsked = extras.warns === true || extras.covers === true;
@@ -195,7 +212,13 @@ export function createServiceHost(
       const client = clients;
       const isAsked = byName.get(machine)?.service === machines[0]?.service;
       if (client === null || !isAsked || !instances.has(machine)) return null;
-      return { ...SILENT, perform: (request) => client.perform(request, machine) };
+      return {
+        ...SILENT,
+        perform(request) {
+          effects?.operationBegins();
+          return client.perform(request, machine);
+        },
+      };
     },
     endings: () => endings.all,
     unreachable: () => (deadEnds === null ? [] : unreachableIn(deadEnds, machines)),
@@ -215,6 +238,7 @@ export function createServiceHost(
         contents && instances.has(machine) ? [{ machine, ...contents() }] : [],
       );
       for (const [service, { keep }] of backendPrograms) if (keep) kept.set(service, keep());
+      if (effects && deployment.recordsEffects === true) kept.set("effectsOf", effects.keep());
       for (const instance of instances.values()) instance.release();
     },
     databases: () =>

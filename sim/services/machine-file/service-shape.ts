@@ -199,6 +199,7 @@ const systemSchema = z.looseObject({
     )
     .optional(),
   recordsCalls: z.boolean().optional(),
+  recordsEffects: z.boolean().optional(),
   clientsWait: z.boolean().optional(),
   isReadOnly: z.boolean().optional(),
   survives: z.array(z.literal("disk-loss")).optional(),

@@ -147,6 +147,8 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
   readonly checks?: CheckLevels;
   /** Whether invariants get `calls`. It makes every run slower. */
   readonly recordsCalls?: boolean;
+  /** Whether invariants can call `effectsOf`. It makes every run slower. */
+  readonly recordsEffects?: boolean;
 }
 
 /** Says what a system of services is made of. Returns it as it is: the types are what this is for. */

@@ -40,6 +40,7 @@ export async function runWithoutFaults(
     { machines, operations: { baseline: { run() {} } } },
     {
       ...deployment,
+      recordsEffects: false,
       programs: new Map([...deployment.programs].map(([service, program]) => [service, counted(program)])),
       generated: (instance) => (_call, declared) => work(clientOf(instance, declared, () => startCount)),
     },

@@ -2,6 +2,7 @@
 import type { Program } from "../../nodejs/program/program.ts";
 import { identityFor } from "../../nodejs/tls/public-authority.ts";
 import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
+import type { RouteAccess } from "../store-access.ts";
 import type { Trouble } from "../trouble.ts";
 import type { serve } from "./http-server.ts";
 
@@ -86,19 +87,24 @@ export function http<State = undefined>(settings: HttpSettings<State>): HttpMach
 export async function loadHttp(definition: Program, service: string): Promise<BackendMachine> {
   const server = await loadBackendProgram("http-server");
   const identity = identityFor(service);
-  return ({ isTroubled, watchRoute }) => ({
-    file: definition.file,
-    async start(modules) {
-      const { system } = (await definition.start(modules)) as {
-        readonly system: { readonly machines: Readonly<Record<string, HttpMachine>> };
-      };
-      const module = (await server.start(modules)) as { readonly serve: typeof serve };
-      module.serve((system.machines[service] as HttpMachine).http, {
-        isTroubled,
-        identity,
-        watchRoute: watchRoute?.bind(null, service),
-      });
-      return module;
-    },
-  });
+  return ({ isTroubled, watchRoute }) => {
+    const store: RouteAccess = { kind: "http", state: undefined, watch: null };
+    return {
+      file: definition.file,
+      store,
+      async start(modules) {
+        const { system } = (await definition.start(modules)) as {
+          readonly system: { readonly machines: Readonly<Record<string, HttpMachine>> };
+        };
+        const module = (await server.start(modules)) as { readonly serve: typeof serve };
+        module.serve((system.machines[service] as HttpMachine).http, {
+          isTroubled,
+          identity,
+          store,
+          watchRoute: watchRoute?.bind(null, service),
+        });
+        return module;
+      },
+    };
+  };
 }

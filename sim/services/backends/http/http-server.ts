@@ -3,6 +3,7 @@ import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
 import { setTimeout as wait } from "node:timers/promises";
 import { inspect } from "node:util";
+import type { RouteAccess } from "../store-access.ts";
 import { awaitFate, drawFate, USUAL_SHARE } from "../trouble.ts";
 import type { HttpCall, HttpSettings, HttpTls, WebhookOptions } from "./http-machine.ts";
 
@@ -21,21 +22,33 @@ export interface HttpServing {
   readonly isTroubled: () => boolean;
   /** What it shows clients that speak TLS, unless its settings have something else. */
   readonly identity: HttpTls;
+  /** Missing in a run on real processes. */
+  readonly store?: RouteAccess;
   /** See `BackendRun`. */
   readonly watchRoute?: ((request: string, state: unknown) => (() => void) | undefined) | undefined;
 }
 
-export function serve(settings: HttpSettings, { isTroubled, identity, watchRoute }: HttpServing): void {
+export function serve(
+  settings: HttpSettings,
+  { isTroubled, identity, store, watchRoute }: HttpServing,
+): void {
   const { state, routes, trouble = { repeated: USUAL_SHARE }, tls } = settings;
-  const known = Object.entries(routes).map(([name, answer]) => ({ ...readRoute(name), answer }));
+  const known = Object.entries(routes).map(([name, answer]) => ({ ...readRoute(name), name, answer }));
   const kept = state?.();
+  if (store !== undefined) store.state = kept;
 
-  async function webhook(url: string, body: string, options: WebhookOptions = {}): Promise<void> {
+  async function webhook(
+    url: string,
+    body: string,
+    isUndone: () => boolean,
+    options: WebhookOptions = {},
+  ): Promise<void> {
     const { delayMs = WEBHOOK.delayMs, headers = {} } = options;
     const hasType = Object.keys(headers).some((name) => name.toLowerCase() === "content-type");
     for (let attempt = 0; ; attempt++) {
       const againMs = (delayMs || WEBHOOK.delayMs) * 2 ** Math.min(attempt, WEBHOOK.doublings);
       await wait(attempt === 0 ? delayMs : againMs);
+      if (isUndone()) return;
       const confirmed = await fetch(url, {
         method: "POST",
         headers: hasType ? headers : { "content-type": "application/json", ...headers },
@@ -59,7 +72,7 @@ export function serve(settings: HttpSettings, { isTroubled, identity, watchRoute
     const own = known.some((route) => route.method === method && route.pattern.test(pathname));
     // Node.js leaves the body out of the answer.
     const answering = method === "HEAD" && !own ? "GET" : method;
-    for (const { method: wanted, pattern, answer } of known) {
+    for (const { method: wanted, pattern, name, answer } of known) {
       const found = answering === wanted ? pattern.exec(pathname) : null;
       if (found === null) continue;
       const text = await textOf(request);
@@ -86,14 +99,17 @@ export function serve(settings: HttpSettings, { isTroubled, identity, watchRoute
         webhook(to, data, options) {
           requireWebhookUrl(to);
           // The route may change the data afterwards.
-          void webhook(to, JSON.stringify(data), options);
+          void webhook(to, JSON.stringify(data), () => watched?.isUndone === true, options);
         },
       };
       const isWatched = kept !== undefined && (method === "POST" || method === "PATCH");
       const handled = isWatched ? watchRoute?.(`${method} ${url} ${text}`, kept) : undefined;
+      const watched = store?.watch?.(name, call);
       const returned = await answer(call);
       handled?.();
-      return responseOf(returned);
+      const response = responseOf(returned);
+      watched?.answered(response.status);
+      return response;
     }
     const names = Object.keys(routes).join(", ");
     return Response.json(

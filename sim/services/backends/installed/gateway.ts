@@ -16,6 +16,8 @@ export interface GatewayOptions {
   /** Default: the server's usual port. */
   readonly address?: net.ListenOptions;
   readonly transcript?: Transcript;
+  /** Called before the server gets bytes. */
+  readonly beforeData?: () => void;
   readonly exited: (code: number) => void;
   /** The simulator cannot go on with this server. */
   readonly failed: (error: unknown) => void;
@@ -129,7 +131,10 @@ export class Gateway {
       void socket.on(event, (bytes: Buffer) => {
         if (this.state === "closed") return;
         this.options.transcript?.add("input", `${id} ${event}`);
-        if (event === "data") this.options.transcript?.add("input", bytes);
+        if (event === "data") {
+          this.options.transcript?.add("input", bytes);
+          this.options.beforeData?.();
+        }
         work(bytes);
         this.step();
       });

@@ -6,10 +6,12 @@ import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
 import type { ProgramInstance } from "../../nodejs/program-instance.ts";
 import { BackendError } from "../backend-error.ts";
 import type { KeptDatabase, BackendMachine } from "../backend-machine.ts";
+import type { ServerAccess } from "../store-access.ts";
 import { type Snapshot, snapshotOf } from "./data-folder.ts";
 import { type Pair, watchPrimary } from "./failover.ts";
 import { Gateway, type Surroundings } from "./gateway.ts";
 import type { InstalledServer } from "./installed-server.ts";
+import { createOwnConnection, type RunningServer } from "./own-connection.ts";
 import { prepareFiles, type SetupStep } from "./prepare-files.ts";
 import { ServerProcess } from "./server-process.ts";
 import { serverProgram } from "./surroundings.ts";
@@ -50,9 +52,30 @@ export async function loadInstalled(
     const pair: Pair = { service, machines, primary: machines[0] as string };
     const disks = new Map<string, MachineEnv["disk"]>();
     const running = new Set<ServerProcess>();
+    const gateways = new Map<ServerProcess, Gateway>();
     let isKept = false;
+    const store: ServerAccess = {
+      ...server.login,
+      ...createOwnConnection(primaryServer),
+      kind: server.kind,
+      beforeClient: null,
+      primary: () => pair.primary,
+      trafficCount: () => processes.reduce((sum, { trafficCount }) => sum + trafficCount, 0),
+    };
     const failed = (error: unknown): void =>
       run.abort(new BackendError(`${service}: ${(error as Error).message}`, { cause: error }));
+
+    function primaryServer(): RunningServer | undefined {
+      const process = processes[machines.indexOf(pair.primary)] as ServerProcess;
+      const gateway = gateways.get(process);
+      if (gateway === undefined || !running.has(process)) return undefined;
+      if (isKept) {
+        // Its clients' locks and connections are in the way.
+        gateway.close();
+        process.runUntil("start", () => process.isReady);
+      }
+      return { process, gateway };
+    }
 
     function begin(surroundings: Surroundings, instance: ProgramInstance): void {
       const { machine } = instance;
@@ -82,7 +105,15 @@ export async function loadInstalled(
         if (code !== 0) own.stderr.write(`${process.lastWords()}\n`);
         surroundings.at(surroundings.now().monoMs + EXIT_MS, () => own.exit(code));
       }
-      const gateway = new Gateway(process, surroundings, { isRestart, transcript, exited, failed });
+      const beforeData = (): void => void (pair.primary === machine.id && store.beforeClient?.());
+      const gateway = new Gateway(process, surroundings, {
+        isRestart,
+        transcript,
+        beforeData,
+        exited,
+        failed,
+      });
+      gateways.set(process, gateway);
       instance.atEnd(() => gateway.close());
       own.on("SIGTERM", () => {
         process.requestStop();
@@ -120,7 +151,7 @@ export async function loadInstalled(
         failed(error);
       }
     });
-    return { ...program, keep };
+    return { ...program, keep, store };
   };
   return Object.assign(backendMachine, { notes, divergence, snapshot: snapshot.path });
 }

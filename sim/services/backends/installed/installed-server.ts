@@ -1,11 +1,14 @@
 /** What the simulator has to know of a server that is installed on this computer. `servers/` has a file for each. */
+import type { ServerAccess } from "../store-access.ts";
 import type { Connection } from "./server-process.ts";
 import type { Software } from "./software.ts";
 
 export interface InstalledServer {
   readonly software: Software;
   /** The function of `cache-sim/node` that makes its machine. */
-  readonly kind: string;
+  readonly kind: ServerAccess["kind"];
+  /** For the simulator's own connection. */
+  readonly login?: Pick<ServerAccess, "database" | "password">;
   /** Where clients reach its machine. */
   readonly port: number;
   /** The name of its Unix socket, if it cannot choose any. */

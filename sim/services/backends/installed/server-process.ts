@@ -41,6 +41,8 @@ export class ServerProcess {
   /** When it wakes by itself, on its monotonic clock. */
   deadlineUs = Infinity;
   exitCode: number | null = null;
+  /** Grows with all that passes through its connections, and when it ends. */
+  trafficCount = 0;
   /** Called when the server opens a connection. Null refuses it. */
   onDial: ((id: number, host: string, port: number) => Peer) | null = null;
   private wallUs = 0;
@@ -154,6 +156,7 @@ export class ServerProcess {
   }
 
   send(type: "data" | "end" | "close", id: number, bytes?: Uint8Array): void {
+    this.trafficCount++;
     if (type === "close") this.peers.delete(id);
     this.controller.send(type, id, bytes);
   }
@@ -205,6 +208,7 @@ export class ServerProcess {
   }
 
   private handle({ type, id, body }: Message): void {
+    if (type !== "idle" && type !== "synced" && type !== "busy") this.trafficCount++;
     if (type === "idle") this.deadlineUs = body.length === 0 ? Infinity : body.readDoubleLE(0);
     else if (type === "data") this.peers.get(id)?.data(body);
     else if (type === "synced") this.data.noteSync(body.toString(), id);

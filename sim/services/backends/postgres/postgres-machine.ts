@@ -2,8 +2,9 @@
 import type { Setup } from "../installed/setup.ts";
 import { readSchema } from "../schema/read-schema.ts";
 import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
+import { type ServerAccess, UnavailableError } from "../store-access.ts";
 import { beginning, createDatabase } from "./database.ts";
-import type { serve } from "./postgres-server.ts";
+import type { Borrow, serve } from "./postgres-server.ts";
 import { message, quoted } from "../../wire/postgres.ts";
 import { queryPostgres } from "../final-state/query-postgres.ts";
 import { type ProgramInstance, runningInstance } from "../../nodejs/program-instance.ts";
@@ -47,30 +48,50 @@ export async function loadPostgres(file: string, settings: PostgresSettings): Pr
   const machine: BackendMachine = () => {
     let isRecovering = false;
     let instance: ProgramInstance | null = null;
+    let borrow: Borrow | null = null;
+    let trafficCount = 0;
+    function ask(messages: Uint8Array | string): Buffer {
+      if (borrow === null || instance?.isOver !== false) throw new UnavailableError("it is down");
+      const answer = borrow(Buffer.from(messages));
+      if (answer === null) throw new UnavailableError("a transaction of a client is open");
+      return answer;
+    }
+    const store: ServerAccess = {
+      kind: "postgres",
+      beforeClient: null,
+      trafficCount: () => trafficCount,
+      use: (work) => work(ask, false),
+    };
     return {
       ...server,
+      store,
       keep() {
         const wallMs = instance?.isOver === false ? instance.machine.timers.now().wallMs : null;
-        return {
-          kind: "postgres",
-          query(sql) {
-            if (wallMs === null) throw new Error("it is down at the end of the run");
-            const surroundings = { ...beginning(), nowMs: () => wallMs };
-            const exchange = (messages: Buffer): Uint8Array => database.answer(messages, surroundings);
-            // All clients have shared this session.
-            const rollback = message("Q", "rollback");
-            exchange(Buffer.concat([rollback, message("S"), rollback, message("Q", "discard all")]));
-            for (const [name = "", value = ""] of database.defaults)
-              exchange(message("Q", `select set_config(${quoted(name)}, ${quoted(value)}, false)`));
-            return queryPostgres(exchange, sql);
-          },
-        };
+        function askAlone(messages: Uint8Array): Buffer {
+          if (wallMs === null) throw new Error("it is down at the end of the run");
+          const surroundings = { ...beginning(), nowMs: () => wallMs };
+          const exchange = (bytes: Uint8Array): Uint8Array => database.answer(bytes, surroundings);
+          // All clients have shared this session.
+          const rollback = message("Q", "rollback");
+          exchange(Buffer.concat([rollback, message("S"), rollback, message("Q", "discard all")]));
+          for (const [name = "", value = ""] of database.defaults)
+            exchange(message("Q", `select set_config(${quoted(name)}, ${quoted(value)}, false)`));
+          return Buffer.from(exchange(messages));
+        }
+        borrow = askAlone;
+        return { kind: "postgres", query: (sql) => queryPostgres(askAlone, sql) };
       },
       async start(modules) {
         instance = runningInstance();
+        borrow = null;
         if (!isRecovering) database.reset();
         const module = (await server.start(modules)) as { readonly serve: typeof serve };
-        module.serve(database, { connectionsMax, isRecovering });
+        borrow = module.serve(database, {
+          connectionsMax,
+          isRecovering,
+          beforeTurn: () => store.beforeClient?.(),
+          asked: () => trafficCount++,
+        });
         isRecovering = true;
         return module;
       },

@@ -51,9 +51,19 @@ export interface PostgresServerOptions {
   readonly connectionsMax: number;
   /** Whether the machine has run before. */
   readonly isRecovering: boolean;
+  /** Called before each turn of a client, while no transaction is open. */
+  readonly beforeTurn: () => void;
+  /** Called for all that the database is asked. */
+  readonly asked: () => void;
 }
 
-export function serve(database: Database, { connectionsMax, isRecovering }: PostgresServerOptions): void {
+/** Gives the simulator a turn, and leaves the session as it was. @returns null while a client's transaction is open */
+export type Borrow = (messages: Uint8Array) => Buffer | null;
+
+export function serve(
+  database: Database,
+  { connectionsMax, isRecovering, beforeTurn, asked }: PostgresServerOptions,
+): Borrow {
   /** How long the current statement has slept. It runs at once, and its answer is delayed. */
   let sleptMs = 0;
   const surroundings = {
@@ -61,8 +71,10 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
     random: () => Math.random(),
     sleep: (ms: number) => void (sleptMs += ms),
   };
-  const ask = (...messages: readonly Uint8Array[]): Message[] =>
-    messagesOf(database.answer(Buffer.concat(messages), surroundings));
+  function ask(...messages: readonly Uint8Array[]): Message[] {
+    asked();
+    return messagesOf(database.answer(Buffer.concat(messages), surroundings));
+  }
   const sessions = new Set<Session>();
   const queue = new Set<Session>();
   /** Whose transaction is open. */
@@ -198,6 +210,7 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
   }
 
   function work(session: Session): void {
+    if (holder === null) beforeTurn();
     const batch = session.waiting.shift() as readonly Message[];
     if (holder === null && (present !== session || closed.some(({ pid }) => objects.has(pid)))) {
       leave();
@@ -344,6 +357,14 @@ export function serve(database: Database, { connectionsMax, isRecovering }: Post
   });
   server.listen(PORT);
   endOnSigterm(() => Array.from(sessions, ({ socket }) => socket));
+  return (messages) => {
+    if (holder !== null) return null;
+    present?.settings.leave(ask);
+    const answer = Buffer.from(database.answer(messages, surroundings));
+    // As before a `Bind`, since a query drops the statement without a name.
+    present?.settings.enter(ask, [{ type: "B", body: Buffer.alloc(0) }]);
+    return answer;
+  };
 }
 
 function stopTimer({ timers }: Session, name: Parameters<Session["timers"]["get"]>[0]): void {

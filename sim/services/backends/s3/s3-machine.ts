@@ -4,6 +4,7 @@ import { identityFor } from "../../nodejs/tls/public-authority.ts";
 import { contentsOf } from "../contents.ts";
 import { findPackages } from "../optional-packages.ts";
 import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
+import type { ObjectAccess } from "../store-access.ts";
 import type { ProviderSettings } from "../trouble.ts";
 import type { serve } from "./s3-server.ts";
 
@@ -45,14 +46,15 @@ export async function loadS3(file: string, host: string, settings: S3Settings): 
   const aliases = (settings.buckets ?? []).map((bucket) => `${bucket}.${host}`);
   const identity = identityFor(host, aliases);
   return ({ isTroubled }) => {
-    let objects = (): readonly S3Object[] => [];
+    const store: ObjectAccess = { kind: "s3", read: () => [], write() {} };
     return {
       file,
       aliases,
-      contents: () => ({ kind: "s3", items: objects() }),
+      contents: () => ({ kind: "s3", items: store.read() }),
+      store,
       async start(modules) {
         const module = (await server.start(modules)) as { readonly serve: typeof serve };
-        objects = await module.serve(settings, { s3rver, host, identity, isTroubled });
+        Object.assign(store, await module.serve(settings, { s3rver, host, identity, isTroubled }));
         return module;
       },
     };

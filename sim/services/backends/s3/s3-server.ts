@@ -7,10 +7,11 @@ import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
 import { buffer } from "node:stream/consumers";
 import type { ServerIdentity } from "../../nodejs/tls/public-authority.ts";
+import type { ObjectAccess } from "../store-access.ts";
 import { awaitFate, drawFate } from "../trouble.ts";
-import type { S3Object, S3Settings } from "./s3-machine.ts";
+import type { S3Settings } from "./s3-machine.ts";
 import { normalizeRequest, type S3Request } from "./s3-request.ts";
-import { readObjects, type S3Response, type Send, startS3rver } from "./s3rver.ts";
+import { readObjects, type S3Response, type Send, startS3rver, writeObject } from "./s3rver.ts";
 
 export interface S3Serving {
   /** The main file of the package. */
@@ -27,8 +28,7 @@ const UNMET = failure(412, "PreconditionFailed", "A precondition does not hold."
 const MISSING = failure(404, "NoSuchKey", "The key does not exist.");
 const INCOMPLETE = failure(400, "IncompleteBody", "The chunks of the body are malformed.");
 
-/** @returns reads all objects */
-export async function serve(settings: S3Settings, serving: S3Serving): Promise<() => readonly S3Object[]> {
+export async function serve(settings: S3Settings, serving: S3Serving): Promise<Omit<ObjectAccess, "kind">> {
   const send = await startS3rver(serving.s3rver, settings.buckets ?? []);
   let last: Promise<unknown> = Promise.resolve();
 
@@ -58,7 +58,7 @@ export async function serve(settings: S3Settings, serving: S3Serving): Promise<(
     );
     server.listen(port);
   }
-  return readObjects;
+  return { read: readObjects, write: writeObject };
 }
 
 /** @returns the error for a request whose `If-Match`, or a write whose `If-None-Match`, does not hold */

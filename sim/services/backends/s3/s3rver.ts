@@ -1,8 +1,10 @@
 /** The package S3rver, on a Unix socket and the disk of the simulated machine. */
+import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import http, { type IncomingHttpHeaders, type IncomingMessage, type RequestListener } from "node:http";
 import { createRequire } from "node:module";
+import { dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
 import type { S3Object } from "./s3-machine.ts";
 import type { S3Request } from "./s3-request.ts";
@@ -20,7 +22,7 @@ type S3rver = new (options: object) => { configureBuckets(): Promise<unknown>; c
 const FOLDER = "/tmp/cache-sim-buckets";
 const SOCKET = `${FOLDER}.sock`;
 /** What it appends to a key to name its files. */
-const SUFFIX = { body: "._S3rver_object", headers: "._S3rver_metadata.json" };
+const SUFFIX = { body: "._S3rver_object", headers: "._S3rver_metadata.json", md5: "._S3rver_object.md5" };
 
 /** @param main the main file of the package */
 export async function startS3rver(main: string, buckets: readonly string[]): Promise<Send> {
@@ -59,4 +61,21 @@ export function readObjects(): S3Object[] {
     ) as S3Object["headers"];
     return { bucket, key: key.join("/"), body, text: body.toString(), headers };
   });
+}
+
+/** See `ObjectAccess.write`. */
+export function writeObject(path: string, object: Pick<S3Object, "body" | "headers"> | null): void {
+  const file = `${FOLDER}/${path}`;
+  let folder = dirname(file + SUFFIX.body);
+  mkdirSync(folder, { recursive: true });
+  if (object === null) {
+    for (const suffix of Object.values(SUFFIX)) rmSync(file + suffix, { force: true });
+    // It would list an empty folder as a prefix.
+    for (; dirname(folder) !== FOLDER && readdirSync(folder).length === 0; folder = dirname(folder))
+      rmdirSync(folder);
+    return;
+  }
+  writeFileSync(file + SUFFIX.body, object.body);
+  writeFileSync(file + SUFFIX.headers, JSON.stringify(object.headers));
+  writeFileSync(file + SUFFIX.md5, createHash("md5").update(object.body).digest("hex"));
 }

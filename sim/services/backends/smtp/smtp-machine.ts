@@ -50,6 +50,7 @@ export async function loadSmtp(file: string, host: string, settings: SmtpSetting
     return {
       file,
       contents: () => ({ kind: "smtp", items: mails }),
+      store: { kind: "smtp", mails },
       async start(modules) {
         const module = (await server.start(modules)) as { readonly serve: typeof serve };
         module.serve(settings, { packages, identity, isTroubled, mails });

@@ -4,7 +4,7 @@ import { copyExports } from "../addons/membrane.ts";
 import type { Native } from "../addons/native-call.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
-import { type Connection, createSqliteGate } from "./gate.ts";
+import { type Connection, createSqliteGate, IN_MEMORY } from "./gate.ts";
 
 type ConnectionClass = new (...args: unknown[]) => Connection;
 
@@ -13,7 +13,7 @@ export function createNodeSqlite(instance: ProgramInstance): object {
   const { DatabaseSync } = real;
   if (!("loadExtension" in DatabaseSync.prototype))
     throw new UnsimulatedError(`node:sqlite of Node.js ${process.version}`, "use 22.13 or later");
-  const gate = createSqliteGate(instance, DatabaseSync, [":memory:", { allowExtension: true }]);
+  const gate = createSqliteGate(instance, DatabaseSync, (path) => [path, { allowExtension: true }]);
   return copyExports({ ...real }, (name, call, args) => {
     if (name === "backup") instance.refuse(new UnsimulatedError("backup of node:sqlite", "use VACUUM INTO"));
     return gate(name, call, args);
@@ -29,12 +29,23 @@ export function isBetterSqlite(exports: unknown): exports is BetterSqlite {
 }
 
 /** The arguments of the addon's constructor. Those from `FD_ARGUMENT` on are new in version 13. */
-const IN_MEMORY = [":memory:", ":memory:", true, false, false, 0, null, null, null, null];
+const argumentsFor = (path: string) => [
+  path,
+  path,
+  path === IN_MEMORY,
+  false,
+  false,
+  0,
+  null,
+  null,
+  null,
+  null,
+];
 const FD_ARGUMENT = 8;
 
 /** @param addon what the addon exports */
 export function createBetterSqlite(instance: ProgramInstance, addon: BetterSqlite): unknown {
-  const gate = createSqliteGate(instance, addon.Database, IN_MEMORY);
+  const gate = createSqliteGate(instance, addon.Database, argumentsFor);
   /** The addon has room for one `SqliteError`, and each instance has its own. */
   let initialize: Native | undefined;
   return copyExports(addon, (name, call, args) => {

@@ -2,6 +2,9 @@
  * Every call of a SQLite binding passes through here. Connections open on the simulated file system, and are kept until their
  * program ends: if the garbage collector closed one, it would write files at a moment that no seed decides.
  */
+import { resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import type { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
 import type { Gate } from "../addons/membrane.ts";
 import type { Native } from "../addons/native-call.ts";
@@ -11,7 +14,37 @@ import { createVfs, type Vfs } from "./vfs.ts";
 
 export interface Connection {
   loadExtension(file: string): void;
+  exec(sql: string): void;
+  /** Only better-sqlite3's addon needs the further arguments. */
+  prepare(sql: string, owner: object, isPragma: false, isExplained: false): { all(): object[] };
   close(): void;
+}
+
+/** The databases that the programs of one machine have opened, for `effects/sqlite.ts`. */
+export interface OpenedDatabases {
+  /** By path: opens another connection, which ends with the given program. */
+  readonly files: Map<string, (instance: ProgramInstance) => Connection>;
+  /** Gives the connection to the latest database without a file, or null once that is closed. */
+  inMemory: (() => Connection | null) | null;
+  listener: ((path: string) => void) | null;
+}
+
+export const IN_MEMORY = ":memory:";
+
+const opened = new WeakMap<FileTree, OpenedDatabases>();
+
+export function sqliteOn(disk: FileTree): OpenedDatabases {
+  if (!opened.has(disk)) opened.set(disk, { files: new Map(), inMemory: null, listener: null });
+  return opened.get(disk) as OpenedDatabases;
+}
+
+/** @param name as a program has given it: a path, a URL, or a URI of SQLite */
+function pathOf(name: unknown, folder: string): string {
+  const text = name instanceof URL ? fileURLToPath(name) : String(name);
+  const path = /^file:(?:\/\/)?([^?]*)/.exec(text)?.[1] ?? text;
+  return path === "" || path === IN_MEMORY || text.includes("mode=memory")
+    ? IN_MEMORY
+    : resolve(folder, path);
 }
 
 /** `sqlite-vfs.c` */
@@ -57,11 +90,15 @@ function loadBridge(instance: ProgramInstance): Bridge {
   return bridge;
 }
 
-/** @param inMemory the arguments for a connection without a file that may load extensions */
+/**
+ * @param argumentsFor a connection that may load extensions, and waits for no lock
+ * @param isOwn true for the simulator's own connections
+ */
 export function createSqliteGate(
   instance: ProgramInstance,
   Database: new (...args: unknown[]) => Connection,
-  inMemory: readonly unknown[],
+  argumentsFor: (path: string) => readonly unknown[],
+  isOwn = false,
 ): Gate {
   /** In the order in which they must end. */
   const iterators = new Set<Iterator<unknown>>();
@@ -73,12 +110,30 @@ export function createSqliteGate(
   function open(call: () => unknown): unknown {
     const { file, addon, extended } = (loaded ??= loadBridge(instance));
     if (!extended.has(Database)) {
-      const connection = new Database(...inMemory);
+      const connection = new Database(...argumentsFor(IN_MEMORY));
       connection.loadExtension(file);
       connection.close();
       extended.add(Database);
     }
     return addon.opening(call);
+  }
+
+  function noteOpened(connection: Connection, name: unknown): void {
+    connections.add(connection);
+    if (isOwn) return;
+    const [databases, path] = [sqliteOn(instance.machine.disk.files), pathOf(name, instance.folder)];
+    const connect = (owner: ProgramInstance): Connection =>
+      createSqliteGate(
+        owner,
+        Database,
+        argumentsFor,
+        true,
+      )("Database", (...args) => new Database(...args), argumentsFor(path)) as Connection;
+    if (path !== IN_MEMORY) databases.files.set(path, connect);
+    else
+      databases.inMemory = () =>
+        !instance.isOver && unlessClosed(() => connection.exec("")) ? connection : null;
+    databases.listener?.(path);
   }
 
   function closeAll(): void {
@@ -122,7 +177,7 @@ export function createSqliteGate(
       // SQLite ignores some failed syncs, such as that of a checkpoint.
       if (instance.isOver) throw new MachineStopped(`${instance.machine.id} is down`);
       if (thrown.length > 0) throw thrown[0];
-      if (result instanceof Database) connections.add(result);
+      if (result instanceof Database) noteOpened(result, args[0]);
       else if (name === "iterate") iterators.add(result as Iterator<unknown>);
       return result;
     } finally {
@@ -133,10 +188,12 @@ export function createSqliteGate(
   };
 }
 
-function unlessClosed(close: () => unknown): void {
+/** @returns false if the program has closed the connection */
+function unlessClosed(use: () => unknown): boolean {
   try {
-    close();
+    use();
+    return true;
   } catch {
-    // The program has closed it.
+    return false;
   }
 }

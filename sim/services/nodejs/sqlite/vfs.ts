@@ -30,7 +30,7 @@ interface OpenFile {
   unsyncedFolder: string | null;
 }
 
-const fsOf = (instance: ProgramInstance): typeof fs => instance.builtIn("fs") as typeof fs;
+export const fsOf = (instance: ProgramInstance): typeof fs => instance.builtIn("fs") as typeof fs;
 const pathIn = (bytes: Buffer): string => bytes.toString().split("\0", 1)[0] as string;
 
 function syncFolder(instance: ProgramInstance, folder: string): void {

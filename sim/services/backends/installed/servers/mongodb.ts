@@ -11,7 +11,7 @@ const OP_MSG = 2013;
 const HEAD_BYTES = 21;
 
 /** Only a system with MongoDB loads it. */
-const bson = (): typeof Bson => createRequire(import.meta.url)("bson") as typeof Bson;
+export const bson = (): typeof Bson => createRequire(import.meta.url)("bson") as typeof Bson;
 
 const PORT = 27_017;
 /** Small journal files, since each run copies them. */
@@ -72,7 +72,12 @@ export function mongodbServer(
 }
 
 /** Sends a command as `OP_MSG`. */
-function askMongodb(connection: Connection, $db: string, command: object): Bson.Document {
+export function askMongodb(
+  connection: Pick<Connection, "ask">,
+  $db: string,
+  command: object,
+  options?: Bson.DeserializeOptions,
+): Bson.Document {
   const request = Buffer.concat([Buffer.alloc(HEAD_BYTES), bson().serialize({ ...command, $db })]);
   request.writeInt32LE(request.length);
   request.writeInt32LE(OP_MSG, 12);
@@ -80,30 +85,39 @@ function askMongodb(connection: Connection, $db: string, command: object): Bson.
     request,
     (bytes) => bytes.length > HEAD_BYTES && bytes.length >= bytes.readInt32LE(),
   );
-  return bson().deserialize(answer.subarray(HEAD_BYTES));
+  return bson().deserialize(answer.subarray(HEAD_BYTES), options);
 }
 
 function queryMongodb(
   connection: Connection,
   request: { readonly collection: string; readonly filter: object },
 ): unknown {
-  const { EJSON, Long } = bson();
+  const { EJSON } = bson();
   const [, database, collection] = /^([^.]+)\.(.+)$/.exec(request.collection) ?? [];
   if (database === undefined)
     throw new Error(
       `expected a database and a collection, as "shop.orders", got ${JSON.stringify(request.collection)}`,
     );
+  const filter: object = EJSON.deserialize(EJSON.serialize(request.filter));
+  return EJSON.serialize(findAll(connection, database, collection as string, filter));
+}
+
+/** @param isRaw true for the bytes of each document */
+export function findAll(
+  connection: Pick<Connection, "ask">,
+  database: string,
+  collection: string,
+  filter: object,
+  isRaw = false,
+): unknown[] {
   const batches: unknown[][] = [];
-  let command: object = {
-    find: collection,
-    filter: EJSON.deserialize(EJSON.serialize(request.filter)),
-    $readPreference: { mode: "primaryPreferred" },
-  };
+  const options = { fieldsAsRaw: { firstBatch: isRaw, nextBatch: isRaw } };
+  let command: object = { find: collection, filter, $readPreference: { mode: "primaryPreferred" } };
   for (;;) {
-    const { cursor, errmsg } = askMongodb(connection, database, command);
+    const { cursor, errmsg } = askMongodb(connection, database, command, options);
     if (cursor === undefined) throw new Error(errmsg);
     batches.push(cursor.firstBatch ?? cursor.nextBatch);
-    if (cursor.id === 0) return EJSON.serialize(batches.flat());
-    command = { getMore: Long.fromValue(cursor.id), collection };
+    if (cursor.id === 0) return batches.flat();
+    command = { getMore: bson().Long.fromValue(cursor.id), collection };
   }
 }

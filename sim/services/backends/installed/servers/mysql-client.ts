@@ -1,6 +1,16 @@
 /** As much of MySQL's protocol as it takes to run statements and to see where a client logs in. */
-import { readAll } from "../../../wire/input.ts";
-import { ERROR, HEADER_BYTES, PAYLOAD_BYTES_MAX, readPayload } from "../../../wire/mysql.ts";
+import { Fields, readAll } from "../../../wire/input.ts";
+import {
+  cellOf,
+  type Column,
+  columnOf,
+  EOF,
+  ERROR,
+  HEADER_BYTES,
+  OK,
+  PAYLOAD_BYTES_MAX,
+  readPayload,
+} from "../../../wire/mysql.ts";
 import type { Connection } from "../server-process.ts";
 
 const CAPABILITY = {
@@ -78,20 +88,56 @@ export function runScripts(
   scripts: readonly string[],
   mayWait: boolean,
 ): string | null {
-  const greeting = connection.ask("", (bytes) => !mayWait || bytes.length > 0);
+  let error = logIn(connection, mayWait);
+  for (const script of scripts) error ??= runScript(connection, script, mayWait).error;
+  connection.close();
+  return error;
+}
+
+/** Begins a session as root. @returns the error */
+export function logIn(connection: Pick<Connection, "ask">, mayWait: boolean): string | null {
+  const isOver = (bytes: Buffer): boolean => !mayWait || bytes.length > 0;
+  const greeting = connection.ask("", isOver);
   const plugin = greeting.subarray(greeting.lastIndexOf(0, -2) + 1);
   const login = Buffer.concat([Buffer.alloc(USER_AT), Buffer.from("root\0\0"), plugin]);
   login.writeUInt32LE(
     CAPABILITY.protocol41 | CAPABILITY.secureConnection | CAPABILITY.plugin | CAPABILITY.multiStatements,
   );
   login[8] = UTF8MB4;
-  const errorIn = (bytes: Buffer) => payloadsOf(bytes).find(([type]) => type === ERROR);
-  const isOver = (bytes: Buffer) => !mayWait || bytes.includes(END) || errorIn(bytes) !== undefined;
-  let error = errorIn(connection.ask(packetsOf(login, 1), (bytes) => !mayWait || bytes.length > 0));
-  for (const script of scripts) {
-    const queries = [script, `select '${END}'`].map(queryOf);
-    error ??= errorIn(connection.ask(Buffer.concat(queries), isOver));
-  }
-  connection.close();
+  return errorIn(connection.ask(packetsOf(login, 1), isOver));
+}
+
+export function runScript(
+  connection: Pick<Connection, "ask">,
+  script: string,
+  mayWait: boolean,
+): { readonly answer: Buffer; readonly error: string | null } {
+  const queries = [script, `select '${END}'`].map(queryOf);
+  const answer = connection.ask(
+    Buffer.concat(queries),
+    (bytes) => !mayWait || bytes.includes(END) || errorIn(bytes) !== null,
+  );
+  return { answer, error: errorIn(answer) };
+}
+
+function errorIn(bytes: Buffer): string | null {
+  const error = payloadsOf(bytes).find(([type]) => type === ERROR);
   return error === undefined ? null : `error ${error.readUInt16LE(1)}: ${error.toString("utf8", 9)}`;
+}
+
+const isEof = (payload: Buffer): boolean => payload[0] === EOF && payload.length < 9;
+
+/** What the first statement of a script has returned, in the text protocol. Null if it is no query. */
+export function resultOf(
+  answer: Buffer,
+): { readonly columns: Column[]; readonly rows: (string | null)[][] } | null {
+  const [head, ...payloads] = payloadsOf(answer);
+  if (head === undefined || head[0] === OK) return null;
+  const columns = payloads.slice(0, payloads.findIndex(isEof)).map((payload) => columnOf(payload));
+  const rest = payloads.slice(columns.length + 1);
+  const rows = rest.slice(0, rest.findIndex(isEof)).map((row) => {
+    const fields = new Fields(row);
+    return columns.map(() => cellOf(fields)?.toString() ?? null);
+  });
+  return { columns, rows };
 }

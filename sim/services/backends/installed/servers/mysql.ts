@@ -1,21 +1,17 @@
 /** The MariaDB or MySQL of this computer. */
 import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { Fields } from "../../../wire/input.ts";
-import { cellOf, columnOf, EOF, OK } from "../../../wire/mysql.ts";
 import { BackendError } from "../../backend-error.ts";
 import { numberIfExact } from "../../final-state/numbers.ts";
 import { findMigrations } from "../../schema/migration-folder.ts";
 import { DOWN } from "../../schema/split-sql.ts";
 import type { InstalledServer } from "../installed-server.ts";
 import type { Connection } from "../server-process.ts";
-import { createDatabase, payloadsOf, quoted, runScripts } from "./mysql-client.ts";
+import { createDatabase, logIn, quoted, resultOf, runScript, runScripts } from "./mysql-client.ts";
 import { translateLogin } from "./mysql-login.ts";
 import type { MysqlSettings } from "./mysql-machine.ts";
 
 const NUMBER_TYPES = new Set([0, 1, 2, 3, 4, 5, 8, 9, 13, 246]);
-
-const isEof = (payload: Buffer): boolean => payload[0] === EOF && payload.length < 9;
 
 /** Small files, few threads, and no I/O that the kernel completes later. A server ignores `loose` options that it lacks. */
 const OPTIONS = [
@@ -46,6 +42,7 @@ export function mysqlServer(
 ): InstalledServer {
   return {
     kind: "mysql",
+    login: { database },
     software: {
       name: "MariaDB or MySQL",
       programs: ["mariadbd", "mysqld"],
@@ -146,20 +143,19 @@ function splitAtDelimiters(sql: string): string[] {
 
 /** Runs one query of an invariant, in the text protocol. */
 function queryMysql(connection: Connection, database: string, sql: string): object[] {
-  let answer: Buffer = Buffer.alloc(0);
-  const keeping: Connection = { ask: (...args) => (answer = connection.ask(...args)), close() {} };
-  const error = runScripts(keeping, [`use ${quoted(database)}`, sql], true);
+  const refusal = logIn(connection, true) ?? runScript(connection, `use ${quoted(database)}`, true).error;
+  if (refusal !== null) throw new Error(refusal);
+  const { answer, error } = runScript(connection, sql, true);
   if (error !== null) throw new Error(error);
-  const [head, ...payloads] = payloadsOf(answer);
-  if (head === undefined || head[0] === OK) throw new Error("expected a query that returns rows");
-  const columns = payloads.slice(0, payloads.findIndex(isEof)).map((payload) => columnOf(payload));
-  const rows = payloads.slice(columns.length + 1);
-  return rows.slice(0, rows.findIndex(isEof)).map((row) => {
-    const fields = new Fields(row);
-    return Object.fromEntries(columns.map(({ name, type }) => [name, valueOf(cellOf(fields), type)]));
-  });
+  const result = resultOf(answer);
+  if (result === null) throw new Error("expected a query that returns rows");
+  return result.rows.map((row) =>
+    Object.fromEntries(
+      result.columns.map(({ name, type }, index) => [name, valueOf(row[index] ?? null, type)]),
+    ),
+  );
 }
 
-function valueOf(cell: Buffer | null, type: number): unknown {
-  return cell && (NUMBER_TYPES.has(type) ? numberIfExact(cell.toString()) : cell.toString());
+function valueOf(cell: string | null, type: number): unknown {
+  return cell !== null && NUMBER_TYPES.has(type) ? numberIfExact(cell) : cell;
 }

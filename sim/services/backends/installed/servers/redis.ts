@@ -27,6 +27,7 @@ export function redisServer(settings: RedisSettings): InstalledServer {
   const password = settings.password ?? config["requirepass"]?.toString();
   return {
     kind: "redis",
+    login: { password },
     software: {
       name: "Redis",
       programs: ["redis-server", "valkey-server"],

@@ -1,0 +1,58 @@
+/** How the simulator reaches what a backend stores while a run goes on: see `effects/`. */
+import type { HttpCall } from "./http/http-machine.ts";
+import type { Connection } from "./installed/server-process.ts";
+import type { S3Object } from "./s3/s3-machine.ts";
+import type { Mail } from "./smtp/smtp-machine.ts";
+
+/** The store is down, starting or locked. A later attempt may succeed. */
+export class UnavailableError extends Error {
+  override readonly name = "UnavailableError";
+}
+
+export type StoreAccess =
+  ServerAccess | RouteAccess | ObjectAccess | { readonly kind: "smtp"; readonly mails: Mail[] };
+
+export interface ClientHook {
+  /** Called whenever the store is about to serve a client, and may be used. */
+  beforeClient: (() => void) | null;
+}
+
+/** A connection of the simulator's own to a database. Use it within an event of the database's machine. */
+export interface ServerAccess extends ClientHook {
+  readonly kind: "postgres" | "mysql" | "mongodb" | "redis";
+  /** The database that the machine file names. */
+  readonly database?: string | undefined;
+  readonly password?: string | undefined;
+  /** With a replica: the machine that is the primary now. */
+  primary?(): string;
+  /** Grows whenever the server receives or sends anything. */
+  trafficCount(): number;
+  /**
+   * @param work `isNew` if the connection has just been opened. An error closes it
+   * @throws UnavailableError
+   */
+  use<T>(work: (ask: Connection["ask"], isNew: boolean) => T): T;
+  /** The next use opens another connection. */
+  close?(): void;
+}
+
+export interface ObjectAccess {
+  readonly kind: "s3";
+  read(): readonly S3Object[];
+  /** @param path the bucket and the key @param object null to delete it */
+  write(path: string, object: Pick<S3Object, "body" | "headers"> | null): void;
+}
+
+export interface RouteAccess {
+  readonly kind: "http";
+  /** What the routes get as `state`. */
+  state: unknown;
+  /** Called before a route handles a request. */
+  watch: ((route: string, call: HttpCall<unknown>) => WatchedRequest | undefined) | null;
+}
+
+export interface WatchedRequest {
+  /** Its webhooks are then no longer sent. */
+  readonly isUndone: boolean;
+  answered(status: number): void;
+}

@@ -1,0 +1,178 @@
+/** The effects at external providers: mails, objects in S3, and requests to `http()` machines. */
+import { inspect, types } from "node:util";
+import type { Data } from "../../engine/contract/history.ts";
+import type { Mail } from "../backends/smtp/smtp-machine.ts";
+import type { ObjectAccess, RouteAccess, WatchedRequest } from "../backends/store-access.ts";
+import { contentOf, type Rows, Snapshot, type Store, undoSteps } from "./store.ts";
+
+/** Rows without a key, which are stored as their JSON. */
+const plainRows = (table: string, stored: readonly string[]): Rows => ({
+  stored,
+  describe: (json) => ({ table, row: JSON.parse(json) as Record<string, Data>, keyFields: [] }),
+});
+
+export function openMails(mails: Mail[]): Store {
+  const snapshot = new Snapshot();
+  // Headers have ids and times that differ each time.
+  const storedOf = ({ from, to, subject, text, html, attachments }: Mail): string => {
+    const files = attachments.map(({ filename, body }) => ({
+      filename,
+      content: contentOf(Buffer.from(body)),
+    }));
+    return JSON.stringify({ from, to, subject, text, html, attachments: files });
+  };
+  return {
+    version: () => mails.length,
+    take() {
+      snapshot.update("mails", plainRows("mails", mails.map(storedOf)));
+      return snapshot.take();
+    },
+    undo(changes) {
+      for (const stored of undoSteps(changes).get("mails")?.added ?? []) {
+        const index = mails.findLastIndex((mail) => storedOf(mail) === stored);
+        if (index >= 0) mails.splice(index, 1);
+      }
+    },
+  };
+}
+
+/** @param version of its machine's disk */
+export function openObjects(access: ObjectAccess, version: () => number): Store {
+  const snapshot = new Snapshot();
+  const partsOf = (stored: string) => JSON.parse(stored) as [base64: string, headers: Record<string, string>];
+  return {
+    version,
+    take() {
+      const all = new Map(access.read().map((object) => [`${object.bucket}/${object.key}`, object]));
+      for (const [place, { bucket, key, body, headers }] of all) {
+        snapshot.update(place, {
+          stored: [JSON.stringify([Buffer.from(body).toString("base64"), headers])],
+          describe: () => ({
+            table: bucket,
+            row: { key, content: contentOf(Buffer.from(body)), headers },
+            keyFields: ["key"],
+          }),
+        });
+      }
+      snapshot.keepOnly(all.keys());
+      return snapshot.take();
+    },
+    undo(changes) {
+      for (const [place, { removed }] of undoSteps(changes)) {
+        const [base64, headers] = removed[0] === undefined ? [] : partsOf(removed[0]);
+        access.write(
+          place,
+          headers === undefined ? null : { body: Buffer.from(base64 ?? "", "base64"), headers },
+        );
+      }
+    },
+  };
+}
+
+interface Request extends WatchedRequest {
+  readonly route: string;
+  /** With the query and the body as it came. */
+  readonly identity: string;
+  readonly idempotencyKey: string | undefined;
+  readonly restoreState: () => void;
+  isAccepted: boolean;
+  /** Null unless it is an effect. */
+  stored: string | null;
+  isUndone: boolean;
+}
+
+const CHANGING = new Set(["POST", "PUT", "PATCH", "DELETE"]);
+const WHOLE = { depth: null, maxArrayLength: null, maxStringLength: null, customInspect: false };
+
+export function openRoutes(access: RouteAccess): Store {
+  const snapshot = new Snapshot();
+  const requests: Request[] = [];
+  let answerCount = 0;
+
+  access.watch = (route, { method, path, searchParams, headers, body, text, state }) => {
+    if (!CHANGING.has(method)) return undefined;
+    const url = searchParams.size === 0 ? path : `${path}?${searchParams.toString()}`;
+    const [identity, idempotencyKey] = [`${url} ${text}`, headers["idempotency-key"]];
+    // The route may change the body.
+    const stored = JSON.stringify({ path: url, body: body as unknown });
+    const before = state === undefined ? null : inspect(state, WHOLE);
+    const request: Request = {
+      route,
+      identity,
+      idempotencyKey,
+      isAccepted: false,
+      stored: null,
+      isUndone: false,
+      restoreState: saveState(state),
+      answered(status) {
+        if (status >= 400) return;
+        const earlier = requests.filter((other) => other.isAccepted && other.route === route);
+        const isKnownKey =
+          idempotencyKey !== undefined && earlier.some((other) => other.idempotencyKey === idempotencyKey);
+        const isIgnored =
+          earlier.some((other) => other.identity === identity) && inspect(state, WHOLE) === before;
+        request.isAccepted = true;
+        if (!isKnownKey && !isIgnored) request.stored = stored;
+        answerCount++;
+      },
+    };
+    requests.push(request);
+    return request;
+  };
+
+  function forgetFrom(index: number): void {
+    for (const request of requests.splice(index)) request.isUndone = true;
+  }
+
+  return {
+    version: () => answerCount,
+    take() {
+      for (const route of new Set([...snapshot.places.keys(), ...requests.map((request) => request.route)])) {
+        const stored = requests.flatMap((request) => (request.route === route ? (request.stored ?? []) : []));
+        snapshot.update(route, plainRows(route, stored));
+      }
+      return snapshot.take();
+    },
+    /** Goes back to before the first of them. */
+    undo(changes) {
+      const firsts = changes.flatMap(({ place, stored, count }) => {
+        const same = requests.filter((request) => request.route === place && request.stored === stored);
+        return count > 0 ? requests.indexOf(same.at(-count) as Request) : [];
+      });
+      const first = Math.min(...firsts.filter((index) => index >= 0));
+      requests[first]?.restoreState();
+      forgetFrom(first);
+    },
+    save() {
+      const [{ length }, restoreState] = [requests, saveState(access.state)];
+      return () => {
+        restoreState();
+        forgetFrom(length);
+      };
+    },
+  };
+}
+
+/** @returns puts it back in place, so that classes and references to its parts survive */
+function saveState(state: unknown): () => void {
+  const steps: (() => void)[] = [];
+  const parts = new Set([state]);
+  for (const part of parts) {
+    if (typeof part !== "object" || part === null || ArrayBuffer.isView(part)) continue;
+    // Timers and sockets lead into the simulator.
+    if ("unref" in part || "addListener" in part) continue;
+    const properties = Object.getOwnPropertyDescriptors(part);
+    const entries = types.isMap(part) || types.isSet(part) ? [...part.entries()] : [];
+    for (const { value } of Object.values(properties)) parts.add(value);
+    for (const [, value] of entries) parts.add(value);
+    steps.push(() => {
+      for (const key of Object.keys(part))
+        if (!Object.hasOwn(properties, key)) Reflect.deleteProperty(part, key);
+      Object.defineProperties(part, properties);
+      if (!types.isMap(part) && !types.isSet(part)) return;
+      part.clear();
+      for (const [key, value] of entries) void (types.isMap(part) ? part.set(key, value) : part.add(key));
+    });
+  }
+  return () => steps.forEach((step) => step());
+}

@@ -1,0 +1,86 @@
+/** What `SystemEffects` promises for every kind of store. */
+import { beforeAll, describe, expect, test } from "vitest";
+import type { Effect } from "../../sim/services/effects/effect.ts";
+import { type Observed, observeEffects, type StoreUnderTest } from "./observe-effects.ts";
+
+export interface ExpectedStore extends StoreUnderTest {
+  /** The effect of `insert(name)`. */
+  readonly item: (id: number, name: string) => Omit<Effect, "count">;
+  /** The effects of `churn()`, in any order. */
+  readonly churned: readonly (readonly [count: number, table: string, row: object, isTemporary?: true])[];
+}
+
+export const rowIn =
+  (table: string, key = "id", machine = "db"): ExpectedStore["item"] =>
+  (id, name) => ({
+    machine,
+    table,
+    row: { [key]: id, name },
+    keyFields: [key],
+  });
+
+export function describeEffects(
+  name: string,
+  store: ExpectedStore,
+  observe: (store: StoreUnderTest) => Promise<Observed[]> = observeEffects,
+): void {
+  describe(`effects on ${name}`, () => {
+    let seen: Observed;
+    let again: Observed;
+    beforeAll(async () => {
+      [seen, again] = (await observe(store)) as [Observed, Observed];
+    });
+    const item = (id: number, text: string, count: number): Effect => ({ ...store.item(id, text), count });
+
+    test("an idle system has none, and taking them takes no time", () => {
+      expect([seen.idle, seen.idleUs]).toEqual([[], 0]);
+    });
+
+    test("an insert is a row that came", () => {
+      expect(seen.inserted).toEqual([item(2, "new", 1)]);
+    });
+
+    test.runIf(store.isAppendOnly !== true)("an update is a row that went and one that came", () => {
+      expect(seen.updated).toEqual([item(1, "seed", -1), item(1, "changed", 1)]);
+      expect(seen.removed).toEqual([item(1, "changed", -1)]);
+    });
+
+    test("rows of all kinds are plain JSON", () => {
+      const found = seen.churned.map(({ count, table, row, isTemporary }) => [
+        count,
+        table,
+        row,
+        ...(isTemporary ? [true] : []),
+      ]);
+      expect(found).toEqual(expect.arrayContaining([...store.churned]));
+      expect(found).toHaveLength(store.churned.length);
+    });
+
+    test("an undo is exact, and is no effect", () => {
+      const undone = { isUndone: true, effects: [], dump: seen.dump };
+      expect(seen.undos).toEqual([undone, undone]);
+    });
+
+    test.runIf(store.holds !== undefined)(
+      "uncommitted work is invisible, and its lock prevents an undo",
+      () => {
+        expect(seen.held).toEqual({ effects: [], isUndone: store.holds === "no lock" });
+      },
+    );
+
+    test("a reboot puts all back, with an open transaction or after a crash, and ids repeat", () => {
+      const rebooted = { effects: [], dump: seen.dump, id: seen.id };
+      expect(seen.reboots).toEqual([rebooted, rebooted]);
+      expect(seen.churnedAgain).toBe(seen.churned.length + 1);
+      expect(seen.endingCount).toBe(1);
+    });
+
+    test.runIf(store.hasSequence)("a sequence gets a range of its own", () => {
+      expect(seen.separatedId).toBe(100_000);
+    });
+
+    test("a second run is the same", () => {
+      expect(again).toEqual(seen);
+    });
+  });
+}
