@@ -11,13 +11,14 @@ import { knownNames, namesWith, subjectProblems, requireNames } from "./known.ts
 import { createRecordings } from "./recordings.ts";
 import { scenariosOf } from "../experiments/study/study.ts";
 import { isStudy, readStudy, scenarioUnder } from "./study-files.ts";
-import { scenarioCalled, scenarioFile } from "./scenario-files.ts";
+import { namesRaces, scenarioCalled, scenarioFile } from "./scenario-files.ts";
 import { readScenarioFile } from "../engine/files/scenario-file.ts";
 import { shippedFile } from "../engine/files/shipped-files.ts";
 import { loadedOrThrow, unknownName, UsageError } from "./usage-error.ts";
 import { isInvariantFile } from "../engine/contract/invariant-file.ts";
 import { invariantPath, registryFor, registryOfPlan, subjectPath } from "./user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases, withMovedReleases } from "./user-releases.ts";
+import { trialJobOf } from "../engine/registry/trial-job.ts";
 
 export interface SeedFlags {
   /** The user's system file, and which of its variants: `policy` may name it as well. */
@@ -47,7 +48,13 @@ export async function drawFromFile(
   process: CliContext["process"],
 ): Promise<Replayable> {
   const cwd = process.cwd();
-  const file = under === undefined ? scenarioFile(word, cwd) : (shippedFile(word, cwd) ?? word);
+  if (namesRaces(word, cwd) && policy !== undefined && seed !== undefined)
+    return drawPair(subjectPath(policy, cwd), seed);
+  const file = namesRaces(word, cwd)
+    ? word
+    : under === undefined
+      ? scenarioFile(word, cwd)
+      : (shippedFile(word, cwd) ?? word);
   if (file.toLowerCase().endsWith(".plan.json")) {
     throw new UsageError(
       `${file} is a plan, which has its own policy and seed: leave out --policy and --seed`,
@@ -77,6 +84,16 @@ export async function drawFromFile(
   const job = { scenario, policy: path, invariantFiles, file };
   if (under === undefined && !isStudy(file)) requireNames([job], registry);
   printLines(process.stderr, [...faultRemarks(registry, [job]), ...adaptationRemarks(registry, [job])]);
+  return { plan: planOf(registry, job, seed), registry };
+}
+
+async function drawPair(subject: string, seed: number): Promise<Replayable> {
+  const registry = await registryFor([subject]);
+  const job = await trialJobOf(registry, subject);
+  if (typeof job === "string") throw new UsageError(`${subject}: no search for races: ${job}`);
+  const count = job.trials?.pairs.length ?? 0;
+  if (seed < 1 || seed > count)
+    throw new UsageError(`--seed ${seed}: expected the number of a pair of requests, 1 to ${count}`);
   return { plan: planOf(registry, job, seed), registry };
 }
 

@@ -27,7 +27,10 @@ const ENGINE = layers(
   "sim/engine",
   "text kernel world contract plan run trace check files threads registry shrink regressions",
 );
-const SERVICES = layers("sim/services", "nodejs wire backends effects calls workloads machine-file init");
+const SERVICES = layers(
+  "sim/services",
+  "nodejs wire backends effects calls workloads trials machine-file init",
+);
 const CAMPAIGN = layers("sim/campaign", "explain search report testing");
 const EXPERIMENTS = layers("sim/experiments", "real orders compare study report");
 const SIMULATOR = [...ENGINE, ...SERVICES, ...CAMPAIGN, ...EXPERIMENTS];

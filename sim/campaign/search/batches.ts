@@ -1,5 +1,5 @@
 import type { Job, SeedRange } from "../../engine/registry/job.ts";
-import { countSeeds } from "../../engine/registry/job.ts";
+import { countSeeds, PAIRS_PER_RUN } from "../../engine/registry/job.ts";
 
 /** Some seeds of one job, which a worker runs in one go. */
 export interface Batch {
@@ -16,12 +16,15 @@ const BATCH_SEEDS_MAX = 100;
 const BATCHES_PER_SHARE = 4;
 
 /** Generates every batch of a campaign in order. Batches get smaller towards the end of a job. */
-export function* batchesOf(jobs: readonly Job[], seeds: SeedRange, workerCount: number): Generator<Batch> {
-  for (const jobIndex of jobs.keys()) {
+export function* batchesOf(jobs: readonly Job[], usual: SeedRange, workerCount: number): Generator<Batch> {
+  for (const [jobIndex, { seeds = usual, trials }] of jobs.entries()) {
     let first = seeds.first;
     while (first <= seeds.last) {
       const left = countSeeds({ first, last: seeds.last });
-      const size = Math.min(BATCH_SEEDS_MAX, Math.ceil(left / (BATCHES_PER_SHARE * workerCount)));
+      const size =
+        trials !== undefined
+          ? Math.min(PAIRS_PER_RUN, left)
+          : Math.min(BATCH_SEEDS_MAX, Math.ceil(left / (BATCHES_PER_SHARE * workerCount)));
       yield { jobIndex, seeds: { first, last: first + size - 1 } };
       first += size;
     }

@@ -165,7 +165,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
     const running = control.allProgress();
     options.onProgress?.({
       seedsDone: seedsDone(),
-      seedsTotal: seedCount * jobs.length,
+      seedsTotal: jobs.reduce((sum, job) => sum + countSeeds(job.seeds ?? slice), 0),
       violatingSeeds:
         ledger.violatingSeeds + running.reduce((total, { violatingCount }) => total + violatingCount, 0),
       elapsedMs: performance.now() - startedMs,
@@ -218,6 +218,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
       isStrict,
       known,
       batchMs,
+      failsFast: failuresMax === 1,
     };
     const slots = Array.from({ length: slotCount }, (_, slot) => runSlot(slot, context));
     await Promise.race([Promise.all(slots), stopper.isOverdue]);
@@ -247,6 +248,7 @@ interface CampaignContext {
   readonly isStrict: boolean;
   readonly known: ReadonlySet<string> | undefined;
   readonly batchMs: number;
+  readonly failsFast: boolean;
 }
 
 /** Keeps one worker busy until no batches are left. */
@@ -266,12 +268,22 @@ async function runSlot(slot: number, context: CampaignContext): Promise<void> {
  * that it was running gets an error, and the other seeds go back to the queue.
  */
 async function runOne(slot: number, batch: Batch, context: CampaignContext): Promise<readonly SeedResults[]> {
-  const { jobs, seeds: campaign, queue, executor, watchdog, isStrict, known, batchMs } = context;
+  const { jobs, seeds: campaign, queue, executor, watchdog, isStrict, known, batchMs, failsFast } = context;
   const job = jobs[batch.jobIndex] as Job;
   const { first, last } = batch.seeds;
   const generations = queue.generationsOf(batch);
   try {
-    const task = { job, seeds: batch.seeds, generations, campaign, slot, isStrict, known, budgetMs: batchMs };
+    const task = {
+      job,
+      seeds: batch.seeds,
+      generations,
+      campaign,
+      slot,
+      isStrict,
+      known,
+      failsFast,
+      budgetMs: batchMs,
+    };
     const { tally, busyMs, failedSeeds } = await executor.execute(task, watchdog.watch(slot, job));
     if (tally.seedCount === 0) return [];
     const next = first + tally.seedCount;

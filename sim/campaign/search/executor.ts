@@ -19,6 +19,8 @@ export interface BatchTask {
   readonly isStrict: boolean;
   /** The identities of the failures of a baseline. A seed that has only these has not failed. */
   readonly known?: ReadonlySet<string> | undefined;
+  /** The first failure ends the campaign. */
+  readonly failsFast?: boolean | undefined;
   /** After this much real time the batch ends with the present seed. */
   readonly budgetMs: number;
 }

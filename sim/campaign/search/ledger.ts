@@ -93,7 +93,7 @@ export function rowOf(job: Job, tally: JobTally, isComplete: boolean): CampaignR
 }
 
 export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: LedgerOptions): Ledger {
-  const seedsPerJob = countSeeds(seeds);
+  const seedsOf = (jobIndex: number): SeedRange => jobs[jobIndex]?.seeds ?? seeds;
   const entries = jobs.map(({ scenario, policy }): Entry => {
     const [row, timing] =
       earlier.find(([each]) => each.scenario === scenario.name && each.policy === policy) ?? [];
@@ -108,14 +108,15 @@ export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: Ledge
   let cut: CampaignEnd | null = null;
 
   const entryOf = (jobIndex: number): Entry => entries[jobIndex] as Entry;
-  const isDone = (entry: Entry | undefined): boolean => entry?.tally.seedCount === seedsPerJob;
+  const isDone = (entry: Entry | undefined, index: number): boolean =>
+    entry?.tally.seedCount === countSeeds(seedsOf(index));
   const sum = (field: "seedCount" | "violatingSeedCount"): number =>
     entries.reduce((total, { tally }) => total + tally[field], 0);
 
   function rowAt(index: number): TimedRow {
     const entry = entryOf(index);
     const { tally, busyMs } = entry;
-    const row = rowOf(jobs[index] as Job, tally, isDone(entry));
+    const row = rowOf(jobs[index] as Job, tally, isDone(entry, index));
     return [row, { busyMs }];
   }
 
@@ -128,7 +129,7 @@ export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: Ledge
   function findCut(failuresAllowed: number): CampaignEnd | null {
     let failures = 0;
     for (const [jobIndex, { parts }] of entries.entries()) {
-      let next = seeds.first;
+      let next = seedsOf(jobIndex).first;
       for (const part of parts.toSorted((a, b) => a.seeds.first - b.seeds.first)) {
         if (part.seeds.first !== next) return null;
         const seed = part.failedSeeds[failuresAllowed - failures - 1];
@@ -136,7 +137,7 @@ export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: Ledge
         failures += part.failedSeeds.length;
         next = part.seeds.last + 1;
       }
-      if (next <= seeds.last) return null;
+      if (next <= seedsOf(jobIndex).last) return null;
     }
     return null;
   }
@@ -153,7 +154,8 @@ export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: Ledge
         cut ??= findCut(failuresMax);
       }
       const end = cut?.jobIndex ?? entries.length;
-      while (rowsReported < end && isDone(entries[rowsReported])) onRow(...rowAt(rowsReported++));
+      while (rowsReported < end && isDone(entries[rowsReported], rowsReported))
+        onRow(...rowAt(rowsReported++));
     },
     tallyOf: (jobIndex) => entryOf(jobIndex).tally,
     rows: () => [...entries.keys()].filter((index) => entryOf(index).hasBegun).map(rowAt),
@@ -167,7 +169,7 @@ export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: Ledge
         Object.assign(entry, { parts: [], tally: emptyTally, busyMs: 0, hasBegun: index === jobIndex });
         for (const part of kept) count(entry, part);
       }
-      const next = seeds.first + entryOf(jobIndex).tally.seedCount;
+      const next = seedsOf(jobIndex).first + entryOf(jobIndex).tally.seedCount;
       return next > seed ? null : { first: next, last: seed };
     },
     get seedsDone() {

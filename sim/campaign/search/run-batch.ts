@@ -35,7 +35,8 @@ export async function runBatch(task: BatchTask, registry: Registry, control: Con
   // The guards are held for all runs, because each run takes only a few milliseconds.
   const letGo = holdGuards();
   try {
-    return await runSeeds(task, registry, control);
+    if (task.job.trials === undefined) return await runSeeds(task, registry, control);
+    return await (await import("./run-pairs.ts")).runPairs(task, registry, control);
   } finally {
     letGo();
   }
@@ -180,7 +181,7 @@ function tallyRun({ job, isFailure }: BatchContext, seed: number, outcome: Outco
   return job.reportsCode === true ? { ...tally, code: outcome.coverage?.code } : tally;
 }
 
-function tallyFailure(seed: number, error: unknown): JobTally {
+export function tallyFailure(seed: number, error: unknown): JobTally {
   const { name, message } = error instanceof Error ? error : new Error(String(error));
   return tallyError(seed, name, message);
 }

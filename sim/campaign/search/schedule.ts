@@ -5,7 +5,7 @@
  * This is stride scheduling (Waldspurger and Weihl, 1995): each job has a clock that runs slower the greater its weight
  * is, and the job whose clock is furthest behind comes next.
  */
-import { countSeeds, type SeedRange, type Job } from "../../engine/registry/job.ts";
+import { countSeeds, type Job, PAIRS_PER_RUN, type SeedRange } from "../../engine/registry/job.ts";
 import { expectationsFor } from "../../engine/check/measures/expectations.ts";
 import type { Batch } from "./batches.ts";
 import { type BehaviourTally, mergeBehaviours, noBehaviour } from "./behaviour-tally.ts";
@@ -22,6 +22,8 @@ export interface Schedule extends Iterator<Batch, undefined> {
 export interface Claim {
   /** Of its scenario. */
   readonly weight: number;
+  /** The number of seeds in each batch. Default: as many as take about two seconds. */
+  readonly batchSize?: number | undefined;
   /** What it has shown before. Default: nothing. */
   readonly behaviour?: BehaviourTally | undefined;
   /** Whether it runs before all others now, when so many seeds were handed out and each takes so long. Default: never. */
@@ -31,10 +33,11 @@ export interface Claim {
 /** Hands out the next seeds of a job, at most `count`. Null if it has no more. */
 export type TakeSeeds = (count: number, jobIndex: number) => SeedRange | null;
 
-/** Each job takes the same seeds, in their order. */
-export function sameSeeds({ first, last }: SeedRange): TakeSeeds {
+/** Each job takes the same seeds, in their order, unless it has its own. */
+export function sameSeeds(seeds: SeedRange, jobs: readonly Job[] = []): TakeSeeds {
   const nextOf = new Map<number, number>();
   return (count, jobIndex) => {
+    const { first, last } = jobs[jobIndex]?.seeds ?? seeds;
     const next = nextOf.get(jobIndex) ?? first;
     if (next > last) return null;
     nextOf.set(jobIndex, next + count);
@@ -42,7 +45,7 @@ export function sameSeeds({ first, last }: SeedRange): TakeSeeds {
   };
 }
 
-interface Share extends Pick<Claim, "goesFirst"> {
+interface Share extends Pick<Claim, "goesFirst" | "batchSize"> {
   readonly weight: number;
   /** The time of the runs that have ended, divided by the weight that the job had then. */
   clock: number;
@@ -74,10 +77,11 @@ const NOVELTY_MIN = 0.1;
 const NOVELTY_MAX = 10;
 
 export function createSchedule(claims: readonly Claim[], take: TakeSeeds): Schedule {
-  const shares = claims.map(({ weight, behaviour = noBehaviour, goesFirst }, index): Share => ({
+  const shares = claims.map(({ weight, behaviour = noBehaviour, goesFirst, batchSize }, index): Share => ({
     weight,
     clock: ((index * GOLDEN_RATIO) % 1) / weight,
     goesFirst,
+    batchSize,
     takenCount: 0,
     openCount: 0,
     spentMs: 0,
@@ -108,7 +112,7 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds): Sched
         const behind = waiting[dues.indexOf(Math.min(...dues))] as Share;
         const share = waiting.find(isUrgent) ?? behind;
         const jobIndex = shares.indexOf(share);
-        const seeds = take(sizeOf(share), jobIndex);
+        const seeds = take(share.batchSize ?? sizeOf(share), jobIndex);
         if (seeds !== null) {
           share.takenCount += countSeeds(seeds);
           share.openCount += countSeeds(seeds);
@@ -161,15 +165,19 @@ function average(before: number | null, latest: number): number {
  * Shares a time budget among the jobs of a campaign. One after the other, the later jobs would get nothing of it.
  *
  * A bound on all runs together is judged only when its job has had all seeds. So such a job goes first, if the time is enough for that.
+ * The search for races is the cheapest way to a finding, so it may have the first half.
  *
  * @param leftMs the rest of the budget, summed over the workers
  */
 export function shareBudget(jobs: readonly Job[], seeds: SeedRange, leftMs: () => number): Schedule {
   const canEnd = (takenCount: number, msPerSeed: number): boolean =>
     (countSeeds(seeds) - takenCount) * msPerSeed <= leftMs();
-  const claims = jobs.map(({ scenario, policy, weight = scenario.weight }) => {
+  const halfMs = leftMs() / 2;
+  const claims = jobs.map(({ scenario, policy, trials, weight = scenario.weight }): Claim => {
+    if (trials !== undefined)
+      return { weight: jobs.length, batchSize: PAIRS_PER_RUN, goesFirst: () => leftMs() > halfMs };
     const needsAll = expectationsFor(scenario, policy).some(({ measure }) => measure.isOfRun !== true);
     return { weight, goesFirst: needsAll ? canEnd : undefined };
   });
-  return createSchedule(claims, sameSeeds(seeds));
+  return createSchedule(claims, sameSeeds(seeds, jobs));
 }

@@ -68,8 +68,21 @@ export interface JobTally {
   readonly warnings?: readonly ProblemKind<string>[] | undefined;
   /** Of services, from the runs with the built-in checks. */
   readonly tested?: Tested | undefined;
+  /** Of the search for races, whose seeds are pairs of requests. */
+  readonly races?: RaceCounts | undefined;
   /** Only if the job asks for it. */
   readonly code?: readonly FileCoverage[] | undefined;
+}
+
+export interface RaceCounts {
+  /** The pairs of which at least one overlapping order was judged, and these orders. */
+  readonly pairs: number;
+  readonly orders: number;
+  /** The orders that were expected of the pairs that have had their turn. A pair ends at its first failure. */
+  readonly ordersExpected: number;
+  /** Of the whole system. */
+  readonly pairsInAll: number;
+  readonly ordersInAll: number;
 }
 
 export interface OperationCounts {
@@ -233,7 +246,18 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
     ...(untested.length > 0 && { untested }),
     ...(warnings.length > 0 && { warnings }),
     ...(tested !== undefined && { tested }),
+    ...((a.races ?? b.races) !== undefined && { races: mergeRaces(a.races, b.races) }),
     ...((a.code ?? b.code) !== undefined && { code: mergeCoverage([...(a.code ?? []), ...(b.code ?? [])]) }),
+  };
+}
+
+function mergeRaces(a: RaceCounts | undefined, b: RaceCounts | undefined): RaceCounts | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return {
+    ...a,
+    pairs: a.pairs + b.pairs,
+    orders: a.orders + b.orders,
+    ordersExpected: a.ordersExpected + b.ordersExpected,
   };
 }
 

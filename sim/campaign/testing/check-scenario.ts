@@ -13,18 +13,22 @@ import { isBlocked, mergeTested, type Tested } from "../../engine/contract/teste
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import { alternatives } from "../../engine/text/suggest.ts";
-import { type Registry, namesOf, optionsFor, planOf } from "../../engine/registry/registry.ts";
+import { type Registry, namesOf, optionsFor, planOf, systemOf } from "../../engine/registry/registry.ts";
 import { withFilesOf, withSubjectFiles, withReleases } from "../../engine/registry/with-files.ts";
-import type { SeedRange } from "../../engine/registry/job.ts";
+import { type Job, PAIRS_PER_RUN, type SeedRange } from "../../engine/registry/job.ts";
 import { withReleasesGiven } from "../../engine/registry/releases.ts";
 import { htmlPage } from "../report/html/index.ts";
 import { renderWarning } from "../report/run/certificate.ts";
 import { plainPage } from "../report/text/page.ts";
 import { reasonOf } from "../search/findings.ts";
 import { keepPage, type PlanStore, testStore } from "../search/plan-store.ts";
-import { completeScenarioOf, type ScenarioGiven } from "./scenario-of.ts";
+import { completeScenarioOf, scenarioFileOf, type ScenarioGiven } from "./scenario-of.ts";
 import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
 import { errorText, failureText, replayLineOf, unexpectedIn } from "./verdict.ts";
+import { existsSync } from "node:fs";
+import { RACES, type TrialCatalog } from "../../engine/contract/trials.ts";
+import { searchPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
+import { trialJobOf } from "../../engine/registry/trial-job.ts";
 
 export interface CheckScenarioOptions {
   /** As for `cache-sim run --policy`. Default: `abd`. */
@@ -82,8 +86,17 @@ export async function checkScenario(
   const { first, last } = seedsOf(options.seeds ?? SEEDS_USUAL);
   const subject = subjectOf(options);
   const withSystem = await withSubjectFiles(among, [subject]);
-  const complete = await completeScenarioOf(scenario, withSystem, subject);
-  const job = { scenario: withReleasesGiven(complete, options.releases), policy: subject };
+  const job: Job | string =
+    scenario === RACES && !existsSync(scenarioFileOf(scenario))
+      ? await trialJobOf(withSystem, subject)
+      : {
+          scenario: withReleasesGiven(
+            await completeScenarioOf(scenario, withSystem, subject),
+            options.releases,
+          ),
+          policy: subject,
+        };
+  if (typeof job === "string") return outputText(`${RACES} tested nothing under ${subject}:\n  ${job}`);
   const registry = await withFilesOf(withSystem, job);
 
   const untested: (Untested | null)[] = [];
@@ -116,7 +129,31 @@ export async function checkScenario(
     if (failure !== null) return failure;
     if (failingPlans === "until-passed") store?.remove(file);
   }
-  for (let seed = first; seed <= last; seed++) {
+  /** Each pair in its own run would start the system again, so one run finds the suspects. */
+  async function* suspects({ trials, system = "" }: Job): AsyncIterable<number> {
+    const catalog = trials as TrialCatalog;
+    for (let from = 1; from <= catalog.pairs.length; from += PAIRS_PER_RUN) {
+      const plan = searchPlan(
+        trialSubjectOf(systemOf(registry, { system }), subject),
+        catalog,
+        from,
+        from + PAIRS_PER_RUN - 1,
+      );
+      const { pairs = [] } = (await run(plan, optionsFor(registry, plan))).record;
+      const isTried = pairs.some(({ orderCount }) => orderCount > 0);
+      untested.push(
+        isTried ? null : { reason: "no-success", summary: "No sequential order was accepted twice" },
+      );
+      yield* pairs.flatMap(({ isSuspect, warning }, at) =>
+        isSuspect || warning !== undefined ? from + at : [],
+      );
+    }
+  }
+  const seeds =
+    job.trials === undefined
+      ? Array.from({ length: last - first + 1 }, (_, at) => first + at)
+      : suspects(job);
+  for await (const seed of seeds) {
     const plan = planOf(registry, job, seed);
     const failure = await failureOf(plan, () => store?.keep(`seed-${seed}.plan.json`, plan) ?? null);
     if (failure !== null) return failure;

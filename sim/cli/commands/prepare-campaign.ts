@@ -11,12 +11,14 @@ import { faultRemarks } from "../fault-remarks.ts";
 import { requireNames } from "../known.ts";
 import { createRecordings } from "../recordings.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
-import { scenarioFiles } from "../scenario-files.ts";
+import { namesRaces, scenarioFiles } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
-import { namedVariants, registryFor, systemSubjects } from "../user-subjects.ts";
+import { namedVariants, registryFor, subjectPath, systemSubjects } from "../user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases } from "../user-releases.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
+import { RACES } from "../../engine/contract/trials.ts";
+import { trialJobOf } from "../../engine/registry/trial-job.ts";
 
 /** Selects what runs. */
 export interface JobFlags {
@@ -37,6 +39,8 @@ export interface UsualJobs {
   readonly policies?: readonly string[];
   /** The names of the scenarios of a hunt that goes on. */
   readonly scenarios?: readonly string[] | undefined;
+  /** Whether the command can search services for races. */
+  readonly hasRaces?: boolean;
 }
 
 export interface PreparedCampaign {
@@ -67,7 +71,9 @@ export async function prepareCampaign(
   const { tag: tags = [] } = flags;
   const isUsual = system !== undefined && words.length === 0 && tags.length === 0;
   const sets = isUsual && usual.scenarios === undefined ? [await usualSet(subjects)] : tags;
-  const files = scenarioFiles(words, cwd);
+  const isRaces = (word: string): boolean => usual.hasRaces === true && namesRaces(word, cwd);
+  const others = words.filter((word) => !isRaces(word));
+  const files = words.length > 0 && others.length === 0 ? [] : scenarioFiles(others, cwd);
   const all = campaignJobs(
     words.length === 0 ? mayBeIn(sets, files) : files,
     subjects,
@@ -94,7 +100,10 @@ export async function prepareCampaign(
   printLines(stderr, recordings.remarks());
   if (words.length > 0) printLines(stderr, releaseRemarks(scenarios));
   const registry = await registryFor(
-    drawn.map(({ policy }) => policy),
+    [
+      ...drawn.map(({ policy }) => policy),
+      ...(words.some(isRaces) ? subjects.map((each) => subjectPath(each, cwd)) : []),
+    ],
     {
       invariants: [...drawn.flatMap(({ scenario }) => scenario.invariants ?? []), ...invariantFiles],
       releases: drawn.map(({ scenario }) => scenario.releases),
@@ -111,7 +120,22 @@ export async function prepareCampaign(
     ]);
   requireNames(jobs, registry);
   printLines(stderr, [...faultRemarks(registry, jobs), ...adaptationRemarks(registry, jobs)]);
-  return { jobs, registry, invariantFiles };
+  if (!words.some(isRaces) && !(isUsual && isRaces(RACES) && sets.includes(SCENARIO_SETS.dense)))
+    return { jobs, registry, invariantFiles };
+  if (subjects.length === 0)
+    throw new UsageError(`${RACES}: name the machine file of a service with --system`);
+  const trialJobs: FileJob[] = [];
+  for (const subject of subjects) {
+    const job = await trialJobOf(registry, subjectPath(subject, cwd));
+    if (typeof job === "string" && !isUsual) throw new UsageError(`${subject}: no search for races: ${job}`);
+    const notes = typeof job === "string" ? [`not searched: ${job}`] : (job.trials?.notes ?? []);
+    printLines(
+      stderr,
+      notes.map((note) => visible(`${subject}: ${RACES}: ${note}`)),
+    );
+    if (typeof job !== "string") trialJobs.push({ ...job, file: RACES });
+  }
+  return { jobs: [...trialJobs, ...jobs], registry, invariantFiles };
 }
 
 /** A run of programs is expensive, so each has to try much. */

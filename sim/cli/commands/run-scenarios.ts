@@ -6,7 +6,7 @@ import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { isFailure } from "../../campaign/report/campaign/verdict.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { expectedViolations, rowFindings } from "../../campaign/search/findings.ts";
-import { type SeedRange, seedsOfShard } from "../../engine/registry/job.ts";
+import { type SeedRange, pairsOfShard, seedsOfShard } from "../../engine/registry/job.ts";
 import { compareWith, knownIn } from "../../campaign/search/document/baseline.ts";
 import {
   type CampaignDocument,
@@ -33,7 +33,7 @@ export async function runScenarios(
 ): Promise<ExitCode> {
   const { process } = context;
   const { stdout, stderr } = process;
-  const { jobs, registry, invariantFiles } = await prepareCampaign(context, flags, words);
+  const { jobs, registry, invariantFiles } = await prepareCampaign(context, flags, words, { hasRaces: true });
   requireFolder("--reports", flags.reports);
   if (flags.corpus !== undefined) requireFolder("--corpus", flags.corpus);
   const baseline = flags.baseline === undefined ? null : documentIn(flags.baseline);
@@ -45,7 +45,8 @@ export async function runScenarios(
       "every machine draws other seeds with random:N, so `merge` cannot join them; TEXT:N draws the same everywhere",
     ]);
   }
-  printLines(stdout, [page.style.faint(seedsText(flags, slice))]);
+  if (jobs.some(({ trials }) => trials === undefined))
+    printLines(stdout, [page.style.faint(seedsText(flags, slice))]);
   const regressions = await regressionsFor(jobs, flags, words, process.cwd());
 
   const documentOfCampaign = ({ report, wrong, corpus }: Omit<Ran, "exitCode">): CampaignDocument =>
@@ -71,9 +72,14 @@ export async function runScenarios(
     return { document, comparison: compareWith(document, baseline), pageFolders: [] };
   });
 
+  const ofShard = jobs.flatMap((job) => {
+    if (job.trials === undefined) return slice === null ? [] : job;
+    const seeds = pairsOfShard(job.trials, flags.shard);
+    return seeds === null ? [] : { ...job, seeds };
+  });
   const ran = await printedCampaign(context, flags, {
-    jobs,
-    slice,
+    jobs: ofShard,
+    slice: ofShard.length === 0 ? null : (slice ?? flags.seeds),
     regressions,
     known: knownIn(baseline),
     executor,

@@ -15,7 +15,9 @@ import { noteSubject, registry } from "./registry.ts";
 
 /** `RunOptions`, all of them optional. By default the plan names its system and invariants. */
 export interface RunChoice
-  extends RunSubject, Omit<RunOptions, keyof RunSubject | "stopsUs" | "warns" | "covers" | "calls"> {
+  extends
+    RunSubject,
+    Omit<RunOptions, keyof RunSubject | "stopsUs" | "warns" | "covers" | "calls" | "onPair"> {
   /** The former name of `fingerprinter`. */
   readonly witness?: RunOptions["fingerprinter"];
 }

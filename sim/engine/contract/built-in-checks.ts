@@ -1,5 +1,6 @@
 /** The checks that all programs get. They warn, unless a system makes them invariants. `sim/services/calls/checks` carries them out. */
 import type { Invariant, RunRecord, Violation } from "./invariant.ts";
+import { NO_RACES } from "./trials.ts";
 
 const SUMMARIES = {
   "no-duplicate-effects": "No request is retried without an idempotency key and takes effect twice.",
@@ -7,10 +8,15 @@ const SUMMARIES = {
   "no-leaks": "No transaction stays open, and no connections or intervals pile up.",
   reconnects: "A program uses its backend again once that is back.",
   "graceful-shutdown": "After SIGTERM, a program answers the requests that it has read.",
+  [NO_RACES]: "Overlapping requests end as one of their sequential orders does.",
 };
 
 export type CheckName = keyof typeof SUMMARIES;
 export const CHECK_NAMES = Object.keys(SUMMARIES) as readonly CheckName[];
+
+/** These read the calls of any run. Races need trials. */
+export type CallCheckName = Exclude<CheckName, typeof NO_RACES>;
+export const CALL_CHECK_NAMES = CHECK_NAMES.filter((name) => name !== NO_RACES);
 
 export type CheckLevels = Readonly<Partial<Record<CheckName, "warn" | "fail" | "off">>>;
 

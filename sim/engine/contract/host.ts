@@ -17,6 +17,7 @@ import type {
 import type { Call } from "./call.ts";
 import type { SystemNode } from "./system.ts";
 import type { RunCoverage } from "./code-coverage.ts";
+import type { Driver, PairResult } from "./trials.ts";
 
 /** What a run of programs finds out besides its verdict. Each takes time, and none changes the run. */
 export interface Extras {
@@ -24,6 +25,8 @@ export interface Extras {
   readonly warns?: boolean | undefined;
   /** Whether to count what runs of the user's code. */
   readonly covers?: boolean | undefined;
+  /** Called before each pair of a plan's trials, with its index. */
+  readonly onPair?: ((index: number) => void) | undefined;
 }
 
 /**
@@ -47,6 +50,8 @@ export interface Host {
   begin(kernel: Kernel, world: BuiltWorld): void | Promise<void>;
   /** Resolves when clients may begin. Called once, after the machines have started. */
   ready?(): Promise<void>;
+  /** Runs the trials of a plan that has some, in place of its schedule. */
+  runTrials?(driver: Driver): Promise<readonly PairResult[]>;
   boot(machine: MachineEnv): SystemNode;
   /** Sends SIGTERM to a program. Returns false if the machine runs none. */
   terminate(machine: string): boolean;

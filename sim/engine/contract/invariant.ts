@@ -9,6 +9,7 @@ import type { Plan } from "./plan.ts";
 import type { ProgramReports } from "./program-reports.ts";
 import type { Hit } from "./program-steps.ts";
 import type { Blocked, Tested } from "./tested.ts";
+import type { PairResult } from "./trials.ts";
 
 /** A key as one machine stored it when the run ended. */
 export interface ReplicaEntry {
@@ -153,6 +154,8 @@ export interface RunRecord extends Partial<ProgramReports> {
   /** What a run of services has tested, and what kept it from more. Only runs with the built-in checks know that. */
   readonly tested?: Tested;
   readonly blocked?: Blocked;
+  /** For a plan with trials: what came of each pair. */
+  readonly pairs?: readonly PairResult[];
   /** Where aimed faults have hit. Left out if none has. */
   readonly hits?: readonly Hit[];
   /** What machines contradicted each other about. Left out if nobody has compared them. */
@@ -198,6 +201,8 @@ export interface Violation {
   readonly summary: string;
   /** The certificate: the few operations that cannot all be right, in time order. */
   readonly operations: readonly Operation[];
+  /** For a race: the calls of its requests as they were interleaved, one line each. */
+  readonly steps?: readonly string[] | undefined;
   /** Further facts a reader needs, one sentence each. */
   readonly notes: readonly string[];
   /**

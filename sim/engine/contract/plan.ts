@@ -8,6 +8,7 @@ import { networkSchema } from "../world/network/network-settings.ts";
 import { releaseName } from "../world/machines/release.ts";
 import type { Data } from "./history.ts";
 import { releaseSchema } from "./release.ts";
+import { trialsSchema } from "./trials.ts";
 
 /**
  * A plan says exactly what happens in a run: the cluster, every operation and every fault. It also has the
@@ -66,6 +67,8 @@ export const planOperationSchema = z.strictObject({
   f: callName,
   key: z.string().min(1).max(1024),
   input: data.optional(),
+  /** In trials: who sends it. Default: user 1. */
+  user: z.int().min(1).max(2).optional(),
 });
 
 export const planChangeSchema = z.strictObject({
@@ -164,6 +167,8 @@ export const planSchema = z.strictObject({
   /** How long the system may take to answer an operation, with any result. */
   deadlineMs: millis.min(1),
   operations: z.array(planOperationSchema).max(1_000_000),
+  /** With this, operations have no times: each pair of them is tried in all of its orders. */
+  trials: trialsSchema.optional(),
   faults: z.array(faultSchema).max(100_000),
   /**
    * How many machines may lack what they had confirmed, at any time. A fault that waits for a step lets it pass if

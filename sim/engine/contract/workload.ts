@@ -14,6 +14,8 @@ export interface OperationRequest {
   readonly input: Data;
   /** How long the system may take to answer. */
   readonly deadlineMs: number;
+  /** Only in trials, which have two users. */
+  readonly user?: number | undefined;
 }
 
 /** The answer of a machine. A system may add fields for its clients. */

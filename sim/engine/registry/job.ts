@@ -1,4 +1,5 @@
 import type { Scenario } from "../plan/scenario/scenario.ts";
+import type { TrialCatalog } from "../contract/trials.ts";
 
 /** A row of a campaign: a scenario under a subject. It runs with every seed of the campaign. */
 export interface Job {
@@ -12,6 +13,10 @@ export interface Job {
   readonly weight?: number | undefined;
   /** Whether its tally counts what runs of the user's code. */
   readonly reportsCode?: boolean | undefined;
+  /** For the scenario `races`: the pairs of requests, whose numbers are its seeds. */
+  readonly trials?: TrialCatalog | undefined;
+  /** Its own seeds. Default: those of the campaign, or of its shard. */
+  readonly seeds?: SeedRange | undefined;
   /** The paths of further invariants to check. */
   readonly invariantFiles?: readonly string[] | undefined;
 }
@@ -27,6 +32,20 @@ export const SEEDS_MAX = 10_000_000;
 
 export function countSeeds({ first, last }: SeedRange): number {
   return last - first + 1;
+}
+
+/** One run searches so many pairs of requests. The blocks are fixed, so results do not depend on workers or shards. */
+export const PAIRS_PER_RUN = 16;
+
+/** The numbers of the pairs that a shard tries. Null if it gets none. */
+export function pairsOfShard(trials: TrialCatalog, shard: Shard = { index: 1, count: 1 }): SeedRange | null {
+  const blocks = seedsOfShard({ first: 0, last: Math.ceil(trials.pairs.length / PAIRS_PER_RUN) - 1 }, shard);
+  return (
+    blocks && {
+      first: blocks.first * PAIRS_PER_RUN + 1,
+      last: Math.min(trials.pairs.length, (blocks.last + 1) * PAIRS_PER_RUN),
+    }
+  );
 }
 
 /** Every 50th seed runs twice. */

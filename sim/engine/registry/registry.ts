@@ -21,6 +21,8 @@ import { adaptedScenario } from "./adapted-scenario.ts";
 import type { Job } from "./job.ts";
 import { placedScenario } from "./placed-scenario.ts";
 import { type LoadedReleases, withLoaded } from "./loaded-releases.ts";
+import { NO_RACES } from "../contract/trials.ts";
+import { pairPlan, trialSubjectOf } from "../plan/trial-plan.ts";
 
 /**
  * The systems and invariants that commands and campaigns know. Each worker thread loads them from a module,
@@ -86,7 +88,7 @@ function promisesAlways(systems: readonly System[], subject: string, replication
 /** Draws the plan of one seed of a job. */
 export function planOf(
   registry: Registry,
-  { scenario, policy, invariantFiles = [] }: Job,
+  { scenario, policy, trials, invariantFiles = [] }: Job,
   seed: number,
 ): Plan {
   const found = findSubject(registry.systems, policy);
@@ -95,6 +97,7 @@ export function planOf(
     const expected = `expected ${oneOf("policies", policies)}${didYouMean(subjectBaseName(policy), policies)}`;
     throw new RangeError(`no policy is called "${policy}": ${expected}`);
   }
+  if (trials !== undefined) return pairPlan(trialSubjectOf(found.system, policy), trials, seed);
   const problem = subjectProblem(policy, [found.guarantees], scenario.cluster.replication);
   if (problem !== null) throw new RangeError(`${policy}: ${problem}`);
   const adapted = adaptedScenario(scenario, found.system);
@@ -104,7 +107,7 @@ export function planOf(
     system: withNamedSteps(found.system, scenario, registry),
     invariants: invariantsOf(registry, found.system)
       .map(({ name }) => name)
-      .filter((name) => !isInvariantFile(name)),
+      .filter((name) => !isInvariantFile(name) && name !== NO_RACES),
   });
   return { ...plan, invariants: [...new Set([...plan.invariants, ...invariantFiles])] };
 }

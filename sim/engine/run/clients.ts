@@ -6,12 +6,15 @@ import { hasRule, type Plan, type PlanOperation } from "../contract/plan.ts";
 import type { SystemNode } from "../contract/system.ts";
 import type { OperationAnswer, OperationRequest, Workload } from "../contract/workload.ts";
 import { plainClientSide } from "./plain-client-side.ts";
+import type { Driver, Sent } from "../contract/trials.ts";
 
 /**
  * How long after the deadline a client waits for an answer before it gives up. An answer in this time counts
  * as late, not as missing.
  */
 export const CLIENT_PATIENCE_MS = 50;
+
+const REFUSAL: OperationAnswer = { result: "fail", error: "refused" };
 
 /** How often a waiting client looks for a machine that is up. */
 const RETRY_US = 100_000;
@@ -49,6 +52,8 @@ type Recorded = { -readonly [K in keyof Operation]: Operation[K] };
 export interface Clients {
   /** Schedules every operation of the plan. */
   start(): void;
+  /** Calls an operation that the plan has no time for, whatever else its client has open. */
+  readonly send: Driver["send"];
   /** The idle client whose operation is next calls it now. The final reads keep their times. */
   hurry(): void;
   /**
@@ -115,9 +120,13 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
     return recorded;
   }
 
-  function call(client: number, planned: PlanOperation, done: () => void): void {
+  function call(
+    client: number,
+    planned: PlanOperation,
+    done: (answer: OperationAnswer) => void,
+    machine = chooseMachine(planned.client),
+  ): void {
     const callUs = kernel.nowUs;
-    const machine = chooseMachine(planned.client);
     const node = machine === null ? null : servers.node(machine);
     const { cause } = kernel;
     if (kernel.isTracing) {
@@ -128,8 +137,8 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
       });
     }
     if (machine === null || node === null) {
-      record(planned, "none", callUs, callUs, { result: "fail", error: "refused" });
-      done();
+      record(planned, "none", callUs, callUs, REFUSAL);
+      done(REFUSAL);
       return;
     }
 
@@ -141,8 +150,9 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
       cause,
       () => operation.settle(unanswered("deadline")),
     );
-    const { f, key, input = null, deadlineMs = plan.deadlineMs } = planned;
-    const request = side.request(planned, { f, key, input, deadlineMs }, machine, notedLate);
+    const { f, key, input = null, deadlineMs = plan.deadlineMs, user } = planned;
+    const plain = user === undefined ? { f, key, input, deadlineMs } : { f, key, input, deadlineMs, user };
+    const request = side.request(planned, plain, machine, notedLate);
     const operation: OpenOperation = {
       planned,
       machine,
@@ -161,7 +171,7 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
         }
         side.answered(planned, answer);
         recorded = record(planned, machine, callUs, kernel.nowUs, answer, operation);
-        done();
+        done(answer);
       },
     };
     open[client] = operation;
@@ -228,6 +238,15 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
           (byClient.get(id) ?? []).sort((a, b) => a.atMs - b.atMs),
         );
       });
+    },
+    send(planned, machine) {
+      const sent: Sent = { ended: null };
+      const cause = operationCause(planned.id);
+      const done = (answer: OperationAnswer): void => void (sent.ended = { answer, atUs: kernel.nowUs });
+      kernel.schedule(kernel.nowUs, cause.hash, WORLD_LANE, cause, () =>
+        call(open.length, planned, done, machine),
+      );
+      return sent;
     },
     hurry() {
       const [next] = upcoming

@@ -13,7 +13,7 @@ import type { Simulation } from "./simulation.ts";
 
 export function collectRecord(
   simulation: Simulation,
-  { settled, leftovers, sentBefore }: QuietPhases,
+  { settled, leftovers, sentBefore, pairs }: QuietPhases,
 ): RunRecord {
   const { plan, system, host, guarantees, kernel, world, nodes, clients, meter } = simulation;
   const { audit, health, accounts, crashedAtUs, rejections, contradictions } = simulation.observed;
@@ -42,6 +42,7 @@ export function collectRecord(
     roundTrips: guarantees?.roundTrips,
     rejections,
     contradictions,
+    ...(pairs !== undefined && { pairs }),
     ...(host?.calls !== undefined && { calls: host.calls() }),
     ...(simulation.observed.hits.length > 0 && { hits: simulation.observed.hits }),
     ...simulation.observed.reports?.result(),

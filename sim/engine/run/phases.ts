@@ -11,6 +11,9 @@ import { watchRejections } from "./rejections.ts";
 import { scheduleFaults } from "./schedule-faults.ts";
 import { describeError } from "../text/describe-error.ts";
 import type { Simulation } from "./simulation.ts";
+import type { PairResult } from "../contract/trials.ts";
+import { AbortedError } from "../kernel/kernel.ts";
+import type { RunOptions } from "./run.ts";
 
 /** What was seen of the machines after the faults had ended. Nothing, for a system with a host. */
 export interface QuietPhases {
@@ -18,10 +21,13 @@ export interface QuietPhases {
   readonly leftovers: LeakSamples;
   /** How many messages of each kind had been sent when the cluster had settled. */
   readonly sentBefore: ReadonlyMap<string | null, number> | null;
+  readonly pairs?: readonly PairResult[];
 }
 
-/** @param stopsUs see `RunOptions` */
-export async function drivePhases(simulation: Simulation, stopsUs: Iterable<number>): Promise<QuietPhases> {
+export async function drivePhases(
+  simulation: Simulation,
+  { stopsUs = [], isAborted }: RunOptions,
+): Promise<QuietPhases> {
   const { plan, host, kernel, world, nodes } = simulation;
   const { rejections } = simulation.observed;
   const stopWatching = watchRejections((reason) => {
@@ -36,6 +42,10 @@ export async function drivePhases(simulation: Simulation, stopsUs: Iterable<numb
     if (simulation.system.machines !== undefined && needsSteps(plan)) aimFaults(simulation);
     world.start();
     if (host?.ready !== undefined) await host.ready();
+    if (plan.trials !== undefined) {
+      const pairs = await runTrials(simulation, isAborted);
+      return { settled: [], leftovers: new LeakSamples(), sentBefore: null, pairs };
+    }
     schedulePlan(simulation);
     if (host === undefined) return await runAndLook(simulation, stopsUs);
     await runToEnd(simulation);
@@ -45,6 +55,21 @@ export async function drivePhases(simulation: Simulation, stopsUs: Iterable<numb
     await stopWatching();
     for (const node of nodes.values()) node.cutOff?.();
   }
+}
+
+function runTrials(
+  { plan, host, kernel, clients }: Simulation,
+  isAborted: RunOptions["isAborted"],
+): Promise<readonly PairResult[]> {
+  if (host?.runTrials === undefined)
+    throw new RangeError(`${plan.system}: only simulated Node.js services have trials`);
+  return host.runTrials({
+    send: clients.send,
+    async wait(ms) {
+      if (isAborted?.(kernel.nowUs) === true) throw new AbortedError("the run was stopped");
+      await kernel.run(kernel.nowUs + Math.round(ms * 1000));
+    },
+  });
 }
 
 const STEP_MS = 2000;

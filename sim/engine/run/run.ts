@@ -123,7 +123,7 @@ function withoutSecrets(
 }
 
 async function runAlone(simulation: Simulation, options: RunOptions): Promise<Outcome> {
-  const quietPhases = await drivePhases(simulation, options.stopsUs ?? []);
+  const quietPhases = await drivePhases(simulation, options);
   const { leaks } = simulation.tripwire;
   if (leaks.length > 0) throw new NondeterminismError(leaks);
 

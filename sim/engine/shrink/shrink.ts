@@ -127,10 +127,13 @@ export async function shrink(
   });
   let ended: Shrunk["ended"] = "minimal";
   try {
-    await pinTargets(attempts, outcome);
-    await pinTimes(attempts, outcome);
-    await (isThorough ? search : quickSearch)(attempts, registry);
-    await simplifyInputs(attempts, registry);
+    // The plan of a race has only what its two requests need.
+    if (plan.trials === undefined) {
+      await pinTargets(attempts, outcome);
+      await pinTimes(attempts, outcome);
+      await (isThorough ? search : quickSearch)(attempts, registry);
+      await simplifyInputs(attempts, registry);
+    }
   } catch (error) {
     if (!(error instanceof AttemptsOver)) throw error;
     ended = error.reason;
@@ -151,7 +154,7 @@ export async function shrink(
     original: plan,
     counts: { ...attempts.counts },
     ended,
-    ...(!isThorough && { isQuick: true }),
+    ...(!isThorough && plan.trials === undefined && { isQuick: true }),
     elapsedMs: elapsed(),
   };
 }

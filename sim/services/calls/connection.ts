@@ -19,11 +19,17 @@ import { detect } from "./protocols/detect.ts";
 import { type Sender, stepName } from "./steps.ts";
 import { bytesText } from "./values.ts";
 
+/** Called before an answer leaves. @param holdUntil delays it, and all that follows on its connection */
+export type AnswerListener = (call: LiveCall, holdUntil: (untilUs: number) => void) => void;
+
 /** What the connections of a run share. */
 export interface CallLog {
   readonly calls: LiveCall[];
   readonly secrets: Secrets;
   readonly step?: StepListener | undefined;
+  /** Whether messages can be held or lost: see `Sender`. */
+  readonly hasSenders: boolean;
+  onAnswer: AnswerListener | null;
   now(): CallMoment;
 }
 
@@ -49,7 +55,7 @@ export class Connection implements Conversation {
   /** The calls for whose answer the client waits. */
   readonly waiting = new Set<LiveCall>();
   readonly streams = new Map<number, LiveCall>();
-  /** Only if faults need the steps. */
+  /** Only if faults or trials need them. */
   readonly senders: Partial<Record<Side, Sender>> = {};
   readonly number: number;
   readonly openedUs: number;
@@ -159,7 +165,8 @@ export class Connection implements Conversation {
 
   /** Reports that a message is being sent, and later that its beginning has arrived. */
   private noteSteps(writer: Side, call: LiveCall, isAnswer: boolean): void {
-    const { step } = this.log;
+    const { step, onAnswer } = this.log;
+    if (isAnswer) onAnswer?.(call, (untilUs) => this.senders.server?.begin(false).holdUntil(untilUs));
     if (step === undefined) return;
     const name = this.secrets.hide(stepName(call.request, isAnswer));
     const canRepeat = !isAnswer && call.request.protocol === "http" && !this.isEncrypted;

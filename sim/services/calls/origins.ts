@@ -23,16 +23,15 @@ const isSame = (a: Origin, b: Origin): boolean => isSameScope(a, b) && a.stack[0
 
 export interface OriginOptions {
   readonly kernel: Kernel;
-  readonly operations: ReadonlySet<string>;
-  /** False if nobody needs the origins. */
-  readonly hasStacks: boolean;
+  readonly isOperation: (label: string) => boolean;
   readonly nextOrder: () => number;
   /** Called before the context is used, to report what the program has read by now. */
   readonly catchUp: () => void;
 }
 
 export class Origins {
-  readonly stop: () => void;
+  /** Null while nobody needs the origins. */
+  private stopHooks: (() => void) | null = null;
   private readonly options: OriginOptions;
   private readonly stacks = new UserStacks();
   private readonly ofPromise = new WeakMap<object, Origin>();
@@ -54,13 +53,21 @@ export class Origins {
 
   constructor(options: OriginOptions) {
     this.options = options;
-    this.stop = () => {};
-    if (!options.hasStacks) return;
+  }
+
+  stop(): void {
+    this.stopHooks?.();
+    this.stopHooks = null;
+    this.job = undefined;
+  }
+
+  /** Begins to read stacks, which costs most of the time of a recording. */
+  start(): void {
     const init = (promise: object): void => {
       if (runningInstance() !== null)
         this.ofPromise.set(promise, this.capture(init) ?? this.job ?? this.entry);
     };
-    this.stop = promiseHooks.createHook({
+    this.stopHooks ??= promiseHooks.createHook({
       init,
       before: (promise) => {
         this.update();
@@ -116,7 +123,7 @@ export class Origins {
 
   private capture(callee: (...args: never[]) => unknown): Origin | null {
     this.update();
-    const found = this.options.hasStacks ? this.stacks.capture(callee) : null;
+    const found = this.stopHooks === null ? null : this.stacks.capture(callee);
     if (found === null) return null;
     const { operation, parent } = this.job ?? this.scope;
     const origin = {
@@ -138,11 +145,11 @@ export class Origins {
 
   /** Each event of the kernel begins in the context of its cause. */
   private update(): void {
-    const { kernel, operations, catchUp } = this.options;
+    const { kernel, isOperation, catchUp } = this.options;
     if (this.event !== kernel.eventCount) {
       this.event = kernel.eventCount;
       this.correct();
-      const operation = operations.has(kernel.cause.label) ? kernel.cause.label : null;
+      const operation = isOperation(kernel.cause.label) ? kernel.cause.label : null;
       this.key = `${runningInstance()?.machine.id} ${operation}`;
       const last = this.resumable.get(this.key);
       const isAtOnce = last?.atUs === kernel.nowUs;

@@ -13,6 +13,7 @@ import { finishCalls, type LiveCall } from "./live-call.ts";
 import { Origins } from "./origins.ts";
 import { linesWithoutSecrets } from "./source-secrets.ts";
 import { type Recording, TappedSocket } from "./tapped-socket.ts";
+import type { AnswerListener } from "./connection.ts";
 
 /** The calls of a run, and its connections by their numbers, as they were when it ended. */
 export interface Traffic {
@@ -22,6 +23,16 @@ export interface Traffic {
   readonly open: ReadonlyMap<number, number>;
   /** When each one broke, or was ended by its server. */
   readonly lost: ReadonlyMap<number, number>;
+}
+
+/** A recording that is under way. */
+export interface CallTap {
+  readonly all: readonly LiveCall[];
+  onAnswer(listener: AnswerListener | null): void;
+  /** Finds source lines for a while, in a recording without a sink. */
+  readonly traceSources: (isOn: boolean) => void;
+  /** Call it before the programs are ended. */
+  stop(): Traffic;
 }
 
 function trafficOf({ calls, connections }: Recording): Traffic {
@@ -41,7 +52,6 @@ function trafficOf({ calls, connections }: Recording): Traffic {
 /**
  * @param sink without it, calls are only decoded: finding their source lines costs most of the time
  * @param step hears of each message as it is written and read
- * @returns ends the recording. Call it before the programs are ended.
  */
 export function recordCalls(
   kernel: Kernel,
@@ -49,12 +59,14 @@ export function recordCalls(
   secrets: Secrets,
   sink: CallSink | undefined,
   step?: StepListener,
-): () => Traffic {
+): CallTap {
+  const operations = new Set(plan.operations.map(({ id }) => id));
+  const clients = new Set(plan.trials === undefined ? [] : plan.clients.map(({ id }) => id));
   let order = 0;
   const origins = new Origins({
     kernel,
-    operations: new Set(plan.operations.map(({ id }) => id)),
-    hasStacks: sink !== undefined,
+    // Trials name their operations as they go, after the client.
+    isOperation: (label) => operations.has(label) || clients.has(label.split("#", 1)[0] as string),
     nextOrder: () => ++order,
     catchUp: () => recording.decrypting?.catchUp(),
   });
@@ -63,6 +75,8 @@ export function recordCalls(
     secrets,
     origins,
     step,
+    hasSenders: step !== undefined || plan.trials !== undefined,
+    onAnswer: null,
     connections: new Map(),
     requests: new WeakMap(),
     streams: new WeakMap(),
@@ -99,9 +113,12 @@ export function recordCalls(
     }
   }
 
+  const traceSources = (isOn: boolean): void =>
+    isOn || sink !== undefined ? origins.start() : origins.stop();
+  traceSources(false);
   onRequest.install();
   setWiretap({ socket: (instance, handle) => new TappedSocket(recording, instance, handle), stream });
-  return () => {
+  function stop(): Traffic {
     setWiretap(null);
     onRequest.remove();
     origins.stop();
@@ -114,5 +131,11 @@ export function recordCalls(
     for (const file of files) linesWithoutSecrets(file, hideSecrets);
     sink.recorded({ calls: finishCalls(recording.calls, secrets), hideSecrets });
     return trafficOf(recording);
+  }
+  return {
+    all: recording.calls,
+    onAnswer: (listener) => (recording.onAnswer = listener),
+    traceSources,
+    stop,
   };
 }

@@ -76,7 +76,7 @@ export class TappedSocket implements SocketTap {
       () => this.opener,
     );
     recording.connections.set(socket, (this.connection = connection));
-    if (recording.step) connection.senders.client = new Sender(instance, socket);
+    if (recording.hasSenders) connection.senders.client = new Sender(instance, socket);
     instance.atEnd(() => connection.close("crashed"));
   }
 
@@ -90,7 +90,7 @@ export class TappedSocket implements SocketTap {
     const { peer } = socket;
     this.side = "server";
     if (peer) this.connection = this.recording.connections.get(peer);
-    if (this.connection && this.recording.step)
+    if (this.connection && this.recording.hasSenders)
       this.connection.senders.server = new Sender(this.instance, socket);
   }
 

@@ -1,5 +1,6 @@
 /** Writes what was discovered as a machine file. Every text of the project goes through `JSON.stringify` or `comment`. */
 import { isDeepStrictEqual } from "node:util";
+import { NO_RACES } from "../../engine/contract/trials.ts";
 import { isRandom } from "../../engine/text/secret-names.ts";
 import { givenSecrets } from "../../engine/text/secrets.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";
@@ -112,7 +113,11 @@ export function machineFile(file: string, discovery: Discovery): string {
       return mark + (backend.leftOut === undefined ? line : commentedOut(line));
     }),
   ];
-  const system = block([`machines: ${block(machines)}`, operationsText(discovery, call)]);
+  const system = block([
+    `machines: ${block(machines)}`,
+    operationsText(discovery, call),
+    `// Without this, a race is only a warning.\nchecks: ${literal({ [NO_RACES]: "fail" })}`,
+  ]);
   return `// Change what is not as in production, and run: npx cache-sim run --system ./${file}
 import { ${[...imports].toSorted().join(", ")} } from "cache-sim/node";
 ${isShared ? `\nconst settings = ${literal(shared)};\n` : ""}

@@ -19,6 +19,7 @@ import type { Deployment } from "./service-host.ts";
 import { loadSettingsOf, textsOf } from "./service-machines.ts";
 import type { ServiceSystem } from "./service-system.ts";
 import { type Assemble, clientOf, runWithoutFaults } from "./without-faults.ts";
+import { withPairFinder } from "./pair-finder.ts";
 
 /** @throws SystemFileError */
 export async function bindGenerated(
@@ -53,6 +54,8 @@ export async function bindGenerated(
   const generated: Deployment["generated"] = (instance, plan, memory) => {
     let perform: ReturnType<GeneratedWorkload["start"]> | undefined;
     return (call, declared) => {
+      if (plan.trials !== undefined && !Object.hasOwn(own, call.f))
+        return (perform ??= workload.trials?.start(clientOf(instance, declared)))?.(call as WorkloadCall);
       if (!Object.hasOwn(workload.operations, call.f)) return undefined;
       const { id, atMs } = call as WorkloadCall;
       // A client that faults have held up must not disturb the final operation. And shrinking must leave the time to recover.
@@ -67,10 +70,10 @@ export async function bindGenerated(
   const generatedIntent = { idleChecks: workload.idleChecks, ...($tests && { operations: null }) };
   const system = assemble(
     { ...services, operations },
-    { ...deployment, generated, generatedIntent },
+    { ...deployment, generated, generatedIntent, labels: workload.trials?.labels },
     workload.invariants,
   );
-  return {
+  const bound: System = {
     ...system,
     startupMs: (subject) => Promise.resolve(startups.get(variantOf(subject)) ?? 0),
     notes: [...(system.notes ?? []), ...workload.notes.map((note) => `${file}: ${note}`)],
@@ -90,6 +93,7 @@ export async function bindGenerated(
       },
     }),
   };
+  return withPairFinder({ ...services, operations: own }, bound, workload.trials);
 }
 
 const TIMEOUT_MS = 5000;

@@ -30,6 +30,7 @@ import type { Machine, ServiceSystem } from "./service-system.ts";
 import type { Intent } from "./tested/tested.ts";
 import { createStartupTimer } from "./startup.ts";
 import { failingChecks } from "../../engine/contract/built-in-checks.ts";
+import { withPairFinder } from "./pair-finder.ts";
 
 /** Loading programs takes as long as hundreds of runs, and several commands and tests of a process may want the same. */
 const loaded = new Map<string, Promise<System>>();
@@ -67,6 +68,7 @@ export async function bindServices(file: string, onBaseline?: (record: RunRecord
     clients: program,
     backends,
     checks: services.checks ?? {},
+    races: services.races ?? {},
     audit: services.audit,
     recordsCalls: services.recordsCalls === true,
     recordsEffects: services.recordsEffects === true,
@@ -74,10 +76,10 @@ export async function bindServices(file: string, onBaseline?: (record: RunRecord
   };
   noteFileSecrets();
   if (!["$openapi", "$tests"].some((key) => key in services.operations))
-    return {
+    return withPairFinder(services, {
       ...assemble(services, deployment),
       startupMs: createStartupTimer(services, deployment, assemble),
-    };
+    });
   return (await import("./bind-generated.ts")).bindGenerated(services, deployment, assemble, onBaseline);
 }
 

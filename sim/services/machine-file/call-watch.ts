@@ -2,8 +2,8 @@
 import { Observer } from "../calls/checks/observer.ts";
 import { runChecks } from "../calls/checks/run-checks.ts";
 import { finishCalls } from "../calls/live-call.ts";
-import { recordCalls, type Traffic } from "../calls/record-calls.ts";
-import type { CheckName } from "../../engine/contract/built-in-checks.ts";
+import { type CallTap, recordCalls, type Traffic } from "../calls/record-calls.ts";
+import type { CallCheckName } from "../../engine/contract/built-in-checks.ts";
 import type { Call } from "../../engine/contract/call.ts";
 import type { RunRecord, Violation } from "../../engine/contract/invariant.ts";
 import { isOfSimulator } from "../../engine/files/package-files.ts";
@@ -16,6 +16,7 @@ import { type Intent, testedIn } from "./tested/tested.ts";
 export interface CallWatch {
   /** Null without checks. */
   readonly observer: Observer | null;
+  readonly tap: CallTap;
   /** Call it before the programs are ended. */
   stop(): void;
   /** With their secrets, for invariants. */
@@ -44,7 +45,7 @@ function readOnce<T>(intent: Intent, key: string, reader: () => T, unreadable: T
 export function watchCalls(
   { file, machines }: Deployment,
   intent: Intent,
-  checks: readonly CheckName[],
+  checks: readonly CallCheckName[],
   ...recording: Parameters<typeof recordCalls>
 ): CallWatch {
   const [kernel, , secrets, sink] = recording;
@@ -53,15 +54,16 @@ export function watchCalls(
   );
   const services = new Map(machines.map(({ name, service }) => [name, service]));
   const serviceOf = (machine: string): string => services.get(machine) ?? machine;
-  const endCalls = recordCalls(...recording);
+  const tap = recordCalls(...recording);
   const observer = checks.length === 0 ? null : new Observer(kernel, programs, sink !== undefined);
   const main = machines.find(({ name }) => programs.has(name))?.file ?? undefined;
   let traffic: Traffic;
   return {
     observer,
+    tap,
     stop() {
       observer?.stop();
-      traffic = endCalls();
+      traffic = tap.stop();
     },
     calls: () => finishCalls(traffic.calls),
     kinds: () => [

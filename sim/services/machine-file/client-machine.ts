@@ -38,13 +38,13 @@ export function createClientMachine(
   };
 
   async function ask(request: OperationRequest, machine: string, signal: AbortSignal) {
-    const { f, key, input } = request;
+    const { f, key, input, user = 1 } = request;
     const { system } = (await instance.exports) as { readonly system: ServiceSystem };
     const output = generated?.({ ...request, machine, signal }, system.operations);
     if (output !== undefined) return answerOf(await output);
     const operation = system.operations[f];
     if (operation === undefined) throw new Error(`the system has no operation "${f}"`);
-    return answerOf(await operation.run({ input, key, machine, signal }));
+    return answerOf(await operation.run({ input, key, user, machine, signal }));
   }
 
   return {

@@ -34,8 +34,10 @@ import { unreachableIn } from "./unreachable.ts";
 import { createSupervisor, type Supervisor } from "./supervisor.ts";
 import type { Intent } from "./tested/tested.ts";
 import type { CallWatch } from "./call-watch.ts";
-import { CHECK_NAMES, type CheckLevels } from "../../engine/contract/built-in-checks.ts";
+import { CALL_CHECK_NAMES, type CheckLevels } from "../../engine/contract/built-in-checks.ts";
 import type { FileCoverage } from "../../engine/contract/code-coverage.ts";
+import type { Site } from "../trials/lab.ts";
+import type { RaceSettings, TrialReport } from "../trials/run-trials.ts";
 
 /** All that is loaded before a run. */
 export interface Deployment {
@@ -54,6 +56,9 @@ export interface Deployment {
   readonly recordsCalls: boolean;
   readonly recordsEffects?: boolean;
   readonly checks: CheckLevels;
+  readonly races: RaceSettings;
+  /** What reports call generated operations, by their names. */
+  readonly labels?: ReadonlyMap<string, string> | undefined;
   readonly audit: string | undefined;
   readonly variants: NonNullable<ServiceSystem["variants"]>;
 }
@@ -63,12 +68,17 @@ export interface ServiceHost extends Host {
   readonly watchEffects: () => Promise<SystemEffects>;
 }
 
+export interface ServiceExtras extends Extras {
+  /** Takes the place of the plan's trials. */
+  readonly survey?: (site: Site) => Promise<void>;
+}
+
 export function createServiceHost(
   deployment: Deployment,
   intent: Intent,
   plan: Plan,
   traced?: CallSink,
-  extras: Extras = {},
+  extras: ServiceExtras = {},
 ): ServiceHost {
   requireMachines(deployment, plan);
   const { file, machines, programs, clients: clientProgram, backends, audit, variants } = deployment;
@@ -86,12 +96,16 @@ export function createServiceHost(
   const kept = new Map<string, KeptDatabase>();
   let deadEnds: DeadEnds | null = null;
   const calls = traced ?? (deployment.recordsCalls ? { eventCount: () => 0, recorded() {} } : undefined);
-  const checks = CHECK_NAMES.filter(
-    (name) => deployment.checks[name] !== "off" && (extras.warns === true || plan.invariants.includes(name)),
+  const checks = CALL_CHECK_NAMES.filter(
+    (name) =>
+      plan.trials === undefined &&
+      deployment.checks[name] !== "off" &&
+      (extras.warns === true || plan.invariants.includes(name)),
   );
   let endCounting: (() => FileCoverage[]) | undefined;
   let code: FileCoverage[] | undefined;
   let watch: CallWatch | undefined;
+  let trials: TrialReport | undefined;
   // They also change the names of steps, so until the end they must not depend on files, or on other runs.
   const secrets = new Secrets(
     [variant?.env, machines.map(({ settings }) => settings.env)],
@@ -173,7 +187,7 @@ export function createServiceHost(
       if (deployment.recordsEffects === true) (await loadEffects()).record();
       if (extras.covers === true)
         endCounting = (await import("./code-counter.ts")).countCode(clientProgram.file);
-      const isAsked = extras.warns === true || extras.covers === true;
+      const isAsked = extras.warns === true || extras.covers === true || plan.trials !== undefined;
       if (calls === undefined && !needsSteps(plan) && checks.length === 0 && !isAsked) return;
       const step = needsSteps(plan) ? world.moments.note.bind(world.moments) : undefined;
       watch = (await import("./call-watch.ts")).watchCalls(
@@ -186,6 +200,24 @@ export function createServiceHost(
         calls,
         step,
       );
+    },
+    async runTrials(driver) {
+      const called = machines
+        .filter(({ service }) => service === machines[0]?.service)
+        .map(({ name }) => name);
+      const site: Site = {
+        driver,
+        calls: (watch as CallWatch).tap,
+        machines: called,
+        nowUs,
+        isListening: () => called.every((name) => begun.world.sockets.isListening(begun.world.machine(name))),
+        endings: () => endings.all,
+        watchEffects,
+      };
+      if (extras.survey !== undefined) return extras.survey(site).then(() => []);
+      const wording = { secrets, labelOf: (f: string) => deployment.labels?.get(f) ?? f };
+      const { runTrials } = await import("../trials/run-trials.ts");
+      return (trials = await runTrials(site, plan, deployment.races, wording, extras.onPair)).pairs;
     },
     boot(env) {
       const instance = start(env);
@@ -225,7 +257,7 @@ export function createServiceHost(
     contents: () => held,
     secrets: () => secrets,
     calls: () => (deployment.recordsCalls ? watch?.calls() : undefined),
-    check: (record) => watch?.check(record) ?? [],
+    check: (record) => trials?.findings(record.history) ?? watch?.check(record) ?? [],
     tested: (record) => (extras.warns === true ? watch?.tested(record, variantName) : undefined),
     coverage: () => code && { code, calls: watch?.kinds() ?? [] },
     stepOf: (noted) => notedStep(noted, secrets),

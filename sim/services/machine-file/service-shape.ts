@@ -198,6 +198,14 @@ const systemSchema = z.looseObject({
       z.enum(["warn", "fail", "off"]),
     )
     .optional(),
+  races: z
+    .strictObject({
+      accept: z.array(z.string()).optional(),
+      ignore: z.array(z.string()).optional(),
+      setup: z.array(z.string()).optional(),
+      users: z.literal([1, 2]).optional(),
+    })
+    .optional(),
   recordsCalls: z.boolean().optional(),
   recordsEffects: z.boolean().optional(),
   clientsWait: z.boolean().optional(),

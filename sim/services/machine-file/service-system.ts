@@ -15,6 +15,7 @@ import type { RedisMachine } from "../backends/installed/servers/redis-machine.t
 import type { PostgresMachine } from "../backends/postgres/postgres-machine.ts";
 import type { ProgramReports } from "../../engine/contract/program-reports.ts";
 import type { CheckLevels } from "../../engine/contract/built-in-checks.ts";
+import type { RaceSettings } from "../trials/run-trials.ts";
 
 /** What stands under a name in `machines`: a program of the user's own, or a backend. */
 export type Machine =
@@ -81,6 +82,8 @@ export interface ServiceCall<Input = Data> {
   readonly machine: string;
   /** One of the scenario's keys, with `isKeyed`. */
   readonly key: string;
+  /** 2 for the second user of the search for races: see `races.users`. */
+  readonly user?: number;
   /** Aborted when the client has waited long enough. */
   readonly signal: AbortSignal;
 }
@@ -145,6 +148,8 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
   readonly isReadOnly?: boolean;
   /** Makes built-in checks failures or turns them off, as `{ "no-leaks": "fail" }`. By default they warn. */
   readonly checks?: CheckLevels;
+  /** Settings of the search for races, and the findings that are accepted. */
+  readonly races?: RaceSettings;
   /** Whether invariants get `calls`. It makes every run slower. */
   readonly recordsCalls?: boolean;
   /** Whether invariants can call `effectsOf`. It makes every run slower. */

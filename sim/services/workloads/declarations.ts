@@ -3,13 +3,15 @@
 export interface OpenapiSettings {
   /**
    * Returns the headers that authorize requests. It is called before the first request and after a 401, and must log in to the
-   * same account each time. `url` is the origin of a live machine, such as `http://api:3000`.
+   * same account each time for a `user`. `url` is the origin of a live machine, such as `http://api:3000`.
    */
   readonly login?: (call: {
     readonly url: string;
     readonly signal: AbortSignal;
     /** The same as the global `fetch` of the machine file. */
     readonly fetch: typeof fetch;
+    /** 2 for the second user of the search for races. A function that ignores it has one user. Throw if there is no second. */
+    readonly user?: number;
   }) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>;
   /** Default: `PORT` in the `env` of the first service, or else 80. */
   readonly port?: number;

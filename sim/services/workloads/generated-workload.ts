@@ -7,6 +7,7 @@ import type { OperationRequest, Workload } from "../../engine/contract/workload.
 import type { Draw } from "../../engine/kernel/draw.ts";
 import type { LoadSettings } from "../nodejs/program/modules.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
+import type { RequestSource } from "./request-source.ts";
 
 /** The message says what is wrong and what to do. The caller adds the machine file. */
 export class WorkloadError extends Error {
@@ -61,6 +62,13 @@ export interface GeneratedWorkload {
   readonly invariants: readonly Invariant[];
   /** Those of them that have nothing to judge, as the run without faults has shown. */
   readonly idleChecks: (variant: string) => readonly string[];
+  /** Left out if its operations cannot be sent one by one. */
+  readonly trials?: {
+    /** Such as `POST /notes`, by the name of the operation. */
+    readonly labels: ReadonlyMap<string, string>;
+    createSource(): Promise<RequestSource>;
+    start(client: Client): (call: WorkloadCall) => Promise<unknown>;
+  };
   /** What the run without faults has shown, one line each. */
   readonly notes: readonly string[];
   readonly planning: Pick<Workload, "complete" | "shrinkInput">;

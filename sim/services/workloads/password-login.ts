@@ -7,6 +7,8 @@ export interface PasswordLoginSettings {
   readonly signIn: readonly [path: string, body: object];
   /** Creates the account if signing in fails. Without it, seed the account in the database's `setup`. */
   readonly signUp?: readonly [path: string, body: object];
+  /** The body with which a second user signs in. Default with `signUp`: the same, under another address or name. */
+  readonly secondUser?: object;
   /** The header for the token, which takes the place of `*`. Default: `authorization: Bearer *`. */
   readonly header?: string;
 }
@@ -17,11 +19,19 @@ const JWT = /^(?:\w+ )?eyJ[\w-]+\.[\w-]+\.[\w-]*$/;
 
 /** A `login` for `openapi()` and `routes()`. */
 export function passwordLogin({
-  signIn,
-  signUp,
+  signIn: firstSignIn,
+  signUp: firstSignUp,
+  secondUser,
   header = "authorization: Bearer *",
 }: PasswordLoginSettings): NonNullable<OpenapiSettings["login"]> {
-  return async ({ url, signal, fetch }) => {
+  return async ({ url, signal, fetch, user }) => {
+    if (user === 2 && (secondUser ?? firstSignUp) === undefined)
+      throw new Error("it has neither signUp nor secondUser");
+    const asUser = ([path, body]: PasswordLoginSettings["signIn"]): PasswordLoginSettings["signIn"] => [
+      path,
+      user === 2 ? { ...withOtherName(body), ...secondUser } : body,
+    ];
+    const [signIn, signUp] = [asUser(firstSignIn), firstSignUp && asUser(firstSignUp)];
     async function post([path, body]: PasswordLoginSettings["signIn"]) {
       const headers = { "content-type": "application/json" };
       const response = await fetch(url + path, {
@@ -47,6 +57,15 @@ export function passwordLogin({
       throw new Error(`${before}${last.description}, without a token or cookie`);
     return Object.fromEntries(last.credentials);
   };
+}
+
+function withOtherName(body: object): object {
+  return JSON.parse(JSON.stringify(body), (name, value: unknown): unknown => {
+    if (typeof value !== "string" || /pass/i.test(name)) return value;
+    if (value.includes("@")) return `second.${value}`;
+    if (/phone/i.test(name)) return value.replace(/\d$/, (digit) => String((Number(digit) + 1) % 10));
+    return /^(?:user_?name|user|login|name|handle|identifier)$/i.test(name) ? `${value}b` : value;
+  }) as object;
 }
 
 function credentialsIn(headers: Headers, text: string, header: string): [string, string][] {

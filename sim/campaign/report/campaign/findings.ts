@@ -6,7 +6,7 @@ import type { Finding } from "../../search/findings.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { KeptPlan } from "../../search/document/document.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
-import { operationLines } from "../run/certificate.ts";
+import { operationLines, stepLines } from "../run/certificate.ts";
 import { renderDivergence } from "../run/divergence.ts";
 import type { Page } from "../text/page.ts";
 import { count, counted, rate, span } from "../text/units.ts";
@@ -98,11 +98,18 @@ export function renderFailures(
       "",
       style.bad(visible(groupTitle(group))) + style.faint(visible(`  ${groupSeeds(group)}`)),
       ...paragraph(group.finding.summary, page),
+      ...raceLines(group.finding, page),
       ...othersLines(group, page),
       ...divergenceLines(group.finding, page),
       INDENT + style.command(replayCommand(group.finding)),
     ]),
   ];
+}
+
+/** A race is small enough to be shown whole. */
+function raceLines({ violation }: Finding, page: Page): string[] {
+  if (violation?.steps === undefined) return [];
+  return [...stepLines(violation), ...violation.notes.flatMap((note) => paragraph(note, page))];
 }
 
 function othersLines(group: FindingGroup, { style, width }: Page): string[] {

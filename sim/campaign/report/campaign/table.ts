@@ -130,7 +130,11 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
   if (untested !== undefined && !isReported) texts.push(visible(untested.example));
   // Reports of early versions do not record what happened.
   const isRecorded = behaviour.transitions.length > 0;
-  if (isRecorded && !behaviour.features.some(([feature]) => feature.startsWith("fault/"))) {
+  if (
+    isRecorded &&
+    tally.races === undefined &&
+    !behaviour.features.some(([feature]) => feature.startsWith("fault/"))
+  ) {
     texts.push("The scenario injected no fault");
   }
   if (unasked > 0) {

@@ -18,6 +18,7 @@ import { renderFindings } from "./findings.ts";
 import { renderRecoveries } from "./recovery.ts";
 import { campaignLegend, createCampaignTable } from "./table.ts";
 import { renderWarnings } from "./warnings.ts";
+import { NO_RACES } from "../../../engine/contract/trials.ts";
 
 export interface TerminalOptions {
   readonly document: CampaignDocument;
@@ -46,7 +47,9 @@ export function renderCampaign(
     ...renderRecoveries(rows, page),
     ...renderCoverage(rows, campaign.seeds, page),
   ];
-  const failure = groupCompared(comparison).news.find(({ finding }) => finding.kind === "violation")?.finding;
+  const failure = groupCompared(comparison).news.find(
+    ({ finding }) => finding.kind === "violation" && finding.name !== NO_RACES,
+  )?.finding;
   return [
     ...renderFindings(findings, commandOf, page, isFull),
     "",

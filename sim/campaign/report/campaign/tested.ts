@@ -27,8 +27,18 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
       lookedFor: kinds.filter((name) => bugKinds.includes(name)),
       notLookedFor: kinds.filter((name) => !bugKinds.includes(name)),
       invariants,
+      ...racesOf(own),
     };
   });
+}
+
+function racesOf(rows: readonly CampaignRow[]): Pick<ListedTested, "races"> {
+  const { races } = rows.find(({ tally }) => tally.races !== undefined)?.tally ?? {};
+  if (races === undefined) return {};
+  const { pairs, orders, ordersExpected, pairsInAll, ordersInAll } = races;
+  return {
+    races: { pairs, pairsInAll, orders, ordersInAll: ordersInAll + Math.max(0, orders - ordersExpected) },
+  };
 }
 
 /** Plain text. A line that is not true of all variants names its own. */
@@ -50,6 +60,10 @@ const PARTS: readonly ((tested: ListedTested) => string | null)[] = [
   ({ operationCount, workedCount, writeCount, workedWriteCount }) =>
     `Operations that worked: ${count(workedCount)} of ${count(operationCount)}; ` +
     (writeCount === 0 ? "no write was seen" : `writes: ${count(workedWriteCount)} of ${count(writeCount)}`),
+  ({ races }) =>
+    races === undefined
+      ? null
+      : `Races: tried ${count(races.pairs)} of ${count(races.pairsInAll)} pairs of requests, in ${count(races.orders)} of ${count(races.ordersInAll)} orders`,
   ({ lookedFor, invariants }) =>
     `Looked for: ${[...lookedFor, ...(invariants.length === 0 ? [] : [`violations of ${some(invariants)}`])].join(", ") || "nothing"}`,
   ({ notLookedFor, invariants }) =>

@@ -84,6 +84,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
       invariant: violation.invariant,
       key: hasKeys ? violation.key : null,
       summary: violation.summary,
+      steps: violation.steps,
       notes: violation.notes,
       operations: places(violation.operations),
       event: violationEvent(events, violation),

@@ -118,6 +118,7 @@ export interface PageViolation {
   readonly invariant: string;
   readonly key: string | null;
   readonly summary: string;
+  readonly steps?: readonly string[] | undefined;
   readonly notes: readonly string[];
   /** The certificate. */
   readonly operations: readonly number[];

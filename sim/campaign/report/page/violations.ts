@@ -46,7 +46,7 @@ export function createViolationsView(
   };
 
   function parts(violation: PageViolation): Node[] {
-    const { summary, notes, expected } = violation;
+    const { summary, steps, notes, expected } = violation;
     const shown = violation.operations.slice(0, CERTIFICATE_MAX);
     const rest = violation.operations.length - shown.length;
     const items = shown.flatMap((place) => {
@@ -67,6 +67,7 @@ export function createViolationsView(
         ),
       ),
       element("p", {}, summary),
+      ...(steps === undefined ? [] : [element("pre", { class: "race" }, steps.join("\n"))]),
       element("ul", { class: "certificate", "aria-label": "Operations that cannot all be right" }, ...items),
       ...(rest > 0 ? [element("p", { class: "quiet" }, `and ${rest} more operations`)] : []),
       element("ul", { class: "notes" }, ...notes.map((note) => element("li", {}, note))),

@@ -14,6 +14,9 @@ const VALUE_LENGTH_MAX = 60;
 const TRANSACTION_LENGTH_MAX = 90;
 const OPERATIONS_SHOWN_MAX = 50;
 
+export const stepLines = ({ steps = [] }: Violation): string[] =>
+  indented(steps.map(visible), INDENT.repeat(2));
+
 /**
  * A violation with what proves it: the operations that cannot all be right, in time order, and the notes.
  *
@@ -29,7 +32,9 @@ export function renderViolation(violation: Violation, whyExpected: string | null
       ? style.bad(`${title}  UNEXPECTED`)
       : `${style.notable(title)}  ${style.faint(`expected: ${whyExpected}`)}`,
     ...paragraph(violation.summary, page),
-    ...indented(operationLines(violation.operations, page), INDENT),
+    ...(violation.steps === undefined
+      ? indented(operationLines(violation.operations, page), INDENT)
+      : stepLines(violation)),
     ...violation.notes.flatMap((note) => bulleted(note, page)),
   ];
 }

@@ -37,6 +37,7 @@ const violation = z.strictObject({
   key: text.nullable(),
   summary: text.describe("One sentence that says what is wrong."),
   operations: z.array(operation).describe("The few operations that cannot all be right."),
+  steps: z.array(text).optional().describe("For a race: the interleaved calls."),
   notes: z.array(text),
   endedBy: name.optional().describe("What ended the policy's promise in that run."),
 });
@@ -128,6 +129,18 @@ const tally = z.strictObject({
   ),
   untested: problems(text).optional().describe("Runs that tested nothing, by the reason."),
   warnings: problems(text).optional().describe("What the built-in checks of programs warn of."),
+  races: z
+    .strictObject({
+      pairs: count,
+      orders: count,
+      ordersExpected: count,
+      pairsInAll: count,
+      ordersInAll: count,
+    })
+    .optional()
+    .describe(
+      "Of the search for races: the pairs of requests and the overlapping orders that it has tried, and how many there are.",
+    ),
   tested: z
     .strictObject(
       Object.fromEntries(
@@ -248,6 +261,9 @@ export const documentSchema = z
           workedCount: count.describe("Operations that succeeded at least once."),
           writeCount: count.describe("Operations that were seen to write."),
           workedWriteCount: count,
+          races: z
+            .strictObject({ pairs: count, pairsInAll: count, orders: count, ordersInAll: count })
+            .optional(),
           lookedFor: z.array(name).describe("Kinds of bugs."),
           notLookedFor: z.array(name),
           invariants: z.array(name).describe("The user's own, which may look for any kind."),

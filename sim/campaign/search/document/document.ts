@@ -10,6 +10,8 @@ import type { System } from "../../../engine/contract/system.ts";
 import { reachableIn } from "../reachable.ts";
 import type { CampaignRow } from "../ledger.ts";
 import { identify, type JobIdentity } from "./identity.ts";
+import { NO_RACES } from "../../../engine/contract/trials.ts";
+import type { RaceCounts } from "../tally.ts";
 
 export const DOCUMENT_KIND = "cache-sim campaign";
 export const DOCUMENT_VERSION = 1;
@@ -96,6 +98,8 @@ export interface ListedTested {
   /** Kinds of bugs. */
   readonly lookedFor: readonly string[];
   readonly notLookedFor: readonly string[];
+  /** How many pairs of requests and overlapping orders the search for races has tried, of how many. */
+  readonly races?: Omit<RaceCounts, "ordersExpected"> | undefined;
   /** The user's own, which may look for any kind. */
   readonly invariants: readonly string[];
 }
@@ -146,12 +150,17 @@ export function documentOf(report: CampaignReport, options: DocumentOptions): Ca
   const reachableOf = ({ scenario, policy }: CampaignRow): string[] => {
     const job = jobs.find((each) => each.scenario.name === scenario && each.policy === policy);
     const found = findSubject(options.systems, policy);
-    return job === undefined || found === undefined ? [] : reachableIn(job, found);
+    return job === undefined || job.trials !== undefined || found === undefined
+      ? []
+      : reachableIn(job, found);
   };
-  const mustHold = ({ policy, replication }: CampaignRow): string[] => {
+  const mustHold = ({ scenario, policy, replication }: CampaignRow): string[] => {
     const own = findSubject(options.systems, policy)?.system.invariants ?? [];
     const names = new Set([...invariants, ...own.map(({ name }) => name)]);
-    return [...names].filter((name) => !isExpected(policy, name, replication));
+    const hasTrials = jobs.some((job) => job.scenario.name === scenario && job.trials !== undefined);
+    return [...names].filter(
+      (name) => !isExpected(policy, name, replication) && hasTrials === (name === NO_RACES),
+    );
   };
   return {
     kind: DOCUMENT_KIND,

@@ -79,6 +79,10 @@ export class WorldSockets {
     };
   }
 
+  isListening(machine: Endpoint): boolean {
+    return this.ports.openAt(machine).length > 0;
+  }
+
   /**
    * Connects to each port at which a machine listens for others.
    *

@@ -1,5 +1,5 @@
 /** Carries out the built-in checks after a run. */
-import type { CheckName } from "../../../engine/contract/built-in-checks.ts";
+import type { CallCheckName } from "../../../engine/contract/built-in-checks.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import type { CheckedRun, CheckFinding } from "./checked-run.ts";
 import { duplicateEffects } from "./duplicate-effects.ts";
@@ -8,7 +8,7 @@ import { hangingCalls } from "./hanging-calls.ts";
 import { leaks } from "./leaks.ts";
 import { missingReconnects } from "./reconnects.ts";
 
-const CHECKS: Readonly<Record<CheckName, (run: CheckedRun) => Iterable<CheckFinding>>> = {
+const CHECKS: Readonly<Record<CallCheckName, (run: CheckedRun) => Iterable<CheckFinding>>> = {
   "no-duplicate-effects": duplicateEffects,
   "no-hanging-calls": hangingCalls,
   "no-leaks": leaks,
@@ -18,7 +18,7 @@ const CHECKS: Readonly<Record<CheckName, (run: CheckedRun) => Iterable<CheckFind
 const FRAMES_MAX = 3;
 
 export function runChecks(
-  names: readonly CheckName[],
+  names: readonly CallCheckName[],
   seen: Omit<CheckedRun, "operationOf" | "calmUs">,
 ): Violation[] {
   const { history, plan } = seen.record;

@@ -129,6 +129,7 @@ export async function boot<T>(
     backends,
     clients: definitionOf(file, all),
     checks: {},
+    races: {},
     audit: undefined,
     recordsCalls: true,
     variants: {},

@@ -1,5 +1,6 @@
 /** The kinds of bugs that the simulator can look for in services. Verdicts list those that a campaign did look for, and the others. */
 import { isolationLevels } from "../../../engine/check/transactions/isolation-levels.ts";
+import { NO_RACES } from "../../../engine/contract/trials.ts";
 
 /** What may have happened in a run. A check that needs it has nothing to judge otherwise. */
 export type Circumstance =
@@ -24,7 +25,11 @@ export const AUDIT = "audit";
 export const BUG_KINDS: readonly BugKind[] = [
   { name: "lost writes", checks: ["created-stays-readable"], needs: ["write", "final-check"] },
   { name: "undone deletes", checks: ["deleted-stays-deleted"], needs: ["write", "final-check"] },
-  { name: "races", checks: ["linearizable", ...isolationLevels.map(({ name }) => name)], needs: [] },
+  {
+    name: "races",
+    checks: [NO_RACES, "linearizable", ...isolationLevels.map(({ name }) => name)],
+    needs: [],
+  },
   {
     name: "failure to recover",
     checks: [AUDIT, "no-lasting-5xx", "tests-pass-again"],

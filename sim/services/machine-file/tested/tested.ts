@@ -11,6 +11,8 @@ import { FINAL_ID } from "../../workloads/generated-workload.ts";
 import { blockedIn, type Requests } from "./blocked.ts";
 import { AUDIT, bugKindsOf } from "./bug-kinds.ts";
 import { type ClientRequest, clientRequestOf, hasSignedUp, isAccepted } from "./requests.ts";
+import { NO_RACES } from "../../../engine/contract/trials.ts";
+import { LOG_IN } from "../../workloads/request-source.ts";
 
 /** What the machine file means to test. */
 export interface Intent {
@@ -62,7 +64,8 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
   const hasAudit = plan.invariants.includes("operations-end") && late.some(({ id }) => id !== FINAL_ID);
   const idle = intent.idleChecks(seen.variant);
   const ran = [
-    ...plan.invariants.filter((name) => !idle.includes(name)),
+    ...plan.invariants.filter((name) => !idle.includes(name) && name !== NO_RACES),
+    ...(record.pairs?.some(({ orderCount }) => orderCount > 0) === true ? [NO_RACES] : []),
     ...seen.checks,
     ...(hasAudit ? [AUDIT] : []),
   ];
@@ -120,7 +123,10 @@ function attemptsByKind(requests: readonly ClientRequest[], hide: Requests["hide
 function attemptsByOperation(history: readonly Operation[], requests: readonly ClientRequest[]): Attempt[] {
   const byOperation = groupBy(requests, ({ call }) => call.activity);
   return history
-    .filter(({ id, output }) => id !== FINAL_ID && !("skipped" in Object(output) && !byOperation.has(id)))
+    .filter(
+      ({ id, f, output }) =>
+        id !== FINAL_ID && f !== LOG_IN && !("skipped" in Object(output) && !byOperation.has(id)),
+    )
     .map((operation) => {
       const own = byOperation.get(operation.id) ?? [];
       const writes = own.filter(({ purpose }) => purpose === "write");

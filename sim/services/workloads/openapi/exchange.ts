@@ -18,6 +18,7 @@ export interface Exchange {
   /** Without an answer, the error. */
   body: unknown;
   location?: string | undefined;
+  etag?: string | undefined;
   /** How the body differs from its schema. */
   mismatch?: string | undefined;
   /** The id of what it has created, and the request that reads it. */

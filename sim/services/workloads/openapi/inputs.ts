@@ -32,8 +32,9 @@ const UNUSED_ID = 1_000_000;
 const SHRINK_ATTEMPTS_MAX = 20;
 
 /** Every fourth seed uses the description's examples. */
-function inputArbitrary(route: Route, values: Values, seed: number): Arbitrary<Input> {
-  const usual: Generation = { values, usesExamples: seed % 4 === 3, numbersFrom: 1 };
+function inputArbitrary(route: Route, values: Values, seed: number, amount?: number): Arbitrary<Input> {
+  const numbers = amount === undefined ? { numbersFrom: 1 } : { numbersFrom: amount, numberCount: 1 };
+  const usual: Generation = { values, usesExamples: seed % 4 === 3, ...numbers };
   const places = ["path", "query", "header", "cookie"].flatMap((place) => {
     const isGuarded = place === "path" && route.isItem && route.method !== "GET";
     const fields = route.parameters.flatMap((parameter) => {
@@ -71,8 +72,9 @@ function valueArbitrary(
 
 const once = (seed: number) => ({ seed, numRuns: 1, unbiased: true });
 
-export function drawInput(route: Route, values: Values, seed: number): Input {
-  return fc.sample(inputArbitrary(route, values, seed), once(seed))[0] as Input;
+/** @param amount every number is the allowed one that is nearest to it */
+export function drawInput(route: Route, values: Values, seed: number, amount?: number): Input {
+  return fc.sample(inputArbitrary(route, values, seed, amount), once(seed))[0] as Input;
 }
 
 /** An input that was edited or shrunk before stays as it is. */

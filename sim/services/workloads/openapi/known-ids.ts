@@ -40,7 +40,7 @@ export interface KnownIds {
 }
 
 /** Such as `projectId`, `project_id` and `tagIds`. */
-const REFERENCE = /^(.+?)(?:[_-](?:uu)?id|I[dD]|Uuid)s?$/;
+export const REFERENCE = /^(.+?)(?:[_-](?:uu)?id|I[dD]|Uuid)s?$/;
 /** Changes go to so many of the oldest resources. They collide there, and the others stay untouched for the final check. */
 const CONTENDED = 2;
 const LISTED_MAX = 20;
@@ -219,7 +219,10 @@ function idOf(resource: Resource, parameter: string): Id | undefined {
 }
 
 /** For the parameter `noteSlug`, that field, or else `slug`, or else what looks like the id. */
-function findId({ kind, fields }: Resource, parameter: string): Id | undefined {
+export function findId(
+  { kind, fields }: Pick<Resource, "kind" | "fields">,
+  parameter: string,
+): Id | undefined {
   const lastWord = parameter.split(/[_-]|(?<=[a-z])(?=[A-Z])/).at(-1) ?? "";
   const named = [parameter, lastWord, "id", "uuid"].map(plainName).find((name) => fields.has(name));
   const name =
@@ -228,7 +231,7 @@ function findId({ kind, fields }: Resource, parameter: string): Id | undefined {
 }
 
 /** The objects of a list, also inside an envelope such as `{ data: { items: [] } }`. */
-function itemsIn(body: unknown): readonly unknown[] {
+export function itemsIn(body: unknown): readonly unknown[] {
   const inner = Object.values(fieldsOf(body));
   const list = [body, ...inner, ...inner.flatMap((each) => Object.values(fieldsOf(each)))].find((each) =>
     isObject(listOf(each)[0]),
@@ -246,7 +249,7 @@ function follow(link: string, body: unknown): unknown {
   );
 }
 
-function lastSegment(location = ""): string | undefined {
+export function lastSegment(location = ""): string | undefined {
   try {
     return decodeURIComponent(/([^/?#]*)\/?(?:[?#]|$)/.exec(location)?.[1] ?? "");
   } catch {

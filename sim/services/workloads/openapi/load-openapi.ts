@@ -24,6 +24,7 @@ import { FINAL_CHECK, type Route, routesOf, withCreations } from "./routes.ts";
 import { createSchemaCheck, responseSchemas } from "./schema-check.ts";
 import { uncheckedKeywords } from "./schema-keywords.ts";
 import { type Api, createSession } from "./session.ts";
+import { createTrialClient } from "./trial-client.ts";
 
 const settingsSchema = z.strictObject({
   description: z.union(
@@ -106,6 +107,12 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
       ...noteOf("keywords that are not checked in responses", uncheckedKeywords(checkedSchemas)),
       ...notesOf(baselines),
     ],
+    trials: {
+      labels: new Map(routes.map(({ name, label }) => [name, label])),
+      createSource: async () =>
+        (await import("./colliding-requests.ts")).createApiRequests(api, settings.login !== undefined),
+      start: (client) => createTrialClient(api, client),
+    },
     planning: {
       complete: (plan) =>
         withFinalOperation(

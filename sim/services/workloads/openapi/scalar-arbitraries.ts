@@ -58,8 +58,8 @@ export function textArbitrary(schema: Fields, name: string): Arbitrary<string> {
   }
 }
 
-/** One of the 100 allowed values that are nearest above `from`. */
-export function numberArbitrary(schema: Fields, from: number): Arbitrary<number> {
+/** One of the `count` allowed values that are nearest above `from`. */
+export function numberArbitrary(schema: Fields, from: number, count = 100): Arbitrary<number> {
   const { minimum, maximum, exclusiveMinimum, exclusiveMaximum, multipleOf, type } = schema;
   const low = Math.max(numberOr(exclusiveMinimum, -Infinity), numberOr(minimum, -Infinity));
   const high = Math.min(numberOr(exclusiveMaximum, Infinity), numberOr(maximum, Infinity));
@@ -74,8 +74,8 @@ export function numberArbitrary(schema: Fields, from: number): Arbitrary<number>
     exclusiveMaximum === true || exclusiveMaximum === high
       ? Math.ceil(high / step) - 1
       : Math.floor(high / step);
-  const start = Math.max(first, last >= from ? from : last - 99);
+  const start = Math.max(first, last >= from ? from : last - count + 1);
   return fc
-    .nat(Math.max(0, Math.min(99, last - start)))
+    .nat(Math.max(0, Math.min(count - 1, last - start)))
     .map((n) => Number(((start + n) * step).toPrecision(15)));
 }

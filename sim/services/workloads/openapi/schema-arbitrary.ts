@@ -11,6 +11,8 @@ export interface Generation {
   /** Examples know rules that the schema lacks, but they collide where a value must be unique. */
   readonly usesExamples: boolean;
   readonly numbersFrom: number;
+  /** How many numbers there are to choose from. Default: 100. */
+  readonly numberCount?: number;
 }
 
 /** Below the first depth only what is required is generated, and below the second nothing. That ends recursive schemas. */
@@ -98,7 +100,7 @@ function plainArbitrary(schema: Fields, name: string, how: Generation, depth: nu
     return fc.constant(withoutReadOnly(example, schema));
   if (type === "object") return objectArbitrary(schema, how, depth);
   if (type === "array") return arrayArbitrary(schema, name, how, depth);
-  if (type === "number") return numberArbitrary(schema, how.numbersFrom);
+  if (type === "number") return numberArbitrary(schema, how.numbersFrom, how.numberCount);
   if (type === "boolean") return fc.boolean();
   return type === "null" ? fc.constant(null) : textArbitrary(schema, name);
 }

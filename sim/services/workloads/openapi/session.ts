@@ -32,6 +32,8 @@ export interface Session {
   readonly fill: KnownIds["fill"];
   /** If it fails, the earlier credentials stay. */
   logIn(caller: Caller): Promise<void>;
+  /** With the credentials that there are, whatever the answer is. */
+  sendOnce(route: Route, input: Input, caller: Caller): Promise<Exchange>;
   /** Rejects only if nobody could log in yet. */
   send(route: Route, input: Input, caller: Caller): Promise<Exchange>;
 }
@@ -124,6 +126,7 @@ export function createSession(api: Api, client: Client, memory: Memory = {}): Se
     exchanges,
     fill: (route, input, operation) => ids.fill(route, input, operation),
     logIn,
+    sendOnce,
     async send(route, input, caller) {
       if (credentials === undefined) await logIn(caller);
       const used = credentials;
@@ -144,7 +147,12 @@ async function readResponse(response: Response, exchange: Exchange, { mismatchOf
   const type = headers.get("content-type") ?? "";
   if (type.startsWith("text/event-stream")) await response.body?.cancel();
   const text = response.bodyUsed ? "" : await response.text();
-  Object.assign(exchange, { status, body: text, location: headers.get("location") ?? undefined });
+  Object.assign(exchange, {
+    status,
+    body: text,
+    location: headers.get("location") ?? undefined,
+    etag: headers.get("etag") ?? undefined,
+  });
   if (!JSON_TYPE.test(type) || text === "") return;
   const schema = status < 500 ? responseSchema(exchange.route, status) : undefined;
   try {

@@ -1,0 +1,86 @@
+/** Searches some pairs of requests for races in one run, and then runs the small plan of each suspect. */
+import { performance } from "node:perf_hooks";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { RACE_WARNING, type TrialCatalog } from "../../engine/contract/trials.ts";
+import { AbortedError } from "../../engine/kernel/kernel.ts";
+import { searchPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
+import { optionsFor, planOf, type Registry, systemOf } from "../../engine/registry/registry.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import { run } from "../../engine/run/run.ts";
+import type { Control } from "../../engine/threads/control.ts";
+import type { BatchTask } from "./executor.ts";
+import { expectedViolations } from "./findings.ts";
+import { type BatchResult, hasFailed, tallyFailure } from "./run-batch.ts";
+import { emptyTally, type JobTally, mergeTallies, tallyOutcome } from "./tally.ts";
+
+export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
+  const { job, seeds, slot } = task;
+  const catalog = job.trials as TrialCatalog;
+  const isExpected = expectedViolations(registry, task.isStrict);
+  const startedMs = performance.now();
+  const failedSeeds: number[] = [];
+  let tally = emptyTally;
+
+  function runPlan(plan: Plan): Promise<Outcome> {
+    const onPair = (index: number): void =>
+      control.show(slot, {
+        seed: plan.seed + index,
+        doneCount: tally.seedCount,
+        violatingCount: tally.violatingSeedCount,
+      });
+    onPair(0);
+    return run(plan, {
+      ...optionsFor(registry, plan),
+      warns: true,
+      onPair,
+      isAborted: () => control.isStopRequested(),
+    });
+  }
+
+  function add(seed: number, own: JobTally): void {
+    if (hasFailed(task, own, isExpected)) failedSeeds.push(seed);
+    tally = mergeTallies(tally, own);
+  }
+
+  const subject = trialSubjectOf(systemOf(registry, { system: job.system as string }), job.policy);
+  const ordersInAll = catalog.pairs.reduce((sum, { orderCount }) => sum + orderCount, 0);
+  try {
+    const search = await runPlan(searchPlan(subject, catalog, seeds.first, seeds.last));
+    for (const [index, { orderCount, isSuspect, warning }] of (search.record.pairs ?? []).entries()) {
+      const seed = seeds.first + index;
+      const confirmed = isSuspect ? await runPlan(planOf(registry, job, seed)) : null;
+      const orders = confirmed?.record.pairs?.[0]?.orderCount ?? orderCount;
+      const ordersExpected = catalog.pairs[seed - 1]?.orderCount ?? 0;
+      const own: JobTally = {
+        ...(confirmed === null ? { ...emptyTally, seedCount: 1 } : tallyOutcome(seed, confirmed, () => true)),
+        ...(warning !== undefined && {
+          warnings: [{ name: RACE_WARNING, shape: [warning], seedCount: 1, seed, example: warning }],
+        }),
+        races: {
+          pairs: Math.sign(orders),
+          orders,
+          ordersExpected,
+          pairsInAll: catalog.pairs.length,
+          ordersInAll,
+        },
+      };
+      add(
+        seed,
+        index === 0
+          ? mergeTallies(own, { ...tallyOutcome(seed, search), seedCount: 0, untested: undefined })
+          : own,
+      );
+      if (task.failsFast === true && failedSeeds.length > 0) break;
+    }
+  } catch (error) {
+    const seed = seeds.first + tally.seedCount;
+    if (!(error instanceof AbortedError)) add(seed, tallyFailure(seed, error));
+  }
+  control.clear(slot);
+  return {
+    tally,
+    busyMs: performance.now() - startedMs,
+    isComplete: seeds.first + tally.seedCount > seeds.last,
+    failedSeeds,
+  };
+}

@@ -1,0 +1,73 @@
+/** The plans of trials. Nothing in them is drawn: a seed is the number of a pair. */
+import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../contract/plan.ts";
+import type { System, SystemMachines } from "../contract/system.ts";
+import { NO_RACES, RACES, type TrialCatalog, type Trials } from "../contract/trials.ts";
+
+/** A request without an answer after this time hangs. */
+const DEADLINE_MS = 30_000;
+/** Trials end when they are done. This only tells checks that no audit follows. */
+const END_MS = 86_400_000;
+
+export const TRIAL_CLIENTS = ["setup", "A", "B", "reader"] as const;
+
+interface TrialSubject extends Pick<Plan, "system" | "policy" | "invariants"> {
+  readonly machines: SystemMachines;
+}
+
+/** Other invariants cannot judge a history in which state is put back. */
+export function trialSubjectOf({ name, machines, invariants = [] }: System, policy: string): TrialSubject {
+  const names = invariants.map((invariant) => invariant.name).filter((each) => each === NO_RACES);
+  return { system: name, policy, machines: machines as SystemMachines, invariants: names };
+}
+
+/** The small plan of one pair, which is the finding if the pair fails. @throws RangeError */
+export function pairPlan(subject: TrialSubject, catalog: TrialCatalog, seed: number): Plan {
+  const found = catalog.pairs[seed - 1];
+  if (found === undefined) {
+    throw new RangeError(
+      `${RACES}: a seed is the number of a pair of requests: expected 1 to ${catalog.pairs.length}, got ${seed}`,
+    );
+  }
+  return trialPlan(subject, catalog, seed, { setup: [...found.setup], pairs: [found.pair] });
+}
+
+/** Tries the pairs of several seeds in one run. */
+export function searchPlan(subject: TrialSubject, catalog: TrialCatalog, first: number, last: number): Plan {
+  const pairs = catalog.pairs.slice(first - 1, last).map(({ pair }) => pair);
+  return trialPlan(subject, catalog, first, { setup: catalog.setup, pairs, isSearch: true });
+}
+
+export function trialPlan(
+  { machines: { services, outside = [], clients }, system, policy, invariants }: TrialSubject,
+  { operations, readyMs, ignoredTables }: Pick<TrialCatalog, "operations" | "readyMs" | "ignoredTables">,
+  seed: number,
+  trials: Pick<Trials, "setup" | "pairs" | "isSearch">,
+): Plan {
+  const used = new Set([
+    ...trials.setup,
+    ...trials.pairs.flatMap(({ before, requests, reads }) => [...before, ...requests, ...reads]),
+  ]);
+  return {
+    format: PLAN_FORMAT,
+    version: PLAN_VERSION,
+    scenario: RACES,
+    seed,
+    system,
+    policy,
+    cluster: {
+      machines: [...services, ...outside, clients],
+      replication: 1,
+      durability: "journal",
+      transport: "connections",
+    },
+    network: { latency: { kind: "constant", ms: 0.5 }, loss: 0, duplicate: 0, reorder: 0 },
+    clients: TRIAL_CLIENTS.map((id) => ({ id, machine: services[0] as string })),
+    deadlineMs: DEADLINE_MS,
+    operations: operations.filter(({ id }) => used.has(id)),
+    trials: { readyMs, ignoredTables, ...trials },
+    faults: [],
+    phases: { healMs: 0, settleMs: END_MS, endMs: END_MS },
+    invariants,
+    rules: ["antithesis-output", "seeded-randomness", "strict-syncs"],
+  };
+}

@@ -1,0 +1,107 @@
+/** Lets a system of services find its pairs of requests for the search for races. */
+import type { System } from "../../engine/contract/system.ts";
+import { NO_RACES, type TrialCatalog } from "../../engine/contract/trials.ts";
+import { createDraw } from "../../engine/kernel/draw.ts";
+import { trialPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
+import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
+import { run } from "../../engine/run/run.ts";
+import { didYouMean } from "../../engine/text/suggest.ts";
+import type { GeneratedWorkload } from "../workloads/generated-workload.ts";
+import { type RequestSource, type TrialRequest, USUAL_CHOICE } from "../workloads/request-source.ts";
+import type { ServiceExtras } from "./service-host.ts";
+import type { ServiceSystem } from "./service-system.ts";
+
+/** Hand-written inputs that are tried until one is accepted. */
+const DRAWS = 4;
+
+/** @param services with the hand-written operations only @throws SystemFileError */
+export function withPairFinder(
+  services: ServiceSystem,
+  system: System,
+  generated?: GeneratedWorkload["trials"],
+): System {
+  const { operations, races: { setup = [] } = {}, checks, model, isolation } = services;
+  const unknown = setup.find((f) => !Object.hasOwn(operations, f));
+  if (unknown !== undefined) {
+    throw new SystemFileError(
+      `${system.name}: system.races.setup: no hand-written operation is called "${unknown}"${didYouMean(unknown, Object.keys(operations))}`,
+    );
+  }
+
+  async function findPairs(subject: string): Promise<TrialCatalog | string> {
+    if (checks?.[NO_RACES] === "off") return `${NO_RACES} is off`;
+    if ((model ?? isolation) !== undefined)
+      return `its ${model === undefined ? "isolation level" : "model"} judges overlapping operations`;
+    const sources = [...(generated ? [await generated.createSource()] : []), handWritten(services)];
+    if (sources.every((source) => source.operations.length === 0))
+      return "tests() has no single requests: add routes() in another machine file";
+    const [{ findPairs }, { LabError }] = await Promise.all([
+      import("../trials/catalog.ts"),
+      import("../trials/lab.ts"),
+    ]);
+    const readyMs = (await system.startupMs?.(subject)) ?? 0;
+    const labelOf = (f: string): string => generated?.labels.get(f) ?? f;
+    let found: TrialCatalog | string = "the system did not start";
+    const survey: ServiceExtras["survey"] = async (site) => {
+      found = await findPairs(site, { sources, readyMs, hasOwnSetup: setup.length > 0, labelOf }).catch(
+        (error: unknown) => {
+          if (error instanceof LabError) return error.message;
+          throw error;
+        },
+      );
+    };
+    const empty = { operations: [], readyMs, ignoredTables: [] };
+    const options = { system, invariants: [], survey };
+    await run(trialPlan(trialSubjectOf(system, subject), empty, 1, { setup: [], pairs: [] }), options);
+    return withoutEmpty(found);
+  }
+
+  const known = new Map<string, Promise<TrialCatalog | string>>();
+  return {
+    ...system,
+    findPairs(subject) {
+      if (!known.has(subject)) known.set(subject, findPairs(subject));
+      return known.get(subject) as Promise<TrialCatalog | string>;
+    },
+  };
+}
+
+function withoutEmpty(found: TrialCatalog | string): TrialCatalog | string {
+  if (typeof found === "string" || found.pairs.length > 0) return found;
+  return ["no accepted request waits for anything while another could change its data", ...found.notes].join(
+    "; ",
+  );
+}
+
+function handWritten({
+  operations,
+  audit,
+  isKeyed,
+  races: { setup = [], users = 1 } = {},
+}: ServiceSystem): RequestSource {
+  const request: RequestSource["request"] = (f, { user, resource, values, style, half }) => {
+    if (half !== undefined || (user === 2 && users === 1)) return null;
+    const id = `${f}#${style * 100 + values}`;
+    const input = operations[f]?.input?.(createDraw(id), id);
+    return {
+      f,
+      key: isKeyed === true ? `k${resource + 1}` : "k1",
+      ...(input !== undefined && { input }),
+      ...(user === 2 && { user }),
+    };
+  };
+  const isChosen = (f: string): boolean => f === audit || operations[f]?.weight !== 0;
+  return {
+    operations: Object.keys(operations)
+      .filter(isChosen)
+      .sort((a, b) => Number(b === audit) - Number(a === audit)),
+    styleCount: DRAWS,
+    request,
+    async prepare(keep) {
+      for (const user of users === 2 ? ([1, 2] as const) : ([1] as const))
+        for (const [at, f] of setup.entries())
+          await keep(request(f, { ...USUAL_CHOICE, user, values: 1000 * user + at }) as TrialRequest);
+      return users;
+    },
+  };
+}

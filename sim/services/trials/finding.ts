@@ -1,0 +1,238 @@
+/** Says what a race is in the user's terms: the requests, their calls with their source lines, the damage, and the usual repairs. */
+import { basename } from "node:path";
+import type { Call } from "../../engine/contract/call.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import type { Secrets } from "../../engine/text/secrets.ts";
+import { shortened } from "../../engine/text/shortened.ts";
+import { finishCalls } from "../calls/live-call.ts";
+import { type Answer, answersOf, hasFailed, type Observation } from "./observation.ts";
+import { LONG_SETTLE_MS, type Suspect } from "./try-pair.ts";
+import type { Difference, Verdict } from "./verdict.ts";
+import { counted } from "../../engine/check/wording.ts";
+import { renamed } from "./aliases.ts";
+
+const STEPS_MAX = 12;
+const LENGTH_MAX = { request: 76, answer: 40, value: 80 };
+
+const LOCK = "a lock that is taken before the read (SELECT … FOR UPDATE)";
+const CONDITION = "a conditional update (UPDATE … WHERE with the check in it, then look at the row count)";
+const UNIQUE = "a unique index";
+
+const REPAIRS: Readonly<Record<Verdict["kind"], string>> = {
+  "both-accepted": `${UNIQUE}, ${CONDITION}, or ${LOCK}. A transaction alone is not enough below SERIALIZABLE`,
+  "lost-update": `one statement that changes only what it must (SET n = n + 1), a version column that the update checks, or ${LOCK}`,
+  "repeated-effect": `${UNIQUE} with an upsert, an idempotency key that is stored before the work, or ${LOCK}`,
+  "duplicate-value": `a sequence, or ${UNIQUE} with a retry`,
+  orphan: "a foreign key, or a lock on the parent in both requests",
+  "stale-read": "a version in the cache key, a lease for each refill, or a short TTL",
+  leak: "keep what belongs to a request in its own object or in AsyncLocalStorage, never in a module or a singleton",
+  deadlock: "take locks in one order, such as by id, or retry the transaction",
+  hang: "use the transaction's own connection for every query in it, take locks in one order, and give each wait a timeout",
+  crash: "catch the error of the call that failed, also in work that nobody awaits",
+  "server-error": "answer a conflict with 409, or retry it",
+  "partial-effect": "one transaction for all writes of the request",
+  "other-state": `one transaction with ${LOCK}`,
+};
+const DELAY_REPAIR = "hand work over only after the commit, or store it in the same transaction (an outbox)";
+
+/** How the machine file names a pair, such as `POST /orders + DELETE /carts/{id}`. */
+export function pairName(labels: readonly string[]): string {
+  return [...new Set(labels)].sort().join(" + ");
+}
+
+export interface Wording {
+  /** Such as `POST /coupons/{id}/redeem`. */
+  readonly labelOf: (f: string) => string;
+  readonly secrets: Secrets;
+}
+
+/** One sentence without ids, so that it is the same for all pairs of these operations. */
+export function warningText(suspect: Suspect, { labelOf }: Wording): string {
+  return summaryOf(suspect, ({ request }) => labelOf(request.f));
+}
+
+export function findingOf(
+  suspect: Suspect,
+  wording: Wording,
+): Pick<Violation, "summary" | "steps" | "notes"> & { operations: string[] } {
+  const { verdict, race } = suspect;
+  const { observation } = race;
+  const answers = answersOf(observation);
+  const calls = finishCalls(observation.calls, wording.secrets);
+  const nameOf = ({ operation, request }: Answer): string => {
+    const sent = observation.calls.find(
+      ({ from, activity }) => from === CLIENTS && activity === operation,
+    )?.request;
+    const [path] = [...(sent?.access?.reads ?? []), ...(sent?.access?.writes ?? [])];
+    return sent?.protocol === "http" ? `${sent.kind.split(" ")[0]} ${path}` : wording.labelOf(request.f);
+  };
+  const difference = "difference" in verdict && verdict.kind !== "stale-read" ? verdict.difference : null;
+  const name = pairName(answers.map(({ request }) => wording.labelOf(request.f)));
+  const ignore =
+    difference === null || observation.effects.length === 0
+      ? ""
+      : `, or { ignore: [${JSON.stringify(difference.table)}] } for the whole table`;
+  return {
+    summary: summaryOf(suspect, nameOf),
+    steps: stepsOf(observation, calls),
+    notes: [
+      ...damageOf(suspect, wording),
+      `Usual repairs: ${observation.order.kind === "delay" ? DELAY_REPAIR : REPAIRS[verdict.kind]}.`,
+      `To accept it, add to the machine file: races: { accept: [${JSON.stringify(name)}] }${ignore}.`,
+    ],
+    operations: (observation.order.kind === "burst" ? answers.filter(hasFailed).slice(0, 1) : answers).map(
+      ({ operation }) => operation,
+    ),
+  };
+}
+
+const statusText = ({ status }: Answer): string => (status === 0 ? "no answer" : String(status));
+
+function summaryOf({ verdict, race, controls }: Suspect, nameOf: (answer: Answer) => string): string {
+  const { order, crash } = race.observation;
+  const answers = answersOf(race.observation);
+  const [a, b = a] = answers as [Answer, Answer?];
+  const both =
+    order.kind === "burst"
+      ? `${order.count} ${nameOf(a)} at once`
+      : order.kind === "delay"
+        ? `${nameOf(a)} with one slow call`
+        : nameOf(a) === nameOf(b)
+          ? `Two ${nameOf(a)}`
+          : `${nameOf(a)} and ${nameOf(b)}`;
+  const got =
+    order.kind === "delay"
+      ? `got ${a.status}`
+      : a.status === b.status
+        ? `both got ${statusText(a)}`
+        : `got ${statusText(a)} and ${statusText(b)}`;
+  const overlap = order.kind === "overlap" ? `${both} overlap` : both;
+  const failed = answers.filter(hasFailed);
+  const failures = `${failed.length === 1 ? "one" : failed.length} got ${statusText(failed[0] ?? a)}`;
+  switch (verdict.kind) {
+    case "both-accepted": {
+      const refusals = controls.orders.flatMap(({ observation }) =>
+        answersOf(observation).filter(({ isAccepted }) => !isAccepted),
+      );
+      const statuses = new Set(refusals.map(({ status }) => (status < 400 ? "an error" : status)));
+      return `${both} ${got}. One after the other, the second gets ${[...statuses].join(" or ")}.`;
+    }
+    case "lost-update":
+      return `${both} ${got}, but ${order.kind === "delay" ? "a part of its work is" : "an acknowledged change is"} lost.`;
+    case "repeated-effect":
+      return `${both} ${got}, and did twice what they do once when one follows the other.`;
+    case "duplicate-value":
+      return `${both} both got the same ${verdict.field}, ${shortened(verdict.value, LENGTH_MAX.value)}. One after the other, each gets its own.`;
+    case "orphan":
+      return `${both} ${got}, and left a row behind that neither order does.`;
+    case "stale-read":
+      return `${overlap}, and reads still show the old state ${LONG_SETTLE_MS / 1000} s later.`;
+    case "leak":
+      return `${both} of different users overlap, and one user gets the data of the other.`;
+    case "deadlock":
+      return `${both} deadlock in the database, and ${failures}.`;
+    case "hang":
+      return `${both} block each other: ${failures} after ${Math.round((failed[0] ?? a).tookMs / 1000)} s.`;
+    case "crash":
+      return `${overlap}, and ${crash}`;
+    case "server-error":
+      return `${overlap}, and ${failures} without an effect. One after the other, neither does.`;
+    case "partial-effect":
+      return `${overlap}, and one is refused but leaves a part of its effect.`;
+    case "other-state":
+      return `${both} ${got}, and left ${verdict.difference.table} as neither order does.`;
+  }
+}
+
+function damageOf({ verdict, race }: Suspect, { labelOf }: Wording): string[] {
+  const asSent = new Map([...race.observation.aliases].map(([now, first]) => [String(first), now]));
+  const value = (text: string): string => shortened(renamed(text, asSent), LENGTH_MAX.value);
+  const usually = ({ expected }: Difference, verb: string): string => {
+    const values = [...new Set(expected)].map(value);
+    const when =
+      race.observation.order.kind === "delay"
+        ? "without the delay"
+        : expected.length > 1 && values.length === 1
+          ? "in either order"
+          : "one after the other";
+    return `${when} it ${verb} ${values.join(" or ")}.`;
+  };
+  if (verdict.kind === "leak")
+    return [
+      `${labelOf(verdict.answer.request.f)} of user ${verdict.answer.request.user ?? 1} shows ${value(JSON.stringify(verdict.value))}, which only the other user has sent.`,
+    ];
+  if (verdict.kind === "hang") return openTransactionsIn(race.observation);
+  if (!("difference" in verdict)) return [];
+  const { difference } = verdict;
+  const { key, field, got } = difference;
+  const table = labelOf(difference.table);
+  if (verdict.kind === "stale-read")
+    return [`In ${table}, ${field} is ${value(got)}; ${usually(difference, "is")}`];
+  if (field === "") return [`${table} has a mixture of both requests.`];
+  if (key === "")
+    return [`${table} has ${got} new ${got === "1" ? "row" : "rows"}; ${usually(difference, "has")}`];
+  return [
+    `In ${table}, ${field === null ? "" : `${field} of `}row ${value(key)} is ${value(got)}; ${usually(difference, "is")}`,
+  ];
+}
+
+function openTransactionsIn({ calls }: Observation): string[] {
+  const lastCalls = new Map(
+    calls.flatMap((call) => (call.transaction === null ? [] : [[call.transaction, call] as const])),
+  );
+  const idle = [...lastCalls.values()].filter(({ request, end }) => request.edge !== "end" && end !== null);
+  return idle.length === 0
+    ? []
+    : [
+        `${counted(idle.length, "transaction")} stayed open without a statement under way, as when each waits for a second connection of the pool.`,
+      ];
+}
+
+/** The calls in the order in which they were carried out. If there are many, those of tables that both requests use. */
+function stepsOf(observation: Observation, all: readonly Call[]): string[] {
+  const made = all.filter(
+    ({ from, isHousekeeping, id, transaction }) => from !== CLIENTS && !isHousekeeping && id !== transaction,
+  );
+  // Of a burst, one request that got somewhere stands for all.
+  const failed = new Set(
+    answersOf(observation)
+      .filter(hasFailed)
+      .map(({ operation }) => operation),
+  );
+  const { activity: example } = made.find(({ activity }) => failed.has(activity)) ?? {};
+  const calls =
+    observation.order.kind === "burst" ? made.filter(({ activity }) => activity === example) : made;
+  const tablesOf = ({ access }: Call): readonly string[] => [...access.reads, ...access.writes];
+  const written = (client: string): string[] =>
+    calls.filter(({ activity }) => !activity.startsWith(client)).flatMap(({ access }) => access.writes);
+  const isShared = (call: Call): boolean =>
+    call.answer?.isError !== false ||
+    tablesOf(call).some((table) => written(call.activity.charAt(0)).includes(table)) ||
+    call.access.writes.some((table) =>
+      calls.some((other) => other.activity !== call.activity && other.access.reads.includes(table)),
+    );
+  const shared = calls.filter(isShared);
+  const distinct = [...new Map(shared.map((call) => [`${call.activity} ${call.kind}`, call])).values()];
+  const chosen =
+    [calls, shared, distinct].find(({ length }) => length > 0 && length <= STEPS_MAX) ??
+    (distinct.length > 0 ? distinct : calls);
+  const orderOf = ({ answeredAt, sentAt }: Call): number => (answeredAt ?? sentAt).order;
+  const shown = chosen.toSorted((a, b) => orderOf(a) - orderOf(b));
+  const places = shown.map(({ source }) =>
+    source === null ? "" : `${basename(source.file)}:${source.line}`,
+  );
+  const width = Math.max(0, ...places.map(({ length }) => length));
+  const lines = shown.map(({ activity, request, answer }, at) => {
+    const asked = shortened(
+      request.summary
+        .replace(/^select (?:distinct )?.{40,}? from /i, "select … from ")
+        .replace(/ returning .*/i, ""),
+      LENGTH_MAX.request,
+    );
+    return `${activity.charAt(0)}  ${places[at]?.padEnd(width)}  ${asked} → ${shortened(answer?.summary ?? "no answer", LENGTH_MAX.answer)}`;
+  });
+  return lines.length <= STEPS_MAX
+    ? lines
+    : [...lines.slice(0, STEPS_MAX / 2), "…", ...lines.slice(-STEPS_MAX / 2)];
+}

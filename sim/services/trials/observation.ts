@@ -1,0 +1,61 @@
+/** What a trial is, and what is seen of it. */
+import type { Data } from "../../engine/contract/history.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import type { LiveCall } from "../calls/live-call.ts";
+import type { Effect } from "../effects/effect.ts";
+import type { Aliases } from "./aliases.ts";
+
+/** The answer to one call of a request: the nth of its kind, from 0. */
+export interface HoldPoint {
+  readonly kind: string;
+  readonly nth: number;
+  readonly holdMs: number;
+}
+
+/** Requests are named by their index in the pair. */
+export type Order =
+  | { readonly kind: "sequence"; readonly requests: readonly number[] }
+  /** The other request starts while the first waits for an answer, or else some time after it. */
+  | { readonly kind: "overlap"; readonly first: number; readonly at: HoldPoint | number }
+  | { readonly kind: "delay"; readonly at: HoldPoint }
+  | { readonly kind: "burst"; readonly count: number };
+
+export const inSequence = (...requests: number[]): Order => ({ kind: "sequence", requests });
+
+export interface Answer {
+  readonly request: PlanOperation;
+  /** Its id in the history. */
+  readonly operation: string;
+  /** With the values of its references. */
+  readonly input: Data;
+  /** 0 without an answer, and 200 for a result that is no HTTP response. */
+  readonly status: number;
+  readonly isAccepted: boolean;
+  readonly output: Data;
+  /** Of the response, or else the error. */
+  readonly body: Data;
+  readonly tookMs: number;
+}
+
+export interface Observation {
+  readonly order: Order;
+  /** By the index of the request. Undefined for one that was not sent. */
+  readonly answers: readonly (Answer | undefined)[];
+  readonly effects: readonly Effect[];
+  readonly reads: readonly Answer[];
+  /** Those that the requests have caused, and the requests themselves. */
+  readonly calls: readonly LiveCall[];
+  /** The last words of a program that has ended. */
+  readonly crash: string | null;
+  /** By the values of this start, those of the first, which the fields above have in their place. `calls` has the former. */
+  readonly aliases: Aliases;
+  /** False if the request never came to the point of its order. */
+  readonly isAsOrdered: boolean;
+}
+
+export const answersOf = ({ answers }: Observation): Answer[] => answers.flatMap((answer) => answer ?? []);
+
+export const hasHung = ({ status, body }: Answer): boolean =>
+  status === 0 && typeof body === "string" && /^(?:no answer within|deadline)/.test(body);
+
+export const hasFailed = ({ status }: Answer): boolean => status === 0 || status >= 500;

@@ -1,0 +1,143 @@
+/** Chooses where one request is held while the other runs: at a call that conflicts with the other, if a later call does too. */
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import type { TrialPair } from "../../engine/contract/trials.ts";
+import type { LiveCall } from "../calls/live-call.ts";
+import type { Answer, HoldPoint, Observation, Order } from "./observation.ts";
+
+/** What a request does when it runs first. */
+export interface Profile {
+  readonly answer: Answer;
+  /** What programs ask of others for it. */
+  readonly calls: readonly LiveCall[];
+  /** Tables, collections, patterns of keys and paths. */
+  readonly reads: ReadonlySet<string>;
+  readonly writes: ReadonlySet<string>;
+  /** It waits for nothing, so no other request can come between its steps. */
+  readonly isAtomic: boolean;
+}
+
+/** A request with few calls is held at each of them, since it may also share memory with another of its kind. */
+const POINTS_MAX = 8;
+/** Both ways through the network, and a new connection. */
+const ROUND_TRIP_MS = 2.5;
+/** More than the usual pools have connections. */
+const BURST = 32;
+const BURST_MS_MAX = 15_000;
+/** Longer than most workers wait between two polls. */
+const DELAY_MS = 1200;
+
+const patternOf = (name: string): string => name.toLowerCase().replaceAll(/[\w-]*\d[\w-]*/g, "*");
+const namesIn = (call: LiveCall, side: "reads" | "writes"): string[] =>
+  (call.request.access?.[side] ?? []).map(patternOf);
+
+/** @param index of the request that ran first */
+export function profileOf(
+  { answers, calls: all, effects }: Observation,
+  index: number,
+  isIgnored: (table: string) => boolean,
+): Profile {
+  const answer = answers[index] as Answer;
+  const calls = all.filter(
+    ({ activity, from, request }) =>
+      activity === answer.operation && from !== CLIENTS && request.isHousekeeping !== true,
+  );
+  const isAlone = answers.every((each) => each === undefined || each === answer);
+  const written = [
+    ...calls.flatMap((call) => namesIn(call, "writes")),
+    ...(isAlone ? effects : []).map(({ table }) => patternOf(table)),
+  ];
+  return {
+    answer,
+    calls,
+    reads: new Set(calls.flatMap((call) => namesIn(call, "reads"))),
+    writes: new Set(written.filter((table) => !isIgnored(table))),
+    isAtomic: calls.length === 0 && effects.length === 0 && answer.tookMs <= ROUND_TRIP_MS,
+  };
+}
+
+export function conflict(
+  a: Pick<Profile, "reads" | "writes">,
+  b: Pick<Profile, "reads" | "writes">,
+): boolean {
+  return (
+    [...a.writes].some((name) => b.reads.has(name) || b.writes.has(name)) ||
+    [...a.reads].some((name) => b.writes.has(name))
+  );
+}
+
+export function conflictsWith(call: LiveCall, other: Profile): boolean {
+  return conflict(
+    { reads: new Set(namesIn(call, "reads")), writes: new Set(namesIn(call, "writes")) },
+    other,
+  );
+}
+
+export function ordersOf(
+  a: Profile,
+  b: Profile,
+  pair: Pick<TrialPair, "isPrivate" | "restarts" | "isTriedAlone">,
+): Order[] {
+  const isSameKind = a.answer.request.f === b.answer.request.f;
+  const sharesMemory = isSameKind || pair.restarts === true;
+  const directions = isSameKind ? [0] : [0, 1];
+  const overlaps = directions.flatMap((first): Order[] => {
+    const [held, other] = first === 0 ? [a, b] : [b, a];
+    if (held.isAtomic) return [];
+    // Files and timers are no calls.
+    if (held.calls.length === 0)
+      return [0, held.answer.tookMs / 2].map((at) => ({ kind: "overlap", first, at }));
+    const holdMs = Math.ceil(2 * other.answer.tookMs) + 15;
+    return heldCalls(held, other, sharesMemory, pair.isPrivate === true || pair.restarts === true).map(
+      (call) => ({
+        kind: "overlap",
+        first,
+        at: pointOf(held, call, holdMs),
+      }),
+    );
+  });
+  return pair.isTriedAlone === true ? [...overlaps, ...ordersAlone(a)] : overlaps;
+}
+
+function heldCalls(held: Profile, other: Profile, sharesMemory: boolean, includesLast: boolean): LiveCall[] {
+  const { calls } = held;
+  const all = calls.slice(0, includesLast ? undefined : -1).filter(({ request }) => request.edge !== "begin");
+  if (sharesMemory && all.length <= POINTS_MAX) return all;
+  const conflicting = calls.filter((call) => conflictsWith(call, other));
+  const last = conflicting.at(-1);
+  // Until the commit, others do not see a write.
+  const isUncommitted = last?.transaction !== null && (last?.request.access?.writes.length ?? 0) > 0;
+  const points = conflicting.slice(0, isUncommitted ? undefined : -1);
+  // The last reads before a write are the checks that it relies on.
+  const firstWrite = points.findIndex(({ request }) => (request.access?.writes.length ?? 0) > 0);
+  const from = Math.max(
+    0,
+    Math.min(points.length - POINTS_MAX, (firstWrite < 0 ? points.length : firstWrite) - POINTS_MAX + 2),
+  );
+  return points.slice(from, from + POINTS_MAX);
+}
+
+/** Work that is handed to another machine may overtake what follows, such as the commit. */
+function ordersAlone(profile: Profile): Order[] {
+  const { calls, answer } = profile;
+  const isWrite = ({ request }: LiveCall): boolean =>
+    request.edge === "end" || (request.access?.writes.length ?? 0) > 0;
+  const handovers = calls.filter(
+    (call, at) =>
+      isWrite(call) &&
+      calls.slice(at + 1).some((later) => isWrite(later) && later.connection !== call.connection),
+  );
+  const delays = handovers
+    .slice(0, POINTS_MAX)
+    .map((call): Order => ({ kind: "delay", at: pointOf(profile, call, DELAY_MS) }));
+  const needsTwoConnections =
+    new Set(calls.map(({ connection }) => connection)).size > 1 ||
+    calls.some(({ transaction }) => transaction !== null);
+  return needsTwoConnections && BURST * answer.tookMs <= BURST_MS_MAX
+    ? [...delays, { kind: "burst", count: BURST }]
+    : delays;
+}
+
+function pointOf({ calls }: Profile, call: LiveCall, holdMs: number): HoldPoint {
+  const { kind } = call.request;
+  return { kind, nth: calls.filter(({ request }) => request.kind === kind).indexOf(call), holdMs };
+}

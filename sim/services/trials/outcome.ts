@@ -1,0 +1,200 @@
+/** Makes trials comparable, by leaving out what differs anyway: times, new ids, and whatever differs between two runs of one order. */
+import { WALL_START_MS } from "../../engine/world/clocks/machine-clock.ts";
+import type { Effect } from "../effects/effect.ts";
+import { fieldsOf } from "../workloads/openapi/json.ts";
+import { isDistinctive, renamed } from "./aliases.ts";
+import { answersOf, type Observation } from "./observation.ts";
+
+/** All values of a row or a body, by their paths. Those of the items of an array share a path, and are sorted. */
+export type Fields = ReadonlyMap<string, string>;
+
+export interface RowChange {
+  readonly table: string;
+  /** Empty in a table without a key. */
+  readonly key: string;
+  /** Null for a row that is new, or that is deleted. */
+  readonly before: Fields | null;
+  readonly after: Fields | null;
+}
+
+export interface Outcome {
+  readonly observation: Observation;
+  readonly rows: readonly RowChange[];
+  /** Equal for equal rows. */
+  readonly state: string;
+  readonly reads: readonly Fields[];
+}
+
+const DAY_MS = 86_400_000;
+const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
+
+/** A time of this run or soon after it, as a text, in seconds or in milliseconds. Dates that clients make up lie years later. */
+export function isTime(value: unknown): boolean {
+  const isText = typeof value === "string" && TIME.test(value);
+  const number = isText ? Date.parse(value.slice(0, 10)) : Number(value);
+  return [number, number * 1000].some(
+    (ms) => ms >= WALL_START_MS - DAY_MS && ms < WALL_START_MS + 400 * DAY_MS,
+  );
+}
+
+/** The keys of an object may be generated values too. They become values. */
+export function leavesOf(
+  value: unknown,
+  path = "",
+  found: [path: string, value: unknown][] = [],
+): typeof found {
+  if (typeof value !== "object" || value === null) found.push([path, value]);
+  else if (Array.isArray(value)) for (const each of value) leavesOf(each, `${path}[]`, found);
+  else {
+    for (const [name, each] of Object.entries(value)) {
+      const isGenerated = /\d.*\d/.test(name) && isDistinctive(name);
+      if (isGenerated) found.push([`${path}{}`, name]);
+      leavesOf(each, isGenerated ? `${path}.*` : `${path}.${name}`, found);
+    }
+  }
+  return found;
+}
+
+export const textOf = (fields: Fields | null): string => JSON.stringify([...(fields ?? [])].sort());
+
+const keyOf = ({ row, keyFields }: Effect): string =>
+  keyFields.map((name) => JSON.stringify(row[name])).join();
+const rowOf = (effect: Effect): string => `${effect.machine} ${effect.table} ${keyOf(effect)}`;
+
+/** The effects that are new rows, and not the second half of an update. */
+export function insertsIn(effects: readonly Effect[]): Effect[] {
+  const removed = new Set(effects.filter(({ count }) => count < 0).map(rowOf));
+  return effects.filter((effect) => effect.count > 0 && !removed.has(rowOf(effect)));
+}
+
+/** Learns which values differ from run to run. */
+export class Variation {
+  private readonly isState: (effect: Effect) => boolean;
+  private readonly volatile = new Set<string>();
+  /** Paths with a value that two runs have shared. */
+  private readonly stable = new Set<string>();
+
+  /** @param isState false for caches, audit logs and the like */
+  constructor(isState: (effect: Effect) => boolean) {
+    this.isState = isState;
+  }
+
+  /** @param second another run of the same order, at another time and with other random values */
+  learn(first: Observation, second: Observation): void {
+    const [a, b] = [first, second].map(
+      ({ effects, reads }) =>
+        new Set(
+          [
+            ...effects.flatMap(({ table, row }) => leavesOf(row, table)),
+            ...reads.flatMap(({ request, body }) => leavesOf(body, request.f)),
+          ].map(([path, value]) => `${path}\n${JSON.stringify(value)}`),
+        ),
+    ) as [Set<string>, Set<string>];
+    for (const leaf of [...a, ...b]) {
+      if (a.has(leaf) && b.has(leaf)) this.stable.add(leaf);
+      else this.volatile.add(leaf.slice(0, leaf.lastIndexOf("\n")));
+    }
+  }
+
+  stateIn({ effects }: Observation): Effect[] {
+    return effects.filter(this.isState);
+  }
+
+  outcomeOf(observation: Observation): Outcome {
+    const effects = this.stateIn(observation);
+    const removed = effects.filter(({ count }) => count < 0);
+    const known = new Set(
+      [...removed.map(({ row }) => row), ...answersOf(observation).map(({ input }) => input)].flatMap(
+        (each) => leavesOf(each).map(([, value]) => value),
+      ),
+    );
+    /** New ids are named after the content of their rows. */
+    const names = new Map<string, string>();
+    const fieldsIn = (value: unknown, root: string, own: readonly string[] = []): Fields => {
+      const fields = new Map<string, string[]>();
+      for (const [path, leaf] of leavesOf(names.size === 0 ? value : renamed(value, names), root)) {
+        const text = JSON.stringify(leaf) ?? "null";
+        const isOld =
+          leaf === null || (known.has(leaf) && isDistinctive(leaf)) || old.has(`${path}\n${text}`);
+        const isNamed = typeof leaf === "string" && leaf.startsWith("new ");
+        const varies = this.volatile.has(path) && !isOld && !isNamed && !this.stable.has(`${path}\n${text}`);
+        const shown = isTime(leaf) ? "a time" : varies || own.includes(path) ? "new" : text;
+        const name = path.slice(root.length).replace(/^\./, "");
+        fields.set(name, [...(fields.get(name) ?? []), shown]);
+      }
+      return new Map([...fields].map(([name, values]) => [name, values.sort().join(", ")]));
+    };
+    const old = new Set(
+      removed
+        .flatMap(({ table, row }) => leavesOf(row, table))
+        .map(([path, value]) => `${path}\n${JSON.stringify(value)}`),
+    );
+    /** The key of a new row, if the database or the program has made it up. */
+    const idsOf = ({ row, keyFields }: Effect): string[] =>
+      keyFields.length === 1 &&
+      /^_?(?:uu|row)?id$|_id$|Id$/.test(keyFields[0] as string) &&
+      !(known.has(row[keyFields[0] as string]) && isDistinctive(row[keyFields[0] as string]))
+        ? [...keyFields]
+        : [];
+    const newFields = (effect: Effect): Fields =>
+      fieldsIn(
+        effect.row,
+        effect.table,
+        idsOf(effect).map((name) => `${effect.table}.${name}`),
+      );
+
+    const inserts = insertsIn(effects);
+    const contents = inserts.map((effect) => textOf(newFields(effect)));
+    for (const [at, effect] of inserts.entries()) {
+      for (const id of idsOf(effect).map((name) => effect.row[name]))
+        if (isDistinctive(id)) names.set(String(id), `new ${effect.table} ${hashOf(contents[at] as string)}`);
+    }
+    const rows = inserts.flatMap((effect): RowChange[] =>
+      Array.from({ length: effect.count }, () => ({
+        table: effect.table,
+        key: "",
+        before: null,
+        after: newFields(effect),
+      })),
+    );
+    const updates = effects.filter((effect) => effect.count > 0 && !inserts.includes(effect));
+    for (const effect of removed) {
+      const [update] = updates.splice(updates.findIndex((each) => rowOf(each) === rowOf(effect)) >>> 0, 1);
+      const before = fieldsIn(effect.row, effect.table);
+      const after = update === undefined ? null : fieldsIn(update.row, effect.table);
+      if (after === null || textOf(before) !== textOf(after))
+        rows.push({ table: effect.table, key: keyOf(effect) || textOf(before), before, after });
+    }
+    for (const { table, row } of updates)
+      rows.push({ table, key: "", before: null, after: fieldsIn(row, table) });
+    const reads = observation.reads.map(
+      ({ request, status, body }) => new Map([["(status)", String(status)], ...fieldsIn(body, request.f)]),
+    );
+    return { observation, rows, state: stateOf(rows), reads };
+  }
+}
+
+export function stateOf(rows: readonly RowChange[]): string {
+  return rows
+    .map(({ table, key, after }) => `${table} ${key} ${after === null ? "deleted" : textOf(after)}`)
+    .sort()
+    .join("\n");
+}
+
+/** For a program that keeps its state in memory: what the reads show takes the place of rows. */
+export function withReadsAsState(outcome: Outcome, untouched: Outcome): Outcome {
+  const rows = outcome.reads.flatMap((after, at): RowChange[] => {
+    const [before, read] = [untouched.reads[at], outcome.observation.reads[at]];
+    if (before === undefined || read === undefined || textOf(before) === textOf(after)) return [];
+    return [
+      { table: read.request.f, key: JSON.stringify(fieldsOf(read.input)["path"] ?? ""), before, after },
+    ];
+  });
+  return { ...outcome, rows, state: stateOf(rows) };
+}
+
+function hashOf(text: string): number {
+  let hash = 0;
+  for (let at = 0; at < text.length; at++) hash = (hash * 31 + text.charCodeAt(at)) % 999_983;
+  return hash;
+}

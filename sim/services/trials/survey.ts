@@ -1,0 +1,285 @@
+/** Finds out which requests a service accepts, in which state, and what each of them touches. */
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import {
+  referencesIn,
+  type RequestChoice,
+  type RequestSource,
+  type TrialRequest,
+  USUAL_CHOICE,
+} from "../workloads/request-source.ts";
+import type { Lab } from "./lab.ts";
+import { type Answer, inSequence, type Observation } from "./observation.ts";
+import { conflict, type Profile, profileOf } from "./orders.ts";
+import { textOf, Variation } from "./outcome.ts";
+
+/** A request that the service accepts after the setup and `before`. */
+export interface Candidate extends Profile {
+  readonly request: PlanOperation;
+  readonly choice: RequestChoice;
+  readonly before: readonly PlanOperation[];
+  readonly seen: Observation;
+}
+
+/** An operation, with the first of its requests that was accepted. */
+export interface Surveyed extends Candidate {
+  readonly source: RequestSource;
+  readonly isRead: boolean;
+  /** It leaves something in a program's memory that later requests show. */
+  readonly isRemembered: boolean;
+  readonly settleMs: number;
+}
+
+export const referencesOf = ({ input }: PlanOperation): string[] => referencesIn(input);
+
+/** Work that follows an answer is looked for after these times. */
+const LATE_WORK_MS = [200, 1500, 6000];
+/** The requests that are tried before one that is refused, and the reads that follow a trial. */
+const ENABLERS_MAX = 8;
+const READS_MAX = 4;
+/** A limit is found if it is at most this many requests away. */
+const REPEATS_MAX = 12;
+const AMOUNTS = [10, 100, 1000, 10_000, 100_000];
+
+export class Survey {
+  readonly operations: Surveyed[] = [];
+  /** The operations that clients make of several requests. Those are not meant to be atomic. */
+  readonly composite: string[] = [];
+  private readonly lab: Lab;
+  private readonly isIgnored: (table: string) => boolean;
+  private readonly requests = new Map<string, PlanOperation>();
+  private readonly counts = new Map<string, number>();
+  private readonly candidates = new Map<string, Candidate | Answer>();
+  private readonly variation = new Variation(() => true);
+  /** What each read shows after the setup. */
+  private readonly untouched = new Map<PlanOperation, Observation>();
+
+  constructor(lab: Lab, isIgnored: (table: string) => boolean) {
+    this.lab = lab;
+    this.isIgnored = isIgnored;
+  }
+
+  get allRequests(): PlanOperation[] {
+    return [...this.requests.values()];
+  }
+
+  /** Equal requests are one operation of the plan. @param isNew for the setup, which may send the same twice */
+  planned(request: TrialRequest, isNew = false): PlanOperation {
+    const identity = JSON.stringify([request, isNew && this.requests.size]);
+    if (!this.requests.has(identity)) {
+      this.counts.set(request.f, (this.counts.get(request.f) ?? 0) + 1);
+      const id = `${request.f}-${this.counts.get(request.f)}`;
+      this.requests.set(identity, { id, client: isNew ? "setup" : "A", atMs: 0, ...request });
+    }
+    return this.requests.get(identity) as PlanOperation;
+  }
+
+  /** @returns the operations that were never accepted */
+  async survey(all: readonly (readonly [RequestSource, string])[], userCount: number): Promise<string[]> {
+    const places: Partial<RequestChoice>[] = [
+      {},
+      { resource: 1 },
+      ...(userCount > 1 ? [{ user: 2, owner: 2 } as const] : []),
+    ];
+    const refused = new Map<string, { source: RequestSource; choices: RequestChoice[] }>();
+    for (const [source, f] of all) {
+      const styles = Array.from({ length: source.styleCount }, (_, style) => ({ ...USUAL_CHOICE, style }));
+      const answers = await this.addFirst(source, f, styles, []);
+      if (answers === null) continue;
+      // A request that is well-formed is refused for the state that it meets.
+      const valid = styles.filter((_, at) => ![400, 422].includes(answers[at]?.status ?? 0));
+      const choices = (valid.length > 0 ? valid : styles).slice(0, 2);
+      const elsewhere = places
+        .slice(1)
+        .flatMap((place) => choices.map((choice) => ({ ...choice, ...place })));
+      if ((await this.addFirst(source, f, elsewhere, [])) !== null) refused.set(f, { source, choices });
+    }
+    // An order is shipped after it is paid, and returned after it is shipped.
+    for (let enablers = [...this.operations]; enablers.length > 0;) {
+      const known = this.operations.length;
+      for (const [f, { source, choices }] of refused) {
+        const text = JSON.stringify(source.request(f, choices[0] as RequestChoice)?.input);
+        const isRelated = ({ request }: Surveyed): number =>
+          Number(referencesOf(request).some((id) => text.includes(id)));
+        const writes = enablers
+          .filter(({ isRead }) => !isRead)
+          .toSorted((a, b) => isRelated(b) - isRelated(a));
+        for (const { before, request } of writes.slice(0, ENABLERS_MAX)) {
+          if ((await this.addFirst(source, f, choices, [...before, request])) !== null) continue;
+          refused.delete(f);
+          break;
+        }
+      }
+      enablers = this.operations.slice(known);
+    }
+    return [...refused.keys()];
+  }
+
+  /** Another request of an operation, or the same in another state. Null if it is refused. */
+  async variant(of: Surveyed, change: Partial<RequestChoice>, before = of.before): Promise<Candidate | null> {
+    const found = await this.attempt(of.source, of.request.f, { ...of.choice, ...change }, before);
+    return found !== null && "choice" in found ? found : null;
+  }
+
+  /** Repeats a request with other values until it is refused, and goes back one step. @returns the last that fits, and the next */
+  async atLimit(of: Surveyed): Promise<readonly [last: Candidate, next: Candidate] | null> {
+    let amount = 1;
+    for (const next of AMOUNTS) {
+      const larger = await this.variant(of, { amount: next });
+      if (larger === null) break;
+      // No amount is in it, or none is too large.
+      amount = larger.request === of.request || next === AMOUNTS.at(-1) ? 1 : next;
+      if (amount === 1) break;
+    }
+    const choices = Array.from({ length: REPEATS_MAX }, (_, values) => ({ ...of.choice, values, amount }));
+    const requests = choices.map((choice) =>
+      this.planned(of.source.request(of.request.f, choice) as TrialRequest),
+    );
+    await this.enter(of.before);
+    const { answers } = await this.observe(requests, [], 0, true);
+    const count = answers.findIndex((answer) => answer?.isAccepted !== true);
+    if (count < 1 || answers[count]?.status === 429) return null;
+    const before = [...of.before, ...requests.slice(0, count - 1)];
+    const [last, next] = [
+      await this.variant(of, choices[count - 1] ?? {}, before),
+      await this.variant(of, choices[count] ?? {}, before),
+    ];
+    return last && next && [last, next];
+  }
+
+  /** The reads that may show what these requests change. */
+  readsFor(...writes: readonly Candidate[]): PlanOperation[] {
+    const named = writes.flatMap(({ request }) => referencesOf(request));
+    const score = (read: Surveyed): number =>
+      2 * Number(writes.some((write) => conflict(write, read))) +
+      Number(read.calls.length === 0) +
+      Number(referencesOf(read.request).some((id) => named.includes(id))) +
+      4 * Number(writes.some(({ request }) => request.f === read.request.f));
+    const reads = this.operations.filter(
+      (each) => each.isRead && each.before.length === 0 && score(each) > 0,
+    );
+    return reads
+      .toSorted((a, b) => score(b) - score(a))
+      .slice(0, READS_MAX)
+      .map(({ request }) => request);
+  }
+
+  /** @returns the refusals, or null if one of the choices is accepted */
+  private async addFirst(
+    source: RequestSource,
+    f: string,
+    choices: readonly RequestChoice[],
+    before: readonly PlanOperation[],
+  ) {
+    const refusals: (Answer | null)[] = [];
+    for (const choice of choices) {
+      const found = await this.attempt(source, f, choice, before);
+      if (found !== null && "choice" in found) return this.add(source, found).then(() => null);
+      refusals.push(found);
+    }
+    return refusals;
+  }
+
+  private async attempt(
+    source: RequestSource,
+    f: string,
+    choice: RequestChoice,
+    before: readonly PlanOperation[],
+  ) {
+    const made = source.request(f, choice);
+    if (made === null) return null;
+    const request = this.planned(made);
+    const identity = [...before, request].map(({ id }) => id).join();
+    if (!this.candidates.has(identity)) {
+      await this.enter(before);
+      const seen = await this.observe([request]);
+      const profile = profileOf(seen, 0, this.isIgnored);
+      this.candidates.set(
+        identity,
+        profile.answer.isAccepted ? { ...profile, request, choice, before, seen } : profile.answer,
+      );
+    }
+    return this.candidates.get(identity) as Candidate | Answer;
+  }
+
+  private async add(source: RequestSource, first: Candidate): Promise<void> {
+    const { request, before, seen } = first;
+    const sentIn = ({ calls }: Observation) =>
+      calls.filter(({ from, request }) => from === CLIENTS && request.isHousekeeping !== true);
+    const isRead = sentIn(seen).every((call) => call.request.access?.writes.length === 0);
+    const reads = isRead
+      ? before.length === 0
+        ? [request]
+        : []
+      : before.length === 0
+        ? this.readsFor(first)
+        : [];
+    const longest = LATE_WORK_MS.at(-1) as number;
+    const again = await this.observe([request], reads, isRead ? 0 : longest);
+    if (sentIn(again).length !== 1) return void this.composite.push(request.f);
+    if (isRead) {
+      const [one, two] = [await this.observe([], reads), await this.observe([], reads)];
+      this.variation.learn(one, two);
+      this.untouched.set(request, one);
+      return void this.operations.push({ ...first, source, isRead, isRemembered: false, settleMs: 0 });
+    }
+    let isRemembered = again.answers[0]?.isAccepted !== true && again.answers[0]?.status !== 429;
+    for (const read of isRemembered ? [] : reads) {
+      const shown = (each: Observation): string => this.variation.outcomeOf(each).reads.map(textOf).join();
+      isRemembered ||=
+        shown(await this.observe([], [read])) !== shown(this.untouched.get(read) as Observation);
+    }
+    if (isRemembered) this.lab.spoil();
+    const countOf = ({ effects }: Observation): number =>
+      effects.filter(({ table }) => !this.isIgnored(table)).length;
+    const tablesOf = ({ effects }: Observation): string =>
+      JSON.stringify(
+        effects
+          .filter(({ table, isTemporary }) => !isTemporary && !this.isIgnored(table))
+          .map(({ table, count }) => [table, count])
+          .sort(),
+      );
+    let settleMs = 0;
+    const operation = { ...first, source, isRead, isRemembered, settleMs };
+    this.operations.push(operation);
+    for (let last = seen; countOf(again) > 0 && tablesOf(last) !== tablesOf(again) && settleMs < longest;) {
+      settleMs = LATE_WORK_MS.find((ms) => ms > settleMs) as number;
+      last = await this.observe([request], [], settleMs);
+    }
+    // Late work belongs to the request too.
+    if (settleMs > 0)
+      Object.assign(operation, {
+        settleMs: 2 * settleMs,
+        writes: profileOf(again, 0, this.isIgnored).writes,
+      });
+    this.lab.setupSettleMs = Math.max(this.lab.setupSettleMs, operation.settleMs);
+  }
+
+  private enter(before: readonly PlanOperation[]): Promise<void> {
+    if (this.isRemembered(this.lab.before) && this.lab.before !== before) this.lab.spoil();
+    return this.lab.enter(before);
+  }
+
+  private isRemembered(requests: readonly (PlanOperation | undefined)[]): boolean {
+    return requests.some((request) =>
+      this.operations.some((each) => each.isRemembered && each.request.f === request?.f),
+    );
+  }
+
+  private async observe(
+    requests: readonly PlanOperation[],
+    reads: readonly PlanOperation[] = [],
+    settleMs = 0,
+    endsAtRefusal = false,
+  ) {
+    const trial = { requests, order: inSequence(...requests.keys()), reads, settleMs, endsAtRefusal };
+    const seen = await this.lab.observe(trial);
+    if (
+      this.isRemembered(
+        seen.answers.map((answer) => (answer?.isAccepted === true ? answer.request : undefined)),
+      )
+    )
+      this.lab.spoil();
+    return seen;
+  }
+}

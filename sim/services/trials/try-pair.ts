@@ -1,0 +1,190 @@
+/** Tries all orders of one pair. Trials nominate a suspect, and runs from a new start convict it: putting state back does not reach memory. */
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import type { TrialPair } from "../../engine/contract/trials.ts";
+import type { Lab } from "./lab.ts";
+import { answersOf, hasHung, inSequence, type Observation, type Order } from "./observation.ts";
+import { ordersOf, profileOf } from "./orders.ts";
+import { leavesOf, type Outcome, type Variation, withReadsAsState } from "./outcome.ts";
+import { type Controls, isWarning, judge, type Verdict } from "./verdict.ts";
+
+export interface Bench {
+  readonly lab: Lab;
+  readonly variation: Variation;
+  readonly isIgnored: (table: string) => boolean;
+  readonly requestOf: (id: string) => PlanOperation;
+  /** Finds the source lines of calls, which takes time. */
+  readonly traceSources: (isOn: boolean) => void;
+}
+
+export interface Suspect {
+  readonly verdict: Verdict;
+  readonly race: Outcome;
+  readonly controls: Controls;
+}
+
+export interface Tried {
+  readonly orderCount: number;
+  /** The first failure, or else the first warning. */
+  readonly suspect: Suspect | null;
+}
+
+/** Short TTLs have run out by then, and jobs have had their retries. */
+export const LONG_SETTLE_MS = 35_000;
+const SUSPECTS_MAX = 2;
+
+export async function tryPair(bench: Bench, pair: TrialPair, convicts: boolean): Promise<Tried> {
+  await bench.lab.enter(pair.before.map(bench.requestOf));
+  const tried = await new PairTrials(bench, pair).run(convicts);
+  if (tried !== null || pair.restarts === true) return tried ?? { orderCount: 0, suspect: null };
+  // A control has disagreed: the programs remember earlier trials, or limit the rate of requests.
+  bench.lab.spoil();
+  return tryPair(bench, { ...pair, restarts: true }, convicts);
+}
+
+class PairTrials {
+  private readonly bench: Bench;
+  private readonly pair: TrialPair;
+  private readonly requests: readonly PlanOperation[];
+  /** The sequential orders that have run, by their requests. */
+  private readonly sequences = new Map<string, Observation>();
+  private hasParts = false;
+
+  constructor(bench: Bench, pair: TrialPair) {
+    this.bench = bench;
+    this.pair = pair;
+    this.requests = pair.requests.map(bench.requestOf);
+  }
+
+  /** Null if the sequential orders cannot be relied on. */
+  async run(convicts: boolean): Promise<Tried | null> {
+    const { pair, bench } = this;
+    const both = [await this.sequence(0, 1), await this.sequence(1, 0)] as const;
+    if (!both.every((control, first) => isSound(control) && control.answers[first]?.isAccepted)) return null;
+    const profiles = both.map((control, first) => profileOf(control, first, bench.isIgnored));
+    let [orderCount, suspectCount] = [0, 0];
+    let warning: Suspect | null = null;
+    for (const order of ordersOf(profiles[0]!, profiles[1]!, pair)) {
+      const race = await this.observe(order);
+      if (!race.isAsOrdered) continue;
+      orderCount++;
+      if (order.kind === "delay") await this.sequence(0);
+      // Most races end as one of the orders does, and need no further controls.
+      if (this.judge(race, this.sequences) === null && !this.isInMemory()) continue;
+      if (!this.hasParts && !(await this.runParts())) return null;
+      const suspect = this.judge(race, this.sequences);
+      if (suspect === null) continue;
+      if (isWarning(suspect.verdict)) warning ??= suspect;
+      else if (!convicts) return { orderCount, suspect };
+      else if (suspectCount++ < SUSPECTS_MAX) {
+        const convicted = await this.convict(order);
+        if (convicted !== null && !isWarning(convicted.verdict)) return { orderCount, suspect: convicted };
+      }
+    }
+    return { orderCount, suspect: warning };
+  }
+
+  private async observe(order: Order, settleMs = this.pair.settleMs): Promise<Observation> {
+    const { bench, pair, requests } = this;
+    const reads = order.kind === "burst" ? [] : pair.reads.map(bench.requestOf);
+    const seen = await bench.lab.observe({
+      requests,
+      order,
+      reads,
+      settleMs,
+      isApart: pair.isPrivate !== true,
+    });
+    if (pair.restarts === true) bench.lab.spoil();
+    return seen;
+  }
+
+  private async sequence(...requests: number[]): Promise<Observation> {
+    const name = requests.join();
+    if (!this.sequences.has(name)) this.sequences.set(name, await this.observe(inSequence(...requests)));
+    return this.sequences.get(name) as Observation;
+  }
+
+  /** Runs each request alone, and everything twice, to learn what differs anyway. False if a status differs. */
+  private async runParts(): Promise<boolean> {
+    for (const requests of [[0, 1], [1, 0], [0], [1], []]) {
+      const first = await this.sequence(...requests);
+      if (requests.length === 1 && this.pair.restarts === true) continue;
+      const second = await this.observe(first.order);
+      if (statusesOf(first) !== statusesOf(second)) return false;
+      this.bench.variation.learn(first, second);
+    }
+    return (this.hasParts = true);
+  }
+
+  /** The race and its sequential orders, each from a new start. */
+  private async convict(order: Order): Promise<Suspect | null> {
+    const { lab, variation, traceSources } = this.bench;
+    const fresh = async (each: Order, hasSources = false): Promise<Observation> => {
+      lab.spoil();
+      await lab.enter(this.pair.before.map(this.bench.requestOf));
+      traceSources(hasSources);
+      const seen = await this.observe(each, Math.max(LONG_SETTLE_MS, this.pair.settleMs));
+      traceSources(false);
+      return seen;
+    };
+    const race = await fresh(order, true);
+    const sequences = new Map(this.sequences);
+    const needed =
+      order.kind === "burst"
+        ? []
+        : order.kind === "delay"
+          ? [[0]]
+          : [
+              [0, 1],
+              [1, 0],
+            ];
+    for (const requests of needed) {
+      const control = await fresh(inSequence(...requests));
+      if (!isSound(control)) return null;
+      if (requests[0] === 0) variation.learn(control, await fresh(control.order));
+      sequences.set(requests.join(), control);
+    }
+    return race.isAsOrdered ? this.judge(race, sequences) : null;
+  }
+
+  private isInMemory(): boolean {
+    const { pair, bench, sequences } = this;
+    return (
+      pair.restarts === true &&
+      [...sequences.values()].every((each) => bench.variation.stateIn(each).length === 0)
+    );
+  }
+
+  private judge(observation: Observation, sequences: ReadonlyMap<string, Observation>): Suspect | null {
+    const { variation } = this.bench;
+    const untouched = this.hasParts ? variation.outcomeOf(sequences.get("") as Observation) : null;
+    const outcomeOf = (seen: Observation | undefined): Outcome => {
+      const outcome = variation.outcomeOf(seen as Observation);
+      return untouched !== null && this.isInMemory() ? withReadsAsState(outcome, untouched) : outcome;
+    };
+    const named = (...names: string[]): Outcome[] => names.map((name) => outcomeOf(sequences.get(name)));
+    const controls: Controls = {
+      orders: observation.order.kind === "delay" ? named("0") : named("0,1", "1,0"),
+      parts: untouched && { alone: named("0", "1"), untouched },
+      privateTexts: this.pair.isPrivate === true ? this.textsByUser() : null,
+    };
+    const race = outcomeOf(observation);
+    const verdict = judge(race, controls);
+    return verdict && { verdict, race, controls };
+  }
+
+  private textsByUser(): Map<number, Set<unknown>> {
+    const { lab, requestOf } = this.bench;
+    const sent = [...lab.setup, ...this.pair.before.map(requestOf), ...this.requests];
+    const textsOf = (user: number): unknown[] =>
+      sent
+        .filter((request) => (request.user ?? 1) === user)
+        .flatMap((request) => leavesOf([request.input, lab.accountOf(request)]).map(([, value]) => value));
+    return new Map([1, 2].map((user) => [user, new Set(textsOf(user))]));
+  }
+}
+
+const statusesOf = (seen: Observation): string =>
+  [...answersOf(seen), ...seen.reads].map(({ status }) => status).join();
+
+const isSound = (seen: Observation): boolean =>
+  seen.crash === null && answersOf(seen).every((answer) => answer.status !== 429 && !hasHung(answer));

@@ -1,0 +1,274 @@
+/** The requests of trials for an API: two users, two resources of each kind, and values that repeat. */
+import type { Data } from "../../../engine/contract/history.ts";
+import { createDraw } from "../../../engine/kernel/draw.ts";
+import {
+  type Accepted,
+  convertedTo,
+  LOG_IN,
+  referenceTo,
+  type RequestChoice,
+  type RequestSource,
+  type TrialRequest,
+  USUAL_CHOICE,
+} from "../request-source.ts";
+import { drawInput } from "./inputs.ts";
+import { fieldsOf, type Id, isId, isObject, listOf, mapFields, plainName, stemOf } from "./json.ts";
+import { findId, itemsIn, REFERENCE } from "./known-ids.ts";
+import type { Route } from "./routes.ts";
+import type { Api } from "./session.ts";
+
+interface Resource {
+  readonly kind: string;
+  readonly owner: number;
+  /** References to a response, or else what was sent. By their plain names. */
+  readonly fields: ReadonlyMap<string, Id>;
+  /** The ids in the path that it came from, by kind. */
+  readonly parents: ReadonlyMap<string, unknown>;
+}
+
+/** Small numbers reach limits soon. Texts of other resources make a request find them by a code or a name. */
+const STYLES = [
+  { isSmall: true, sharesTexts: false, usesExamples: false },
+  { isSmall: true, sharesTexts: true, usesExamples: false },
+  { isSmall: false, sharesTexts: false, usesExamples: false },
+  { isSmall: false, sharesTexts: false, usesExamples: true },
+  { isSmall: false, sharesTexts: true, usesExamples: false },
+  { isSmall: false, sharesTexts: false, usesExamples: false },
+] as const;
+
+/** Stocks and capacities of new resources. */
+const CAPACITY = 3;
+/** The values of the setup, which no trial uses. */
+const SETUP_VALUES = 1000;
+/** Only the service can have chosen these. */
+const ISSUED = /(?:version|revision|token)$|^ifmatch$/;
+/** Such as `from` or `targetId`: the role of a resource, and not its kind. */
+const ROLE = /^(?:from|to|source|target|destination|sender|recipient|receiver|other|parent)$/;
+
+export function createApiRequests({ routes, values }: Api, hasLogin: boolean): RequestSource {
+  const byName = new Map(routes.map((route) => [route.name, route]));
+  const resources: Resource[] = [];
+  /** What the references stood for when they were made. */
+  const seen = new Map<unknown, Id>();
+
+  function add(kind: string, request: TrialRequest, { id, output }: Accepted, item?: unknown): void {
+    const { path = {}, body } = fieldsOf(request.input);
+    const fields = new Map<string, Id>();
+    const queue = [{ value: output as unknown, names: [] as string[], isInside: item === undefined }];
+    for (const { value, names, isInside } of queue) {
+      for (const [name, inner] of typeof value === "object" ? Object.entries(value ?? {}) : [])
+        queue.push({ value: inner, names: [...names, name], isInside: isInside || inner === item });
+      const last = names.at(-1) ?? "";
+      const name = names.length > 1 ? plainName(last) : OUTER_FIELDS[last];
+      if (!isInside || !isId(value) || name === undefined || fields.has(name)) continue;
+      fields.set(name, referenceTo(id, names));
+      seen.set(referenceTo(id, names), value);
+    }
+    const route = byName.get(request.f);
+    const sent = [
+      ...Object.entries(fieldsOf(body)),
+      ...(route?.isItem ? Object.entries(fieldsOf(path)) : []),
+    ];
+    for (const [name, value] of sent)
+      if (isId(value) && !fields.has(plainName(name))) fields.set(plainName(name), value);
+    const located =
+      fields.get("location") ??
+      (/^[\w-]+$/.test(String(seen.get(fields.get("body")) ?? "")) && fields.get("body"));
+    if (located && !fields.has("id")) fields.set("id", located);
+    const slots = route?.slots.filter((slot) => slot.kind !== kind) ?? [];
+    const parents = new Map(slots.map((slot) => [slot.kind, fieldsOf(path)[slot.name]]));
+    resources.push({ kind, owner: request.user ?? 1, fields, parents });
+  }
+
+  function request(f: string, choice: RequestChoice): TrialRequest | null {
+    const route = byName.get(f) as Route;
+    const { isSmall, sharesTexts, usesExamples } = STYLES[choice.style] ?? STYLES[0];
+    const seed = 4 * createDraw(`${f} ${choice.style} ${choice.values}`).int("seed", 0, 1e8);
+    const { seed: _, ...drawn } = drawInput(
+      route,
+      values,
+      seed + (usesExamples ? 3 : 0),
+      isSmall ? choice.amount : undefined,
+    );
+    const named: Resource[] = [];
+
+    /** The second resource of a kind in one request is not the first. */
+    function pick(kind: string, isInPath = false): Resource | undefined {
+      const all = resources.filter((each) => each.kind === kind);
+      const own = all.filter(({ owner }) => owner === choice.owner);
+      const isRepeat = named.some((each) => each.kind === kind);
+      // A user id in a body names somebody else, as in following or paying.
+      const others = all.filter((each) => !own.includes(each));
+      const list = kind === "user" && isInPath && !route.isItem ? [...others, ...own] : [...own, ...others];
+      const found = list[(choice.resource + Number(isRepeat)) % Math.min(2, list.length)];
+      if (found !== undefined) named.push(found);
+      return found;
+    }
+
+    /** The kind of resource that a field such as `fromAccountId`, `couponCode` or `product` names, and its field. */
+    function referenceOf(name: string, isOutermost: boolean): Id | undefined {
+      const noun = REFERENCE.exec(name)?.[1];
+      if (name === "id" && isOutermost && route.isItem) return named[0] && findId(named[0], "id");
+      if (noun === undefined && !sharesTexts) return undefined;
+      const words = (noun ?? name).split(/[_-]|(?<=[a-z])(?=[A-Z])/).map(plainName);
+      const kinds = [noun ?? name, ...words.toReversed()].map(stemOf);
+      const kind =
+        kinds.find((each) => resources.some((resource) => resource.kind === each)) ??
+        (ROLE.test(plainName(noun ?? name))
+          ? (route.slots.at(-1) ?? resources.findLast(({ kind }) => kind !== "user"))?.kind
+          : undefined);
+      if (kind === undefined || (kind === route.creates?.kind && !ROLE.test(words[0] ?? "")))
+        return undefined;
+      const resource = pick(kind);
+      return resource && findId(resource, ROLE.test(words[0] ?? "") ? "id" : name);
+    }
+
+    /** A version or a token of the resource at hand, or a text such as a code that another one has. */
+    function sharedOf(name: string, value: unknown): Id | undefined {
+      const plain =
+        plainName(name) === "ifmatch" ? "etag" : plainName(name).replace(/^(?:expected|current)(?=.)/, "");
+      if (!ISSUED.test(plainName(name)) && !(sharesTexts && typeof value === "string")) return undefined;
+      const others = resources.filter(
+        ({ owner, kind }) => owner === choice.owner && kind !== route.creates?.kind,
+      );
+      return [...named, ...others].find(({ fields }) => fields.has(plain))?.fields.get(plain);
+    }
+
+    function filled(value: unknown, isOutermost: boolean): unknown {
+      if (Array.isArray(value))
+        return value.slice(0, isSmall ? 1 : undefined).map((each) => filled(each, false));
+      if (!isObject(value)) return value;
+      return mapFields(value, (field, name) => {
+        const example = [field].flat()[0];
+        const found =
+          values.has(name) || !isId(example)
+            ? undefined
+            : (referenceOf(name, isOutermost) ?? sharedOf(name, example));
+        if (found === undefined) return values.has(name) ? field : filled(field, false);
+        const [isText, isDigits] = [
+          typeof seen.get(found) === "string",
+          /^\d{1,15}$/.test(String(seen.get(found))),
+        ];
+        const type = typeof example === "string" ? !isText && "text" : isText && isDigits && "number";
+        const typed = type === false ? found : convertedTo(String(found), type);
+        return Array.isArray(field) ? [typed] : typed;
+      });
+    }
+
+    const path: Record<string, unknown> = { ...drawn.path };
+    const parents = new Map<string, unknown>();
+    for (const [at, { name, kind }] of route.slots.toReversed().entries()) {
+      const isNew = at === 0 && route.isItem && route.creates !== undefined && choice.values >= SETUP_VALUES;
+      if (values.has(name) || isNew) continue;
+      const resource = parents.has(kind) ? undefined : pick(kind, true);
+      for (const [parent, id] of resource?.parents ?? []) parents.set(parent, id);
+      // Seed data begins at 1.
+      const guess = typeof path[name] === "number" ? 1 + choice.resource : path[name];
+      path[name] = parents.get(kind) ?? (resource && findId(resource, name)) ?? guess;
+    }
+    const body = filled(drawn.body, true);
+    const fields = Object.entries(fieldsOf(body));
+    if (choice.half !== undefined && (fields.length < 2 || !/^(?:PATCH|PUT)$/.test(route.method)))
+      return null;
+    const isKept = ([name]: readonly [string, unknown], at: number): boolean =>
+      at % 2 === choice.half || ISSUED.test(plainName(name));
+    const input = {
+      ...drawn,
+      path: route.slots.length > 0 ? path : undefined,
+      query: filled(drawn.query, false),
+      header: filled(drawn.header, false),
+      body: choice.half === undefined ? body : Object.fromEntries(fields.filter(isKept)),
+    };
+    return {
+      f,
+      key: "k1",
+      input: JSON.parse(JSON.stringify(input)) as Data,
+      ...(choice.user === 2 && { user: 2 }),
+    };
+  }
+
+  /** A POST that no `:id` follows creates something too, if there is a list of it. */
+  const isCreation = (route: Route): boolean =>
+    route.creates !== undefined ||
+    (route.method === "POST" &&
+      route.slots.length === 0 &&
+      routes.some(({ method, path }) => method === "GET" && path === route.path));
+
+  async function prepare(keep: Parameters<RequestSource["prepare"]>[0]): Promise<number> {
+    async function create(route: Route, user: 1 | 2, values: number): Promise<boolean> {
+      for (const style of STYLES.keys()) {
+        const choice = {
+          ...USUAL_CHOICE,
+          user,
+          owner: user,
+          values: SETUP_VALUES + values,
+          amount: CAPACITY,
+          style,
+        };
+        const sent = request(route.name, choice) as TrialRequest;
+        const accepted = await keep(sent);
+        if (accepted === null) continue;
+        add(route.creates?.kind ?? route.kind, sent, accepted);
+        return true;
+      }
+      return false;
+    }
+
+    let userCount = 1;
+    for (const user of hasLogin ? ([1, 2] as const) : []) {
+      const login = { f: LOG_IN, key: "k1", user };
+      const accepted = await keep(login);
+      if (accepted === null) break;
+      add("user", login, accepted);
+      userCount = user;
+      if (fieldsOf(accepted.output)["knowsUsers"] !== true) break;
+    }
+    // What no request creates may be in the seed data.
+    const needed = (kind: string): boolean =>
+      !routes.some((route) => isCreation(route) && route.kind === kind) &&
+      !resources.some((each) => each.kind === kind);
+    for (const route of routes.filter(
+      ({ method, slots, kind }) => method === "GET" && slots.length === 0 && needed(kind),
+    )) {
+      if (!routes.some((each) => each !== route && each.method !== "GET" && mentions(each, route.kind)))
+        continue;
+      const sent = request(route.name, USUAL_CHOICE) as TrialRequest;
+      const accepted = await keep(sent);
+      const items = accepted === null ? [] : itemsIn(fieldsOf(accepted.output)["body"]).filter(isObject);
+      for (const item of items.slice(0, 2)) add(route.kind, sent, accepted as Accepted, item);
+    }
+    // A body may name a kind that comes later.
+    const waiting = new Set(routes.filter(isCreation));
+    for (const route of [...waiting, ...waiting]) {
+      if (!waiting.has(route) || !(await create(route, 1, 0))) continue;
+      waiting.delete(route);
+      // If a user may have only one, the second user keeps room for it.
+      if ((await create(route, 1, 1)) && userCount === 2) await create(route, 2, 2);
+    }
+    return userCount;
+  }
+
+  const isRead = ({ method }: Route): boolean => method === "GET";
+  return {
+    operations: [...routes.filter(isRead), ...routes.filter((route) => !isRead(route))].map(
+      ({ name }) => name,
+    ),
+    styleCount: STYLES.length,
+    prepare,
+    request,
+  };
+}
+
+/** The fields of an output that may hold an id or a version. */
+const OUTER_FIELDS: Readonly<Record<string, string>> = { body: "body", location: "location", etag: "etag" };
+
+/** Whether a route names a kind of resource, in its path or in the fields of its body. */
+function mentions({ slots, body }: Route, kind: string): boolean {
+  const schemas = new Set([fieldsOf(body?.media["schema"])]);
+  for (const { properties, items, allOf, anyOf } of schemas) {
+    if (Object.keys(fieldsOf(properties)).some((name) => plainName(name).includes(kind))) return true;
+    for (const inner of [...Object.values(fieldsOf(properties)), items, ...listOf(allOf), ...listOf(anyOf)])
+      if (isObject(inner)) schemas.add(inner);
+  }
+  return slots.some((slot) => slot.kind === kind);
+}

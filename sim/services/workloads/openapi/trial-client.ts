@@ -1,0 +1,61 @@
+/** Sends the requests of trials as they are, each as its user. Unlike other clients it never logs in again by itself. */
+import type { OpenapiSettings } from "../declarations.ts";
+import type { Client, WorkloadCall } from "../generated-workload.ts";
+import { answerText, isFailure } from "./exchange.ts";
+import { fieldsOf, leavesOf } from "./json.ts";
+import { lastSegment } from "./known-ids.ts";
+import { type Api, createSession, type Session } from "./session.ts";
+
+export function createTrialClient(api: Api, client: Client): (call: WorkloadCall) => Promise<unknown> {
+  const { login } = (client.declared as { readonly $openapi: OpenapiSettings }).$openapi;
+  const routes = new Map(api.routes.map((route) => [route.name, route]));
+  const sessions = new Map<number, Session>();
+
+  async function logIn(call: WorkloadCall): Promise<unknown> {
+    const { user = 1 } = call;
+    const output = { status: 200, body: {}, account: [] as unknown[], knowsUsers: false };
+    const fetch: Client["fetch"] = async (url, init) => {
+      const response = await client.fetch(url, init);
+      if (!response.ok) return response;
+      Object.assign(output.body, fieldsOf(jsonOf(await response.clone().text())));
+      output.account = leavesOf(jsonOf(init?.body)).flatMap(([name, value]) =>
+        /mail|name/i.test(name) ? value : [],
+      );
+      return response;
+    };
+    const asUser: OpenapiSettings["login"] = ({ url, signal }) =>
+      login?.({
+        url,
+        signal,
+        fetch,
+        // A function that never reads this has only one account.
+        get user() {
+          output.knowsUsers = true;
+          return user;
+        },
+      }) ?? {};
+    const session = createSession(api, { ...client, declared: { $openapi: { login: asUser } } });
+    await session.logIn(call);
+    sessions.set(user, session);
+    return output;
+  }
+
+  const anonymous = createSession(api, client);
+  return async (call) => {
+    const route = routes.get(call.f);
+    if (route === undefined) return logIn(call);
+    const session = sessions.get(call.user ?? 1) ?? anonymous;
+    const exchange = await session.sendOnce(route, fieldsOf(call.input), call);
+    if (isFailure(exchange)) throw new Error(answerText(exchange));
+    const { status, body, location, etag } = exchange;
+    return { status, body, etag, location: location && lastSegment(location) };
+  };
+}
+
+function jsonOf(text: unknown): unknown {
+  try {
+    return typeof text === "string" ? JSON.parse(text) : undefined;
+  } catch {
+    return undefined;
+  }
+}

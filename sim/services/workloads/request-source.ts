@@ -1,0 +1,79 @@
+/** Where the requests of trials come from. A source makes the same request in several ways, so that two of them collide. */
+import type { Data } from "../../engine/contract/history.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+
+/** Its input may refer to the output of an earlier one: see `referenceTo`. */
+export type TrialRequest = Pick<PlanOperation, "f" | "key" | "input" | "user">;
+
+export interface RequestChoice {
+  /** Who sends it, and whose resources it names. */
+  readonly user: 1 | 2;
+  readonly owner: 1 | 2;
+  /** The resource that it names first. A second one of the same kind is the other. */
+  readonly resource: 0 | 1;
+  /** Equal numbers give equal texts. */
+  readonly values: number;
+  /** What amounts and quantities are. */
+  readonly amount: number;
+  /** Sends only one half of the fields. */
+  readonly half?: 0 | 1;
+  /** One of the ways to fill a request, below `styleCount`. They are tried in turn until the service accepts one. */
+  readonly style: number;
+}
+
+/** The operation that calls `login`. Its output has what the service answered meanwhile, for later requests to refer to. */
+export const LOG_IN = "log-in-user";
+
+export const USUAL_CHOICE: RequestChoice = { user: 1, owner: 1, resource: 0, values: 0, amount: 1, style: 0 };
+
+/** A request that the service has accepted. */
+export interface Accepted {
+  readonly id: string;
+  readonly output: Data;
+}
+
+export interface RequestSource {
+  /** The names of its operations. Those that only read come first, if that is known. */
+  readonly operations: readonly string[];
+  readonly styleCount: number;
+  /**
+   * Logs users in, and creates resources.
+   *
+   * @param keep sends a request, and makes it a part of the setup if it is accepted
+   * @returns the number of users
+   */
+  prepare(keep: (request: TrialRequest) => Promise<Accepted | null>): Promise<number>;
+  /** Null if the operation has no such form. */
+  request(f: string, choice: RequestChoice): TrialRequest | null;
+}
+
+const REFERENCE = /^\{\{([\w-]+)(\/.*?)(?:\|(text|number))?\}\}$/;
+
+/** Stands for a value in the output of an earlier request, such as `{{post-notes-1/body/id}}`. */
+export function referenceTo(request: string, path: readonly string[]): string {
+  return `{{${[request, ...path.map(encodeURIComponent)].join("/")}}}`;
+}
+
+/** The same reference, converted when it is resolved. */
+export const convertedTo = (reference: string, type: "text" | "number"): string =>
+  REFERENCE.test(reference) ? `${reference.slice(0, -2)}|${type}}}` : reference;
+
+/** The ids of the requests that an input refers to. */
+export function referencesIn(input: Data | undefined): string[] {
+  if (typeof input === "string") return REFERENCE.exec(input)?.slice(1, 2) ?? [];
+  return typeof input === "object" && input !== null ? Object.values(input).flatMap(referencesIn) : [];
+}
+
+/** @param outputs by the id of the request */
+export function withReferencesResolved(input: Data, outputs: ReadonlyMap<string, Data>): Data {
+  return JSON.parse(JSON.stringify(input), (_name, value: unknown): unknown => {
+    const [, request = "", path = "", type] = (typeof value === "string" && REFERENCE.exec(value)) || [];
+    if (!outputs.has(request)) return value;
+    const names = path.split("/").slice(1).map(decodeURIComponent);
+    const found = names.reduce<unknown>(
+      (outer, name) => Reflect.get(Object(outer), name),
+      outputs.get(request),
+    );
+    return type === undefined ? (found ?? null) : type === "text" ? String(found) : Number(found);
+  }) as Data;
+}
