@@ -83,7 +83,7 @@ export interface ServiceCall<Input = Data> {
   /** One of the scenario's keys, with `isKeyed`. */
   readonly key: string;
   /** 2 for the second user of the search for races: see `races.users`. */
-  readonly user?: number;
+  readonly user?: number | undefined;
   /** Aborted when the client has waited long enough. */
   readonly signal: AbortSignal;
 }
