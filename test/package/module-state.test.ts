@@ -89,7 +89,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/services/nodejs/files/open-files.ts tables": "weak, and by the instance",
   "sim/services/nodejs/http2/http2.ts loaded": "Node's own module",
   "sim/services/nodejs/http2/native-calls.ts isNativeCaller": "restored after each call",
-  "sim/services/nodejs/net/native-requests.ts unfinished": "weak, and by the instance",
+  "sim/services/nodejs/net/native-stream.ts unfinished": "weak, and by the instance",
   "sim/services/nodejs/net/shared-ports.ts clusterWorkers": "weak, and by the instance",
   "sim/services/nodejs/workers/atomics.ts processes": "weak, and by the instance",
   "sim/services/nodejs/workers/channels.ts broadcasts": "weak, and by the instance",

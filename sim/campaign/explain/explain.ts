@@ -1,4 +1,5 @@
 import { performance } from "node:perf_hooks";
+import type { Call } from "../../engine/contract/call.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
@@ -6,7 +7,6 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
 import { CallRecording, createRecording } from "../../engine/trace/recording.ts";
 import { type CallStory, callStory } from "./calls/call-story.ts";
-import { asServed } from "./calls/served-steps.ts";
 import { causalPast, type StoryStep } from "./causal-past.ts";
 import { type Experiment, type ExperimentRunner, runExperiment } from "./experiment.ts";
 import { type PlanPart, necessaryParts } from "./necessary-parts.ts";
@@ -156,4 +156,26 @@ function jumpEventOf(events: readonly TraceEvent[], { jump }: NoReturn): StorySt
   const near = decisive === null ? [] : [events[decisive.eventCount - 1], events[decisive.eventCount]];
   const event = near.find(isOf) ?? events.find(isOf);
   return event === undefined ? null : { ...event, event: event.index, reached: null };
+}
+
+/**
+ * The events of a client name the machine that the plan offers it, but a program may call any other. This replaces it
+ * with the one that was called first, or that answered last, and takes from the calls who had heard of the operation.
+ */
+export function asServed(step: StoryStep, calls: readonly Call[]): StoryStep {
+  if (!step.kind.startsWith("client.")) return step;
+  const { id } = step.data as { readonly id: string };
+  const own = calls.filter(({ operation, isHousekeeping }) => operation === id && !isHousekeeping);
+  if (step.kind === "client.call") return { ...step, machine: own[0]?.to ?? null };
+  const arrived = own.filter(({ receivedAt }) => receivedAt !== null && receivedAt.event < step.event);
+  const answered = arrived.findLast(
+    ({ from, fate, endedAt }) =>
+      from === own[0]?.from && fate === "answered" && (endedAt?.event ?? Infinity) < step.event,
+  );
+  const machine = answered?.to ?? null;
+  return {
+    ...step,
+    machine,
+    reached: [...new Set(arrived.map(({ to }) => to))].filter((name) => name !== machine).sort(),
+  };
 }

@@ -2,6 +2,7 @@
  * A histogram of whole numbers with bars that get wider for larger numbers. So its size is bounded, and
  * merging is exact. With n bars for each octave, the error of a quantile is at most one nth.
  */
+import { countEach } from "../../engine/kernel/collections.ts";
 
 /** The number of each bar and the count in it, in ascending order. */
 export type Bars = readonly (readonly [bar: number, count: number])[];
@@ -36,12 +37,7 @@ export function lowerEndOf(bar: number, perOctave: number): number {
 }
 
 export function barsOf(values: readonly number[], perOctave: number): Bars {
-  const counts = new Map<number, number>();
-  for (const value of values) {
-    const bar = barOf(value, perOctave);
-    counts.set(bar, (counts.get(bar) ?? 0) + 1);
-  }
-  return sorted(counts);
+  return sorted(countEach(values.map((value) => barOf(value, perOctave))));
 }
 
 export function mergeBars(a: Bars, b: Bars): Bars {

@@ -74,8 +74,8 @@ function* candidates(plan: Plan, from: SearchPlace | null): Iterable<SmallerPlan
 }
 
 const steps: readonly Step[] = [
-  { edits: withoutClients },
-  { edits: withoutKeys },
+  { edits: (plan) => withoutEach(plan, "client") },
+  { edits: (plan) => withoutEach(plan, "key") },
   {
     count: ({ operations }) => operations.length,
     leaveOut: (plan, cut) => withOperations(plan, without(plan.operations, cut)),
@@ -104,21 +104,11 @@ const steps: readonly Step[] = [
   { edits: withRoundTimes },
 ];
 
-function* withoutClients(plan: Plan): Iterable<Plan> {
-  for (const client of new Set(plan.operations.map((operation) => operation.client))) {
-    yield withOperations(
-      plan,
-      plan.operations.filter((operation) => operation.client !== client),
-    );
-  }
-}
-
-function* withoutKeys(plan: Plan): Iterable<Plan> {
-  for (const key of new Set(plan.operations.map((operation) => operation.key))) {
-    yield withOperations(
-      plan,
-      plan.operations.filter((operation) => operation.key !== key),
-    );
+/** Generates plans without the operations of one client, or of one key. */
+function* withoutEach(plan: Plan, field: "client" | "key"): Iterable<Plan> {
+  for (const value of new Set(plan.operations.map((operation) => operation[field]))) {
+    const others = plan.operations.filter((operation) => operation[field] !== value);
+    yield withOperations(plan, others);
   }
 }
 

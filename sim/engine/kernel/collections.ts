@@ -45,3 +45,14 @@ export function without<T extends object, Field extends keyof T>(
     Object.entries(object).filter(([name]) => !fields.includes(name as Field)),
   ) as Omit<T, Field>;
 }
+
+/** Returns the value of a key, and creates it first if there is none. */
+export function memoized<Key, Value>(
+  known: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
+  key: Key,
+  create: () => NoInfer<Value>,
+): Value {
+  let value = known.get(key);
+  if (value === undefined) known.set(key, (value = create()));
+  return value;
+}

@@ -4,8 +4,8 @@
  * If an operation ended before another one was called, it must take effect first. A history with more of these constraints is harder
  * to get right. So a state needs no search if the same one with more constraints has had it, and the fingerprint leaves them out.
  */
+import { memoized } from "../../engine/kernel/collections.ts";
 import type { Fingerprint } from "./fingerprints.ts";
-import { memoized } from "./memoized.ts";
 import { OPERATIONS_MAX } from "./scope.ts";
 import type { Call, Scope } from "./step.ts";
 import type { Input, Transition } from "./transitions.ts";

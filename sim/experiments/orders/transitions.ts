@@ -3,8 +3,8 @@
  * through the orders with these transitions, and needs a run only for one that it does not know yet.
  */
 import type { Exchange } from "../../engine/contract/memory.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
 import { createFingerprints, type Fingerprint } from "./fingerprints.ts";
-import { memoized } from "./memoized.ts";
 import type { Sent, Step } from "./step.ts";
 
 /** What can happen to a machine. Equal inputs are one object. Machines are given by their index. */

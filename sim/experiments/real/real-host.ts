@@ -9,13 +9,13 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
 import type { System, SystemNode } from "../../engine/contract/system.ts";
+import { type DiskCondition, SimulatedDisk } from "../../engine/world/disks/disk.ts";
 import { createSupervisor } from "../../services/machine-file/supervisor.ts";
 import { backgroundCause } from "../../engine/kernel/cause.ts";
 import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
 import { createQuiescence } from "../../engine/kernel/quiescence.ts";
 import type { Tripwire } from "../../engine/kernel/tripwire.ts";
 import { lanesOf } from "../../engine/world/machines/lanes.ts";
-import { ProcessDisk } from "./process-disk.ts";
 import { ProcessPause } from "./process-pause.ts";
 import { RealKernel } from "./real-kernel.ts";
 import { RealMachine } from "./real-machine.ts";
@@ -161,4 +161,36 @@ async function changeMembers(
   if (!isDone) return "under way";
   // This comes last, because a member that is back joins again.
   return remove.length === 0 ? null : ((await machines.get(asked)?.inside.remove(remove)) ?? null);
+}
+
+/** What faults do to the disk of a machine whose program is a process. */
+interface DiskFaults {
+  fill(isFull: boolean): void;
+  /** Changes a bit of what is stored, while the machine is down. */
+  rot(): void;
+}
+
+/** The disk of a machine whose program is a process, which writes to real files. */
+class ProcessDisk extends SimulatedDisk {
+  private readonly faults: DiskFaults;
+  private readonly filledBy = new Set<object>();
+
+  constructor(faults: DiskFaults, parts: ConstructorParameters<typeof SimulatedDisk>) {
+    super(...parts);
+    this.faults = faults;
+  }
+
+  override impose(owner: object, { isFull = false }: DiskCondition): void {
+    if (!isFull) return;
+    this.filledBy.add(owner);
+    if (this.filledBy.size === 1) this.faults.fill(true);
+  }
+
+  override lift(owner: object): void {
+    if (this.filledBy.delete(owner) && this.filledBy.size === 0) this.faults.fill(false);
+  }
+
+  override rot(): void {
+    this.faults.rot();
+  }
 }

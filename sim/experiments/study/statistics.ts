@@ -1,4 +1,5 @@
 import { type Figure, estimate, type Measure } from "../../engine/check/measures/measure.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 
 /** A value with its 95% interval. Null if no run has a value. */
@@ -40,11 +41,8 @@ export function createSampler(runCount: number): Sampler {
   const known = new WeakMap<readonly Figure[], Map<Measure, readonly (number | null)[]>>();
 
   function resampled(measure: Measure, figures: readonly Figure[]): readonly (number | null)[] {
-    const ofFigures = known.get(figures) ?? new Map<Measure, readonly (number | null)[]>();
-    known.set(figures, ofFigures);
-    const values = ofFigures.get(measure) ?? resamples.map(weigh(measure, figures));
-    ofFigures.set(measure, values);
-    return values;
+    const ofFigures = memoized(known, figures, () => new Map());
+    return memoized(ofFigures, measure, () => resamples.map(weigh(measure, figures)));
   }
 
   return {

@@ -8,6 +8,7 @@ import timers from "node:timers";
 import timerPromises from "node:timers/promises";
 import util from "node:util";
 import vm from "node:vm";
+import { memoized } from "../../engine/kernel/collections.ts";
 import { FORBIDDEN_MODULES } from "../../engine/kernel/real-world.ts";
 import { createAsyncHooks } from "./async-hooks.ts";
 import type { Randomness } from "./random/random.ts";
@@ -132,12 +133,7 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
 
   function load(id: string): object {
     const name = id.replace(/^node:/, "");
-    let module = loaded.get(name);
-    if (module === undefined) {
-      module = make(name);
-      loaded.set(name, module);
-    }
-    return module;
+    return memoized(loaded, name, () => make(name));
   }
 
   function make(name: string): object {

@@ -6,3 +6,9 @@ export function codedError(
 ): Error {
   return Object.assign(new Kind(message), { code });
 }
+
+export const errorCode = (error: unknown): string | undefined =>
+  (error as NodeJS.ErrnoException | null)?.code;
+
+export const unknownBuiltIn = (name: string): Error =>
+  codedError("ERR_UNKNOWN_BUILTIN_MODULE", `No such built-in module: ${name}`);

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { asServed } from "../../../sim/campaign/explain/explain.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { callStory } from "../../../sim/campaign/explain/calls/call-story.ts";
-import { asServed } from "../../../sim/campaign/explain/calls/served-steps.ts";
 import { optionsFor } from "../../../sim/engine/registry/registry.ts";
 import { describeCalls } from "../../../sim/campaign/report/calls/described-calls.ts";
 import { replay } from "../../../sim/engine/trace/replay.ts";

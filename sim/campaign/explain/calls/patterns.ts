@@ -4,6 +4,7 @@
  * observations and not verdicts.
  */
 import type { Call } from "../../../engine/contract/call.ts";
+import { pushTo } from "../../../engine/kernel/collections.ts";
 
 export interface Pattern {
   readonly kind: "repeat" | "race";
@@ -39,9 +40,7 @@ export function findPatterns(calls: readonly Call[], namesIn: (call: Call) => re
 
 function grouped<Key>(calls: readonly Call[], keysOf: (call: Call) => readonly Key[]): Map<Key, Call[]> {
   const groups = new Map<Key, Call[]>();
-  for (const call of calls) {
-    for (const key of keysOf(call)) if (groups.get(key)?.push(call) === undefined) groups.set(key, [call]);
-  }
+  for (const call of calls) for (const key of keysOf(call)) pushTo(groups, key, call);
   return groups;
 }
 

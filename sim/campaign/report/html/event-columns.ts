@@ -1,3 +1,4 @@
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import { eventKeys } from "../../../engine/trace/event-keys.ts";
 import { eventText } from "../run/event-text.ts";
@@ -63,14 +64,7 @@ function createTable<T>(): Table<T> {
   const items: T[] = [];
   return {
     items,
-    placeOf(item) {
-      let place = places.get(item);
-      if (place === undefined) {
-        places.set(item, (place = items.length));
-        items.push(item);
-      }
-      return place;
-    },
+    placeOf: (item) => memoized(places, item, () => items.push(item) - 1),
   };
 }
 
@@ -85,11 +79,7 @@ function createJsonTable(): Table<unknown> {
       const known = typeof item === "object" && item !== null ? byObject.get(item) : undefined;
       if (known !== undefined) return known;
       const text = jsonText(item);
-      let place = byText.get(text);
-      if (place === undefined) {
-        byText.set(text, (place = items.length));
-        items.push(JSON.parse(text));
-      }
+      const place = memoized(byText, text, () => items.push(JSON.parse(text)) - 1);
       if (typeof item === "object" && item !== null) byObject.set(item, place);
       return place;
     },

@@ -188,44 +188,29 @@ function showHead({ payload }: RunModel): void {
 }
 
 function bindFilters({ payload }: RunModel, current: () => Filter, set: (filter: Filter) => void): void {
-  const fill = (
+  const { keyNames, kinds } = payload.events;
+  /** @param choose gets the place of the name, or -1 for all */
+  const bind = (
     id: string,
-    all: string,
-    options: readonly (readonly [string, string])[],
-  ): HTMLSelectElement => {
+    names: readonly string[],
+    choose: (place: number) => Partial<Filter>,
+    values = names,
+  ): void => {
     const list = byId(id, HTMLSelectElement);
-    list.replaceChildren(
-      ...[["", all] as const, ...options].map(([value, text]) => element("option", { value }, text)),
-    );
-    return list;
+    const options = names.map((name, place) => element("option", { value: values[place] ?? "" }, name));
+    list.replaceChildren(element("option", { value: "" }, "all"), ...options);
+    list.addEventListener("change", () => set({ ...current(), ...choose(list.selectedIndex - 1) }));
   };
-  const machines = fill(
-    "filter-machine",
-    "all",
-    payload.machines.map((name, place) => [String(place), name]),
-  );
-  machines.addEventListener("change", () => {
-    set({ ...current(), machine: machines.value === "" ? null : Number(machines.value) });
-  });
-  const keys = fill(
-    "filter-key",
-    "all",
-    payload.events.keyNames.map((key) => [key, key]),
-  );
-  if (payload.events.keyNames.length === 0) keys.closest("label")?.remove();
-  keys.addEventListener("change", () => set({ ...current(), key: keys.value === "" ? null : keys.value }));
-  const groups = [...new Set(payload.events.kinds.map((kind) => kind.split(".")[0] ?? kind))].sort();
-  const kinds = [
+  const places = payload.machines.map((_, place) => String(place));
+  bind("filter-machine", payload.machines, (place) => ({ machine: place < 0 ? null : place }), places);
+  bind("filter-key", keyNames, (place) => ({ key: keyNames[place] || null }));
+  if (keyNames.length === 0) byId("filter-key", HTMLElement).closest("label")?.remove();
+  const offered = [
     ...(payload.programs === null ? [] : ["call"]),
-    ...groups,
-    ...payload.events.kinds.filter((kind) => kind.includes(".")).toSorted(),
+    ...[...new Set(kinds.map((kind) => kind.split(".")[0] ?? kind))].sort(),
+    ...kinds.filter((kind) => kind.includes(".")).toSorted(),
   ];
-  const kind = fill(
-    "filter-kind",
-    "all",
-    kinds.map((name) => [name, name]),
-  );
-  kind.addEventListener("change", () => set({ ...current(), kind: kind.value === "" ? null : kind.value }));
+  bind("filter-kind", offered, (place) => ({ kind: offered[place] ?? null }));
 }
 
 function bindSearch(model: RunModel, mask: () => Uint8Array, filter: () => Filter, select: Select): void {

@@ -1,5 +1,5 @@
 import { callDetail, debugCommand } from "./calls/call-detail.ts";
-import { byId, element, milliseconds, onClick } from "./dom.ts";
+import { actionButton, byId, element, fill, milliseconds, quiet } from "./dom.ts";
 import { dataText, type RunModel } from "./run-model.ts";
 import type { Selection } from "./selection.ts";
 import type { Change, StateHistory } from "./states.ts";
@@ -24,11 +24,7 @@ export function showDetail(
   }
   if (event < 0) {
     detail.replaceChildren(
-      element(
-        "p",
-        { class: "quiet" },
-        "Click an event, a message or an operation; or press the right arrow key in the diagram.",
-      ),
+      quiet("Click an event, a message or an operation; or press the right arrow key in the diagram."),
     );
     return;
   }
@@ -41,7 +37,8 @@ export function showDetail(
     where,
     `part of ${model.activity(event)}`,
   ];
-  detail.replaceChildren(
+  fill(
+    detail,
     element(
       "p",
       { class: "quiet mono", id: "detail-place" },
@@ -51,7 +48,7 @@ export function showDetail(
     element("h3", {}, "Payload"),
     element("pre", { id: "detail-payload" }, JSON.stringify(model.data(event), null, 2)),
     ...causes(model, chain, event, select),
-    ...(programs === null ? [] : [debugCommand(model.payload, event)]),
+    programs !== null && debugCommand(model.payload, event),
     ...(machine < 0 || programs !== null ? [] : stateParts(model, states, machine, event)),
   );
 }
@@ -66,16 +63,8 @@ function causes(
   const before = chain.slice(0, own).slice(-CHAIN_SHOWN_MAX);
   const list = (events: readonly number[], id: string): Node =>
     element("ol", { class: "chain", id }, ...events.map((at) => causeItem(model, at, event, select)));
-  const earlier = element(
-    "details",
-    {},
-    element(
-      "summary",
-      {},
-      `${before.length === own ? own : `The last ${before.length} of ${own}`} earlier causes`,
-    ),
-    list(before, "detail-earlier"),
-  );
+  const summary = `${before.length === own ? own : `The last ${before.length} of ${own}`} earlier causes`;
+  const earlier = element("details", {}, element("summary", {}, summary), list(before, "detail-earlier"));
   return [
     element("h3", {}, "What led to it"),
     ...(own > 0 ? [earlier] : []),
@@ -85,13 +74,13 @@ function causes(
 
 function causeItem(model: RunModel, at: number, event: number, select: (event: number) => void): Node {
   const machine = model.payload.machines[model.machine[at] ?? -1] ?? "world";
-  const button = element(
-    "button",
-    { type: "button", ...(at === event && { "aria-current": "true" }) },
+  const button = actionButton(
+    () => select(at),
+    at === event ? { "aria-current": "true" } : {},
     element("span", { class: "at" }, `${milliseconds(model.timeUs[at] ?? 0)} ${machine}`),
     element("span", { class: "text" }, model.text(at)),
   );
-  onClick(button, () => select(at));
+
   return element("li", {}, button);
 }
 
@@ -99,10 +88,7 @@ function stateParts(model: RunModel, states: StateHistory, machine: number, even
   const name = model.payload.machines[machine] ?? "";
   const found = states.after(machine, event);
   if (found === null) {
-    return [
-      element("h3", {}, `State of ${name}`),
-      element("p", { class: "quiet" }, "none: it is down, or shows no state"),
-    ];
+    return [element("h3", {}, `State of ${name}`), quiet("none: it is down, or shows no state")];
   }
   const { every } = model.payload.states;
   const isThis = found.event === event;
@@ -112,21 +98,15 @@ function stateParts(model: RunModel, states: StateHistory, machine: number, even
     changeList(found.changes),
     element("h3", {}, `State of ${name} after it`),
     ...(every > 1
-      ? [
-          element(
-            "p",
-            { class: "quiet" },
-            `Every ${every}th state is in this report; this one is of event #${found.event}.`,
-          ),
-        ]
+      ? [quiet(`Every ${every}th state is in this report; this one is of event #${found.event}.`)]
       : []),
     element("pre", { id: "detail-state" }, JSON.stringify(found.state, null, 2)),
   ];
 }
 
 function changeList(changes: readonly Change[] | null): Node {
-  if (changes === null) return element("p", { class: "quiet" }, "Its first state.");
-  if (changes.length === 0) return element("p", { class: "quiet" }, "Nothing.");
+  if (changes === null) return quiet("Its first state.");
+  if (changes.length === 0) return quiet("Nothing.");
   const items = changes
     .slice(0, CHANGES_SHOWN_MAX)
     .map(({ path, before, after }) =>

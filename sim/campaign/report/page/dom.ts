@@ -1,12 +1,17 @@
+/** False stands for a child that is left out. */
+type Children = readonly (Node | string | false)[];
+
+const present = (children: Children) => children.filter((child) => child !== false);
+
 /** Elements, made without markup: text is only ever text. */
 export function element<K extends keyof HTMLElementTagNameMap>(
   tag: K,
   attributes: Readonly<Record<string, string>> = {},
-  ...children: readonly (Node | string)[]
+  ...children: Children
 ): HTMLElementTagNameMap[K] {
   const made = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);
-  made.append(...children);
+  made.append(...present(children));
   return made;
 }
 
@@ -15,11 +20,11 @@ const SVG = "http://www.w3.org/2000/svg";
 export function svgElement<K extends keyof SVGElementTagNameMap>(
   tag: K,
   attributes: Readonly<Record<string, string | number>> = {},
-  ...children: readonly (Node | string)[]
+  ...children: Children
 ): SVGElementTagNameMap[K] {
   const made = document.createElementNS(SVG, tag);
   for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, String(value));
-  made.append(...children);
+  made.append(...present(children));
   return made;
 }
 
@@ -35,14 +40,31 @@ export function milliseconds(us: number): string {
   return (us / 1000).toFixed(3);
 }
 
+export function fill(parent: HTMLElement, ...children: Children): void {
+  parent.replaceChildren(...present(children));
+}
+
+export function quiet(text: string): HTMLElement {
+  return element("p", { class: "quiet" }, text);
+}
+
+export function actionButton(
+  act: () => void,
+  attributes: Readonly<Record<string, string>>,
+  ...children: Children
+): HTMLButtonElement {
+  const button = element("button", { type: "button", ...attributes }, ...children);
+  onClick(button, act);
+  return button;
+}
+
 export function onClick(target: HTMLElement, act: () => void): void {
   target.addEventListener("click", act);
 }
 
 /** A new button that copies text. */
 export function copyButton(label: string, text: () => string): HTMLButtonElement {
-  const button = element("button", { type: "button" }, label);
-  onClick(button, () => void copyAndSay(button, text()));
+  const button = actionButton(() => void copyAndSay(button, text()), {}, label);
   return button;
 }
 

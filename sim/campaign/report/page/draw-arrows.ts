@@ -1,3 +1,4 @@
+import { dot } from "./draw-label.ts";
 import type { Context, Scene } from "./draw.ts";
 import type { Arrow } from "./arrow.ts";
 import { isCallShown } from "./selection.ts";
@@ -28,17 +29,11 @@ export function drawArrows(context: Context, scene: Scene): number {
 
 /** Draws all of a few arrows, in the context's colour unless they are lost. */
 export function drawPlainArrows(context: Context, scene: Scene, arrows: readonly Arrow[]): void {
-  drawLines(
-    context,
-    scene,
-    arrows.filter(({ fate }) => fate !== "lost"),
-  );
+  const lost = arrows.filter(({ fate }) => fate === "lost");
+  const others = arrows.filter(({ fate }) => fate !== "lost");
+  drawLines(context, scene, others);
   drawHeads(context, scene, arrows);
-  drawLost(
-    context,
-    scene,
-    arrows.filter(({ fate }) => fate === "lost"),
-  );
+  drawLost(context, scene, lost);
 }
 
 function drawLines(context: Context, { view, layout }: Scene, arrows: readonly Arrow[]): void {
@@ -49,15 +44,8 @@ function drawLines(context: Context, { view, layout }: Scene, arrows: readonly A
 }
 
 /** The messages of which something can be seen, in the order in which they were sent. */
-function seenArrows({
-  model,
-  layout,
-  view,
-  mask,
-  filter,
-  top,
-  bottom,
-}: Scene): Record<"delivered" | "lost", Arrow[]> {
+function seenArrows(scene: Scene): Record<"delivered" | "lost", Arrow[]> {
+  const { model, layout, view, mask, filter, top, bottom } = scene;
   const delivered: Arrow[] = [];
   const lost: Arrow[] = [];
   for (const arrow of model.arrows) {
@@ -175,9 +163,7 @@ export function drawChain(context: Context, { model, layout, view, colours, sele
   for (const at of chain.slice(own)) {
     const [x, y] = place(at);
     if (x < view.left - 9 || x > view.right + 9) continue;
-    context.beginPath();
-    context.arc(x, y, at === event ? 4.5 : 3.2, 0, 2 * Math.PI);
-    context.fill();
+    dot(context, x, y, at === event ? 4.5 : 3.2);
   }
   const [x, y] = place(event);
   context.strokeStyle = colours.accent;

@@ -44,20 +44,8 @@ export function drawBandWords(context: Context, scene: Scene): void {
   const { layout, model, colours } = scene;
   const { absences, faults } = model.payload;
   const words = [
-    ...absences.map(({ machine, startUs, endUs }) => ({
-      machine,
-      startUs,
-      endUs,
-      text: "no member",
-      ink: colours.soft,
-    })),
-    ...model.outages.map(({ machine, startUs, endUs }) => ({
-      machine,
-      startUs,
-      endUs,
-      text: "down",
-      ink: colours.bad,
-    })),
+    ...absences.map((absence) => ({ ...absence, text: "no member", ink: colours.soft })),
+    ...model.outages.map((outage) => ({ ...outage, text: "down", ink: colours.bad })),
     ...faults.flatMap(({ machines, startUs, endUs, label: text }) =>
       machines.length > Math.max(1, layout.machineCount / 2)
         ? []

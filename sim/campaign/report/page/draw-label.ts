@@ -36,3 +36,9 @@ export function linesOf(text: string, lengthMax: number, linesMax: number): stri
   if (lines.length <= linesMax && lines.every((line) => line.length <= lengthMax)) return lines;
   return shortened(text, lengthMax * linesMax).match(new RegExp(`.{1,${lengthMax}}`, "gsu")) ?? [];
 }
+
+export function dot(context: CanvasRenderingContext2D, x: number, y: number, radius: number): void {
+  context.beginPath();
+  context.arc(x, y, radius, 0, 2 * Math.PI);
+  context.fill();
+}

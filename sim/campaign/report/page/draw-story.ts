@@ -1,3 +1,4 @@
+import { dot } from "./draw-label.ts";
 import type { Context, Scene } from "./draw.ts";
 import { momentText, rulerStepUs, xOf } from "./view.ts";
 
@@ -52,11 +53,7 @@ export function drawOdds(context: Context, { model, layout, view, colours, top }
   context.globalAlpha = 0.12;
   context.fill();
   context.globalAlpha = 1;
-  for (const { us, share } of points) {
-    context.beginPath();
-    context.arc(xOf(view, us), yOf(share), 3, 0, 2 * Math.PI);
-    context.fill();
-  }
+  for (const { us, share } of points) dot(context, xOf(view, us), yOf(share), 3);
   context.restore();
 }
 
@@ -97,9 +94,7 @@ export function drawStory(context: Context, { model, layout, view, colours, top,
     if (y < top || y > bottom || taken.some(([a, b]) => Math.abs(a - x) < 16 && b === y)) continue;
     taken.push([x, y]);
     context.fillStyle = colours.accent;
-    context.beginPath();
-    context.arc(x, y, 8.5, 0, 2 * Math.PI);
-    context.fill();
+    dot(context, x, y, 8.5);
     context.fillStyle = colours.panel;
     context.fillText(String(place + 1), x, y + 0.5);
   }

@@ -3,10 +3,9 @@ import type { Target } from "./calls/rows.ts";
 import { drawArrows, drawChain } from "./draw-arrows.ts";
 import { drawBands, drawBandWords, drawFaults, drawMarks } from "./draw-bands.ts";
 import { drawOperations } from "./draw-bars.ts";
-import { CHARACTER, linesOf } from "./draw-label.ts";
+import { CHARACTER, dot, linesOf } from "./draw-label.ts";
 import { drawNoReturn, drawOdds, drawStory } from "./draw-story.ts";
-import type { Layout } from "./layout.ts";
-import { MACHINE_ROW, NAME_CHARACTER, NAME_LINE, RULER } from "./layout.ts";
+import { type Layout, MACHINE_ROW, NAME_CHARACTER, NAME_LINE, RULER } from "./layout.ts";
 import type { Colours } from "./palette.ts";
 import { countUpTo, type RunModel } from "./run-model.ts";
 import { type Filter, isCallShown, type Selection } from "./selection.ts";
@@ -161,11 +160,8 @@ function drawEvents(context: Context, { model, layout, view, colours, mask, top,
     if (lastPixel[machine] === pixel) continue;
     lastPixel[machine] = pixel;
     const x = xOf(view, us);
-    if (isSparse) {
-      context.beginPath();
-      context.arc(x, y, 3, 0, 2 * Math.PI);
-      context.fill();
-    } else context.fillRect(x - 0.75, y - 3, 1.5, 6);
+    if (isSparse) dot(context, x, y, 3);
+    else context.fillRect(x - 0.75, y - 3, 1.5, 6);
     shapes++;
   }
   return shapes;

@@ -1,6 +1,6 @@
-import { byId, copyButton, element, milliseconds, onClick } from "./dom.ts";
+import { actionButton, byId, copyButton, element, fill, milliseconds } from "./dom.ts";
 import type { PageExplanation, PageOdds } from "./payload.ts";
-import type { RunModel } from "./run-model.ts";
+import { countUpTo, type RunModel } from "./run-model.ts";
 
 /** Why the run fails, if somebody has found out. */
 export function showExplanation(model: RunModel, select: (event: number) => void): void {
@@ -11,11 +11,11 @@ export function showExplanation(model: RunModel, select: (event: number) => void
     select(event);
     byId("scroller", HTMLElement).scrollIntoView({ block: "nearest" });
   };
-  byId("explanation-body", HTMLElement).replaceChildren(
+  fill(
+    byId("explanation-body", HTMLElement),
     // The story of programs has its own section.
-    ...(model.payload.programs === null
-      ? [element("div", {}, element("h3", {}, "What led to it"), storyList(model, explanation, go))]
-      : []),
+    model.payload.programs === null &&
+      element("div", {}, element("h3", {}, "What led to it"), storyList(model, explanation, go)),
     element(
       "div",
       {},
@@ -42,17 +42,16 @@ function storyList(
 ): Node {
   const items = story.map(({ text, event }, place) => {
     const number = String(place + 1);
-    const button = element(
-      "button",
-      { type: "button", "aria-label": `${number}: show event #${event}` },
+    const button = actionButton(
+      () => select(event),
+      { "aria-label": `${number}: show event #${event}` },
       number,
     );
-    onClick(button, () => select(event));
     const at = element("span", { class: "at" }, `${milliseconds(model.timeUs[event] ?? 0)} ms`);
     return element("li", {}, button, at, element("span", {}, text));
   });
   const rest = element("li", { class: "quiet" }, `${storyLeftOut} less important steps left out`);
-  return element("ol", { class: "story", id: "story" }, ...items, ...(storyLeftOut > 0 ? [rest] : []));
+  return element("ol", { class: "story", id: "story" }, ...items, storyLeftOut > 0 && rest);
 }
 
 function partList(
@@ -70,9 +69,7 @@ function partList(
       const text = ` ${operation?.request ?? ""}`;
       if (event === null) return [`${operation?.id ?? ""}${text}`];
       const label = `${operation?.id ?? ""}: show its call, at ${milliseconds(timeUs[event] ?? 0)} ms`;
-      const button = element("button", { type: "button", "aria-label": label }, operation?.id ?? "");
-      onClick(button, () => select(event));
-      return [button, text];
+      return [actionButton(() => select(event), { "aria-label": label }, operation?.id ?? ""), text];
     }),
   ];
   const nothing = "Nothing by itself: without any one part it still fails.";
@@ -81,35 +78,20 @@ function partList(
     "ul",
     { class: "parts", id: "parts" },
     ...(parts.length === 0 ? [[nothing]] : parts).map((part) => element("li", {}, ...part)),
-    ...(otherParts === 0 ? [] : [element("li", { class: "quiet" }, others)]),
+    otherParts > 0 && element("li", { class: "quiet" }, others),
   );
 }
 
 function decisionOf(
-  { payload }: RunModel,
+  { timeUs }: RunModel,
   { decision, noReturn }: PageExplanation,
   select: (event: number) => void,
 ): Node {
   if (noReturn === null) return element("p", { id: "decision" }, decision);
   const { atUs, event } = noReturn;
-  const button = element("button", { type: "button" }, "Show the point of no return");
-  onClick(button, () => select(event ?? lastBefore(payload.events.timeUs, atUs)));
-  return element(
-    "div",
-    { id: "decision" },
-    element("p", {}, decision),
-    element("div", { class: "row" }, button),
-  );
-}
-
-function lastBefore(sinceLastUs: readonly number[], atUs: number): number {
-  let now = 0;
-  let last = 0;
-  for (const [event, since] of sinceLastUs.entries()) {
-    now += since;
-    if (now <= atUs) last = event;
-  }
-  return last;
+  const go = (): void => select(event ?? Math.max(0, countUpTo(timeUs, atUs) - 1));
+  const row = element("div", { class: "row" }, actionButton(go, {}, "Show the point of no return"));
+  return element("div", { id: "decision" }, element("p", {}, decision), row);
 }
 
 /** The curve over the diagram, in numbers. */

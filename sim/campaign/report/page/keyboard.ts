@@ -15,78 +15,35 @@ export interface Keyboard {
   readonly copyPlan: () => void;
 }
 
-interface Binding {
-  readonly keys: readonly string[];
-  readonly shown: string;
-  readonly what: string;
-  readonly act: (keyboard: Keyboard) => void;
-}
+type Action = (keyboard: Keyboard) => void;
+
+type Binding = readonly [keys: readonly string[], shown: string, what: string, act: Action];
 
 const BINDINGS: readonly Binding[] = [
-  {
-    keys: ["ArrowRight", "n"],
-    shown: "→ n",
-    what: "next event",
-    act: (keyboard) => step(keyboard, 1, () => true),
-  },
-  {
-    keys: ["ArrowLeft", "p"],
-    shown: "← p",
-    what: "previous event",
-    act: (keyboard) => step(keyboard, -1, () => true),
-  },
-  {
-    keys: ["m"],
-    shown: "m",
-    what: "next event on this machine",
-    act: (keyboard) => step(keyboard, 1, sameMachine(keyboard)),
-  },
-  {
-    keys: ["M"],
-    shown: "Shift m",
-    what: "previous event on this machine",
-    act: (keyboard) => step(keyboard, -1, sameMachine(keyboard)),
-  },
-  {
-    keys: ["k"],
-    shown: "k",
-    what: "next event about this key",
-    act: (keyboard) => step(keyboard, 1, sameKey(keyboard)),
-  },
-  {
-    keys: ["K"],
-    shown: "Shift k",
-    what: "previous event about this key",
-    act: (keyboard) => step(keyboard, -1, sameKey(keyboard)),
-  },
-  {
-    keys: ["c"],
-    shown: "c",
-    what: "what caused this event",
-    act: ({ model, select, selected }) => select(model.cause[selected()] ?? -1),
-  },
-  { keys: ["v"], shown: "v", what: "the violation", act: ({ violation }) => violation() },
-  { keys: ["s"], shown: "s", what: "next step of the story", act: ({ stepStory }) => stepStory(1) },
-  {
-    keys: ["S"],
-    shown: "Shift s",
-    what: "previous step of the story",
-    act: ({ stepStory }) => stepStory(-1),
-  },
-  { keys: ["y"], shown: "y", what: "copy the replay line", act: ({ copyLine }) => copyLine() },
-  { keys: ["Y"], shown: "Shift y", what: "copy the plan", act: ({ copyPlan }) => copyPlan() },
-  { keys: ["+", "="], shown: "+", what: "zoom in", act: ({ timeline }) => timeline.zoom(2) },
-  { keys: ["-", "_"], shown: "−", what: "zoom out", act: ({ timeline }) => timeline.zoom(0.5) },
-  {
-    keys: ["0"],
-    shown: "0",
-    what: "the whole run",
-    act: ({ model, timeline }) => timeline.show(0, model.payload.endUs * 1.04),
-  },
-  { keys: ["a", "["], shown: "a", what: "pan to earlier", act: ({ timeline }) => timeline.pan(-0.25) },
-  { keys: ["d", "]"], shown: "d", what: "pan to later", act: ({ timeline }) => timeline.pan(0.25) },
-  { keys: ["/"], shown: "/", what: "search", act: () => byId("search", HTMLElement).focus() },
-  { keys: ["?"], shown: "?", what: "show or hide this list", act: toggleHelp },
+  [["ArrowRight", "n"], "→ n", "next event", step(1)],
+  [["ArrowLeft", "p"], "← p", "previous event", step(-1)],
+  [["m"], "m", "next event on this machine", step(1, isSameMachine)],
+  [["M"], "Shift m", "previous event on this machine", step(-1, isSameMachine)],
+  [["k"], "k", "next event about this key", step(1, isSameKey)],
+  [["K"], "Shift k", "previous event about this key", step(-1, isSameKey)],
+  [
+    ["c"],
+    "c",
+    "what caused this event",
+    ({ model, select, selected }) => select(model.cause[selected()] ?? -1),
+  ],
+  [["v"], "v", "the violation", ({ violation }) => violation()],
+  [["s"], "s", "next step of the story", ({ stepStory }) => stepStory(1)],
+  [["S"], "Shift s", "previous step of the story", ({ stepStory }) => stepStory(-1)],
+  [["y"], "y", "copy the replay line", ({ copyLine }) => copyLine()],
+  [["Y"], "Shift y", "copy the plan", ({ copyPlan }) => copyPlan()],
+  [["+", "="], "+", "zoom in", ({ timeline }) => timeline.zoom(2)],
+  [["-", "_"], "−", "zoom out", ({ timeline }) => timeline.zoom(0.5)],
+  [["0"], "0", "the whole run", ({ model, timeline }) => timeline.show(0, model.payload.endUs * 1.04)],
+  [["a", "["], "a", "pan to earlier", ({ timeline }) => timeline.pan(-0.25)],
+  [["d", "]"], "d", "pan to later", ({ timeline }) => timeline.pan(0.25)],
+  [["/"], "/", "search", () => byId("search", HTMLElement).focus()],
+  [["?"], "?", "show or hide this list", toggleHelp],
 ];
 
 const MOUSE = [
@@ -101,16 +58,16 @@ const MOUSE = [
 export function bindKeys(keyboard: Keyboard): void {
   const diagram = byId("diagram", HTMLElement);
   const hasKeys = keyboard.model.payload.events.keyNames.length > 0;
-  const bindings = BINDINGS.filter(({ keys }) => hasKeys || keys[0]?.toLowerCase() !== "k");
+  const bindings = BINDINGS.filter(([keys]) => hasKeys || keys[0]?.toLowerCase() !== "k");
   diagram.addEventListener("keydown", (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
-    const binding = bindings.find(({ keys }) => keys.includes(event.key));
-    if (binding === undefined) return;
+    const [, , , act] = bindings.find(([keys]) => keys.includes(event.key)) ?? [];
+    if (act === undefined) return;
     event.preventDefault();
-    binding.act(keyboard);
+    act(keyboard);
   });
   byId("key-list", HTMLElement).replaceChildren(
-    ...[...bindings.map(({ shown, what }) => [shown, what] as const), ...MOUSE].map(([shown, what]) =>
+    ...[...bindings.map(([, shown, what]) => [shown, what] as const), ...MOUSE].map(([shown, what]) =>
       element("div", {}, element("dt", {}, element("kbd", {}, shown)), element("dd", {}, what)),
     ),
   );
@@ -121,25 +78,20 @@ function toggleHelp(): void {
   help.open = !help.open;
 }
 
-function step(
-  { model, mask, selected, select }: Keyboard,
-  by: 1 | -1,
-  isWanted: (event: number) => boolean,
-): void {
-  const shown = mask();
-  for (let event = selected() + by; event >= 0 && event < model.count; event += by) {
-    if (shown[event] !== 1 || !isWanted(event)) continue;
-    select(event);
-    return;
-  }
+/** Selects the next event that is shown, and related to the selected one. */
+function step(by: 1 | -1, isRelated?: (model: RunModel, from: number, to: number) => boolean): Action {
+  return ({ model, mask, selected, select }) => {
+    const [shown, from] = [mask(), selected()];
+    for (let event = from + by; event >= 0 && event < model.count; event += by) {
+      if (shown[event] === 1 && (isRelated?.(model, from, event) ?? true)) return select(event);
+    }
+  };
 }
 
-function sameMachine({ model, selected }: Keyboard): (event: number) => boolean {
-  const machine = model.machine[selected()];
-  return (event) => model.machine[event] === machine;
+function isSameMachine({ machine }: RunModel, from: number, to: number): boolean {
+  return machine[from] === machine[to];
 }
 
-function sameKey({ model, selected }: Keyboard): (event: number) => boolean {
-  const key = model.key(selected());
-  return (event) => key !== null && model.key(event) === key;
+function isSameKey(model: RunModel, from: number, to: number): boolean {
+  return model.key(from) !== null && model.key(from) === model.key(to);
 }

@@ -1,4 +1,4 @@
-import { byId, element, milliseconds, svgElement } from "./dom.ts";
+import { byId, element, fill, milliseconds, quiet, svgElement } from "./dom.ts";
 import { type OrderGeometry, orderGeometry } from "./order-geometry.ts";
 import type { KeyHistory, PageOperation } from "./payload.ts";
 import type { RunModel } from "./run-model.ts";
@@ -39,18 +39,12 @@ export function createOrderView(
     const proof = new Set(
       violations.filter((violation) => violation.key === key).flatMap((violation) => violation.operations),
     );
-    room.replaceChildren(
+    fill(
+      room,
       element("p", { id: "order-verdict" }, verdictText(history, operations)),
       orderChart(history, operations, proof, orderGeometry(drawnWidth), select),
-      ...(history.operations.length > OPERATIONS_MAX
-        ? [
-            element(
-              "p",
-              { class: "quiet" },
-              `The first ${OPERATIONS_MAX} of ${history.operations.length} operations.`,
-            ),
-          ]
-        : []),
+      history.operations.length > OPERATIONS_MAX &&
+        quiet(`The first ${OPERATIONS_MAX} of ${history.operations.length} operations.`),
     );
   }
   return { show: draw };
@@ -159,9 +153,8 @@ function rowOf(
       {},
       `${id} ${text}, ${milliseconds(callUs)} to ${returnUs === null ? "the end" : milliseconds(returnUs)} ms`,
     ),
-    ...(isBlocked || isProof
-      ? [svgElement("rect", { x: 0, y: y + 1, width, height: rowHeight - 2, rx: 5, fill: "var(--bad-soft)" })]
-      : []),
+    (isBlocked || isProof) &&
+      svgElement("rect", { x: 0, y: y + 1, width, height: rowHeight - 2, rx: 5, fill: "var(--bad-soft)" }),
     svgElement("text", { x: 8, y: y + 16 }, id),
     svgElement("rect", {
       x: from,
@@ -175,23 +168,17 @@ function rowOf(
       "stroke-width": isBlocked ? 2 : 1,
       ...(result === "indeterminate" && { "stroke-dasharray": "4 3" }),
     }),
-    ...(point === undefined
-      ? []
-      : [
-          svgElement("circle", { cx: x(point.atUs), cy: y + barTop + barHeight / 2, r: 4, fill: colour }),
-          svgElement(
-            "text",
-            { x: numberRight, y: y + 16, class: "soft", "text-anchor": "end" },
-            String(point.number),
-          ),
-        ]),
+    point !== undefined &&
+      svgElement("circle", { cx: x(point.atUs), cy: y + barTop + barHeight / 2, r: 4, fill: colour }),
+    point !== undefined &&
+      svgElement(
+        "text",
+        { x: numberRight, y: y + 16, class: "soft", "text-anchor": "end" },
+        `${point.number}`,
+      ),
     svgElement("text", { x: said.x, y: y + 16, "text-anchor": said.anchor }, said.text),
   );
   group.addEventListener("click", () => select(operation));
-  onClickStyle(group);
-  return group;
-}
-
-function onClickStyle(group: SVGGElement): void {
   group.style.cursor = "pointer";
+  return group;
 }

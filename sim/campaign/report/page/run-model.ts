@@ -1,6 +1,6 @@
 import type { Arrow } from "./arrow.ts";
 import { callArrows } from "./calls/call-arrows.ts";
-import type { PageOperation, PagePayload } from "./payload.ts";
+import type { PageAbsence, PageOperation, PagePayload } from "./payload.ts";
 import { programText } from "./program-text.ts";
 
 /** The run as the views want it: events by place, messages as arrows, what belongs to whom. */
@@ -18,7 +18,7 @@ export interface RunModel {
   /** Events in which programs print, assert or end. */
   readonly logs: readonly number[];
   /** Stretches in which a machine was down. */
-  readonly outages: readonly Downtime[];
+  readonly outages: readonly PageAbsence[];
   readonly operationOf: ReadonlyMap<string, PageOperation>;
   kind(event: number): string;
   activity(event: number): string;
@@ -26,12 +26,6 @@ export interface RunModel {
   data(event: number): Readonly<Record<string, unknown>>;
   /** One event in words. */
   text(event: number): string;
-}
-
-export interface Downtime {
-  readonly machine: number;
-  readonly startUs: number;
-  readonly endUs: number;
 }
 
 export function createRunModel(payload: PagePayload): RunModel {
@@ -131,9 +125,9 @@ function arrowsOf({ payload, count, timeUs, machine, cause, kind, data }: Basics
   return arrows.sort((a, b) => a.send - b.send);
 }
 
-function outagesOf({ payload, count, timeUs, machine, kind }: Basics): Downtime[] {
+function outagesOf({ payload, count, timeUs, machine, kind }: Basics): PageAbsence[] {
   const since = new Map<number, number>();
-  const outages: Downtime[] = [];
+  const outages: PageAbsence[] = [];
   for (let event = 0; event < count; event++) {
     const who = machine[event] ?? -1;
     const at = timeUs[event] ?? 0;

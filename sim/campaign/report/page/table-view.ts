@@ -1,6 +1,5 @@
-import { byId, element, milliseconds, onClick } from "./dom.ts";
-import type { RunModel } from "./run-model.ts";
-import { countUpTo } from "./run-model.ts";
+import { actionButton, byId, element, milliseconds } from "./dom.ts";
+import { type RunModel, countUpTo } from "./run-model.ts";
 
 const ROWS = 50;
 
@@ -12,16 +11,13 @@ export interface TableView {
 
 export function createTableView(model: RunModel, select: (event: number) => void): TableView {
   const table = byId("table", HTMLTableElement);
-  const back = element("button", { type: "button", id: "page-back" }, "Previous");
-  const on = element("button", { type: "button", id: "page-on" }, "Next");
+  const back = actionButton(() => turn(-1), { id: "page-back" }, "Previous");
+  const on = actionButton(() => turn(1), { id: "page-on" }, "Next");
   const place = element("span", { id: "page-place", role: "status", class: "quiet" });
   byId("pager", HTMLElement).replaceChildren(place, back, on);
   let events: readonly number[] = [];
   let first = 0;
   let selected = -1;
-
-  onClick(back, () => turn(-1));
-  onClick(on, () => turn(1));
 
   function turn(step: number): void {
     first = Math.max(0, Math.min(first + step * ROWS, lastPage()));
@@ -51,8 +47,7 @@ export function createTableView(model: RunModel, select: (event: number) => void
 
   function rowOf(event: number, row: number): HTMLElement {
     const cause = model.cause[event] ?? -1;
-    const number = element("button", { type: "button" }, `#${event}`);
-    onClick(number, () => select(event));
+    const number = actionButton(() => select(event), {}, `#${event}`);
     return element(
       "tr",
       { "aria-rowindex": String(row + 2), ...(event === selected && { "aria-selected": "true" }) },

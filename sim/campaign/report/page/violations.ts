@@ -1,4 +1,4 @@
-import { byId, element, milliseconds, onClick } from "./dom.ts";
+import { actionButton, byId, element, milliseconds, quiet } from "./dom.ts";
 import type { PageOperation, PageViolation } from "./payload.ts";
 import type { RunModel } from "./run-model.ts";
 
@@ -20,9 +20,13 @@ export function createViolationsView(
   const { violations, operations } = model.payload;
   const section = byId("violations", HTMLElement);
   const choices = violations.slice(0, CHOICES_MAX).map((violation) => {
-    const button = element("button", { type: "button", "aria-pressed": "false" }, nameOf(violation));
+    const button = actionButton(
+      () => actions.look(violation),
+      { "aria-pressed": "false" },
+      nameOf(violation),
+    );
     if (violation.expected !== null) button.classList.add("expected");
-    onClick(button, () => actions.look(violation));
+
     return { violation, button };
   });
   const hidden = model.payload.violationCount - choices.length;
@@ -30,7 +34,7 @@ export function createViolationsView(
     "div",
     { class: "choices", role: "group", "aria-label": "Violations" },
     ...choices.map(({ button }) => button),
-    ...(hidden > 0 ? [element("span", { class: "quiet" }, `and ${hidden} more`)] : []),
+    hidden > 0 && element("span", { class: "quiet" }, `and ${hidden} more`),
   );
   const card = element("article", { class: "card violation", id: "certificate" });
   if (violations.length > 0) section.replaceChildren(card);
@@ -55,21 +59,13 @@ export function createViolationsView(
         ? []
         : [certificateItem(operation, () => actions.select(operation, violation))];
     });
+    const badge = expected === null ? "a promise was broken" : `expected: ${expected}`;
     return [
-      element(
-        "h2",
-        {},
-        nameOf(violation),
-        element(
-          "span",
-          { class: "badge" },
-          expected === null ? "a promise was broken" : `expected: ${expected}`,
-        ),
-      ),
+      element("h2", {}, nameOf(violation), element("span", { class: "badge" }, badge)),
       element("p", {}, summary),
       ...(steps === undefined ? [] : [element("pre", { class: "race" }, steps.join("\n"))]),
       element("ul", { class: "certificate", "aria-label": "Operations that cannot all be right" }, ...items),
-      ...(rest > 0 ? [element("p", { class: "quiet" }, `and ${rest} more operations`)] : []),
+      ...(rest > 0 ? [quiet(`and ${rest} more operations`)] : []),
       element("ul", { class: "notes" }, ...notes.map((note) => element("li", {}, note))),
     ];
   }
@@ -82,14 +78,14 @@ function nameOf({ invariant, key }: PageViolation): string {
 function certificateItem(operation: PageOperation, select: () => void): Node {
   const { id, callUs, returnUs, request, answer } = operation;
   const until = returnUs === null ? "still open at the end" : `to ${milliseconds(returnUs)}`;
-  const button = element(
-    "button",
-    { type: "button" },
+  const button = actionButton(
+    select,
+    {},
     element("span", {}, id),
     element("span", { class: "quiet" }, `${milliseconds(callUs)} ${until} ms`),
     element("span", { class: "request" }, request),
     element("span", { class: "result" }, answer),
   );
-  onClick(button, select);
+
   return element("li", {}, button);
 }

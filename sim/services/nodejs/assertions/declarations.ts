@@ -1,5 +1,6 @@
 /** Finds the assertions in a module's source, so that a campaign also knows of those that never run. */
 import type { AssertionKind } from "../../../engine/contract/program-reports.ts";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { ModuleCode } from "../program/module-code.ts";
 import { cached } from "../program/transform/disk-cache.ts";
 import { importedName, type Node, oxc, walk } from "../program/transform/syntax.ts";
@@ -11,13 +12,10 @@ type Declaration = readonly [kind: AssertionKind, message: string];
 const byCode = new WeakMap<ModuleCode, readonly Declaration[]>();
 
 export function declarationsOf(code: ModuleCode): readonly Declaration[] {
-  let found = byCode.get(code);
-  if (found === undefined) {
-    const { text } = code;
-    found = text.includes(ENTRY) ? cached(["assertions", text], () => findDeclarations(text)) : [];
-    byCode.set(code, found);
-  }
-  return found;
+  const { text } = code;
+  return memoized(byCode, code, () =>
+    text.includes(ENTRY) ? cached(["assertions", text], () => findDeclarations(text)) : [],
+  );
 }
 
 /** The calls of `always`, `sometimes` and `reachable` with a literal message. */

@@ -1,5 +1,6 @@
 /** Datagrams of one instance: which of its sockets hears of which. */
 import { isIP } from "node:net";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { SocketAddress } from "../../../engine/world/sockets/port.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { ANY, ANY_6, isOfMachine, targetOf } from "../net/addresses.ts";
@@ -102,7 +103,5 @@ function meets(one: string, other: string): boolean {
 const exchanges = new WeakMap<ProgramInstance, Exchange>();
 
 export function exchangeOf(instance: ProgramInstance): Exchange {
-  let exchange = exchanges.get(instance);
-  if (exchange === undefined) exchanges.set(instance, (exchange = new Exchange(instance)));
-  return exchange;
+  return memoized(exchanges, instance, () => new Exchange(instance));
 }

@@ -19,14 +19,15 @@ interface CopyOptions {
 }
 
 const PROBLEMS = {
-  ERR_FS_CP_EINVAL: ["Invalid src or dest", "EINVAL"],
-  ERR_FS_CP_EEXIST: ["Target already exists", "EEXIST"],
-  ERR_FS_CP_DIR_TO_NON_DIR: ["Cannot overwrite non-directory with directory", "EISDIR"],
-  ERR_FS_CP_NON_DIR_TO_DIR: ["Cannot overwrite directory with non-directory", "ENOTDIR"],
+  EINVAL: ["Invalid src or dest", "EINVAL"],
+  EEXIST: ["Target already exists", "EEXIST"],
+  DIR_TO_NON_DIR: ["Cannot overwrite non-directory with directory", "EISDIR"],
+  NON_DIR_TO_DIR: ["Cannot overwrite directory with non-directory", "ENOTDIR"],
 } as const;
 
-function copyError(code: keyof typeof PROBLEMS, why: string, path: string): Error {
-  const [what, problem] = PROBLEMS[code];
+function copyError(kind: keyof typeof PROBLEMS, why: string, path: string): Error {
+  const [what, problem] = PROBLEMS[kind];
+  const code = `ERR_FS_CP_${kind}`;
   const error = new Error(`${what}: cp returned ${problem} (${why}) ${path}`);
   return Object.assign(error, { code, errno: constants.errno[problem], syscall: "cp", path });
 }
@@ -44,26 +45,14 @@ export function createCopying(
     const place = walk.find(target);
     const old = typeof place === "string" ? null : place.entry;
     const isFolder = entry instanceof Folder;
-    if (old === entry) throw copyError("ERR_FS_CP_EINVAL", "src and dest cannot be the same", target);
+    if (old === entry) throw copyError("EINVAL", "src and dest cannot be the same", target);
     if (old !== null && isFolder !== old instanceof Folder) {
-      throw isFolder
-        ? copyError(
-            "ERR_FS_CP_DIR_TO_NON_DIR",
-            `cannot overwrite non-directory ${target} with directory ${source}`,
-            target,
-          )
-        : copyError(
-            "ERR_FS_CP_NON_DIR_TO_DIR",
-            `cannot overwrite directory ${target} with non-directory ${source}`,
-            target,
-          );
+      const [from, to] = isFolder ? ["directory", "non-directory"] : ["non-directory", "directory"];
+      const why = `cannot overwrite ${to} ${target} with ${from} ${source}`;
+      throw copyError(isFolder ? "DIR_TO_NON_DIR" : "NON_DIR_TO_DIR", why, target);
     }
     if (isFolder && resolve(instance.folder, target).startsWith(resolve(instance.folder, source) + sep)) {
-      throw copyError(
-        "ERR_FS_CP_EINVAL",
-        `cannot copy ${source} to a subdirectory of self ${target}`,
-        target,
-      );
+      throw copyError("EINVAL", `cannot copy ${source} to a subdirectory of self ${target}`, target);
     }
     if (isFolder && !recursive) throw folderError("cp", source);
     names.mkdir(dirname(target), { recursive: true });
@@ -75,7 +64,7 @@ export function createCopying(
     }
     if (old !== null) {
       if (!force && options.errorOnExist === true) {
-        throw copyError("ERR_FS_CP_EEXIST", `${target} already exists`, target);
+        throw copyError("EEXIST", `${target} already exists`, target);
       }
       if (!force) return;
       names.unlink(target);

@@ -2,6 +2,7 @@
 import http from "node:http";
 import https from "node:https";
 import { createRequire } from "node:module";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import { changedModule } from "../changed-module.ts";
 import { type ProgramInstance, runningInstance } from "../program-instance.ts";
 import { type Replacement, replaceProperty } from "../replacement.ts";
@@ -17,12 +18,9 @@ function withOwnAgents<T extends typeof http | typeof https>(real: T, holder: Wi
   const { options } = outside.globalAgent as unknown as { readonly options: http.AgentOptions };
 
   function moduleOf(instance: ProgramInstance): T {
-    let module = modules.get(instance);
-    if (module === undefined) {
-      module = changedModule(real, { globalAgent: new real.Agent({ ...options }) });
-      modules.set(instance, module);
-    }
-    return module;
+    return memoized(modules, instance, () =>
+      changedModule(real, { globalAgent: new real.Agent({ ...options }) }),
+    );
   }
 
   function running(): WithAgent {

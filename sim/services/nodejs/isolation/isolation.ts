@@ -6,6 +6,7 @@
  * module, where nearly all patching happens. On other turns only those are compared that the program has patched before, has
  * passed to `defineProperty`, or assigns by name somewhere in its code. A change that escapes all this is found later, and reported.
  */
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { type Replacement, replaceMethod } from "../replacement.ts";
 import { Baseline, isOriginal, readSlot, type Slot, writeSlot } from "./baseline.ts";
@@ -137,14 +138,11 @@ const ASSIGNMENT = /\b([A-Z]\w+(?:\.prototype)?)\.(\w+) ?(?:\?\?|\|\|)?=(?!=)/g;
 const assignments = new WeakMap<object, readonly (readonly [Shared, string])[]>();
 
 function assignedIn(code: { readonly text: string }): readonly (readonly [Shared, string])[] {
-  let found = assignments.get(code);
-  if (found === undefined) {
-    found = [...code.text.matchAll(ASSIGNMENT)].flatMap(
+  return memoized(assignments, code, () =>
+    [...code.text.matchAll(ASSIGNMENT)].flatMap(
       ([, name = "", key = ""]) => byName.get(name)?.map((owner) => [owner, key] as const) ?? [],
-    );
-    assignments.set(code, found);
-  }
-  return found;
+    ),
+  );
 }
 
 /** A property that a program defines is there for good by default, but it has to come off again. */

@@ -3,10 +3,11 @@
  * answered later.
  */
 import type { Socket } from "node:net";
+import { Writable } from "node:stream";
 import { countAs } from "../../../engine/world/sockets/counted-bytes.ts";
 import { JSStream, type Request } from "../internals.ts";
-import { type ProgramInstance, nextTurn } from "../program-instance.ts";
-import { nativeRequest } from "./native-requests.ts";
+import { nextTurn, type ProgramInstance } from "../program-instance.ts";
+import { statusOf } from "./system-errors.ts";
 
 export abstract class NativeStream extends JSStream {
   protected readonly instance: ProgramInstance;
@@ -55,5 +56,42 @@ export abstract class NativeStream extends JSStream {
     const status = this.shutdown(request);
     if (status !== 0) nextTurn(this.instance, () => request.oncomplete(status));
     return 0;
+  }
+}
+
+type Unfinished = Map<Request, Socket | null>;
+
+const unfinished = new WeakMap<ProgramInstance, Unfinished>();
+const setImmediateNow = setImmediate;
+
+/**
+ * The writes and shutdowns of TLS that are under way. Node keeps an unfinished one for ever, and with it the whole run.
+ * @param finish called once, at the latest when the program is gone
+ */
+function nativeRequest(
+  instance: ProgramInstance,
+  socket: Socket | null,
+  finish: (status: number) => void,
+): Request {
+  const all = unfinished.get(instance) ?? track(instance);
+  const request: Request = { oncomplete: (status) => void (all.delete(request) && finish(status)) };
+  all.set(request, socket);
+  return request;
+}
+
+function track(instance: ProgramInstance): Unfinished {
+  const all: Unfinished = new Map();
+  unfinished.set(instance, all);
+  // TLS may be at work right now.
+  instance.atEnd(() => void setImmediateNow(() => cancel(all)));
+  return all;
+}
+
+function cancel(all: Unfinished): void {
+  for (const [request, socket] of all) {
+    // With a blank state, the socket has no callback of the dead program to call.
+    const _writableState: unknown = Reflect.get(new Writable(), "_writableState");
+    Object.assign(socket ?? {}, { _writableState, destroy() {}, emit() {} });
+    request.oncomplete(statusOf("ECANCELED"));
   }
 }

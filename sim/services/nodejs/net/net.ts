@@ -1,5 +1,6 @@
 /** `node:net` of one instance: Node's own, with choices that no other machine shares. */
 import net from "node:net";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import { changedModule } from "../changed-module.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 
@@ -12,15 +13,10 @@ export interface FamilyChoice {
 const choices = new WeakMap<ProgramInstance, FamilyChoice>();
 
 export function familyChoiceOf(instance: ProgramInstance): FamilyChoice {
-  let choice = choices.get(instance);
-  if (choice === undefined) {
-    choice = {
-      isAutomatic: net.getDefaultAutoSelectFamily(),
-      timeoutMs: net.getDefaultAutoSelectFamilyAttemptTimeout(),
-    };
-    choices.set(instance, choice);
-  }
-  return choice;
+  return memoized(choices, instance, () => ({
+    isAutomatic: net.getDefaultAutoSelectFamily(),
+    timeoutMs: net.getDefaultAutoSelectFamilyAttemptTimeout(),
+  }));
 }
 
 export function createNet(instance: ProgramInstance): typeof net {

@@ -2,8 +2,13 @@
 import { EventEmitter } from "node:events";
 import type fs from "node:fs";
 import { isBuiltin } from "node:module";
+import fs from "node:fs";
+import { resolve } from "node:path";
 import { Readable, type Writable } from "node:stream";
+import { Folder } from "../../../engine/world/disks/file-tree.ts";
 import { createDlopen } from "../addons/dlopen.ts";
+import { fileError } from "../files/file-error.ts";
+import { createTreeWalk } from "../files/tree-walk.ts";
 import { harmlessBinding } from "../internals.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { createHrtime } from "../time/performance.ts";
@@ -12,7 +17,6 @@ import { createLoadEnvFile, type Environment } from "./environment.ts";
 import { identity } from "./identity.ts";
 import { createKill } from "./kill.ts";
 import type { ProgramOutput } from "./output.ts";
-import { createPlace } from "./place.ts";
 import { createReport, usage } from "./usage.ts";
 import { createEmitWarning, createWarningWriter } from "./warnings.ts";
 
@@ -176,4 +180,44 @@ function captureError(capture: unknown): Error {
     new Error("process.setupUncaughtExceptionCapture() was called while a capture callback was active"),
     { code: "ERR_UNCAUGHT_EXCEPTION_CAPTURE_ALREADY_SET" },
   );
+}
+
+const MASK_MAX = 0o777;
+
+/** Node says what is wrong, in its own words: of the mode of a file, since a thread may not set its mask. */
+function refuseMask(given: number | string): void {
+  try {
+    fs.chmodSync("", given);
+  } catch (error) {
+    (error as Error).message = (error as Error).message.replace("mode", "mask");
+    throw error;
+  }
+}
+
+/** Where a program works, and what others may do with the files that it makes. */
+function createPlace(instance: ProgramInstance) {
+  return {
+    cwd: () => instance.folder,
+
+    chdir(given: string): void {
+      // Node says what is wrong, in its own words.
+      if (typeof given !== "string") process.chdir(given);
+      const place = createTreeWalk(instance).find(given);
+      const problem = typeof place === "string" ? place : place.entry === null ? "ENOENT" : null;
+      if (problem !== null) throw fileError(problem, "chdir", instance.folder, given);
+      if (!((place as { entry: unknown }).entry instanceof Folder)) {
+        throw fileError("ENOTDIR", "chdir", instance.folder, given);
+      }
+      instance.folder = resolve(instance.folder, given);
+    },
+
+    umask(given?: number | string): number {
+      const before = instance.umask;
+      if (given === undefined) return before;
+      const mask = typeof given === "string" && /^[0-7]+$/.test(given) ? Number.parseInt(given, 8) : given;
+      if (typeof mask !== "number" || !Number.isInteger(mask) || mask < 0) refuseMask(given);
+      instance.umask = (mask as number) & MASK_MAX;
+      return before;
+    },
+  };
 }

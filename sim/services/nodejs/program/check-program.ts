@@ -1,5 +1,5 @@
 /** Finds what would stop every start of a program, before the first run: syntax errors and missing imports in its own files. */
-import { errorCode } from "../loading-errors.ts";
+import { errorCode } from "../coded-error.ts";
 import { codeOf, isOwnCode } from "./module-code.ts";
 import { isProvided, type LoadSettings } from "./modules.ts";
 import { parseNodeOptions } from "./node-options.ts";

@@ -5,8 +5,7 @@
 import { createRequire } from "node:module";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { codedError } from "../coded-error.ts";
-import { errorCode, unknownBuiltIn } from "../loading-errors.ts";
+import { codedError, errorCode, unknownBuiltIn } from "../coded-error.ts";
 import { nameOfUrl, sourceText, urlOfName } from "./hooks.ts";
 import type { Loader } from "./loader.ts";
 import { codeOf, type Format, isEsModule, textOf, WRAPPER } from "./module-code.ts";

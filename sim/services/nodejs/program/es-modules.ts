@@ -1,7 +1,6 @@
 /** The ES modules of one start of a program, by their URLs: resolves and loads all that an import needs. */
 import { dirname, extname } from "node:path";
-import { codedError } from "../coded-error.ts";
-import { errorCode, unknownBuiltIn } from "../loading-errors.ts";
+import { codedError, errorCode, unknownBuiltIn } from "../coded-error.ts";
 import type { ModuleClass } from "./common-modules.ts";
 import { type HookContext, type Loaded, nameOfUrl, sourceText, urlOfName } from "./hooks.ts";
 import type { Loader } from "./loader.ts";

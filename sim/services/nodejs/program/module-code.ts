@@ -1,6 +1,9 @@
 /** Reads, transforms and compiles a file once for the process. Each start of a program calls the compiled function again. */
+import { decode, encode, type SourceMapSegment } from "@jridgewell/sourcemap-codec";
 import inspector from "node:inspector";
 import { dirname, isAbsolute } from "node:path";
+import { pathToFileURL } from "node:url";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import { placesByFile } from "./places.ts";
 import type { ModuleFiles } from "./resolve/module-files.ts";
 import { isInstalled, packageAround } from "./resolve/packages.ts";
@@ -8,11 +11,10 @@ import { resolveInProject } from "./resolve/resolve.ts";
 import { isTypeScript } from "./resolve/tsconfig.ts";
 import { compileScoped, openingOf, type Scoped } from "./scope.ts";
 import { cached } from "./transform/disk-cache.ts";
-import type { Edited } from "./transform/edits.ts";
+import { type Edited, editedColumn } from "./transform/edits.ts";
 import { type ModuleFunction, type ModuleShape, transformModule } from "./transform/es-module.ts";
 import { keepLines } from "./transform/keep-lines.ts";
 import { mayImport, transformScript } from "./transform/script.ts";
-import { type Source, sourceMapComment } from "./transform/source-map.ts";
 import { parse } from "./transform/syntax.ts";
 import { compileTypeScript } from "./transform/typescript.ts";
 import { counting } from "./counting.ts";
@@ -44,9 +46,7 @@ const texts = new Map<string, string>();
 
 export function textOf(files: ModuleFiles, file: string): string {
   if (files.isChanged(file)) return files.read(file);
-  let text = texts.get(file);
-  if (text === undefined) texts.set(file, (text = files.read(file)));
-  return text;
+  return memoized(texts, file, () => files.read(file));
 }
 
 /** Whether this is what the file has in the project, which neither a program nor a hook has changed. */
@@ -75,13 +75,9 @@ export function codeOf(
       areCounted = !areCounted;
       for (const known of ofProject.keys()) if (isOwnCode(known)) ofProject.delete(known);
     }
-    let code = ofProject.get(file);
-    if (code === undefined)
-      ofProject.set(
-        file,
-        (code = withCounters(file, text, compile(file, text, declaredFormat(files, file)))),
-      );
-    return code;
+    return memoized(ofProject, file, () =>
+      withCounters(file, text, compile(file, text, declaredFormat(files, file))),
+    );
   }
   const declared = format ?? declaredFormat(files, file);
   const before = generated.get(file);
@@ -192,3 +188,34 @@ export function isEsModule(files: ModuleFiles, file: string, code: ModuleCode): 
 }
 
 export const isOwnCode = (file: string): boolean => /\.[cm]?[jt]sx?$/.test(file) && !isInstalled(file);
+
+interface Source {
+  readonly file: string;
+  readonly written: string;
+  /** From the compiler, if the file is TypeScript. */
+  readonly mappings?: string;
+}
+
+/**
+ * The source map with which a debugger shows a file as it was written.
+ * Empty for JavaScript that brings its own map, which still fits since no line has moved.
+ */
+function sourceMapComment({ file, written, mappings }: Source, shifts: Edited["shifts"]): string {
+  if (mappings === undefined && /^\/\/# sourceMappingURL=/m.test(written)) return "";
+  const lines = mappings === undefined ? written.split("\n").map(mapToItself) : decode(mappings);
+  for (const [line, segments] of lines.entries()) {
+    for (const segment of segments) segment[0] = editedColumn(shifts, [line + 1, segment[0] + 1]) - 1;
+  }
+  const map = {
+    version: 3,
+    sources: [pathToFileURL(file).href],
+    sourcesContent: [written],
+    names: [],
+    mappings: encode(lines.map((line) => line.map((segment) => segment.slice(0, 4) as SourceMapSegment))),
+  };
+  return `//# sourceMappingURL=data:application/json;base64,${Buffer.from(JSON.stringify(map)).toString("base64")}\n`;
+}
+
+function mapToItself(text: string, line: number): SourceMapSegment[] {
+  return [...text.matchAll(/\w+|\S/g)].map(({ index }) => [index, 0, line, index]);
+}

@@ -3,7 +3,7 @@
  * that has these names as parameters.
  */
 import { compileFunction } from "node:vm";
-import { createFunction } from "./made-functions.ts";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import { cached } from "./transform/disk-cache.ts";
 import { IMPORT, mayImport, transformScript } from "./transform/script.ts";
 
@@ -73,9 +73,7 @@ const EXPRESSIONS_MAX = 2000;
 
 function compileExpression(code: string): Scoped<unknown> {
   if (expressions.size > EXPRESSIONS_MAX) expressions.clear();
-  let compiled = expressions.get(code);
-  if (compiled === undefined) expressions.set(code, (compiled = compileScoped("", "", script(code), "")));
-  return compiled;
+  return memoized(expressions, code, () => compileScoped("", "", script(code), ""));
 }
 
 export interface Scope {
@@ -121,4 +119,35 @@ export function createRealScope(): Scope {
     });
   }
   return scope;
+}
+
+type Work = (...args: readonly unknown[]) => unknown;
+
+/**
+ * `Function` of one instance: a function that a program makes from a text finds the globals of the program, as all of its code does.
+ * @param names of the globals that are the program's own
+ * @param evaluate gives the value of an expression among them
+ */
+function createFunction(
+  global: object,
+  names: readonly string[],
+  evaluate: (code: string) => unknown,
+): FunctionConstructor {
+  function make(parts: readonly unknown[]): Work {
+    // This one says what is wrong with the text.
+    const real = Reflect.construct(Function, parts) as Work;
+    const text = String(real);
+    const usesGlobals = text.includes("import") || names.some((name) => text.includes(name));
+    const usesThis = /\bthis\b/.test(text) && !/\{\s*["']use strict["']/.test(text);
+    const made = usesGlobals ? (evaluate(text) as Work) : real;
+    if (!usesThis) return made;
+    return new Proxy(made, {
+      apply: (_, self: unknown, args) => Reflect.apply(made, self ?? global, args as unknown[]),
+    });
+  }
+
+  return new Proxy(Function, {
+    apply: (_, _self, parts: readonly unknown[]) => make(parts),
+    construct: (_, parts: readonly unknown[]) => make(parts),
+  });
 }

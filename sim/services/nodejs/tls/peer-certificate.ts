@@ -4,6 +4,7 @@
  */
 import { X509Certificate } from "node:crypto";
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { Trust } from "./trust.ts";
 
 export interface VerifyError extends Error {
@@ -96,7 +97,5 @@ function errorOf(code: Code): VerifyError {
 const parsed = new Map<string, X509Certificate>();
 
 function parse(pem: string): X509Certificate {
-  let certificate = parsed.get(pem);
-  if (certificate === undefined) parsed.set(pem, (certificate = new X509Certificate(pem)));
-  return certificate;
+  return memoized(parsed, pem, () => new X509Certificate(pem));
 }

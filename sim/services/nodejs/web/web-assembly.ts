@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { isArrayBuffer } from "node:util/types";
+import { memoized } from "../../../engine/kernel/collections.ts";
 
 interface RealWebAssembly {
   readonly Module: new (bytes: Uint8Array) => object;
@@ -14,9 +15,7 @@ const compiled = new Map<string, object>();
 function compileNow(source: Uint8Array | ArrayBuffer): object {
   const bytes = isArrayBuffer(source) ? new Uint8Array(source) : source;
   const key = createHash("sha1").update(bytes).digest("base64");
-  let module = compiled.get(key);
-  if (module === undefined) compiled.set(key, (module = new real.Module(bytes)));
-  return module;
+  return memoized(compiled, key, () => new real.Module(bytes));
 }
 
 async function compileResponse(source: Response | Promise<Response>): Promise<object> {

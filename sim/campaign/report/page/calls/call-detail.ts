@@ -1,4 +1,4 @@
-import { copyButton, element, milliseconds, onClick } from "../dom.ts";
+import { actionButton, copyButton, element, milliseconds, quiet } from "../dom.ts";
 import type { PagePayload } from "../payload.ts";
 import { LINES_AROUND, type PageCall, type PageFrame } from "./payload.ts";
 
@@ -36,16 +36,11 @@ export function debugCommand({ command }: PagePayload, where: number | string): 
 
 /** The stack, and the source around the chosen frame. */
 function sourceView({ programs }: PagePayload, { stack, source }: PageCall): Node[] {
-  if (source === null) return [element("p", { class: "quiet" }, "No line of your code made this call.")];
+  if (source === null) return [quiet("No line of your code made this call.")];
   const [title, code] = [element("h3"), element("div", { class: "source mono" })];
   const frames = stack.map((frame) => {
-    const button = element(
-      "button",
-      { type: "button" },
-      `${frame.function ?? ""} ${frameText(frame)}`.trim(),
-    );
-    onClick(button, () => show(frame));
-    return { frame, button };
+    const name = `${frame.function ?? ""} ${frameText(frame)}`.trim();
+    return { frame, button: actionButton(() => show(frame), {}, name) };
   });
   function show({ file, line }: PageFrame): void {
     for (const { frame, button } of frames)

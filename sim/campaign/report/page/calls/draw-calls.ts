@@ -1,6 +1,6 @@
 import type { Context, Scene } from "../draw.ts";
 import { drawPlainArrows } from "../draw-arrows.ts";
-import { CHARACTER, label } from "../draw-label.ts";
+import { CHARACTER, dot, label } from "../draw-label.ts";
 import { xOf } from "../view.ts";
 import { callArrows } from "./call-arrows.ts";
 
@@ -27,9 +27,7 @@ export function drawCalls(context: Context, scene: Scene): void {
       x = Math.max(xOf(view, step.timeUs), x + 2 * RADIUS + 1);
       const number = String(steps.indexOf(step) + 1);
       context.fillStyle = colours.accent;
-      context.beginPath();
-      context.arc(x, y, RADIUS, 0, 2 * Math.PI);
-      context.fill();
+      dot(context, x, y, RADIUS);
       context.fillStyle = colours.panel;
       context.fillText(number, x - (number.length * CHARACTER) / 2, y + 0.5);
       context.fillStyle = colours.ink;

@@ -1,4 +1,4 @@
-import { element, onClick } from "../dom.ts";
+import { actionButton, element } from "../dom.ts";
 
 /** A call, or else an event. */
 export interface Target {
@@ -13,13 +13,7 @@ export const nameOfTarget = ({ call, event }: Target): string =>
 
 /** A row that selects its target. All rows of the selected target are marked. */
 export function rowButton(target: Target, select: Select, ...cells: readonly Node[]): HTMLElement {
-  const button = element(
-    "button",
-    { type: "button", class: "line", "data-target": nameOfTarget(target) },
-    ...cells,
-  );
-  onClick(button, () => select(target));
-  return button;
+  return actionButton(() => select(target), { class: "line", "data-target": nameOfTarget(target) }, ...cells);
 }
 
 export const cell = (name: string, ...children: readonly (Node | string)[]): HTMLElement =>

@@ -1,5 +1,5 @@
 /** The calls of one operation on a common time axis, with what the programs logged in between. */
-import { byId, element, milliseconds, onClick } from "../dom.ts";
+import { actionButton, byId, element, fill, milliseconds, quiet } from "../dom.ts";
 import type { RunModel } from "../run-model.ts";
 import { frameText } from "./call-detail.ts";
 import type { PageCall } from "./payload.ts";
@@ -40,17 +40,13 @@ export function createWaterfall(
 
   function draw(rows: readonly Row[], first: number): void {
     shown = rows.slice(first, first + ROWS_MAX);
-    const more = (count: number, word: string, next: number): Node[] => {
-      const button = element("button", { type: "button" }, `${count} ${word}`);
-      onClick(button, () => draw(rows, next));
-      return count > 0 ? [button] : [];
-    };
-    byId("waterfall", HTMLElement).replaceChildren(
-      ...more(first, "earlier", Math.max(0, first - ROWS_MAX)),
-      ...(shown.length === 0
-        ? [element("p", { class: "quiet" }, "No calls.")]
-        : chart(model, calls, shown, select)),
-      ...more(rows.length - first - ROWS_MAX, "later", first + ROWS_MAX),
+    const more = (count: number, word: string, next: number) =>
+      count > 0 && actionButton(() => draw(rows, next), {}, `${count} ${word}`);
+    fill(
+      byId("waterfall", HTMLElement),
+      more(first, "earlier", Math.max(0, first - ROWS_MAX)),
+      ...(shown.length === 0 ? [quiet("No calls.")] : chart(model, calls, shown, select)),
+      more(rows.length - first - ROWS_MAX, "later", first + ROWS_MAX),
     );
   }
 
@@ -130,8 +126,5 @@ function chart(model: RunModel, calls: readonly PageCall[], rows: readonly Row[]
     );
   });
   const axis = `${milliseconds(fromUs)} to ${milliseconds(toUs)} ms. Thick bar: the caller waits. Thin bar: the receiver works.`;
-  return [
-    element("p", { class: "quiet" }, axis),
-    element("ol", {}, ...items.map((item) => element("li", {}, item))),
-  ];
+  return [quiet(axis), element("ol", {}, ...items.map((item) => element("li", {}, item)))];
 }

@@ -1,6 +1,7 @@
 /** Where packages are, and what their package.json says about loading them. */
 import { basename, dirname, join } from "node:path";
 import type { PathConditions, PathConditionsMap } from "resolve-pkg-maps";
+import { memoized } from "../../../../engine/kernel/collections.ts";
 import { codedError } from "../../coded-error.ts";
 import { type ModuleFiles, projectFiles } from "./module-files.ts";
 
@@ -23,13 +24,10 @@ const folderLists = new Map<string, readonly string[]>();
 
 /** The `node_modules` that a module in this folder looks into, nearest first. */
 export function packageFolders(folder: string): readonly string[] {
-  let list = folderLists.get(folder);
-  if (list === undefined) {
+  return memoized(folderLists, folder, () => {
     const above = dirname(folder) === folder ? [] : packageFolders(dirname(folder));
-    list = basename(folder) === "node_modules" ? above : [join(folder, "node_modules"), ...above];
-    folderLists.set(folder, list);
-  }
-  return list;
+    return basename(folder) === "node_modules" ? above : [join(folder, "node_modules"), ...above];
+  });
 }
 
 const packages = new Map<string, Package | null>();
@@ -37,9 +35,7 @@ const packages = new Map<string, Package | null>();
 export function packageIn(files: ModuleFiles, folder: string): Package | null {
   const path = join(folder, "package.json");
   if (files.isChanged(path)) return readPackage(files, path);
-  let found = packages.get(path);
-  if (found === undefined) packages.set(path, (found = readPackage(projectFiles, path)));
-  return found;
+  return memoized(packages, path, () => readPackage(projectFiles, path));
 }
 
 /** The package that a folder belongs to. */

@@ -5,8 +5,7 @@
 import { createRequire, isBuiltin } from "node:module";
 import { dirname, extname, join, resolve } from "node:path";
 import { resolveExports, resolveImports } from "resolve-pkg-maps";
-import { codedError } from "../../coded-error.ts";
-import { errorCode } from "../../loading-errors.ts";
+import { codedError, errorCode } from "../../coded-error.ts";
 import { type ModuleFiles, projectFiles } from "./module-files.ts";
 import {
   isInstalled,

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import type { ESTree } from "rolldown/utils";
+import { memoized } from "../../../../engine/kernel/collections.ts";
 import { resolveInProject } from "../resolve/resolve.ts";
 import { isTypeScript } from "../resolve/tsconfig.ts";
 import { cached } from "./disk-cache.ts";
@@ -126,10 +127,7 @@ function readDeclarations(file: string, text: string): Declarations {
 const declarations = new Map<string, Declarations>();
 
 function declarationsOf(file: string): Declarations {
-  let found = declarations.get(file);
-  if (found === undefined)
-    declarations.set(file, (found = readDeclarations(file, readFileSync(file, "utf8"))));
-  return found;
+  return memoized(declarations, file, () => readDeclarations(file, readFileSync(file, "utf8")));
 }
 
 function plainType(file: string, type: Type | undefined, depth: number): string {
