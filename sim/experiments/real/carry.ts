@@ -4,7 +4,7 @@ import type { Socket } from "../../engine/world/sockets/port.ts";
 /** Runs code of the simulated network that something real has caused. */
 export type Act = (work: () => void) => void;
 
-/** Hears the bytes of one connection, as the machine of the process sees them. */
+/** Observes the bytes of one connection, as the machine of the process sees them. */
 export interface MessageTap {
   sent(bytes: Uint8Array): void;
   received(bytes: Uint8Array): void;
@@ -14,7 +14,7 @@ export interface MessageTap {
  * Joins a connection of a process with one of the simulated network, so that all bytes take the time and the
  * risks of that network.
  */
-export function carry(real: RealSocket, simulated: Socket, act: Act, ear?: MessageTap): void {
+export function carry(real: RealSocket, simulated: Socket, act: Act, tap?: MessageTap): void {
   let isOver = false;
   const over = (): void => {
     isOver = true;
@@ -23,7 +23,7 @@ export function carry(real: RealSocket, simulated: Socket, act: Act, ear?: Messa
     act(() => {
       if (isOver) return;
       simulated.write(bytes);
-      ear?.sent(bytes);
+      tap?.sent(bytes);
       if (simulated.waitingBytes > 0) real.pause();
     }),
   );
@@ -41,7 +41,7 @@ export function carry(real: RealSocket, simulated: Socket, act: Act, ear?: Messa
   simulated.open({
     bytes(bytes) {
       if (!real.write(bytes)) simulated.pause();
-      ear?.received(bytes);
+      tap?.received(bytes);
     },
     drained: () => void real.resume(),
     ended: () => void real.end(),

@@ -8,7 +8,7 @@ import type { MessageTap } from "./carry.ts";
 import type { FromInside } from "./program/link.ts";
 
 /**
- * Hears the messages for which a fault or a change waits. Undefined if none waits for one of this machine.
+ * Observes the messages for which a fault or a change waits. Undefined if none waits for one of this machine.
  *
  * @param stepped called when the machine has sent or received a message
  */

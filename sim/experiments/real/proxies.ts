@@ -18,7 +18,7 @@ export interface Inside {
   readonly sockets: SocketsPort | null;
   /** Runs code in the name of that machine. */
   readonly act: Act;
-  /** Hears a new connection with another machine. */
+  /** Taps a new connection with another machine. */
   readonly listen?: (() => MessageTap) | undefined;
 }
 

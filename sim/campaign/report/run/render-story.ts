@@ -1,3 +1,4 @@
+import { listed } from "../../../engine/check/wording.ts";
 import type { Plan } from "../../../engine/contract/plan.ts";
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
@@ -150,10 +151,4 @@ function reachedText({ reached, machine, activity }: StoryStep, requests: Reques
   if (reached === null || machine === null) return "";
   const who = reached.length === 0 ? "no other machine" : listed(reached);
   return `; by then ${who} had ${requests.get(activity) === "get" ? "been asked" : "heard of it"}`;
-}
-
-/** For example "n1", "n1 and n2" or "n1, n2 and n3". */
-function listed(names: readonly string[]): string {
-  const last = names.at(-1) ?? "";
-  return names.length <= 1 ? last : `${names.slice(0, -1).join(", ")} and ${last}`;
 }

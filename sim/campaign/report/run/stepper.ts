@@ -1,4 +1,3 @@
-import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import { eventKeys } from "../../../engine/trace/event-keys.ts";
 import { diffJson } from "../../../engine/trace/json-diff.ts";
@@ -25,18 +24,23 @@ export interface Stepper {
   readonly event: number;
 }
 
-/** The keys and what they do, for the help. `key` is a character, or the name of a key without one. */
-const KEYS: readonly (readonly [keys: readonly string[], what: string])[] = [
-  [["n", "right", " "], "next event"],
-  [["p", "left"], "previous event"],
-  [["m"], "next event on this machine"],
-  [["M"], "previous event on this machine"],
-  [["k"], "next event about this key"],
-  [["K"], "previous event about this key"],
-  [["c"], "the event that caused this one"],
-  [["v"], "the violation"],
-  [["g"], "first event"],
-  [["G"], "last event"],
+/** The event to go to, or the reason why there is none. */
+type Target = number | string;
+
+type Move = (walk: Walk, from: number, what: string) => Target;
+
+/** The keys, what the help says of them, and where they lead. A key is a character, or the name of a key without one. */
+const KEYS: readonly (readonly [keys: readonly string[], what: string, move?: Move])[] = [
+  [["n", "right", " "], "next event", nearest(1, () => true)],
+  [["p", "left"], "previous event", nearest(-1, () => true)],
+  [["m"], "next event on this machine", nearest(1, machineOf)],
+  [["M"], "previous event on this machine", nearest(-1, machineOf)],
+  [["k"], "next event about this key", aboutKey(1)],
+  [["K"], "previous event about this key", aboutKey(-1)],
+  [["c"], "the event that caused this one", causeOf],
+  [["v"], "the violation", ({ goal }) => goal ?? "this run has no violation"],
+  [["g"], "first event", () => 0],
+  [["G"], "last event", ({ replay }) => Math.max(0, replay.events.length - 1)],
   [["s"], "state of the machine on or off"],
   [["?"], "this help"],
   [["q", "escape"], "quit"],
@@ -69,7 +73,7 @@ function stepperAt(walk: Walk, place: Place): Stepper {
   return {
     event: place.event,
     press(key) {
-      if (isOneOf(key, "quit")) return null;
+      if (key === "q" || key === "escape") return null;
       return stepperAt(walk, after(walk, place, key));
     },
     screen: (page, height) =>
@@ -91,53 +95,38 @@ function fitted(lines: readonly string[], { width }: Page): readonly string[] {
   return width >= WIDTH_MIN ? lines : lines.map((line) => cut(line, Math.max(1, width)));
 }
 
-function isOneOf(key: string, what: string): boolean {
-  return KEYS.some(([keys, meaning]) => meaning === what && keys.includes(key));
-}
-
 function after(walk: Walk, place: Place, key: string): Place {
-  const what = KEYS.find(([keys]) => keys.includes(key))?.[1];
   const calm = { ...place, note: "", isHelp: false };
-  if (what === undefined) return { ...calm, note: `no such key: ? shows them` };
-  if (what === "this help") return { ...calm, isHelp: !place.isHelp };
-  if (what === "state of the machine on or off") return { ...calm, isStateShown: !place.isStateShown };
-  const target = targetOf(walk, place.event, what);
+  if (key === "?") return { ...calm, isHelp: !place.isHelp };
+  if (key === "s") return { ...calm, isStateShown: !place.isStateShown };
+  const [, what = "", move] = KEYS.find(([keys]) => keys.includes(key)) ?? [];
+  const target = move?.(walk, place.event, what) ?? "no such key: ? shows them";
   return typeof target === "number" ? { ...calm, event: target } : { ...calm, note: target };
 }
 
-/** The event to go to, or the reason why there is none. */
-function targetOf({ replay: { events }, keys, goal }: Walk, from: number, what: string): number | string {
-  const here = events[from];
-  const key = keys[from];
-  const find = (step: 1 | -1, isWanted: (event: TraceEvent) => boolean): number | string => {
-    for (let index = from + step; index >= 0 && index < events.length; index += step) {
-      const event = events[index];
-      if (event !== undefined && isWanted(event)) return index;
+/** Goes to the nearest event that has the same property. */
+function nearest(step: 1 | -1, propertyOf: (walk: Walk, event: number) => unknown): Move {
+  return (walk, from, what) => {
+    for (let index = from + step; index >= 0 && index < walk.replay.events.length; index += step) {
+      if (propertyOf(walk, index) === propertyOf(walk, from)) return index;
     }
-    return step === 1 ? `no ${what} after this one` : `no ${what} before this one`;
+    return `no ${what} ${step === 1 ? "after" : "before"} this one`;
   };
-  switch (what) {
-    case "next event":
-      return find(1, () => true);
-    case "previous event":
-      return find(-1, () => true);
-    case "next event on this machine":
-      return find(1, ({ machine }) => machine === here?.machine);
-    case "previous event on this machine":
-      return find(-1, ({ machine }) => machine === here?.machine);
-    case "next event about this key":
-      return key === null ? "this event is about no key" : find(1, ({ index }) => keys[index] === key);
-    case "previous event about this key":
-      return key === null ? "this event is about no key" : find(-1, ({ index }) => keys[index] === key);
-    case "the event that caused this one":
-      return here === undefined || here.cause < 0 ? "nothing caused this event" : here.cause;
-    case "the violation":
-      return goal ?? "this run has no violation";
-    case "first event":
-      return 0;
-    default:
-      return Math.max(0, events.length - 1);
-  }
+}
+
+function machineOf({ replay }: Walk, event: number): unknown {
+  return replay.events[event]?.machine;
+}
+
+function aboutKey(step: 1 | -1): Move {
+  const move = nearest(step, ({ keys }, event) => keys[event]);
+  return (walk, from, what) =>
+    walk.keys[from] === null ? "this event is about no key" : move(walk, from, what);
+}
+
+function causeOf({ replay }: Walk, from: number): Target {
+  const cause = replay.events[from]?.cause ?? -1;
+  return cause < 0 ? "nothing caused this event" : cause;
 }
 
 function screenOf(

@@ -1,8 +1,9 @@
+import { listed } from "../../../engine/check/wording.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { type Conduct, lossesOf } from "../../study/conduct.ts";
 import { type Dominance, dominancesOf } from "../../study/dominance.ts";
 import type { StudyReport } from "../../study/explore.ts";
-import { and, lossText } from "./promises.ts";
+import { lossText } from "./promises.ts";
 
 /** Some policies beat others by what was measured, all of them alike. */
 interface Beaten {
@@ -38,7 +39,7 @@ export function dominatedTexts(report: StudyReport, conducts: readonly Conduct[]
     .flatMap((part) => merged(pairsOf(withoutFollowing(part, lossOf), lossOf)))
     .map((beaten) => {
       const where = isEverywhere(beaten) ? "under any condition" : `under ${beaten.conditions.join("; ")}`;
-      const by = and(report.measures.filter((name) => beaten.by.includes(name)));
+      const by = listed(report.measures.filter((name) => beaten.by.includes(name)));
       return beatenText(beaten, by, where);
     });
   if (all.some((each) => lossOf(each) === "")) return sentences;
@@ -48,9 +49,9 @@ export function dominatedTexts(report: StudyReport, conducts: readonly Conduct[]
 function beatenText({ better, worse, loss }: Beaten, by: string, where: string): string {
   const isOne = better.length === 1;
   return loss === ""
-    ? `${and(worse)} ${worse.length === 1 ? "is" : "are"} dominated by ${and(better)}, which ${isOne ? "promises" : "promise"} ` +
+    ? `${listed(worse)} ${worse.length === 1 ? "is" : "are"} dominated by ${listed(better)}, which ${isOne ? "promises" : "promise"} ` +
         `as much: worse by ${by}, and not significantly better by any measure, ${where}.`
-    : `${and(better)} ${isOne ? "gives" : "give"} up ${loss}; ${isOne ? "it is" : "they are"} better than ${and(worse)} by ` +
+    : `${listed(better)} ${isOne ? "gives" : "give"} up ${loss}; ${isOne ? "it is" : "they are"} better than ${listed(worse)} by ` +
         `${by}, and not significantly worse by any measure, ${where}.`;
 }
 

@@ -1,3 +1,4 @@
+import { listed } from "../../../engine/check/wording.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { alternatives } from "../../../engine/text/suggest.ts";
 import type { Broken, Commitment, Conduct, Loss } from "../../study/conduct.ts";
@@ -32,7 +33,7 @@ export function promiseTexts(conducts: readonly Conduct[]): PromiseTexts {
   const shared = (makers[0]?.commitments ?? []).filter(isShared);
   const others = conducts.filter((conduct) => !makers.includes(conduct)).map(({ policy }) => policy);
   const hasOwn = makers.some(({ commitments }) => commitments.length > shared.length);
-  const who = others.length === 0 ? "All" : `All but ${and(others)}`;
+  const who = others.length === 0 ? "All" : `All but ${listed(others)}`;
   const runCounts = [...new Set(conducts.map(({ runCount }) => runCount))];
   return {
     title:
@@ -95,7 +96,7 @@ function promisesText(commitments: readonly Commitment[]): string {
 function limitsOf({ until, conditions, isEverywhere }: Commitment): string {
   return [
     ...(until.length === 0 ? [] : [`until ${alternatives(until)}`]),
-    ...(isEverywhere ? [] : [`under ${and(conditions)}`]),
+    ...(isEverywhere ? [] : [`under ${listed(conditions)}`]),
   ].join(" ");
 }
 
@@ -103,7 +104,7 @@ function limitsOf({ until, conditions, isEverywhere }: Commitment): string {
 export function lossText(losses: readonly Loss[]): string {
   return grouped(losses, ({ isBroken, under, after }) => {
     if (isBroken) return "(promised, but broken)";
-    const where = under === "everywhere" || under.length === 0 ? [] : [`under ${and(under)}`];
+    const where = under === "everywhere" || under.length === 0 ? [] : [`under ${listed(under)}`];
     return [...where, ...(after.length === 0 ? [] : [`after ${alternatives(after)}`])].join(" and ");
   });
 }
@@ -114,12 +115,7 @@ function grouped<Each extends { readonly invariant: string }>(
   limits: (each: Each) => string,
 ): string {
   const texts = [...groupBy(all, limits)].map(([limit, own]) =>
-    `${and(own.map(({ invariant }) => invariant))} ${limit}`.trimEnd(),
+    `${listed(own.map(({ invariant }) => invariant))} ${limit}`.trimEnd(),
   );
   return texts.length <= 1 ? texts.join() : `${texts.slice(0, -1).join("; ")}; and ${texts.at(-1) ?? ""}`;
-}
-
-/** "a, b and c" */
-export function and(names: readonly string[]): string {
-  return names.length <= 1 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }

@@ -1,8 +1,7 @@
 /** The object `process` of one instance. */
 import { EventEmitter } from "node:events";
-import type fs from "node:fs";
-import { isBuiltin } from "node:module";
 import fs from "node:fs";
+import { isBuiltin } from "node:module";
 import { resolve } from "node:path";
 import { Readable, type Writable } from "node:stream";
 import { Folder } from "../../../engine/world/disks/file-tree.ts";
