@@ -38,8 +38,8 @@ export const run = {
                          none in those tagged general (dense, for programs)
   cache-sim run NAME...  runs these scenarios
 
-It prints the findings, then a table: of more than eight scenarios, the totals of
-each policy. --full prints every row, a replay command for each expected
+It prints the findings, then a table: of more than eight scenarios, the totals
+of each policy. --full prints every row, a replay command for each expected
 violation, the legend, recovery times and coverage.
 
 The command writes the plans of failed seeds to the reports folder. --plans adds
