@@ -45,8 +45,9 @@ export function repeatable<Flag extends { readonly brief: string }>(flag: Flag, 
   return { ...flag, brief, variadic: true } as const;
 }
 
-export function required<Flag extends { readonly optional: true }>({ optional: _, ...flag }: Flag) {
-  return flag;
+export function required<Flag extends { readonly optional: true }>(flag: Flag) {
+  const { optional: _, ...others } = flag;
+  return others;
 }
 
 export function withDefault<Flag extends { readonly optional: true }>(input: string, flag: Flag) {
