@@ -24,10 +24,12 @@ function hashesOn(major, { plans }, names = readdirSync(plans).toSorted()) {
   return JSON.parse(execFileSync(nodeBinary(major), args, { encoding: "utf8" }));
 }
 
-/** `golden.test.ts` replays all plans of the cache on one version. Here the versions take turns, except in a full run. */
+/** `golden.test.ts` replays all plans of the cache on one version. Here each has another sample, except in a full run. */
 function cacheHashesFor(major) {
   const all = Object.entries(read(CACHE.hashes));
-  return Object.fromEntries(all.filter((_, index) => isFull || majors[index % majors.length] === major));
+  return Object.fromEntries(
+    all.filter((_, index) => isFull || majors[index % (2 * majors.length)] === major),
+  );
 }
 
 /** What is wrong on one version. One that cannot run the plans at all does not keep the others from being tried. */

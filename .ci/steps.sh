@@ -5,6 +5,9 @@ cd "$(dirname "$0")/.."
 # Tests import what the compiler wrote, and fail if the browser is missing.
 export BUILT=1 CI=true
 
+# The compiler and the linter are written in Go, and would spend much of their time on collecting garbage.
+export GOGC=400 GOMEMLIMIT=6GiB
+
 FAILURES=$(mktemp)
 trap 'rm "$FAILURES"' EXIT
 

@@ -9,6 +9,7 @@ import { pagePayload } from "../../sim/campaign/report/html/page-payload.ts";
 import { cachePlan, replayCache } from "../support/cache-plan.ts";
 import { describeInBrowser, useBrowser } from "./chromium.ts";
 import { colourOf, decodePng, type Picture } from "./pixels.ts";
+import { isFull } from "../support/depth.ts";
 
 const MESSAGE = colourOf("#8699bb");
 const LOST = colourOf("#cf3a50");
@@ -103,7 +104,7 @@ describeInBrowser("messages in the diagram", () => {
     }
   });
 
-  test("arrive when they are let go, if they were held up", async () => {
+  test.runIf(isFull)("arrive when they are let go, if they were held up", async () => {
     const held = of("c1#2").filter(({ startUs, endUs }) => endUs - startUs > 100_000);
     expect(held.length).toBeGreaterThan(0);
     for (const { endUs, fate } of held) {
@@ -118,7 +119,7 @@ describeInBrowser("messages in the diagram", () => {
     }
   });
 
-  test("arrive twice where they are duplicated", async () => {
+  test.runIf(isFull)("arrive twice where they are duplicated", async () => {
     const all = of("c1#3");
     const twice = all.filter(({ send, end }) =>
       all.some((other) => other.send === send && other.end !== end),

@@ -5,6 +5,7 @@ import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { cli } from "../support/cli.ts";
 import { barriers, describeInBrowser, hiddenSideways, useBrowser } from "./chromium.ts";
+import { sampled } from "../support/depth.ts";
 
 /** Two policies on two networks, one of which breaks what it promises nothing of, with partitions to be seen. */
 const STUDY = `
@@ -114,11 +115,16 @@ describeInBrowser("the page of a study, from a file", () => {
     );
   });
 
-  test.each([
-    { isDark: false, width: 1400 },
-    { isDark: true, width: 1400 },
-    { isDark: false, width: 360 },
-  ])("has nothing that keeps a reader out: dark $isDark, $width pixels", async (options) => {
+  test.each(
+    sampled(
+      [
+        { isDark: false, width: 1400 },
+        { isDark: true, width: 1400 },
+        { isDark: false, width: 360 },
+      ],
+      2,
+    ),
+  )("has nothing that keeps a reader out: dark $isDark, $width pixels", async (options) => {
     const { page } = await browser.open(html, options);
     expect(await barriers(page)).toEqual([]);
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(options.width);

@@ -75,11 +75,16 @@ test("a build that cannot be compared is refused, with the way out", async () =>
   expect(await refused(root, "calm", "--fail-on", "answer")).toMatch(/did you mean "?answers"?/);
 });
 
-test.each([
-  { what: "throws", statement: "Math.random();", told: "now it ended with NondeterminismError" },
-  { what: "ends its thread", statement: "process.exit(0);", told: "the thread of the runs died" },
-  { what: "never waits", statement: "for (;;);", told: "did not end within 5 s" },
-])("a single run that $what is a difference, and no defect of the command", async ({ statement, told }) => {
+test.each(
+  sampled(
+    [
+      { what: "throws", statement: "Math.random();", told: "now it ended with NondeterminismError" },
+      { what: "ends its thread", statement: "process.exit(0);", told: "the thread of the runs died" },
+      { what: "never waits", statement: "for (;;);", told: "did not end within 5 s" },
+    ],
+    3,
+  ),
+)("a single run that $what is a difference, and no defect of the command", async ({ statement, told }) => {
   const cwd = emptyFolder();
   const module = JSON.stringify(pathToFileURL(join(root, "dist/src/policies/naive.js")).href);
   const policy = (first: string): string => `import { naive } from ${module};

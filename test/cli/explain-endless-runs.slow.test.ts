@@ -50,7 +50,7 @@ async function explained(cwd: string): Promise<FailureExplanation> {
   return JSON.parse(stdout) as FailureExplanation;
 }
 
-test("explain goes on after a changed plan on which the system loops for ever", async () => {
+test.runIf(isFull)("explain goes on after a changed plan on which the system loops for ever", async () => {
   expect((await explained(folderWith("for (;;);"))).parts).toEqual([
     { part: "fault", index: 0, isNecessary: true },
     { part: "operation", index: 0, isNecessary: true },

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { describe, expect, test } from "vitest";
 import { cli, emptyFolder, linesOf, root, scenarioFolder } from "../support/cli.ts";
+import { isFull } from "../support/depth.ts";
 
 describe("a campaign", () => {
   test("shows the baseline broken as expected, the sound one clean, and how to replay", async () => {
@@ -81,7 +82,7 @@ describe("a campaign", () => {
 });
 
 describe("a campaign that is interrupted", () => {
-  test("prints what it has found so far, marked partial, and exits with 130", async () => {
+  test.runIf(isFull)("prints what it has found so far, marked partial, and exits with 130", async () => {
     const cwd = scenarioFolder();
     let isInterrupted = false;
     const { code, stdout } = await cli(["run", "calm", "ttl-expiry", "--seeds", "1..1000000"], {

@@ -6,6 +6,7 @@ import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { planGiven } from "../../sim/engine/registry/given-plan.ts";
 import { systems } from "../../sim/cache/index.ts";
 import { replay } from "../../sim/engine/trace/replay.ts";
+import { isFull } from "../support/depth.ts";
 
 const here = (path: string) => fileURLToPath(new URL(path, import.meta.url));
 const golden: Record<string, string> = JSON.parse(readFileSync(here("golden-hashes.json"), "utf8"));
@@ -47,7 +48,7 @@ describe("golden plans", () => {
   });
 
   test("leave nothing behind: after others they have the same hashes", async () => {
-    const some = files.toReversed().filter((_file, index) => index % 3 === 0);
+    const some = files.toReversed().filter((_file, index) => index % (isFull ? 3 : 9) === 0);
     for (const file of some) expect((await replayFile(file)).traceHash).toBe(golden[file]);
   });
 });
