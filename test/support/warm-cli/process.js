@@ -1,6 +1,7 @@
 // The process of `client.ts`. It does for each command what `bin/cache-sim.js` does, except to end.
 import { register, syncBuiltinESMExports } from "node:module";
 import os from "node:os";
+import { setImmediate } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
 const bin = fileURLToPath(new URL("../../../bin/cache-sim.js", import.meta.url));
@@ -25,8 +26,15 @@ process.on("message", async ({ args, cwd, env }) => {
   process.argv = [process.execPath, bin, ...args];
   process.exitCode = undefined;
 
-  let code;
-  await main(Object.create(process, { exit: { value: (given) => (code = given) } }), () => {});
+  let hasReturned = false;
+  const code = await new Promise((exit) => {
+    // An object that inherits from `process` would keep its own count of listeners.
+    const staying = new Proxy(process, { get: (real, name) => (name === "exit" ? exit : real[name]) });
+    void main(staying, () => {}).then(() => (hasReturned = true));
+  });
+  await setImmediate();
+  // An uncaught error has ended the command.
+  if (!hasReturned) process.exit(code);
 
   // The next command must find its secrets by itself.
   const { givenSecrets, knownSecrets } = await import("../../../dist/bundle/secrets.js");
