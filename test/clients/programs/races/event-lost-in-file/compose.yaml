@@ -1,0 +1,11 @@
+services:
+  api:
+    image: node:22
+    volumes: [".:/app", "../shared:/shared"]
+    working_dir: /app
+    command: node server.mjs
+    ports: ["3000"]
+    environment:
+      HOST: 0.0.0.0
+      PORT: 3000
+      FIXED: "0"
