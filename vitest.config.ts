@@ -3,6 +3,7 @@ import { setFlagsFromString } from "node:v8";
 import { configDefaults, defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { compileLess } from "./sim/cli/compile-less.ts";
 import { COMPILED_FILES, compiledCode } from "./test/support/compiled-code.ts";
+import { isFull } from "./test/support/depth.ts";
 import { LATE_WASM_TIERING } from "./test/support/v8-flags.ts";
 
 // The threads of the tests run simulations, so they get the settings of a campaign's workers.
@@ -31,7 +32,7 @@ const LONGER = "**/*.{slow,full}.test.ts";
 
 /** These replace exports of the product, which only works with sources. */
 const PATCHING = ["test/fuzz/entry.slow.test.ts", "test/fuzz/planted-bugs/*.slow.test.ts"];
-const PATIENCE = { testTimeout: 600_000, hookTimeout: 180_000 };
+const PATIENCE = { testTimeout: isFull ? 3_600_000 : 600_000, hookTimeout: 180_000 };
 
 /** Workspace packages resolve to their sources, so that these tests need no build. */
 const fromSources = (test: TestProjectInlineConfiguration["test"]) => ({

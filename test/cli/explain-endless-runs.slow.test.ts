@@ -57,15 +57,12 @@ test.runIf(isFull)("explain goes on after a changed plan on which the system loo
   ]);
 });
 
-test.runIf(isFull)(
-  "shrink writes its page though the system ends the process on a changed plan",
-  async () => {
-    const cwd = folderWith("process.exit(3);");
-    const { code } = await cli(["shrink", "a.plan.json", "--html", "a.html"], { cwd });
-    expect(code).toBe(0);
-    expect(existsSync(join(cwd, "a.html"))).toBe(true);
-  },
-);
+test("shrink writes its page though the system ends the process on a changed plan", async () => {
+  const cwd = folderWith("process.exit(3);");
+  const { code } = await cli(["shrink", "a.plan.json", "--html", "a.html"], { cwd });
+  expect(code).toBe(0);
+  expect(existsSync(join(cwd, "a.html"))).toBe(true);
+});
 
 test("Ctrl-C ends explain while a changed plan loops for ever", async () => {
   let isSent = false;
