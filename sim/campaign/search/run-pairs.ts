@@ -19,6 +19,8 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
   const isExpected = expectedViolations(registry, task.isStrict);
   const startedMs = performance.now();
   const failedSeeds: number[] = [];
+  /** Other pairs of the same operations would be the same finding. */
+  const convicted = new Set<string>();
   let tally = emptyTally;
 
   function runPlan(plan: Plan): Promise<Outcome> {
@@ -48,7 +50,10 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
     const search = await runPlan(searchPlan(subject, catalog, seeds.first, seeds.last));
     for (const [index, { orderCount, isSuspect, warning }] of (search.record.pairs ?? []).entries()) {
       const seed = seeds.first + index;
-      const confirmed = isSuspect ? await runPlan(planOf(registry, job, seed)) : null;
+      const plan = planOf(registry, job, seed);
+      const names = operationsOf(plan);
+      const confirmed = isSuspect && !convicted.has(names) ? await runPlan(plan) : null;
+      if (confirmed?.record.pairs?.[0]?.isSuspect === true) convicted.add(names);
       const orders = confirmed?.record.pairs?.[0]?.orderCount ?? orderCount;
       const ordersExpected = catalog.pairs[seed - 1]?.orderCount ?? 0;
       const own: JobTally = {
@@ -83,4 +88,9 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
     isComplete: seeds.first + tally.seedCount > seeds.last,
     failedSeeds,
   };
+}
+
+function operationsOf({ operations, trials }: Plan): string {
+  const named = operations.filter(({ id }) => trials?.pairs[0]?.requests.includes(id));
+  return [...new Set(named.map(({ f }) => f))].sort().join();
 }

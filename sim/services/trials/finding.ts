@@ -170,6 +170,8 @@ function damageOf({ verdict, race }: Suspect, { labelOf }: Wording): string[] {
   if (verdict.kind === "stale-read")
     return [`In ${table}, ${field} is ${value(got)}; ${usually(difference, "is")}`];
   if (field === "") return [`${table} has a mixture of both requests.`];
+  if (key === "" && field !== null)
+    return [`In the new row of ${table}, ${field} is ${value(got)}; ${usually(difference, "is")}`];
   if (key === "")
     return [`${table} has ${got} new ${got === "1" ? "row" : "rows"}; ${usually(difference, "has")}`];
   return [

@@ -32,6 +32,12 @@ export interface Surveyed extends Candidate {
 
 export const referencesOf = ({ input }: PlanOperation): string[] => referencesIn(input);
 
+/** Such as the values by which a job marks a row as done. */
+const isStatus = (value: unknown): boolean =>
+  value === null ||
+  typeof value === "boolean" ||
+  (typeof value === "string" && /^(?:[a-z_]+|[A-Z_]+)$/.test(value));
+
 /** Work that follows an answer is looked for after these times. */
 const LATE_WORK_MS = [200, 1500, 6000];
 /** The requests that are tried before one that is refused, and the reads that follow a trial. */
@@ -236,7 +242,7 @@ export class Survey {
       JSON.stringify(
         effects
           .filter(({ table, isTemporary }) => !isTemporary && !this.isIgnored(table))
-          .map(({ table, count }) => [table, count])
+          .map(({ table, count, row }) => [table, count, Object.values(row).filter(isStatus)])
           .sort(),
       );
     let settleMs = 0;

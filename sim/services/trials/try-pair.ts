@@ -60,10 +60,10 @@ class PairTrials {
     const { pair, bench } = this;
     const both = [await this.sequence(0, 1), await this.sequence(1, 0)] as const;
     if (!both.every((control, first) => isSound(control) && control.answers[first]?.isAccepted)) return null;
-    const profiles = both.map((control, first) => profileOf(control, first, bench.isIgnored));
+    const [a, b] = [profileOf(both[0], 0, bench.isIgnored), profileOf(both[1], 1, bench.isIgnored)];
     let [orderCount, suspectCount] = [0, 0];
     let warning: Suspect | null = null;
-    for (const order of ordersOf(profiles[0]!, profiles[1]!, pair)) {
+    for (const order of ordersOf(a, b, pair)) {
       const race = await this.observe(order);
       if (!race.isAsOrdered) continue;
       orderCount++;

@@ -3,9 +3,18 @@ import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import { isDistinctive } from "./aliases.ts";
 import { type Answer, answersOf, hasFailed, hasHung, type Observation } from "./observation.ts";
-import { type Fields, insertsIn, isTime, leavesOf, type Outcome, type RowChange, textOf } from "./outcome.ts";
+import {
+  type Fields,
+  insertsIn,
+  isTime,
+  leavesOf,
+  type Outcome,
+  type RowChange,
+  stateOf,
+  textOf,
+} from "./outcome.ts";
 
-/** A field whose value no sequential order gives. Without `field`, the row is there or gone against all orders. */
+/** A field whose value no sequential order gives. Without `field`, the row is there or gone against all orders. New rows have no `key`. */
 export interface Difference {
   readonly table: string;
   readonly key: string;
@@ -110,13 +119,17 @@ function judgeAccepted(race: Outcome, { orders, parts }: Controls): Verdict | nu
   const duplicate = duplicateIn(race, orders);
   if (duplicate !== null) return duplicate;
   if (alike.length > 0) return staleIn(race, orders, parts?.untouched);
+  const isAlone = race.observation.order.kind === "delay";
   const differences = differencesOf(race, orders);
+  if (isAlone && differences.length === 0) differences.push(...differencesOfNewRows(race, orders));
   // What reads count by the way, such as views, is seldom exact.
   const isReadOnly = race.observation.calls.every(
     ({ from, request }) => from !== CLIENTS || request.access?.writes.length === 0,
   );
   const lost = differences.find(({ key, field, got, expected }) =>
-    key === "" ? expected.every((count) => Number(got) < Number(count)) : !BOOKKEEPING.test(field ?? ""),
+    key === "" && field === null
+      ? expected.every((count) => Number(got) < Number(count))
+      : !BOOKKEEPING.test(field ?? ""),
   );
   if (lost !== undefined && !isReadOnly) return { kind: "lost-update", difference: lost };
   const surplus = differences.find(
@@ -129,7 +142,11 @@ function judgeAccepted(race: Outcome, { orders, parts }: Controls): Verdict | nu
     orders.every(({ reads }) => textOf(reads[at] ?? null) !== textOf(read)),
   );
   if (surplus !== undefined && isVisible) return { kind: "orphan", difference: surplus };
-  return { kind: "other-state", difference: differences[0] ?? mixtureOf(race, orders[0] as Outcome) };
+  const [difference = mixtureOf(race, orders[0] as Outcome)] = [
+    ...differences,
+    ...differencesOfNewRows(race, orders),
+  ];
+  return { kind: "other-state", difference };
 }
 
 /** The numbers of new rows, which have no key, and the fields of existing rows, in which the race is like none of the orders. */
@@ -158,6 +175,26 @@ function differencesOf(race: Outcome, orders: readonly Outcome[]): Difference[] 
   return [...counts, ...fields].filter(({ got, expected }) => !expected.includes(got));
 }
 
+/** The fields in which the new rows of a table, taken together, are like those of no order. */
+function differencesOfNewRows(race: Outcome, orders: readonly Outcome[]): Difference[] {
+  const tables = new Set(race.rows.filter(({ before }) => before === null).map(({ table }) => table));
+  return [...tables].flatMap((table) => {
+    function fieldsIn({ rows }: Outcome): Fields {
+      const all = rows.flatMap((row) =>
+        row.table === table && row.before === null ? [...(row.after ?? [])] : [],
+      );
+      const valuesOf = (name: string): string[] =>
+        all.flatMap(([each, value]) => (each === name ? value : []));
+      return new Map(all.map(([name]) => [name, valuesOf(name).sort().join(", ")]));
+    }
+    return fieldDifferences(fieldsIn(race), orders.map(fieldsIn)).map((each) => ({
+      table,
+      key: "",
+      ...each,
+    }));
+  });
+}
+
 const MISSING = "missing";
 
 function fieldDifferences(
@@ -176,12 +213,10 @@ function fieldDifferences(
 /** Each value is that of some order, but no order has all of them. */
 function mixtureOf(race: Outcome, order: Outcome): Difference {
   const [difference] = differencesOf(race, [order]);
-  const texts = new Set(order.state.split("\n"));
-  const table =
-    race.state
-      .split("\n")
-      .find((row) => !texts.has(row))
-      ?.split(" ")[0] ?? "";
+  const stateIn = ({ rows }: Outcome, table: string): string =>
+    stateOf(rows.filter((row) => row.table === table));
+  const tables = [...race.rows, ...order.rows].map(({ table }) => table);
+  const table = tables.find((each) => stateIn(race, each) !== stateIn(order, each)) ?? "";
   return difference ?? { table, key: "", field: "", got: "", expected: [] };
 }
 
