@@ -51,11 +51,12 @@ import { packageVersion } from "../engine/files/package-files.ts";
 const rootHelp = {
   intro: `Tests a distributed cache, or your own system, in a simulation. A seed decides
 which faults hit the network, the machines and the clocks. Checks judge what the
-clients saw. Every failure can be replayed exactly.
+clients saw. Each failure comes with the command that replays it.
 
 A scenario (YAML) says what may happen. A seed draws a plan from it, which says
-what happens. A plan always has the same outcome, so a bug report needs only a
-scenario, a policy and a seed.
+what happens. With the same code and Node.js version, a plan has the same
+outcome, so a bug report needs only a scenario, a policy and a seed. There are
+exceptions, so a campaign repeats some seeds, and fails if a run differs.
 
 A policy declares its promises. A broken promise is a failure. Any other
 violation is a measurement, shown as "expected".`,

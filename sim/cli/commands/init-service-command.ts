@@ -66,7 +66,7 @@ async function initService(context: CliContext, program: string | undefined): Pr
   );
   if (works)
     print(
-      "Next, look for races, and for bugs under crashes, partitions and delays:",
+      "Next, look for bugs. This searches for races first, then injects crashes, partitions and delays:",
       `  npx cache-sim run --system ./${file} --time-budget 2m`,
     );
   else

@@ -38,6 +38,10 @@ export const run = {
                          none in those tagged general (dense, for programs)
   cache-sim run NAME...  runs these scenarios
 
+For a Node.js service, these defaults start with the scenario races: requests
+that overlap must end as one of their sequential orders does. It needs no
+invariant, and its seeds are the numbers of the pairs of requests.
+
 It prints the findings, then a table: of more than eight scenarios, the totals
 of each policy. --full prints every row, a replay command for each expected
 violation, the legend, recovery times and coverage.
@@ -99,6 +103,7 @@ VERDICTS
   outro: `EXAMPLES
   cache-sim run
   cache-sim run --full
+  cache-sim run races --system ./orders.sim.ts
   cache-sim run partition-heal ttl-expiry --seeds 1..1000
   cache-sim run my-scenarios/ --policy abd --strict --workers 8
   cache-sim run partition-heal --policy abd --seeds 1..500 --shrink
