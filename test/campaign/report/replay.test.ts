@@ -167,7 +167,9 @@ describe("an event in words", () => {
       words("net.deliver", { from: "n2", message: { type: "held", list: ["a b", { x: null, y: [1] }] } }),
     ).toBe('receives from n2: held list=["a b", {y=[1]}]');
     expect(words("net.drop", { from: "n1", reason: "loss", message: {} })).toBe("LOST from n1 (loss): ");
-    expect(words("machine.crash", { incarnation: 2 })).toBe("CRASHES, end of life 2");
+    expect(words("machine.crash", { incarnation: 2 })).toBe("CRASHES");
+    expect(words("machine.boot", { incarnation: 1 })).toBe("boots");
+    expect(words("machine.boot", { incarnation: 2, release: "old" })).toBe("restarts, release old");
     expect(words("machine.resume", { waitedUs: 812_500 })).toBe("takes up what has waited 812.500 ms");
     expect(words("process.kill", { process: "repair" })).toBe("background process repair FAILS");
     expect(words("journal", { type: "cache.get.hit", operation: "x", source: "local" })).toBe(

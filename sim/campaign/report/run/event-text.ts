@@ -32,8 +32,8 @@ const WORDS: Readonly<Record<string, (data: Data) => string>> = {
   "fault.stop": (data) => `fault ends: ${faultText(data as { kind: string } & Data)}`,
   "fault.step": ({ kind, what }) => `fault goes on: ${text(kind)} ${text(what)}`,
   "machine.boot": ({ incarnation, release }) =>
-    `boots, life ${String(incarnation)}${release === undefined ? "" : `, release ${text(release)}`}`,
-  "machine.crash": ({ incarnation }) => `CRASHES, end of life ${String(incarnation)}`,
+    `${incarnation === 1 ? "boots" : "restarts"}${release === undefined ? "" : `, release ${text(release)}`}`,
+  "machine.crash": () => "CRASHES",
   "machine.resume": ({ waitedUs }) => `takes up what has waited ${time(Number(waitedUs))}`,
   "process.kill": ({ process }) => `background process ${text(process)} FAILS`,
   "hook.detour": ({ detour }) => `takes the detour ${text(detour)}`,
@@ -70,7 +70,7 @@ const WORDS: Readonly<Record<string, (data: Data) => string>> = {
   "socket.forgotten": ({ peer }) =>
     `sends to ${text(peer)} what NOBODY PASSES ON: the connection was idle for too long`,
   "socket.lost": ({ peer, problem }) => `LOSES its connection with ${text(peer)} (${text(problem)})`,
-  "machine.exit": ({ incarnation }) => `has no program any more, end of life ${String(incarnation)}`,
+  "machine.exit": () => "stops: its program has ended",
   journal({ operation: _operation, ...note }) {
     const { type, ...data } = note;
     const words = programText(note)?.replaceAll(/\s*\n\s*/g, " | ");
