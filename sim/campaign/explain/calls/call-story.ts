@@ -31,7 +31,7 @@ type Data = Readonly<Record<string, unknown>>;
 
 export function callStory({ calls: all, events }: RecordedRun, violation: Violation): CallStory {
   const mishap = events.find((event) => isReportedIn(event, violation));
-  const calls = all.filter(
+  const calls = (violation.steps === undefined ? all : callsOfTrial(all, violation)).filter(
     (call) =>
       (!call.isHousekeeping || (hasFailed(call) && call.source !== null)) &&
       call.sentAt.event < (mishap?.index ?? Infinity),
@@ -62,6 +62,16 @@ export function callStory({ calls: all, events }: RecordedRun, violation: Violat
     calls: chosen,
     events: isShown || mishap !== undefined ? around : withNextCrash(around, chosen, events),
   };
+}
+
+/** The run of a race has the same requests in many other trials, which are no part of its story. */
+function callsOfTrial(calls: readonly Call[], { operations }: Violation): Call[] {
+  const fromUs = Math.min(...operations.map(({ callUs }) => callUs));
+  const toUs = Math.max(...operations.map(({ returnUs }) => returnUs));
+  return calls.filter(
+    ({ operation, sentAt }) =>
+      operations.some(({ id }) => id === operation) || (sentAt.timeUs >= fromUs && sentAt.timeUs <= toUs),
+  );
 }
 
 /** A write that is lost has no call that shows it: its receiver crashes some time later. */

@@ -66,6 +66,7 @@ dt{color:var(--soft)}
 .certificate .result{margin-left:auto;text-align:right}
 .more{margin-top:4px}
 pre.race{font-size:12.5px;line-height:1.6;white-space:pre-wrap;overflow-wrap:anywhere}
+pre.race+ul.notes{color:inherit}
 ul.notes{padding-left:18px;color:var(--soft);font-size:13.5px}
 .bar{display:flex;flex-wrap:wrap;gap:8px 16px;align-items:center;justify-content:space-between;margin-bottom:8px}
 .tools{display:flex;flex-wrap:wrap;gap:8px 12px;align-items:center}

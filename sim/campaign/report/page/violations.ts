@@ -60,13 +60,18 @@ export function createViolationsView(
         : [certificateItem(operation, () => actions.select(operation, violation))];
     });
     const badge = expected === null ? "a promise was broken" : `expected: ${expected}`;
+    const certificate = [
+      element("ul", { class: "certificate", "aria-label": "Operations that cannot all be right" }, ...items),
+      ...(rest > 0 ? [quiet(`and ${rest} more operations`)] : []),
+    ];
+    const noteList = element("ul", { class: "notes" }, ...notes.map((note) => element("li", {}, note)));
     return [
       element("h2", {}, nameOf(violation), element("span", { class: "badge" }, badge)),
       element("p", {}, summary),
-      ...(steps === undefined ? [] : [element("pre", { class: "race" }, steps.join("\n"))]),
-      element("ul", { class: "certificate", "aria-label": "Operations that cannot all be right" }, ...items),
-      ...(rest > 0 ? [quiet(`and ${rest} more operations`)] : []),
-      element("ul", { class: "notes" }, ...notes.map((note) => element("li", {}, note))),
+      // The notes of a race say what its steps have damaged.
+      ...(steps === undefined
+        ? [...certificate, noteList]
+        : [element("pre", { class: "race" }, steps.join("\n")), noteList, ...certificate]),
     ];
   }
 }

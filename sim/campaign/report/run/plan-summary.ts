@@ -35,15 +35,17 @@ export function renderPlan(plan: Plan, page: Page): string[] {
         ...(impatient === 0 ? [] : [`${count(impatient)} of them sooner`]),
       ],
     ],
-    [
-      "phases",
-      [
-        ...(plan.startupMs === undefined ? [] : [`a start takes up to ${exactSpan(plan.startupMs)},`]),
-        `faults until ${exactSpan(phases.healMs)},`,
-        `recovered by ${exactSpan(phases.settleMs)},`,
-        `end at ${exactSpan(phases.endMs)}`,
-      ],
-    ],
+    plan.trials === undefined
+      ? [
+          "phases",
+          [
+            ...(plan.startupMs === undefined ? [] : [`a start takes up to ${exactSpan(plan.startupMs)},`]),
+            `faults until ${exactSpan(phases.healMs)},`,
+            `recovered by ${exactSpan(phases.settleMs)},`,
+            `end at ${exactSpan(phases.endMs)}`,
+          ],
+        ]
+      : ["trials", "the requests in each order; restarts between them count as crashes".split(" ")],
     ...clockFacts(plan),
     ...settingFacts(plan),
     ["checked", plan.invariants.join(", ").split(" ")],
