@@ -64,10 +64,10 @@ function newProject(): string {
   return folder;
 }
 
-/** The README is read in the root of a backend, such as the tutorial's. */
+/** The README is read in the root of a backend, such as the tutorial's last one. */
 function addBackend(folder: string): void {
   for (const step of stepsOf("docs/tutorial.md")) {
-    if (step.kind === "file" && ["notes.mjs", "compose.yaml"].includes(step.name))
+    if (step.kind === "file" && ["coupons.mjs", "compose.yaml"].includes(step.name))
       writeFileSync(join(folder, step.name), step.text);
   }
 }
