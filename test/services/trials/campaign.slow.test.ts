@@ -1,0 +1,81 @@
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { cli, execute, root } from "../../support/cli.ts";
+
+const cwd = mkdtempSync(join(tmpdir(), "races-"));
+afterAll(() => rmSync(cwd, { recursive: true }));
+cpSync(join(root, "test/fixtures/races/tickets.mjs"), join(cwd, "tickets.mjs"));
+mkdirSync(join(cwd, "node_modules"));
+symlinkSync(root, join(cwd, "node_modules/cache-sim"));
+
+const VISITS = 'operations: routes({ "POST /visits": {} })';
+const FAILS = 'checks: { "no-races": "fail" }';
+const LOST = "Two POST /visits both got 200, but an acknowledged change is lost.";
+
+function machineFile(name: string, ...fields: string[]): string {
+  writeFileSync(
+    join(cwd, `${name}.sim.mjs`),
+    `import { defineSystem, program, routes } from "cache-sim/node";
+     export const system = defineSystem({ machines: { api: program("./tickets.mjs") }, ${fields.join()} });`,
+  );
+  return `./${name}.sim.mjs`;
+}
+
+const search = (file: string, ...flags: string[]) =>
+  cli(["run", "races", "--system", file, "--workers", "1", ...flags], { cwd });
+
+test("a finding replays twice alike, and shows the lines that silence it", async () => {
+  const file = machineFile("visits", VISITS, FAILS);
+  const found = await search(file);
+  expect(found.stdout).toContain(LOST);
+  expect(found.stdout).toMatch(/Races: tried 1 of 1 pairs? of requests, in (\d+) of \1 orders/);
+  expect(found.code).toBe(1);
+
+  const { code, stdout } = await cli(["replay", "races", "--system", file, "--seed", "1", "--twice"], { cwd });
+  expect(stdout).toContain(LOST);
+  expect(code).toBe(1);
+  const lines = /races: (\{ accept: .*? \}), or (\{ ignore: .*? \})/.exec(stdout.replaceAll(/\s+/g, " ")) ?? [];
+  expect(lines).toHaveLength(3);
+  const accepted = await search(machineFile("accepted", VISITS, FAILS, `races: ${lines[1]}`));
+  expect([accepted.code, accepted.stdout.includes(LOST)]).toEqual([0, false]);
+  const ignored = await search(machineFile("ignored", VISITS, FAILS, `races: ${lines[2]}`));
+  expect([ignored.code, ignored.stdout.includes(LOST)]).toEqual([0, false]);
+});
+
+test("a machine file that does not ask for more gets a warning", async () => {
+  const { code, stdout } = await search(machineFile("old", VISITS));
+  expect(stdout).toContain(LOST);
+  expect(code).toBe(0);
+});
+
+test("finds a limit that hand-written operations pass in a program's memory, in any shard", async () => {
+  const file = machineFile(
+    "tickets",
+    `operations: {
+       list: { run: async () => (await fetch("http://api/tickets")).json() },
+       buy: { async run() {
+         const { status } = await fetch("http://api/tickets", { method: "POST" });
+         if (status !== 200) throw new Error("HTTP " + status);
+       } },
+     }`,
+    FAILS,
+  );
+  for (const shard of [1, 2]) await search(file, "--shard", `${shard}/2`, "--output", `json=${shard}.json`);
+  const { code, stdout } = await cli(["merge", "1.json", "2.json"], { cwd });
+  expect(stdout).toContain("both got 200. One after the other, the second gets 409.");
+  expect(stdout).toMatch(/Races: tried (\d+) of \1 pairs/);
+  expect(code).toBe(1);
+});
+
+test("simTest fails on a race", async () => {
+  writeFileSync(
+    join(cwd, "races.test.mjs"),
+    `import { simTest } from "cache-sim/node-test";
+     simTest("has no races", "races", { system: "${machineFile("tested", VISITS, FAILS)}" });`,
+  );
+  const { code, stdout } = await execute(process.execPath, ["races.test.mjs"], { cwd });
+  expect(stdout).toContain(LOST);
+  expect(code).toBe(1);
+});

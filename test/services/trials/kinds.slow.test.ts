@@ -1,0 +1,44 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { cli, root } from "../../support/cli.ts";
+import { isFull } from "../../support/depth.ts";
+
+const reports = mkdtempSync(join(tmpdir(), "races-"));
+afterAll(() => rmSync(reports, { recursive: true }));
+
+async function search(variant: string) {
+  const args = ["run", "races", "--system", "./shop.sim.ts", "--variant", variant, "--workers", "1"];
+  const { code, stdout } = await cli([...args, "--reports", reports, "--run-limit", "10m", "--output", "json"], { cwd: join(root, "test/fixtures/races") });
+  const { findings, warnings } = JSON.parse(stdout) as Record<string, { summary: string }[]>;
+  const summariesOf = (all: { summary: string }[] = []) =>
+    all.map(({ summary }) => summary.replaceAll(/\/(?:\d+|[\da-f-]{36})\b/g, "/ID")).sort();
+  return { code, findings: summariesOf(findings), warnings: summariesOf(warnings) };
+}
+
+test("finds one race of each kind, and nothing else", { timeout: 600_000 }, async () => {
+  const { code, findings, warnings } = await search("racy");
+  expect(findings).toEqual(
+    [
+      /^32 POST \/reports at once block each other/,
+      /^GET \/products\/ID and PUT \/products\/ID overlap, and reads still show the old state/,
+      /^POST \/folders\/ID\/uploads and DELETE \/folders\/ID both got 200, and left a row behind/,
+      /^POST \/orders with one slow call got 200, but a part of its work is lost/,
+      /^Two GET \/notes of different users overlap, and one user gets the data of the other/,
+      /^Two POST \/cards\/ID\/payouts both got 200. One after the other, the second gets 409/,
+      /^Two POST \/invoices both got the same number/,
+      /^Two POST \/labels both got 200, and did twice/,
+      /^Two POST \/seats\/ID\/hold both got 200. One after the other, the second gets 409/,
+      /^Two POST \/threads\/ID\/tags both got 200, but an acknowledged change is lost/,
+      /^Two POST \/tips deadlock in the database/,
+      /^Two POST \/visits overlap, and api-\d ended/,
+    ].map((pattern): unknown => expect.stringMatching(pattern)),
+  );
+  expect(warnings).toEqual([expect.stringMatching(/^Two POST \/handles overlap, and one got 500/)]);
+  expect(code).toBe(1);
+});
+
+test.runIf(isFull)("passes the same service with the usual repairs", { timeout: 600_000 }, async () => {
+  expect(await search("fixed")).toEqual({ code: 0, findings: [], warnings: [] });
+});
