@@ -28,6 +28,8 @@ export async function callTwice(
     clients: [{ id: "c1", machine: drawn.cluster.machines[0] as string }],
     operations: [{ f, input, id: "c1#1", client: "c1", atMs: 100, key: "k1" }],
     faults: faults.map((fault, index) => ({ id: `f${index}`, ...fault })) as unknown as Plan["faults"],
+    // The operation keeps its own time, and would look like a slow start.
+    rules: drawn.rules?.filter((rule) => rule !== "await-startup"),
     deadlineMs: ms,
     phases: { healMs: ms, settleMs: ms + 200, endMs: ms + 400 },
   };
