@@ -80,7 +80,7 @@ function handWritten({
   races: { setup = [], users = 1 } = {},
 }: ServiceSystem): RequestSource {
   const request: RequestSource["request"] = (f, { user, resource, values, style, half }) => {
-    if (half !== undefined || (user === 2 && users === 1)) return null;
+    if (half !== undefined || resource === 2 || (user === 2 && users === 1)) return null;
     const id = `${f}#${style * 100 + values}`;
     const input = operations[f]?.input?.(createDraw(id), id);
     return {

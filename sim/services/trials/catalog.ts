@@ -160,7 +160,13 @@ class PairList {
     for (const each of writes) {
       // With two resources of one kind in a request, this is the opposite direction.
       const resource = each.choice.resource === 0 ? 1 : 0;
-      if (each.before.length === 0) this.add(each, await survey.variant(each, { resource }));
+      if (each.before.length > 0) continue;
+      const second = await survey.variant(each, { resource });
+      this.add(each, second);
+      const third = await survey.variant(each, { resource: 2 });
+      if (third?.request === each.request || third?.request === second?.request) continue;
+      this.add(each, third);
+      this.add(second, third);
     }
     for (const each of userCount > 1 ? waiting : []) {
       const other = each.choice.user === 1 ? 2 : 1;

@@ -164,7 +164,7 @@ function damageOf({ verdict, race }: Suspect, { labelOf }: Wording): string[] {
     ];
   if (verdict.kind === "hang") return openTransactionsIn(race.observation);
   if (!("difference" in verdict)) return [];
-  const { difference } = verdict;
+  const difference = withoutSharedItems(verdict.difference);
   const { key, field, got } = difference;
   const table = labelOf(difference.table);
   if (verdict.kind === "stale-read")
@@ -177,6 +177,19 @@ function damageOf({ verdict, race }: Suspect, { labelOf }: Wording): string[] {
   return [
     `In ${table}, ${field === null ? "" : `${field} of `}row ${value(key)} is ${value(got)}; ${usually(difference, "is")}`,
   ];
+}
+
+/** Of a long list, only the items that differ are shown. */
+function withoutSharedItems(difference: Difference): Difference {
+  const { got, expected } = difference;
+  if ([got, ...expected].every(({ length }) => length <= LENGTH_MAX.value)) return difference;
+  const lists = [got, ...expected].map((text) => text.split(", "));
+  const isShared = (item: string): boolean => new Set(lists.map((list) => list.filter((each) => each === item).length)).size === 1;
+  const [own = got, ...others] = lists.map((list) => {
+    const rest = list.filter((item) => !isShared(item));
+    return rest.length === list.length ? list.join(", ") : `${counted(list.length, "value")}${rest.length > 0 ? ` with ${rest.join(", ")}` : ""}`;
+  });
+  return { ...difference, got: own, expected: others };
 }
 
 function openTransactionsIn({ calls }: Observation): string[] {
@@ -193,9 +206,11 @@ function openTransactionsIn({ calls }: Observation): string[] {
 
 /** The calls in the order in which they were carried out. If there are many, those of tables that both requests use. */
 function stepsOf(observation: Observation, all: readonly Call[]): string[] {
-  const made = all.filter(
+  const own = all.filter(
     ({ from, isHousekeeping, id, transaction }) => from !== CLIENTS && !isHousekeeping && id !== transaction,
   );
+  const decoded = own.filter(({ protocol }) => protocol !== "tcp");
+  const made = decoded.length > 0 ? decoded : own;
   // Of a burst, one request that got somewhere stands for all.
   const failed = new Set(
     answersOf(observation)

@@ -37,6 +37,8 @@ export interface Trial {
   readonly settleMs: number;
   /** Sends the second request to another machine, if there is one. */
   readonly isApart?: boolean;
+  /** Opens two connections first, by two reads at once, so that neither request is late for want of one. */
+  readonly warmsUp?: boolean;
   /** A sequence ends with the first request that is refused. */
   readonly endsAtRefusal?: boolean;
 }
@@ -138,6 +140,11 @@ export class Lab {
   async observe(trial: Trial): Promise<Observation> {
     const { site } = this;
     await this.enter(this.before);
+    const [first] = trial.reads;
+    if (trial.warmsUp === true && first !== undefined) {
+      const machines = [0, Number(trial.isApart === true)];
+      await this.answersTo(machines.map((machine) => this.send(first, "reader", machine)), 0);
+    }
     const [fromUs, endingCount] = [site.nowUs(), site.endings().length];
     const { open, isAsOrdered } = await this.start(trial);
     const answers = await this.answersTo(open, trial.settleMs);

@@ -83,7 +83,7 @@ class PairTrials {
     return { orderCount, suspect: warning };
   }
 
-  private async observe(order: Order, settleMs = this.pair.settleMs): Promise<Observation> {
+  private async observe(order: Order, settleMs = this.pair.settleMs, warmsUp = isTimed(order)): Promise<Observation> {
     const { bench, pair, requests } = this;
     const reads = order.kind === "burst" ? [] : pair.reads.map(bench.requestOf);
     const seen = await bench.lab.observe({
@@ -91,6 +91,7 @@ class PairTrials {
       order,
       reads,
       settleMs,
+      warmsUp,
       isApart: pair.isPrivate !== true,
     });
     if (pair.restarts === true) bench.lab.spoil();
@@ -122,7 +123,7 @@ class PairTrials {
       lab.spoil();
       await lab.enter(this.pair.before.map(this.bench.requestOf));
       traceSources(hasSources);
-      const seen = await this.observe(each, Math.max(LONG_SETTLE_MS, this.pair.settleMs));
+      const seen = await this.observe(each, Math.max(LONG_SETTLE_MS, this.pair.settleMs), isTimed(order));
       traceSources(false);
       return seen;
     };
@@ -182,6 +183,8 @@ class PairTrials {
     return new Map([1, 2].map((user) => [user, new Set(textsOf(user))]));
   }
 }
+
+const isTimed = (order: Order): boolean => order.kind === "overlap" && typeof order.at === "number";
 
 const statusesOf = (seen: Observation): string =>
   [...answersOf(seen), ...seen.reads].map(({ status }) => status).join();

@@ -9,8 +9,8 @@ export interface RequestChoice {
   /** Who sends it, and whose resources it names. */
   readonly user: 1 | 2;
   readonly owner: 1 | 2;
-  /** The resource that it names first. A second one of the same kind is the other. */
-  readonly resource: 0 | 1;
+  /** The resource that it names first. A second one of the same kind is the other. 2 is one that the service has created by itself. */
+  readonly resource: 0 | 1 | 2;
   /** Equal numbers give equal texts. */
   readonly values: number;
   /** What amounts and quantities are. */

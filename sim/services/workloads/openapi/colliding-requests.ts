@@ -20,6 +20,8 @@ import type { Api } from "./session.ts";
 interface Resource {
   readonly kind: string;
   readonly owner: number;
+  /** No request of ours has created it, as with the first member of a team. */
+  readonly isListed: boolean;
   /** References to a response, or else what was sent. By their plain names. */
   readonly fields: ReadonlyMap<string, Id>;
   /** The ids in the path that it came from, by kind. */
@@ -50,6 +52,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
   const resources: Resource[] = [];
   /** What the references stood for when they were made. */
   const seen = new Map<unknown, Id>();
+  const namedBy = new WeakMap<TrialRequest, readonly Resource[]>();
 
   function add(kind: string, request: TrialRequest, { id, output }: Accepted, item?: unknown): void {
     const { path = {}, body } = fieldsOf(request.input);
@@ -77,7 +80,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     if (located && !fields.has("id")) fields.set("id", located);
     const slots = route?.slots.filter((slot) => slot.kind !== kind) ?? [];
     const parents = new Map(slots.map((slot) => [slot.kind, fieldsOf(path)[slot.name]]));
-    resources.push({ kind, owner: request.user ?? 1, fields, parents });
+    resources.push({ kind, owner: request.user ?? 1, isListed: item !== undefined, fields, parents });
   }
 
   function request(f: string, choice: RequestChoice): TrialRequest | null {
@@ -100,7 +103,10 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       // A user id in a body names somebody else, as in following or paying.
       const others = all.filter((each) => !own.includes(each));
       const list = kind === "user" && isInPath && !route.isItem ? [...others, ...own] : [...own, ...others];
-      const found = list[(choice.resource + Number(isRepeat)) % Math.min(2, list.length)];
+      const listed = choice.resource === 2 && named.length === 0 ? list.slice(2) : [];
+      const found =
+        listed.find(({ isListed }) => isListed) ??
+        list[(choice.resource + Number(isRepeat)) % Math.min(2, list.length)];
       if (found !== undefined) named.push(found);
       return found;
     }
@@ -163,7 +169,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       const resource = parents.has(kind) ? undefined : pick(kind, true);
       for (const [parent, id] of resource?.parents ?? []) parents.set(parent, id);
       // Seed data begins at 1.
-      const guess = typeof path[name] === "number" ? 1 + choice.resource : path[name];
+      const guess = typeof path[name] === "number" ? 1 + (choice.resource % 2) : path[name];
       path[name] = parents.get(kind) ?? (resource && findId(resource, name)) ?? guess;
     }
     const body = filled(drawn.body, true);
@@ -179,12 +185,14 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       header: filled(drawn.header, false),
       body: choice.half === undefined ? body : Object.fromEntries(fields.filter(isKept)),
     };
-    return {
+    const made: TrialRequest = {
       f,
       key: "k1",
       input: JSON.parse(JSON.stringify(input)) as Data,
       ...(choice.user === 2 && { user: 2 }),
     };
+    namedBy.set(made, named);
+    return made;
   }
 
   /** A POST that no `:id` follows creates something too, if there is a list of it. */
@@ -195,7 +203,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       routes.some(({ method, path }) => method === "GET" && path === route.path));
 
   async function prepare(keep: Parameters<RequestSource["prepare"]>[0]): Promise<number> {
-    async function create(route: Route, user: 1 | 2, values: number): Promise<boolean> {
+    async function create(route: Route, user: 1 | 2, values: number): Promise<TrialRequest | null> {
       for (const style of STYLES.keys()) {
         const choice = {
           ...USUAL_CHOICE,
@@ -209,9 +217,26 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
         const accepted = await keep(sent);
         if (accepted === null) continue;
         add(route.creates?.kind ?? route.kind, sent, accepted);
-        return true;
+        return sent;
       }
-      return false;
+      return null;
+    }
+
+    async function addListed(route: Route, count: number): Promise<void> {
+      const sent = request(route.name, USUAL_CHOICE) as TrialRequest;
+      const accepted = await keep(sent);
+      const known = resources.flatMap((each) => (each.kind === route.kind ? String(seen.get(findId(each, "id"))) : []));
+      const items = accepted === null ? [] : itemsIn(fieldsOf(accepted.output)["body"]).filter(isObject);
+      for (const item of items.filter(({ id, _id }) => !known.includes(String(id ?? _id))).slice(0, count))
+        add(route.kind, sent, accepted as Accepted, item);
+    }
+
+    /** An order has one invoice. Trials need two orders without one, so another takes the place of the first. */
+    async function replace(spent: Resource | undefined): Promise<void> {
+      const route = routes.find((each) => isCreation(each) && (each.creates?.kind ?? each.kind) === spent?.kind);
+      if (spent === undefined || route === undefined || spent.kind === "user") return;
+      if ((await create(route, 1, resources.length + 3)) === null) return;
+      resources.push(...resources.splice(resources.indexOf(spent), 1));
     }
 
     let userCount = 1;
@@ -232,19 +257,22 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     )) {
       if (!routes.some((each) => each !== route && each.method !== "GET" && mentions(each, route.kind)))
         continue;
-      const sent = request(route.name, USUAL_CHOICE) as TrialRequest;
-      const accepted = await keep(sent);
-      const items = accepted === null ? [] : itemsIn(fieldsOf(accepted.output)["body"]).filter(isObject);
-      for (const item of items.slice(0, 2)) add(route.kind, sent, accepted as Accepted, item);
+      await addListed(route, 2);
     }
     // A body may name a kind that comes later.
     const waiting = new Set(routes.filter(isCreation));
     for (const route of [...waiting, ...waiting]) {
-      if (!waiting.has(route) || !(await create(route, 1, 0))) continue;
+      const first = waiting.has(route) ? await create(route, 1, 0) : null;
+      if (first === null) continue;
       waiting.delete(route);
       // If a user may have only one, the second user keeps room for it.
-      if ((await create(route, 1, 1)) && userCount === 2) await create(route, 2, 2);
+      if ((await create(route, 1, 1)) === null) await replace(namedBy.get(first)?.[0]);
+      else if (userCount === 2) await create(route, 2, 2);
     }
+    // Creating a parent may have created a child.
+    for (const route of routes)
+      if (route.method === "GET" && !route.isItem && route.slots.length > 0 && routes.some(({ creates }) => creates?.kind === route.kind))
+        await addListed(route, 1);
     return userCount;
   }
 
