@@ -184,10 +184,13 @@ function withoutSharedItems(difference: Difference): Difference {
   const { got, expected } = difference;
   if ([got, ...expected].every(({ length }) => length <= LENGTH_MAX.value)) return difference;
   const lists = [got, ...expected].map((text) => text.split(", "));
-  const isShared = (item: string): boolean => new Set(lists.map((list) => list.filter((each) => each === item).length)).size === 1;
+  const isShared = (item: string): boolean =>
+    new Set(lists.map((list) => list.filter((each) => each === item).length)).size === 1;
   const [own = got, ...others] = lists.map((list) => {
     const rest = list.filter((item) => !isShared(item));
-    return rest.length === list.length ? list.join(", ") : `${counted(list.length, "value")}${rest.length > 0 ? ` with ${rest.join(", ")}` : ""}`;
+    return rest.length === list.length
+      ? list.join(", ")
+      : `${counted(list.length, "value")}${rest.length > 0 ? ` with ${rest.join(", ")}` : ""}`;
   });
   return { ...difference, got: own, expected: others };
 }

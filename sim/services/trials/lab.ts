@@ -143,7 +143,10 @@ export class Lab {
     const [first] = trial.reads;
     if (trial.warmsUp === true && first !== undefined) {
       const machines = [0, Number(trial.isApart === true)];
-      await this.answersTo(machines.map((machine) => this.send(first, "reader", machine)), 0);
+      await this.answersTo(
+        machines.map((machine) => this.send(first, "reader", machine)),
+        0,
+      );
     }
     const [fromUs, endingCount] = [site.nowUs(), site.endings().length];
     const { open, isAsOrdered } = await this.start(trial);

@@ -83,7 +83,11 @@ class PairTrials {
     return { orderCount, suspect: warning };
   }
 
-  private async observe(order: Order, settleMs = this.pair.settleMs, warmsUp = isTimed(order)): Promise<Observation> {
+  private async observe(
+    order: Order,
+    settleMs = this.pair.settleMs,
+    warmsUp = isTimed(order),
+  ): Promise<Observation> {
     const { bench, pair, requests } = this;
     const reads = order.kind === "burst" ? [] : pair.reads.map(bench.requestOf);
     const seen = await bench.lab.observe({

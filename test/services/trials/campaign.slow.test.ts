@@ -33,10 +33,13 @@ test("a finding replays twice alike, and shows the lines that silence it", async
   expect(found.stdout).toMatch(/Races: tried 1 of 1 pairs? of requests, in (\d+) of \1 orders/);
   expect(found.code).toBe(1);
 
-  const { code, stdout } = await cli(["replay", "races", "--system", file, "--seed", "1", "--twice"], { cwd });
+  const { code, stdout } = await cli(["replay", "races", "--system", file, "--seed", "1", "--twice"], {
+    cwd,
+  });
   expect(stdout).toContain(LOST);
   expect(code).toBe(1);
-  const lines = /races: (\{ accept: .*? \}), or (\{ ignore: .*? \})/.exec(stdout.replaceAll(/\s+/g, " ")) ?? [];
+  const lines =
+    /races: (\{ accept: .*? \}), or (\{ ignore: .*? \})/.exec(stdout.replaceAll(/\s+/g, " ")) ?? [];
   expect(lines).toHaveLength(3);
   const accepted = await search(machineFile("accepted", VISITS, FAILS, `races: ${lines[1]}`));
   expect([accepted.code, accepted.stdout.includes(LOST)]).toEqual([0, false]);

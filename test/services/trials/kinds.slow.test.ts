@@ -10,7 +10,10 @@ afterAll(() => rmSync(reports, { recursive: true }));
 
 async function search(variant: string) {
   const args = ["run", "races", "--system", "./shop.sim.ts", "--variant", variant, "--workers", "1"];
-  const { code, stdout } = await cli([...args, "--reports", reports, "--run-limit", "10m", "--output", "json"], { cwd: join(root, "test/fixtures/races") });
+  const { code, stdout } = await cli(
+    [...args, "--reports", reports, "--run-limit", "10m", "--output", "json"],
+    { cwd: join(root, "test/fixtures/races") },
+  );
   const { findings, warnings } = JSON.parse(stdout) as Record<string, { summary: string }[]>;
   const summariesOf = (all: { summary: string }[] = []) =>
     all.map(({ summary }) => summary.replaceAll(/\/(?:\d+|[\da-f-]{36})\b/g, "/ID")).sort();

@@ -225,7 +225,9 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     async function addListed(route: Route, count: number): Promise<void> {
       const sent = request(route.name, USUAL_CHOICE) as TrialRequest;
       const accepted = await keep(sent);
-      const known = resources.flatMap((each) => (each.kind === route.kind ? String(seen.get(findId(each, "id"))) : []));
+      const known = resources.flatMap((each) =>
+        each.kind === route.kind ? String(seen.get(findId(each, "id"))) : [],
+      );
       const items = accepted === null ? [] : itemsIn(fieldsOf(accepted.output)["body"]).filter(isObject);
       for (const item of items.filter(({ id, _id }) => !known.includes(String(id ?? _id))).slice(0, count))
         add(route.kind, sent, accepted as Accepted, item);
@@ -233,7 +235,9 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
 
     /** An order has one invoice. Trials need two orders without one, so another takes the place of the first. */
     async function replace(spent: Resource | undefined): Promise<void> {
-      const route = routes.find((each) => isCreation(each) && (each.creates?.kind ?? each.kind) === spent?.kind);
+      const route = routes.find(
+        (each) => isCreation(each) && (each.creates?.kind ?? each.kind) === spent?.kind,
+      );
       if (spent === undefined || route === undefined || spent.kind === "user") return;
       if ((await create(route, 1, resources.length + 3)) === null) return;
       resources.push(...resources.splice(resources.indexOf(spent), 1));
@@ -271,7 +275,12 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     }
     // Creating a parent may have created a child.
     for (const route of routes)
-      if (route.method === "GET" && !route.isItem && route.slots.length > 0 && routes.some(({ creates }) => creates?.kind === route.kind))
+      if (
+        route.method === "GET" &&
+        !route.isItem &&
+        route.slots.length > 0 &&
+        routes.some(({ creates }) => creates?.kind === route.kind)
+      )
         await addListed(route, 1);
     return userCount;
   }
