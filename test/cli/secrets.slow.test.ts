@@ -136,9 +136,9 @@ test("no command prints or writes a secret, and plans and traces replay as befor
 
   const one = [join(cwd, "one.yaml"), ...system];
   // With lcov, which has only the names of files and functions, every run would decode its calls.
-  const outputs = outputFormats
-    .filter((format) => format !== "lcov")
-    .flatMap((format) => ["--output", `${format}=${out(`report.${format}`)}`]);
+  const outputs = outputFormats.flatMap((format) =>
+    format === "lcov" ? [] : ["--output", `${format}=${out(`report.${format}`)}`],
+  );
   const campaign = [
     "--seeds",
     "1..21",

@@ -13,6 +13,9 @@ import { expectedViolations } from "./findings.ts";
 import { type BatchResult, hasFailed, tallyFailure } from "./run-batch.ts";
 import { emptyTally, type JobTally, mergeTallies, tallyOutcome } from "./tally.ts";
 
+const NOT_CONFIRMED =
+  "This pair of requests is suspect, but the campaign was stopped before it was confirmed.";
+
 export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { job, seeds, slot } = task;
   const catalog = job.trials as TrialCatalog;
@@ -22,6 +25,12 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
   /** Other pairs of the same operations would be the same finding. */
   const convicted = new Set<string>();
   let tally = emptyTally;
+  let wasStopped = false;
+
+  function unlessStopped(error: unknown): undefined {
+    if (!(error instanceof AbortedError)) throw error;
+    wasStopped = true;
+  }
 
   function runPlan(plan: Plan): Promise<Outcome> {
     const onPair = (index: number): void =>
@@ -48,21 +57,23 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
   const ordersInAll = catalog.pairs.reduce((sum, { orderCount }) => sum + orderCount, 0);
   try {
     const search = await runPlan(searchPlan(subject, catalog, seeds.first, seeds.last));
-    for (const [index, { orderCount, isSuspect, warning }] of (search.record.pairs ?? []).entries()) {
+    for (const [index, result] of (search.record.pairs ?? []).entries()) {
+      const { orderCount, isSuspect } = result;
       const seed = seeds.first + index;
       const plan = planOf(registry, job, seed);
       const names = operationsOf(plan);
-      const confirmed = isSuspect && !convicted.has(names) ? await runPlan(plan) : null;
+      const confirmed = isSuspect && !convicted.has(names) ? await runPlan(plan).catch(unlessStopped) : null;
+      const warning = confirmed === undefined ? NOT_CONFIRMED : result.warning;
       if (confirmed?.record.pairs?.[0]?.isSuspect === true) convicted.add(names);
       const orders = confirmed?.record.pairs?.[0]?.orderCount ?? orderCount;
       const ordersExpected = catalog.pairs[seed - 1]?.orderCount ?? 0;
       const own: JobTally = {
-        ...(confirmed === null ? { ...emptyTally, seedCount: 1 } : tallyOutcome(seed, confirmed, () => true)),
+        ...(confirmed ? tallyOutcome(seed, confirmed, () => true) : { ...emptyTally, seedCount: 1 }),
         ...(warning !== undefined && {
           warnings: [{ name: RACE_WARNING, shape: [warning], seedCount: 1, seed, example: warning }],
         }),
         races: {
-          pairs: Math.sign(orders),
+          pairs: confirmed === undefined ? 0 : Math.sign(orders),
           orders,
           ordersExpected,
           pairsInAll: catalog.pairs.length,
@@ -85,7 +96,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
   return {
     tally,
     busyMs: performance.now() - startedMs,
-    isComplete: seeds.first + tally.seedCount > seeds.last,
+    isComplete: !wasStopped && seeds.first + tally.seedCount > seeds.last,
     failedSeeds,
   };
 }

@@ -72,10 +72,17 @@ export async function runScenarios(
     return { document, comparison: compareWith(document, baseline), pageFolders: [] };
   });
 
+  // Beside other scenarios, the seeds are theirs.
+  const choosesPairs =
+    jobs.every(({ trials }) => trials !== undefined) &&
+    process.argv.some((word) => /^--seeds?(?:=|$)/.test(word));
   const ofShard = jobs.flatMap((job) => {
     if (job.trials === undefined) return slice === null ? [] : job;
-    const seeds = pairsOfShard(job.trials, flags.shard);
-    return seeds === null ? [] : { ...job, seeds };
+    const all = pairsOfShard(job.trials, flags.shard);
+    if (all === null) return [];
+    const { first, last } = choosesPairs ? flags.seeds : all;
+    const seeds = { first: Math.max(first, all.first), last: Math.min(last, all.last) };
+    return seeds.first > seeds.last ? [] : { ...job, seeds };
   });
   const ran = await printedCampaign(context, flags, {
     jobs: ofShard,

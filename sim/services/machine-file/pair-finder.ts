@@ -96,6 +96,7 @@ function handWritten({
       .filter(isChosen)
       .sort((a, b) => Number(b === audit) - Number(a === audit)),
     styleCount: DRAWS,
+    needsSetup: true,
     request,
     async prepare(keep) {
       for (const user of users === 2 ? ([1, 2] as const) : ([1] as const))

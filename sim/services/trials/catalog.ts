@@ -3,7 +3,8 @@ import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { CatalogPair, TrialCatalog } from "../../engine/contract/trials.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import { LOG_IN, type RequestChoice, type RequestSource } from "../workloads/request-source.ts";
-import { Lab, type Site } from "./lab.ts";
+import { Lab, LabError, type Site } from "./lab.ts";
+import type { Answer } from "./observation.ts";
 import { conflict, ordersOf } from "./orders.ts";
 import { stateFilter } from "./run-trials.ts";
 import { type Candidate, referencesOf, Survey, type Surveyed } from "./survey.ts";
@@ -40,6 +41,8 @@ export async function findPairs(
     const count = await source.prepare(async (made) => {
       const request = survey.planned(made, true);
       const { answer, effects } = await lab.keep(request);
+      if (!answer.isAccepted && source.needsSetup === true)
+        throw new LabError(`races.setup: ${request.f} was refused: ${refusalText(answer)}`);
       tablesOfSetup.set(
         request,
         effects.map(({ table }) => table.toLowerCase()),
@@ -94,7 +97,10 @@ export async function findPairs(
     operations: survey.allRequests.filter((request) => used.has(request)),
     pairs: listed,
     notes: [
-      ...noteOf("never accepted, so in no pair", refused.map(labelOf)),
+      ...noteOf(
+        "never accepted, so in no pair",
+        [...refused].map(([f, answer]) => `${labelOf(f)}${answer ? ` (${refusalText(answer)})` : ""}`),
+      ),
       ...noteOf("not one request each, so in no pair", survey.composite.map(labelOf)),
       ...noteOf(
         `beyond the limit of ${OPERATIONS_MAX} operations (see exclude)`,
@@ -104,6 +110,10 @@ export async function findPairs(
     ],
   };
 }
+
+/** Without the body, which may hold secrets. */
+const refusalText = ({ status }: Answer): string =>
+  status === 0 ? "it threw an error" : status < 400 ? "an error in the body" : `HTTP ${status}`;
 
 function logsOf(operations: readonly Surveyed[]): string[] {
   const effects = operations.flatMap(({ seen, request }) =>
@@ -115,7 +125,7 @@ function logsOf(operations: readonly Surveyed[]): string[] {
     const isByProduct = own.every(({ f }) =>
       effects.some((other) => other.f === f && other.table !== table && !other.isTemporary),
     );
-    const isFile = /\.log$/.test(table);
+    const isFile = table.endsWith(".log");
     const isAppended = own.every(({ count }) => count > 0);
     return (
       isFile ||

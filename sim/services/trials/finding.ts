@@ -168,8 +168,10 @@ function damageOf({ verdict, race }: Suspect, { labelOf }: Wording): string[] {
   const { key, field, got } = difference;
   const table = labelOf(difference.table);
   if (verdict.kind === "stale-read")
-    return [`In ${table}, ${field} is ${value(got)}; ${usually(difference, "is")}`];
+    return [`In ${table}, ${field || "the body"} is ${value(got)}; ${usually(difference, "is")}`];
   if (field === "") return [`${table} has a mixture of both requests.`];
+  if (table.endsWith("/") && key !== "" && field !== null)
+    return [`In ${key}, ${field.replace(/^content\./, "")} is ${value(got)}; ${usually(difference, "is")}`];
   if (key === "" && field !== null)
     return [`In the new row of ${table}, ${field} is ${value(got)}; ${usually(difference, "is")}`];
   if (key === "")

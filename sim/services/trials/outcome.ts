@@ -55,7 +55,8 @@ export function leavesOf(
   return found;
 }
 
-export const textOf = (fields: Fields | null): string => JSON.stringify([...(fields ?? [])].sort());
+export const textOf = (fields: Fields | null): string =>
+  JSON.stringify([...(fields ?? [])].sort(([a], [b]) => (a < b ? -1 : 1)));
 
 const keyOf = ({ row, keyFields }: Effect): string =>
   keyFields.map((name) => JSON.stringify(row[name])).join();

@@ -80,14 +80,20 @@ export class Survey {
     return this.requests.get(identity) as PlanOperation;
   }
 
-  /** @returns the operations that were never accepted */
-  async survey(all: readonly (readonly [RequestSource, string])[], userCount: number): Promise<string[]> {
+  /** @returns the operations that were never accepted, each with a refusal */
+  async survey(
+    all: readonly (readonly [RequestSource, string])[],
+    userCount: number,
+  ): Promise<Map<string, Answer | null>> {
     const places: Partial<RequestChoice>[] = [
       {},
       { resource: 1 },
       ...(userCount > 1 ? [{ user: 2, owner: 2 } as const] : []),
     ];
-    const refused = new Map<string, { source: RequestSource; choices: RequestChoice[] }>();
+    const refused = new Map<
+      string,
+      { source: RequestSource; choices: RequestChoice[]; answer: Answer | null }
+    >();
     for (const [source, f] of all) {
       const styles = Array.from({ length: source.styleCount }, (_, style) => ({ ...USUAL_CHOICE, style }));
       const answers = await this.addFirst(source, f, styles, []);
@@ -98,7 +104,8 @@ export class Survey {
       const elsewhere = places
         .slice(1)
         .flatMap((place) => choices.map((choice) => ({ ...choice, ...place })));
-      if ((await this.addFirst(source, f, elsewhere, [])) !== null) refused.set(f, { source, choices });
+      if ((await this.addFirst(source, f, elsewhere, [])) !== null)
+        refused.set(f, { source, choices, answer: answers[choices[0]?.style ?? 0] ?? null });
     }
     // An order is shipped after it is paid, and returned after it is shipped.
     for (let enablers = [...this.operations]; enablers.length > 0;) {
@@ -118,7 +125,7 @@ export class Survey {
       }
       enablers = this.operations.slice(known);
     }
-    return [...refused.keys()];
+    return new Map([...refused].map(([f, { answer }]) => [f, answer]));
   }
 
   /** Another request of an operation, or the same in another state. Null if it is refused. */
@@ -155,11 +162,11 @@ export class Survey {
 
   /** The reads that may show what these requests change. */
   readsFor(...writes: readonly Candidate[]): PlanOperation[] {
-    const named = writes.flatMap(({ request }) => referencesOf(request));
+    const named = new Set(writes.flatMap(({ request }) => referencesOf(request)));
     const score = (read: Surveyed): number =>
       2 * Number(writes.some((write) => conflict(write, read))) +
       Number(read.calls.length === 0) +
-      Number(referencesOf(read.request).some((id) => named.includes(id))) +
+      Number(referencesOf(read.request).some((id) => named.has(id))) +
       4 * Number(writes.some(({ request }) => request.f === read.request.f));
     const reads = this.operations.filter(
       (each) => each.isRead && each.before.length === 0 && score(each) > 0,
@@ -242,7 +249,7 @@ export class Survey {
       JSON.stringify(
         effects
           .filter(({ table, isTemporary }) => !isTemporary && !this.isIgnored(table))
-          .map(({ table, count, row }) => [table, count, Object.values(row).filter(isStatus)])
+          .map(({ table, count, row }) => JSON.stringify([table, count, Object.values(row).filter(isStatus)]))
           .sort(),
       );
     let settleMs = 0;

@@ -110,6 +110,8 @@ class PairTrials {
 
   /** Runs each request alone, and everything twice, to learn what differs anyway. False if a status differs. */
   private async runParts(): Promise<boolean> {
+    // Tokens hold the time in seconds.
+    await this.bench.lab.idle(1000);
     for (const requests of [[0, 1], [1, 0], [0], [1], []]) {
       const first = await this.sequence(...requests);
       if (requests.length === 1 && this.pair.restarts === true) continue;

@@ -46,14 +46,14 @@ export interface Controls {
 }
 
 /** PostgreSQL's and MySQL's. */
-const DEADLOCKS: readonly string[] = ["40P01", "1213"];
+const DEADLOCKS: ReadonlySet<string> = new Set(["40P01", "1213"]);
 /** These describe a change, and are not its content. */
 const BOOKKEEPING =
   /(?:version|revision|__v|etag|(?:updated|modified|changed|edited)_?(?:at|on|by\w*)?|last_?(?:seen|login|used|active|access)\w*)$/i;
 /** The wait for a connection that a pool gives up on. */
 const POOL_WAIT_MS = 1500;
 
-export const isDeadlock = ({ answer }: LiveCall): boolean => DEADLOCKS.includes(answer?.status ?? "");
+export const isDeadlock = ({ answer }: LiveCall): boolean => DEADLOCKS.has(answer?.status ?? "");
 const acceptanceOf = ({ observation }: Outcome): string =>
   answersOf(observation)
     .map(({ isAccepted }) => isAccepted)
@@ -69,9 +69,18 @@ export function judge(race: Outcome, controls: Controls): Verdict | null {
   const isAllAccepted = answers.every(({ isAccepted }) => isAccepted);
   const found =
     leakIn(race, controls) ?? (isAllAccepted ? judgeAccepted(race, controls) : judgeRefused(race, controls));
+  if (found?.kind === "lost-update" && isRevocation(controls.orders))
+    return { kind: "other-state", difference: found.difference };
   // Alone, a request races only with the work that it has started, and that may be repeated.
   const isAlone = observation.order.kind === "delay";
   return isAlone && found?.kind !== "lost-update" && found?.kind !== "stale-read" ? null : found;
+}
+
+/** One request takes away the right to make the other. Nearly every service lets a request finish that it has authorized. */
+function isRevocation(orders: readonly Outcome[]): boolean {
+  return orders.some(({ observation }) =>
+    answersOf(observation).some(({ status }) => status === 401 || status === 403),
+  );
 }
 
 function brokenIn(
@@ -121,7 +130,12 @@ function judgeAccepted(race: Outcome, { orders, parts }: Controls): Verdict | nu
   if (alike.length > 0) return staleIn(race, orders, parts?.untouched);
   const isAlone = race.observation.order.kind === "delay";
   const differences = differencesOf(race, orders);
-  if (isAlone && differences.length === 0) differences.push(...differencesOfNewRows(race, orders));
+  // New rows differ in many harmless ways. But a value that every order sets, such as the id of the parent, must be there.
+  const nullsIn = (text: string): number => text.split(", ").filter((value) => value === "null").length;
+  const isUnset = ({ got, expected }: Difference): boolean =>
+    expected.every((each) => nullsIn(got) > nullsIn(each));
+  if (differences.length === 0)
+    differences.push(...differencesOfNewRows(race, orders).filter((each) => isAlone || isUnset(each)));
   // What reads count by the way, such as views, is seldom exact.
   const isReadOnly = race.observation.calls.every(
     ({ from, request }) => from !== CLIENTS || request.access?.writes.length === 0,

@@ -36,6 +36,8 @@ export interface RequestSource {
   /** The names of its operations. Those that only read come first, if that is known. */
   readonly operations: readonly string[];
   readonly styleCount: number;
+  /** Whether `prepare` must not be refused. Otherwise it tries what works. */
+  readonly needsSetup?: boolean;
   /**
    * Logs users in, and creates resources.
    *

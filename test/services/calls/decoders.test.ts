@@ -22,6 +22,8 @@ function decode(writes: readonly Write[], size = Infinity, readBytes = Infinity)
   const log: CallLog = {
     calls: [],
     secrets: new Secrets(),
+    hasSenders: false,
+    onAnswer: null,
     now: () => ({ timeUs: 0, event: -1, order: ++order }),
   };
   const connection = new Connection(log, 0, { client: "a", server: "b" }, 1, nobody);

@@ -30,7 +30,8 @@ test("a finding replays twice alike, and shows the lines that silence it", async
   const file = machineFile("visits", VISITS, FAILS);
   const found = await search(file);
   expect(found.stdout).toContain(LOST);
-  expect(found.stdout).toMatch(/Races: tried 1 of 1 pairs? of requests, in (\d+) of \1 orders/);
+  expect(found.stdout).toContain('In "visits.json", count is 1; in either order it is 2.');
+  expect(found.stdout).toContain("Races: tried 1 of 1 pairs of requests, in 1 of 2 orders");
   expect(found.code).toBe(1);
 
   const { code, stdout } = await cli(["replay", "races", "--system", file, "--seed", "1", "--twice"], {
@@ -65,11 +66,19 @@ test("finds a limit that hand-written operations pass in a program's memory, in 
      }`,
     FAILS,
   );
+  expect((await search(file, "--seed", "2")).stdout).toMatch(/Races: tried 1 of [2-9] pairs/);
   for (const shard of [1, 2]) await search(file, "--shard", `${shard}/2`, "--output", `json=${shard}.json`);
   const { code, stdout } = await cli(["merge", "1.json", "2.json"], { cwd });
   expect(stdout).toContain("both got 200. One after the other, the second gets 409.");
   expect(stdout).toMatch(/Races: tried (\d+) of \1 pairs/);
   expect(code).toBe(1);
+});
+
+test("a setup that is refused ends the search with the reason", async () => {
+  const operations = `operations: { signIn: { run() { throw new Error("HTTP 401"); } } }`;
+  const { code, stderr } = await search(machineFile("locked", operations, 'races: { setup: ["signIn"] }'));
+  expect(stderr).toContain("races.setup: signIn was refused: HTTP 401");
+  expect(code).toBe(2);
 });
 
 test("simTest fails on a race", async () => {

@@ -205,6 +205,7 @@ export const scenarioWorkload = z.strictObject({
 
 /** Converts the workload from a file to the form that code uses. */
 export function workloadFrom(input: z.infer<typeof scenarioWorkload>) {
+  const trace: ScenarioTrace | undefined = input.trace;
   return {
     clients: input.clients,
     operations: input.operations,
@@ -213,8 +214,7 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>) {
     /** Milliseconds from an answer to the client's next operation. Undefined if clients act at given times. */
     think: input.think,
     /** The recorded trace that clients repeat. Its rows are read from the file before a plan is drawn. */
-    // With a place for the rows, which are read later.
-    trace: input.trace as ScenarioTrace | undefined,
+    trace,
     /** Milliseconds between rounds. Undefined if the rounds are spread evenly. */
     gap: input.gap,
     /** Whether most rounds follow each other at once, if they have no `gap`. Small worlds draw it. */

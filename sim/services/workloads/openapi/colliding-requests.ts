@@ -63,8 +63,10 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
         queue.push({ value: inner, names: [...names, name], isInside: isInside || inner === item });
       const last = names.at(-1) ?? "";
       const name = names.length > 1 ? plainName(last) : OUTER_FIELDS[last];
-      if (!isInside || !isId(value) || name === undefined || fields.has(name)) continue;
-      fields.set(name, referenceTo(id, names));
+      if (!isInside || !isId(value) || name === undefined) continue;
+      // `refresh: { token }` is sent as `refreshToken`.
+      for (const each of [name, plainName(names.slice(-2).join(""))])
+        if (!fields.has(each)) fields.set(each, referenceTo(id, names));
       seen.set(referenceTo(id, names), value);
     }
     const route = byName.get(request.f);
@@ -170,7 +172,13 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       for (const [parent, id] of resource?.parents ?? []) parents.set(parent, id);
       // Seed data begins at 1.
       const guess = typeof path[name] === "number" ? 1 + (choice.resource % 2) : path[name];
-      path[name] = parents.get(kind) ?? (resource && findId(resource, name)) ?? guess;
+      // A profile is named by the `username` of a user.
+      const shared = resources.findLast(({ fields }) => /name$/i.test(name) && fields.has(plainName(name)));
+      path[name] =
+        parents.get(kind) ??
+        (resource && findId(resource, name)) ??
+        shared?.fields.get(plainName(name)) ??
+        guess;
     }
     const body = filled(drawn.body, true);
     const fields = Object.entries(fieldsOf(body));
@@ -225,11 +233,11 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     async function addListed(route: Route, count: number): Promise<void> {
       const sent = request(route.name, USUAL_CHOICE) as TrialRequest;
       const accepted = await keep(sent);
-      const known = resources.flatMap((each) =>
-        each.kind === route.kind ? String(seen.get(findId(each, "id"))) : [],
+      const known = new Set(
+        resources.flatMap((each) => (each.kind === route.kind ? String(seen.get(findId(each, "id"))) : [])),
       );
       const items = accepted === null ? [] : itemsIn(fieldsOf(accepted.output)["body"]).filter(isObject);
-      for (const item of items.filter(({ id, _id }) => !known.includes(String(id ?? _id))).slice(0, count))
+      for (const item of items.filter(({ id, _id }) => !known.has(String(id ?? _id))).slice(0, count))
         add(route.kind, sent, accepted as Accepted, item);
     }
 

@@ -1,0 +1,50 @@
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { cli, root } from "../support/cli.ts";
+import { isFull } from "../support/depth.ts";
+
+/** See `programs/races/README.md`. */
+const FINDINGS = {
+  "event-lost-in-file": "Two POST /api/events both got 201, but an acknowledged change is lost.",
+  "double-booking": "bookings both got 201. One after the other, the second gets 409.",
+  "duplicate-invoice-number": "both got the same number",
+  "duplicate-sign-up": "Two POST /api/auth/sign-up both got 201.",
+  "last-admin-removed": "both got 204. One after the other, the second gets 409.",
+  "session-after-logout": "overlap, and reads still show the old state",
+  "tag-created-twice": "Two POST /links overlap, and one got 500 without an effect.",
+  "two-payment-customers": "billing-portal both got 200",
+  "vote-counted-twice": "upvote both got 200. One after the other, the second gets 409.",
+};
+
+const folder = mkdtempSync(join(tmpdir(), "races-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+const copy = join(folder, "races");
+cpSync(join(root, "test/clients/programs/races"), copy, { recursive: true });
+symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
+symlinkSync(join(root, "test/clients/node_modules"), join(copy, "node_modules"));
+
+test.each(Object.entries(FINDINGS).slice(0, isFull ? undefined : 1))(
+  "%s, and not its twin",
+  async (name, finding) => {
+    const cwd = join(copy, name);
+    const isByHand = readdirSync(cwd).includes("by-hand.sim.ts");
+    if (!isByHand) expect((await cli(["init"], { cwd })).code).toBe(0);
+    const text = readFileSync(join(cwd, isByHand ? "by-hand.sim.ts" : "api.sim.ts"), "utf8");
+    async function search(file: string, content: string, ...flags: string[]): Promise<string> {
+      writeFileSync(join(cwd, file), content);
+      const { stdout } = await cli(["run", "races", "--system", `./${file}`, "--workers", "1", ...flags], {
+        cwd,
+      });
+      return stdout.replaceAll(/\s+/g, " ");
+    }
+    expect(await search("racy.sim.ts", text.replace('FIXED: "1"', 'FIXED: "0"'), "--fail-fast")).toContain(
+      finding,
+    );
+    const twin = await search("twin.sim.ts", text.replace('FIXED: "0"', 'FIXED: "1"'));
+    expect(twin).toContain("OK: no unexpected violation");
+    expect(twin).not.toContain("no-races");
+    expect(twin).not.toContain(finding);
+  },
+);
