@@ -23,8 +23,8 @@ test("help and usage errors wait for no schema, no cache and no world", () => {
   const loaded = [...loadedWith("sim/cli/main.ts")];
   expect(loaded).toContain("sim/cli/routes/run.ts");
   expect(loaded.filter((name) => !/^(?:sim|node:)/.test(name))).toEqual(["@stricli/core", "seedrandom"]);
-  expect(loaded.filter((name) => /^sim\/engine\/(?:world\/faults|run\/scenario|check|trace)\//.test(name))).toEqual(
-    [],
-  );
+  expect(
+    loaded.filter((name) => /^sim\/engine\/(?:world\/faults|run\/scenario|check|trace)\//.test(name)),
+  ).toEqual([]);
   expect(loaded.length).toBeLessThan(70);
 });

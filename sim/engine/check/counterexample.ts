@@ -14,15 +14,13 @@ export function defineInvariant(
   return {
     ...definition,
     check: (run) =>
-      definition
-        .check(run)
-        .map(({ key = null, summary, operations = [], notes = [] }) => ({
-          invariant,
-          key,
-          summary,
-          operations,
-          notes,
-        })),
+      definition.check(run).map(({ key = null, summary, operations = [], notes = [] }) => ({
+        invariant,
+        key,
+        summary,
+        operations,
+        notes,
+      })),
   };
 }
 

@@ -9,19 +9,23 @@ export const isDistinctive = (value: unknown): value is string | number =>
     : typeof value === "string" && (value.length >= 8 || /^\d{6}/.test(value));
 
 /** The same requests give results of the same shape. Where two of them differ, one value stands for the other. */
-export function aliasesBetween(
-  now: unknown,
-  first: unknown,
-  aliases = new Map<string, string | number>(),
-): Aliases {
-  if (typeof now === "object" && typeof first === "object") {
-    const [fields, others] = [Object.entries(now ?? {}), Object.entries(first ?? {})];
-    if (fields.length !== others.length) return aliases;
-    for (const [at, field] of fields.entries())
-      for (const part of [0, 1]) aliasesBetween(field[part], others[at]?.[part], aliases);
-  } else if (now !== first && isDistinctive(now) && isDistinctive(first) && !aliases.has(String(now)))
-    aliases.set(String(now), first);
-  return aliases;
+export function aliasesBetween(now: unknown, first: unknown): Aliases {
+  const aliases = new Map<string, string | number>();
+  const [ofNow, ofFirst] = [new Set<unknown>(), new Set<unknown>()];
+  function compare(a: unknown, b: unknown): void {
+    if (typeof a === "object" && typeof b === "object") {
+      const [fields, others] = [Object.entries(a ?? {}), Object.entries(b ?? {})];
+      for (const [at, field] of fields.length === others.length ? fields.entries() : [])
+        for (const part of [0, 1]) compare(field[part], others[at]?.[part]);
+      return;
+    }
+    ofNow.add(a);
+    ofFirst.add(b);
+    if (a !== b && isDistinctive(a) && isDistinctive(b) && !aliases.has(String(a))) aliases.set(String(a), b);
+  }
+  compare(now, first);
+  // Rows may come in another order. A text that both starts have is not generated; a number of a sequence may have moved.
+  return new Map([...aliases].filter(([a, b]) => /^\d+$/.test(a) || !(ofFirst.has(a) || ofNow.has(b))));
 }
 
 export function renamed<T>(value: T, aliases: Aliases): T {

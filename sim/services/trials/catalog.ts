@@ -18,6 +18,8 @@ const LOG =
   /(?:^|[\W_])(?:audits?|logs?|events?|history|histories|activity|activities|metrics?|analytics|outbox)(?:$|[\W_])|[a-z](?:Logs?|Events?|History)$|^(?:audit|activity|event|access|request)logs?$/i;
 /** So is a table to which more operations than this add rows. */
 const LOG_WRITERS = 3;
+/** Counters that requests keep by the way. */
+const STATISTICS = /^(?:stats?|statistics|metrics?)(?:$|[\W_])/i;
 
 export interface CatalogOptions {
   readonly sources: readonly RequestSource[];
@@ -129,6 +131,7 @@ function logsOf(operations: readonly Surveyed[]): string[] {
     const isAppended = own.every(({ count }) => count > 0);
     return (
       isFile ||
+      (isByProduct && STATISTICS.test(table)) ||
       (isAppended && isByProduct && (LOG.test(table) || new Set(own.map(({ f }) => f)).size > LOG_WRITERS))
     );
   });

@@ -76,7 +76,7 @@ class PairTrials {
       if (isWarning(suspect.verdict)) warning ??= suspect;
       else if (!convicts) return { orderCount, suspect };
       else if (suspectCount++ < SUSPECTS_MAX) {
-        const convicted = await this.convict(order);
+        const convicted = await this.convict(race);
         if (convicted !== null && !isWarning(convicted.verdict)) return { orderCount, suspect: convicted };
       }
     }
@@ -123,7 +123,12 @@ class PairTrials {
   }
 
   /** The race and its sequential orders, each from a new start. */
-  private async convict(order: Order): Promise<Suspect | null> {
+  private async convict(nominated: Observation): Promise<Suspect | null> {
+    const { order } = nominated;
+    // During the long wait, periodic jobs write to other tables.
+    const tables = new Set(
+      [nominated, ...this.sequences.values()].flatMap(({ effects }) => effects.map(({ table }) => table)),
+    );
     const { lab, variation, traceSources } = this.bench;
     const fresh = async (each: Order, hasSources = false): Promise<Observation> => {
       lab.spoil();
@@ -131,7 +136,7 @@ class PairTrials {
       traceSources(hasSources);
       const seen = await this.observe(each, Math.max(LONG_SETTLE_MS, this.pair.settleMs), isTimed(order));
       traceSources(false);
-      return seen;
+      return { ...seen, effects: seen.effects.filter(({ table }) => tables.has(table)) };
     };
     const race = await fresh(order, true);
     const sequences = new Map(this.sequences);

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
@@ -10,11 +10,14 @@ afterAll(() => rmSync(reports, { recursive: true }));
 
 async function search(variant: string) {
   const args = ["run", "races", "--system", "./shop.sim.ts", "--variant", variant, "--workers", "1"];
-  const { code, stdout } = await cli(
-    [...args, "--reports", reports, "--run-limit", "10m", "--output", "json"],
+  const { code } = await cli(
+    [...args, "--reports", reports, "--run-limit", "10m", "--output", `json=${reports}/report.json`],
     { cwd: join(root, "test/fixtures/races") },
   );
-  const { findings, warnings } = JSON.parse(stdout) as Record<string, { summary: string }[]>;
+  const { findings, warnings } = JSON.parse(readFileSync(join(reports, "report.json"), "utf8")) as Record<
+    string,
+    { summary: string }[]
+  >;
   const summariesOf = (all: { summary: string }[] = []) =>
     all.map(({ summary }) => summary.replaceAll(/\/(?:\d+|[\da-f-]{36})\b/g, "/ID")).sort();
   return { code, findings: summariesOf(findings), warnings: summariesOf(warnings) };

@@ -1,5 +1,6 @@
 /** Runs a program on two machines with several seeds, crashes them once if asked to, and prints what the first wrote, as JSON. */
-const built = (path) => import(new URL(`../../../../dist/sim/services/nodejs/${path}.js`, import.meta.url).href);
+const built = (path) =>
+  import(new URL(`../../../../dist/sim/services/nodejs/${path}.js`, import.meta.url).href);
 const { createMachines } = await built("machines");
 const { loadProgram } = await built("program/program");
 
