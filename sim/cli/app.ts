@@ -49,9 +49,9 @@ import { packageVersion } from "../engine/files/package-files.ts";
  */
 
 const rootHelp = {
-  intro: `Tests a distributed cache, or your own system, in a simulation. A seed decides
-which faults hit the network, the machines and the clocks. Checks judge what the
-clients saw. Each failure comes with the command that replays it.
+  intro: `Tests your Node.js services, or a distributed cache, in a simulation. It looks
+for races between requests, and injects faults into the network, the machines
+and the clocks. Each failure comes with the command that replays it.
 
 A scenario (YAML) says what may happen. A seed draws a plan from it, which says
 what happens. With the same code and Node.js version, a plan has the same

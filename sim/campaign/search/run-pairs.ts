@@ -68,7 +68,9 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
       const orders = confirmed?.record.pairs?.[0]?.orderCount ?? orderCount;
       const ordersExpected = catalog.pairs[seed - 1]?.orderCount ?? 0;
       const own: JobTally = {
-        ...(confirmed ? tallyOutcome(seed, confirmed, () => true) : { ...emptyTally, seedCount: 1 }),
+        ...(confirmed && confirmed.record.pairs?.[0]?.isUntested !== true
+          ? tallyOutcome(seed, confirmed, () => true)
+          : { ...emptyTally, seedCount: 1 }),
         ...(warning !== undefined && {
           warnings: [{ name: RACE_WARNING, shape: [warning], seedCount: 1, seed, example: warning }],
         }),

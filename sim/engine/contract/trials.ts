@@ -61,8 +61,10 @@ export interface CatalogPair {
 }
 
 export interface PairResult {
-  /** The overlapping orders that were judged. 0 if the sequential ones were refused, or did not repeat. */
+  /** The overlapping orders that were judged. */
   readonly orderCount: number;
+  /** The sequential orders were refused, or did not repeat. */
+  readonly isUntested?: boolean;
   readonly isSuspect: boolean;
   readonly warning?: string;
 }

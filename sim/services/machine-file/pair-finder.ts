@@ -43,7 +43,7 @@ export function withPairFinder(
     const labelOf = (f: string): string => generated?.labels.get(f) ?? f;
     let found: TrialCatalog | string = "the system did not start";
     const survey: ServiceExtras["survey"] = async (site) => {
-      found = await findPairs(site, { sources, readyMs, hasOwnSetup: setup.length > 0, labelOf }).catch(
+      found = await findPairs(site, { sources, readyMs, labelOf, races: services.races ?? {} }).catch(
         (error: unknown) => {
           if (error instanceof LabError) return error.message;
           throw error;

@@ -7,6 +7,7 @@ import { type OwnSystem, SystemFileError } from "../../engine/registry/custom/ow
 import { shortened } from "../../engine/text/shortened.ts";
 import type { NamedMachine, ServiceInvariant, ServiceSystem } from "./service-system.ts";
 import { CHECK_NAMES } from "../../engine/contract/built-in-checks.ts";
+import { didYouMean, suggest } from "../../engine/text/suggest.ts";
 
 /** Names that stand for something else on simulated machines. */
 const TAKEN: readonly string[] = [CLIENTS, "cluster", "localhost"];
@@ -101,7 +102,7 @@ const bucket = z
   );
 
 /** The backends, by what their functions return. */
-const SHELF = {
+const BACKENDS = {
   mysql: z.strictObject({
     schema: z.string().optional(),
     database: z.string().min(1).max(64).optional(),
@@ -171,8 +172,8 @@ const SHELF = {
 
 const machineSchema = z.unknown().superRefine((value, context) => {
   const has = (name: string): boolean => typeof value === "object" && value !== null && name in value;
-  const kind = (Object.keys(SHELF) as (keyof typeof SHELF)[]).find(has);
-  const schema = kind === undefined ? programSchema : z.strictObject({ [kind]: SHELF[kind] });
+  const kind = (Object.keys(BACKENDS) as (keyof typeof BACKENDS)[]).find(has);
+  const schema = kind === undefined ? programSchema : z.strictObject({ [kind]: BACKENDS[kind] });
   const checked = has("named") ? (value as NamedMachine).named("machine") : value;
   for (const issue of schema.safeParse(checked).error?.issues ?? []) {
     const message = (issue.code === "invalid_key" ? issue.issues[0]?.message : undefined) ?? issue.message;
@@ -225,7 +226,13 @@ export function servicesOf(file: string, module: object): ServiceSystem {
     );
   }
   const checked = systemSchema.safeParse(module.system);
-  if (checked.success) return module.system as ServiceSystem;
+  if (checked.success) {
+    // Other fields are the user's own. But a slip in one of these would check less, without a word.
+    const missing = ["checks", "invariants", "races", "variants"].filter((name) => !(name in checked.data));
+    const slip = Object.keys(checked.data).find((name) => suggest(name, missing) !== undefined);
+    if (slip === undefined) return module.system as ServiceSystem;
+    throw new SystemFileError(`${file}: system.${slip}: unknown field${didYouMean(slip, missing)}`);
+  }
   const [issue] = checked.error.issues;
   const key = issue?.code === "invalid_key" ? issue.issues[0]?.message : undefined;
   const where = ["system", ...(issue?.path ?? [])].map(String).join(".");

@@ -3,10 +3,11 @@ import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { CatalogPair, TrialCatalog } from "../../engine/contract/trials.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import { LOG_IN, type RequestChoice, type RequestSource } from "../workloads/request-source.ts";
+import { isSamePair, pairName } from "./finding.ts";
 import { Lab, LabError, type Site } from "./lab.ts";
 import type { Answer } from "./observation.ts";
 import { conflict, ordersOf } from "./orders.ts";
-import { stateFilter } from "./run-trials.ts";
+import { type RaceSettings, stateFilter } from "./run-trials.ts";
 import { type Candidate, referencesOf, Survey, type Surveyed } from "./survey.ts";
 
 /** The survey sends about 30 requests for each, and the pairs grow with the square. */
@@ -24,15 +25,14 @@ const STATISTICS = /^(?:stats?|statistics|metrics?)(?:$|[\W_])/i;
 export interface CatalogOptions {
   readonly sources: readonly RequestSource[];
   readonly readyMs: number;
-  /** Hand-written operations may depend on all of it, without a reference. */
-  readonly hasOwnSetup: boolean;
   readonly labelOf: (f: string) => string;
+  readonly races: RaceSettings;
 }
 
 /** @throws LabError */
 export async function findPairs(
   site: Site,
-  { sources, readyMs, hasOwnSetup, labelOf }: CatalogOptions,
+  { sources, readyMs, labelOf, races: { accept = [], ignore = [], setup = [] } }: CatalogOptions,
 ): Promise<TrialCatalog> {
   const lab = await Lab.open(site, readyMs);
   const background: string[] = [];
@@ -89,8 +89,13 @@ export async function findPairs(
   const listed = pairs.all.map(({ pair, candidates, requests, orderCount }): CatalogPair => ({
     pair,
     orderCount,
-    setup: setupOf(requests, candidates, pair.restarts === true || hasOwnSetup),
+    // Hand-written operations may depend on all of their setup, without a reference.
+    setup: setupOf(requests, candidates, pair.restarts === true || setup.length > 0),
   }));
+  const names = pairs.all.map(({ candidates }) =>
+    pairName(candidates.slice(0, 2).map(({ request }) => labelOf(request.f))),
+  );
+  const isKnown = (entry: string): boolean => names.some((name) => isSamePair(entry, name));
   const used = new Set([...lab.setup, ...pairs.all.flatMap(({ requests }) => requests)]);
   return {
     readyMs,
@@ -109,6 +114,12 @@ export async function findPairs(
         all.slice(OPERATIONS_MAX).map(([, f]) => labelOf(f)),
       ),
       ...noteOf("logs and background work, not compared", ignoredTables),
+      ...noteOf("ignored by the machine file", ignore),
+      ...noteOf("accepted by the machine file, so never reported", accept.filter(isKnown)),
+      ...noteOf(
+        "in races.accept, but no pair has this name",
+        accept.filter((entry) => !isKnown(entry)),
+      ),
     ],
   };
 }

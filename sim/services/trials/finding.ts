@@ -41,6 +41,18 @@ export function pairName(labels: readonly string[]): string {
   return [...new Set(labels)].sort().join(" + ");
 }
 
+/** A parameter may be written as `{id}` or as `:id`, and either operation may come first. */
+export function isSamePair(a: string, b: string): boolean {
+  const plain = (name: string): string =>
+    pairName(
+      name
+        .replaceAll(/\/:(\w+)/g, "/{$1}")
+        .trim()
+        .split(/\s+\+\s+/),
+    );
+  return plain(a) === plain(b);
+}
+
 export interface Wording {
   /** Such as `POST /coupons/{id}/redeem`. */
   readonly labelOf: (f: string) => string;

@@ -4,7 +4,7 @@ import type { History } from "../../engine/contract/history.ts";
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
 import { NO_RACES, type PairResult, RACE_WARNING, type Trials } from "../../engine/contract/trials.ts";
 import type { Effect } from "../effects/effect.ts";
-import { findingOf, pairName, warningText, type Wording } from "./finding.ts";
+import { findingOf, isSamePair, pairName, warningText, type Wording } from "./finding.ts";
 import { Lab, type Site } from "./lab.ts";
 import { Variation } from "./outcome.ts";
 import { type Bench, tryPair } from "./try-pair.ts";
@@ -72,19 +72,30 @@ export async function runTrials(
   const found: (Omit<Violation, "operations"> & { readonly operations: readonly string[] })[] = [];
   for (const [index, pair] of trials.pairs.entries()) {
     onPair?.(index);
-    const isAccepted = accept.includes(pairName(pair.requests.map((id) => wording.labelOf(requestOf(id).f))));
+    const name = pairName(pair.requests.map((id) => wording.labelOf(requestOf(id).f)));
+    const isAccepted = accept.some((each) => isSamePair(each, name));
     const convicts = trials.isSearch !== true && !isAccepted;
-    const { orderCount, suspect } = await tryPair(bench, pair, convicts);
+    const { orderCount, suspect, isUntested = false } = await tryPair(bench, pair, convicts);
     const warning =
       suspect !== null && isWarning(suspect.verdict) ? warningText(suspect, wording) : undefined;
     const isReported = suspect !== null && !isAccepted;
     pairs.push({
       orderCount,
+      ...(isUntested && { isUntested }),
       isSuspect: isReported && warning === undefined,
       ...(isReported && warning !== undefined && { warning }),
     });
+    if (isUntested && convicts) {
+      const summary = `Nothing was tested: one after the other, the requests of ${name} are refused, or do not repeat their answers. If the API has changed, search again and save the new plan.`;
+      found.push({ invariant: NO_RACES, summary, key: null, notes: [], operations: [] });
+    }
     if (suspect === null || !convicts) continue;
-    const finding = { ...findingOf(suspect, wording), key: null };
+    const { notes = [], ...rest } = findingOf(suspect, wording);
+    const isOnlyWarned = warning === undefined && !plan.invariants.includes(NO_RACES);
+    const advice = isOnlyWarned
+      ? [`To fail on races, add to the machine file: checks: { "${NO_RACES}": "fail" }.`]
+      : [];
+    const finding = { ...rest, notes: [...notes, ...advice], key: null };
     found.push(
       warning === undefined
         ? { ...finding, invariant: NO_RACES }

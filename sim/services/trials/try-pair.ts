@@ -26,6 +26,8 @@ export interface Tried {
   readonly orderCount: number;
   /** The first failure, or else the first warning. */
   readonly suspect: Suspect | null;
+  /** The sequential orders were refused, or did not repeat. */
+  readonly isUntested?: boolean;
 }
 
 /** Short TTLs have run out by then, and jobs have had their retries. */
@@ -35,7 +37,8 @@ const SUSPECTS_MAX = 2;
 export async function tryPair(bench: Bench, pair: TrialPair, convicts: boolean): Promise<Tried> {
   await bench.lab.enter(pair.before.map(bench.requestOf));
   const tried = await new PairTrials(bench, pair).run(convicts);
-  if (tried !== null || pair.restarts === true) return tried ?? { orderCount: 0, suspect: null };
+  if (tried !== null || pair.restarts === true)
+    return tried ?? { orderCount: 0, suspect: null, isUntested: true };
   // A control has disagreed: the programs remember earlier trials, or limit the rate of requests.
   bench.lab.spoil();
   return tryPair(bench, { ...pair, restarts: true }, convicts);

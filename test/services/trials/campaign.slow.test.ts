@@ -1,8 +1,8 @@
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { cli, execute, root } from "../../support/cli.ts";
+import { cli, execute, root, spawnCli } from "../../support/cli.ts";
 
 const cwd = mkdtempSync(join(tmpdir(), "races-"));
 afterAll(() => rmSync(cwd, { recursive: true }));
@@ -44,6 +44,7 @@ test("a finding replays twice alike, and shows the lines that silence it", async
   expect(lines).toHaveLength(3);
   const accepted = await search(machineFile("accepted", VISITS, FAILS, `races: ${lines[1]}`));
   expect([accepted.code, accepted.stdout.includes(LOST)]).toEqual([0, false]);
+  expect(accepted.stderr).toContain("accepted by the machine file, so never reported: POST /visits");
   const ignored = await search(machineFile("ignored", VISITS, FAILS, `races: ${lines[2]}`));
   expect([ignored.code, ignored.stdout.includes(LOST)]).toEqual([0, false]);
 });
@@ -78,6 +79,23 @@ test("a setup that is refused ends the search with the reason", async () => {
   const operations = `operations: { signIn: { run() { throw new Error("HTTP 401"); } } }`;
   const { code, stderr } = await search(machineFile("locked", operations, 'races: { setup: ["signIn"] }'));
   expect(stderr).toContain("races.setup: signIn was refused: HTTP 401");
+  expect(code).toBe(2);
+});
+
+test("a saved plan fails once its requests are refused", async () => {
+  const visit = (url: string): string =>
+    `operations: { visit: { run: () => fetch("${url}", { method: "POST" }) } }`;
+  await search(machineFile("moved", visit("http://api/visits"), FAILS), "--reports", "kept");
+  const plan = readdirSync(join(cwd, "kept")).find((name) => name.endsWith(".json"));
+  machineFile("moved", visit("http://api/gone"), FAILS);
+  const { code, stdout } = await spawnCli(["replay", `kept/${plan}`], { cwd });
+  expect(stdout).toContain("Nothing was tested");
+  expect(code).toBe(1);
+});
+
+test("a misspelt field is refused", async () => {
+  const { code, stderr } = await search(machineFile("slip", VISITS, 'check: { "no-races": "fail" }'));
+  expect(stderr).toContain('system.check: unknown field; did you mean "checks"?');
   expect(code).toBe(2);
 });
 

@@ -29,11 +29,12 @@ export function renderShrunk(shrunk: Shrunk, whyExpected: string | null, page: P
     "",
     ...wrap(countsText(counts), width).map(style.faint),
     ENDED[ended] === null
-      ? style.good(shrunk.isQuick === true ? QUICK : MINIMAL)
+      ? style.good(plan.trials !== undefined ? RACE : shrunk.isQuick === true ? QUICK : MINIMAL)
       : style.notable(ENDED[ended]),
   ];
 }
 
+const RACE = "not shrunk: the plan of a race has only its two requests and their setup";
 const QUICK = "minimal: no single part can be left out; --thorough tries to make them simpler";
 const MINIMAL = "minimal: no single part can be left out or made simpler";
 
