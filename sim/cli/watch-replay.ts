@@ -28,7 +28,8 @@ export interface ReplayWatch {
 export function watchReplay(plan: Plan, say: (line: string) => void): ReplayWatch {
   const machines = counted(plan.cluster.machines.length, "machine");
   let startedMs: number | null = null;
-  let isReported = false;
+  // Trials end long before the end of their plan.
+  let isReported = plan.trials !== undefined;
   let problem: string | null = null;
   return {
     isFull(nowUs) {

@@ -124,7 +124,7 @@ function findNested(text: string, at: number, secrecy: Secrecy, found: NamedSpan
       if (!isName && isSecret(name, value, own) && (/^(?:|value)$/.test(name) || !isCommon(value)))
         found.push({ ...quoted, name });
       // The rest was cut off, so the indented lines that follow are other text.
-      if (value.endsWith("…")) return index;
+      if (text[quoted.end] === "\n" && /(?:…|\[hidden\])$/.test(value)) return index;
     } else if (sign === "[" || sign === "{") open.push(own);
     else open.length = sign === "]" || sign === "}" ? open.length - 1 : 0;
     if (open.length === 0 || index - at > NESTED_LENGTH_MAX) return index;

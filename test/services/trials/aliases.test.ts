@@ -11,8 +11,8 @@ test("generated values get their first names back, and texts of rows in another 
   ]);
 });
 
-test("a step that is cut off inside a cookie hides nothing in the steps after it", () => {
+test.each(["originalMa…", "[hidden]"])("a step that ends with %s inside a cookie hides nothing in the next", (end) => {
   const next = `  B  update "feature_strategies" set "archived_at" = null where "name" = 'flag-one'`;
-  const steps = [String.raw`  A  select sess from sessions → {"sess":"{\"cookie\":{\"originalMa…`, next];
+  const steps = [String.raw`  A  select sess from sessions → {"sess":"{\"cookie\":{\"${end}`, next];
   expect(new Secrets().hide(steps.join("\n")).split("\n")[1]).toBe(next);
 });
