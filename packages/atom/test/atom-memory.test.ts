@@ -6,6 +6,7 @@ import { createControlledClock } from "@phyxius/clock";
 
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
+setFlagsFromString("--no-expose-gc");
 
 function heapAfterCollection(): number {
   collectGarbage();

@@ -6,6 +6,7 @@ import { startTimer } from "@phyxius/clock/one-shot-timer";
 
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
+setFlagsFromString("--no-expose-gc");
 
 function heapAfterCollection(): number {
   collectGarbage();

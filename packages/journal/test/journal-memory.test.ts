@@ -6,6 +6,7 @@ import { Journal } from "@phyxius/journal";
 
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
+setFlagsFromString("--no-expose-gc");
 
 function heapAfterCollection(): number {
   collectGarbage();

@@ -7,6 +7,7 @@ import { type CounterMessage, counter, getCount } from "./harness.ts";
 
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
+setFlagsFromString("--no-expose-gc");
 
 function heapAfterCollection(): number {
   collectGarbage();

@@ -25,7 +25,7 @@ const REPAIRS: Readonly<Record<Verdict["kind"], string>> = {
   "repeated-effect": `${UNIQUE} with an upsert, an idempotency key that is stored before the work, or ${LOCK}`,
   "duplicate-value": `a sequence, or ${UNIQUE} with a retry`,
   orphan: "a foreign key, or a lock on the parent in both requests",
-  "stale-read": "a version in the cache key, a lease for each refill, or a short TTL",
+  "stale-read": "a version in the key of the cached value, a lease for each refill, or a short TTL",
   leak: "keep what belongs to a request in its own object or in AsyncLocalStorage, never in a module or a singleton",
   deadlock: "take locks in one order, such as by id, or retry the transaction",
   hang: "use the transaction's own connection for every query in it, take locks in one order, and give each wait a timeout",

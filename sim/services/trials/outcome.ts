@@ -75,7 +75,7 @@ export class Variation {
   /** Paths with a value that two runs have shared. */
   private readonly stable = new Set<string>();
 
-  /** @param isState false for caches, audit logs and the like */
+  /** @param isState false for keys that expire, audit logs and the like */
   constructor(isState: (effect: Effect) => boolean) {
     this.isState = isState;
   }

@@ -30,7 +30,7 @@ export interface TrialReport {
 /** The bookkeeping of job queues. What the jobs do is what counts. */
 const QUEUE_KEY = /^(?:bull|bq):/;
 
-/** Whether an effect is a part of the stored state. Caches count by what reads show. */
+/** Whether an effect is a part of the stored state. Keys that expire count by what reads show. */
 export function stateFilter(ignored: readonly string[]): {
   isIgnored: (table: string) => boolean;
   isState: (effect: Effect) => boolean;

@@ -7,7 +7,7 @@ import { titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { exactSpan, intervals } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
-import { bulleted, INDENT, indented, paragraph } from "../text/wrap.ts";
+import { bulleted, INDENT, indented, paragraph, wrap } from "../text/wrap.ts";
 
 const KEY_LENGTH_MAX = 40;
 const VALUE_LENGTH_MAX = 60;
@@ -50,6 +50,9 @@ export function failuresFirst(
   ];
 }
 
+/** In a window with fewer columns, sentences take the place of a table that does not fit. */
+const NARROW = 80;
+
 /** Operations in time order: who, where, when, what, and how it ended. */
 export function operationLines(operations: readonly Operation[], page: Page): string[] {
   if (operations.length === 0) return [];
@@ -63,7 +66,17 @@ export function operationLines(operations: readonly Operation[], page: Page): st
     requestText(operation),
     resultText(operation),
   ]);
-  const lines = titledLines(["operation", "machine", "ms", "what", "result"], rows, page);
+  const table = titledLines(["operation", "machine", "ms", "what", "result"], rows, page);
+  const isTooWide =
+    page.width < NARROW && table.slice(1).some(({ length }) => length > page.width - INDENT.length);
+  const lines = isTooWide
+    ? rows.flatMap(([id, machine, time = "", what, result]) =>
+        wrap(
+          `${id} on ${machine}, ${time.trim().replaceAll(/ +/g, " ")} ms: ${what}: ${result}`,
+          page.width - INDENT.length,
+        ),
+      )
+    : table;
   const hidden = inOrder.length - shown.length;
   return hidden === 0 ? lines : [...lines, page.style.faint(`… and ${hidden} more`)];
 }
