@@ -229,7 +229,9 @@ export function servicesOf(file: string, module: object): ServiceSystem {
   if (checked.success) {
     // Other fields are the user's own. But a slip in one of these would check less, without a word.
     const missing = ["checks", "invariants", "races", "variants"].filter((name) => !(name in checked.data));
-    const slip = Object.keys(checked.data).find((name) => suggest(name, missing) !== undefined);
+    const slip = Object.keys(checked.data).find(
+      (name) => !(name in systemSchema.shape) && suggest(name, missing) !== undefined,
+    );
     if (slip === undefined) return module.system as ServiceSystem;
     throw new SystemFileError(`${file}: system.${slip}: unknown field${didYouMean(slip, missing)}`);
   }
