@@ -90,7 +90,7 @@ export async function runTrials(
       found.push({ invariant: NO_RACES, summary, key: null, notes: [], operations: [] });
     }
     if (suspect === null || !convicts) continue;
-    const { notes = [], ...rest } = findingOf(suspect, wording);
+    const { notes, ...rest } = findingOf(suspect, wording);
     const isOnlyWarned = warning === undefined && !plan.invariants.includes(NO_RACES);
     const advice = isOnlyWarned
       ? [`To fail on races, add to the machine file: checks: { "${NO_RACES}": "fail" }.`]

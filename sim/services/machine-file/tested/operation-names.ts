@@ -2,6 +2,7 @@
 import { relative, resolve } from "node:path";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import { alternatives, editDistance } from "../../../engine/text/suggest.ts";
+import { groupBy } from "../../calls/checks/checked-run.ts";
 import { commandFolder } from "../../nodejs/process/process-replacements.ts";
 import { type OwnSource, ownSources } from "../../nodejs/program/sources.ts";
 import { createLocator, type Node, walk } from "../../nodejs/program/transform/syntax.ts";
@@ -58,6 +59,18 @@ function comparedNames(sources: readonly OwnSource[]): Compared[] {
     walk(source.program, (node) => all.push({ node, source }));
     return all;
   });
+  const functions = groupBy(
+    nodes.filter(({ node }) => "params" in node),
+    ({ source }) => source.path,
+  );
+  const variables = groupBy(
+    nodes.flatMap(({ node, source }) =>
+      node.type === "VariableDeclarator" && node.id.type === "Identifier"
+        ? { name: node.id.name, node: node.init, source }
+        : [],
+    ),
+    ({ name }) => name,
+  );
   const found: Compared[] = [];
   const followed = new Set<Node>();
   const isNamed = (node: Node | null | undefined, name: string): boolean =>
@@ -65,9 +78,9 @@ function comparedNames(sources: readonly OwnSource[]): Compared[] {
 
   /** The innermost function around a use that has a parameter of this name. */
   function ownerOf(use: Node, name: string, source: OwnSource) {
-    return nodes
-      .flatMap(({ node, source: own }) =>
-        own === source && "params" in node && node.start <= use.start && use.end <= node.end
+    return (functions.get(source.path) ?? [])
+      .flatMap(({ node }) =>
+        "params" in node && node.start <= use.start && use.end <= node.end
           ? (node.params as readonly Node[]).map((parameter, index) => ({ node, parameter, index }))
           : [],
       )
@@ -81,9 +94,7 @@ function comparedNames(sources: readonly OwnSource[]): Compared[] {
 
   /** The value of the only variable of this name. */
   function constantOf(name: string) {
-    const all = nodes.flatMap(({ node, source }) =>
-      node.type === "VariableDeclarator" && isNamed(node.id, name) ? { node: node.init, source } : [],
-    );
+    const all = variables.get(name) ?? [];
     return all.length === 1 ? all[0] : undefined;
   }
 
