@@ -11,8 +11,11 @@ test("generated values get their first names back, and texts of rows in another 
   ]);
 });
 
-test.each(["originalMa…", "[hidden]"])("a step that ends with %s inside a cookie hides nothing in the next", (end) => {
-  const next = `  B  update "feature_strategies" set "archived_at" = null where "name" = 'flag-one'`;
-  const steps = [String.raw`  A  select sess from sessions → {"sess":"{\"cookie\":{\"${end}`, next];
-  expect(new Secrets().hide(steps.join("\n")).split("\n")[1]).toBe(next);
-});
+test.each(["originalMa…", "[hidden]"])(
+  "a step that ends with %s inside a cookie hides nothing in the next",
+  (end) => {
+    const next = `  B  update "feature_strategies" set "archived_at" = null where "name" = 'flag-one'`;
+    const steps = [String.raw`  A  select sess from sessions → {"sess":"{\"cookie\":{\"${end}`, next];
+    expect(new Secrets().hide(steps.join("\n")).split("\n")[1]).toBe(next);
+  },
+);
