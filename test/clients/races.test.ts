@@ -23,7 +23,8 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const copy = join(folder, "races");
 cpSync(join(root, "test/clients/programs/races"), copy, { recursive: true });
 symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
-symlinkSync(join(root, "test/clients/node_modules"), join(copy, "node_modules"));
+for (const name of ["shared", ...Object.keys(FINDINGS)])
+  symlinkSync(join(root, "test/clients/node_modules"), join(copy, name, "node_modules"));
 
 test.runIf(isFull).each(Object.entries(FINDINGS))("%s, and not its twin", async (name, finding) => {
   const cwd = join(copy, name);

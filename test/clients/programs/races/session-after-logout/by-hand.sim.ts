@@ -33,5 +33,6 @@ export const system = defineSystem({
       }),
     },
   ),
+  checks: { "no-races": "fail" },
   variants: { fixed: { summary: "without the race", env: { FIXED: "1" } } },
 });

@@ -18,5 +18,6 @@ export const system = defineSystem({
     "DELETE /links/:id": null,
     "GET /tags": null,
   }),
+  checks: { "no-races": "fail" },
   variants: { fixed: { summary: "without the race", env: { FIXED: "1" } } },
 });

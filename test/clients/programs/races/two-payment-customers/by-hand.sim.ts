@@ -29,5 +29,6 @@ export const system = defineSystem({
     "POST /accounts/:id/purchases": { amountCents: "integer" },
     "GET /accounts/:id/purchases": null,
   }),
+  checks: { "no-races": "fail" },
   variants: { fixed: { summary: "without the race", env: { FIXED: "1" } } },
 });
